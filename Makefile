@@ -1,4 +1,4 @@
-# Targets need git, make and Node ≥ 20 with npm; Node 26 comes as a dependency. docs/testing.md says what CI needs besides.
+# Targets need git, make and Node ≥ 20 with npm; Node 26 comes as a dependency. docs/development/testing.md says what CI needs besides.
 .DEFAULT_GOAL := help
 SHELL := /bin/sh
 BIN := node_modules/.bin
@@ -155,7 +155,7 @@ sim-backup-age: setup ## Measure the age of restore points with 3 and 100 simula
 	@$(NODE) test/simulation/backup/age.ts $(ARGS)
 
 .PHONY: crds
-crds: setup ## Generate crds/, docs/resources.md and the tables of docs/configuration.md from the code
+crds: setup ## Generate crds/, docs/reference/resources.md and the tables of docs/reference/configuration.md from the code
 	@$(NODE) test/crds/write.ts
 
 .PHONY: test-crds
@@ -167,7 +167,7 @@ protocol: setup ## Compare our protocol schemas with Kafka's, field by field (ne
 	@$(NODE) test/protocol/compare-with-kafka.ts
 
 .PHONY: bench
-bench: setup ## Measure all details of docs/benchmarks.md, which takes many hours (ARGS=--quick for a short run)
+bench: setup ## Measure all details of docs/reference/benchmarks.md, which takes many hours (ARGS=--quick for a short run)
 	@$(NODE) bench/main.ts $(ARGS)
 
 .PHONY: bench-headlines
@@ -211,7 +211,7 @@ bench-console: setup ## Measure the web console in four minutes (ARGS="search id
 	@$(NODE) bench/console/main.ts $(ARGS)
 
 .PHONY: conformance
-conformance: setup ## Test third-party clients and write docs/compatibility.md (ARGS=--secure: TLS and authentication)
+conformance: setup ## Test third-party clients and write docs/reference/compatibility.md (ARGS=--secure: TLS and authentication)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts $(ARGS)
 
 .PHONY: conformance-ci

@@ -24,8 +24,8 @@ const help = `Usage: node bench/main.ts [--quick] [--figures LIST] [--system NAM
                    ${figureNames.join(",")}
   --system NAME    measure only tidemark or only kafka
   --out FILE       write the figures to FILE, and their charts to the same directory
-                   (default: the details in docs/benchmarks.md, but only for a full benchmark without --quick)
-  --renew          replace the rows of --figures in docs/benchmarks.md; keep its other rows
+                   (default: the details in docs/reference/benchmarks.md, but only for a full benchmark without --quick)
+  --renew          replace the rows of --figures in docs/reference/benchmarks.md; keep its other rows
 An interrupted run leaves its results in .cache/bench/benchmarks.md.`;
 
 const cache = path.join(root, ".cache", "bench");
@@ -75,7 +75,7 @@ function writePlots(directory: string, { rows }: Measured): void {
   for (const { file, svg } of plotsOf(rows)) writeFileSync(path.join(directory, file), svg);
 }
 
-/** Replaces the details of docs/benchmarks.md: all of them, or only the rows that `details` has too. */
+/** Replaces the details of docs/reference/benchmarks.md: all of them, or only the rows that `details` has too. */
 function publish(details: string, how: "all" | "renew"): void {
   const page = readFileSync(BENCHMARKS_PAGE, "utf8");
   const text = how === "all" ? details : renewedDetails(regionOf(page, "details"), details);

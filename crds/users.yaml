@@ -270,7 +270,7 @@ spec:
                             message: must be an address, a range such as 10.0.0.0/8, or *
                 quotas:
                   type: object
-                  description: The user's quotas (docs/quotas.md). If omitted, the operator leaves quotas to tools such as tidemark
+                  description: The user's quotas (docs/how-to/quotas.md). If omitted, the operator leaves quotas to tools such as tidemark
                     quotas.
                   x-kubernetes-preserve-unknown-fields: true
                   properties:

@@ -1,6 +1,6 @@
 # Nine brokers on three nodes of four cores, in three zones: one broker uses about one core.
-# Needs `rbac.nodes: true` in the chart's values, and a StorageClass `fast`. docs/sizing.md explains the numbers.
-# Clients must use TLS and authenticate: see docs/security.md.
+# Needs `rbac.nodes: true` in the chart's values, and a StorageClass `fast`. docs/how-to/sizing.md explains the numbers.
+# Clients must use TLS and authenticate: see docs/how-to/security.md.
 apiVersion: tidemark.dev/v1alpha1
 kind: Cluster
 metadata:
@@ -28,7 +28,7 @@ spec:
       memory: 2Gi
     limits:
       memory: 2Gi
-  # Namespace billing may create Topics and Users, within these limits: docs/tenants.md.
+  # Namespace billing may create Topics and Users, within these limits: docs/how-to/tenants.md.
   allowedNamespaces:
     from: Names
     names: [billing]

@@ -45,8 +45,8 @@ describe("a row of the table", () => {
   });
 });
 
-describe("docs/benchmarks.md", () => {
-  const read = (name: string): string => readFileSync(new URL(`../docs/${name}`, import.meta.url), "utf8");
+describe("docs/reference/benchmarks.md", () => {
+  const read = (name: string): string => readFileSync(new URL(`../docs/reference/${name}`, import.meta.url), "utf8");
   const page = read("benchmarks.md");
 
   test("has the headline table and chart of its result file", () => {

@@ -5,7 +5,7 @@ import { handlers } from "../broker/handlers/table.ts";
 import { program } from "../cli/program.ts";
 import { kinds } from "../operator/ports/kubernetes.ts";
 
-const page = (name: string): string => readFileSync(path.join(import.meta.dirname, "../docs", name), "utf8");
+const page = (name: string): string => readFileSync(path.join(import.meta.dirname, "../docs/reference", name), "utf8");
 
 /** Rows of the tables of a page whose first cell is in backquotes, without the backquotes. */
 const rowsOf = (text: string, heading: string): string[][] => {
@@ -22,7 +22,7 @@ const rowsOf = (text: string, heading: string): string[][] => {
     );
 };
 
-test("docs/protocol.md has every API key that is served, with the versions that are told to clients", () => {
+test("docs/reference/protocol.md has every API key that is served, with the versions that are told to clients", () => {
   const rows = rowsOf(page("protocol.md"), "Supported APIs").map(([name, key, versions]) => [name, key, versions]);
   const served = handlers.map(({ api, advertised: { min, max } }) => [api.name, String(api.key), `${min}–${max}`]);
   expect(rows).toEqual(served.sort((a, b) => Number(a[1]) - Number(b[1])));
@@ -50,7 +50,7 @@ const noReasons = new Set([
   "NewReplicaSetAvailable",
 ]);
 
-test("docs/conditions.md explains every reason of a condition or an Event that reconcilers can give", () => {
+test("docs/reference/conditions.md explains every reason of a condition or an Event that reconcilers can give", () => {
   const folder = path.join(import.meta.dirname, "../operator/reconcilers");
   const sources = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter(
     (name) => /(?<!\.test)\.ts$/.test(name) && path.basename(name) !== "pods.ts" && !name.startsWith("testing"),
@@ -69,7 +69,7 @@ test("docs/conditions.md explains every reason of a condition or an Event that r
   expect(reasons.filter((reason) => !isExplained(reason))).toEqual([]);
 });
 
-test("docs/command-line.md names every command and every option of it", () => {
+test("docs/reference/command-line.md names every command and every option of it", () => {
   const text = page("command-line.md");
   const [, shared = ""] = text.split("## Selecting a cluster\n");
   const [everywhere = ""] = shared.split("\n## ");
@@ -96,7 +96,7 @@ function stringsOf(folder: string): string {
   return code.replaceAll(/["`]\s*\+\s*["`]/g, "");
 }
 
-test("docs/messages.md quotes messages as the code writes them", () => {
+test("docs/reference/messages.md quotes messages as the code writes them", () => {
   const folders = ["broker", "cli", "client", "common", "controller", "operator"];
   const code = folders.map((name) => stringsOf(path.join(import.meta.dirname, "..", name))).join("\n");
   const quoted = page("messages.md")

@@ -1,6 +1,6 @@
 /*
  * node bench/backup/main.ts [PART...]
- * Measures backup and restore. docs/benchmarks.md describes the method.
+ * Measures backup and restore. docs/reference/benchmarks.md describes the method.
  */
 import { commandOf, type Parts, positive, requiredJars, runParts } from "../tiering/run-parts.ts";
 import { javaClient } from "../workloads/client.ts";

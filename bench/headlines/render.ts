@@ -76,7 +76,7 @@ export function aimsOf(result: Result): string {
   return [...head, ...lines, "", result.isSmokeTest ? `**${SMOKE_WARNING}**` : origin].join("\n");
 }
 
-/** docs/benchmarks.md with the figures and warm-up times of a run. @throws Error for a smoke test */
+/** docs/reference/benchmarks.md with the figures and warm-up times of a run. @throws Error for a smoke test */
 export function withHeadlines(page: string, result: Result): string {
   if (result.isSmokeTest) throw new Error("the result of a smoke test cannot be published");
   const regions = [

@@ -1,4 +1,4 @@
-/* docs/benchmarks.md is written by hand, except for the regions between `<!-- NAME -->` and `<!-- /NAME -->`. */
+/* The benchmarks page is written by hand, except for the regions between `<!-- NAME -->` and `<!-- /NAME -->`. */
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import type { Context } from "../figures/context.ts";
@@ -9,12 +9,12 @@ import { plotsOf } from "./plots.ts";
 import { type Row, tableOf, warmUpTableOf } from "./report.ts";
 import { FULL_WARM_UP, type WarmUp } from "../measurement/warm-up.ts";
 
-export const BENCHMARKS_PAGE = path.join(root, "docs", "benchmarks.md");
+export const BENCHMARKS_PAGE = path.join(root, "docs/reference/benchmarks.md");
 
 function boundsOf(page: string, name: string): { start: number; end: number } {
   const opening = `<!-- ${name} -->\n`;
   const [start, end] = [page.indexOf(opening), page.indexOf(`\n\n<!-- /${name} -->`)];
-  if (start < 0 || end < start) throw new Error(`docs/benchmarks.md has no region "${name}"`);
+  if (start < 0 || end < start) throw new Error(`docs/reference/benchmarks.md has no region "${name}"`);
   return { start: start + opening.length, end };
 }
 

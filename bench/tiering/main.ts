@@ -1,6 +1,6 @@
 /*
  * node bench/tiering/main.ts [PART...]
- * Measures tiered storage. docs/benchmarks.md describes the method.
+ * Measures tiered storage. docs/reference/benchmarks.md describes the method.
  */
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { javaClient } from "../workloads/client.ts";

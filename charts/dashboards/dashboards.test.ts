@@ -47,6 +47,6 @@ test("every metric of a broker that tells of data or requests is on some panel",
     .filter(({ name }) => name.startsWith("tidemark_"))
     .filter((one) => !seriesOf(one).some((name) => shown.has(name)))
     .map(({ name }) => name);
-  // Bounds that nearly nobody reaches; docs/metrics.md explains them.
+  // Bounds that nearly nobody reaches; docs/reference/metrics.md explains them.
   expect(unseen).toEqual(["tidemark_group_lag_without_series", "tidemark_partitions_without_series"]);
 });

@@ -35,7 +35,7 @@ export function generatedFiles(root: string): Generated[] {
     ...crds,
     { path: "charts/tidemark/Chart.yaml", text: chart },
     { path: "charts/tidemark/README.md", text: readme },
-    { path: "docs/metrics.md", text: header + metrics },
+    { path: "docs/reference/metrics.md", text: header + metrics },
     ...Object.entries(dashboards).map(([name, dashboard]) => ({
       path: `charts/tidemark/dashboards/${name}.json`,
       text: `${JSON.stringify(dashboard, null, 2)}\n`,

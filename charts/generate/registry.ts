@@ -175,7 +175,7 @@ export function knownMetrics(): Known[] {
 export const seriesOf = ({ name, type }: Known): string[] =>
   type === "histogram" ? [`${name}_bucket`, `${name}_sum`, `${name}_count`] : [name];
 
-/** The tables of docs/metrics.md. */
+/** The tables of docs/reference/metrics.md. */
 export function metricsTables(known: readonly Known[]): string {
   const table = (from: Known["from"]): string => {
     const rows = known

@@ -1,6 +1,7 @@
 /**
  * Failures of a process's surroundings: a full disk, another process that hangs up. The code that can decide catches
- * them and answers with a value, tries again, or writes one line for people; docs/messages.md says what they can do.
+ * them and answers with a value, tries again, or writes one line for people.
+ * docs/reference/messages.md says what they can do.
  * Errors of the Kafka protocol are values (error-codes.ts), and bugs are found by `assert`.
  */
 const errorCodes = {

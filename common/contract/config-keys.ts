@@ -15,7 +15,7 @@ import { transactionKeys } from "./keys/transaction-keys.ts";
 /*
  * The tables of all supported configuration keys, built from the definitions in keys/. Any other key is rejected by
  * name. Topics support all of Kafka's keys, brokers a subset. Keys without an effect are marked as hints. Names, types
- * and defaults are Kafka's; docs/configuration.md lists the differences.
+ * and defaults are Kafka's; docs/reference/configuration.md lists the differences.
  */
 
 /** Fills in the optional fields of each key, and sorts the keys by name. */

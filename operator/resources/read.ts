@@ -130,7 +130,7 @@ function checkConfig(resource: Cluster | Topic, where: string, rules: ConfigRule
   for (const key of Object.keys(config)) {
     if (rules.names.includes(key)) continue;
     const meant = nearest(key, rules.names);
-    const hint = meant === null ? "docs/configuration.md lists the known keys" : `did you mean ${meant}?`;
+    const hint = meant === null ? "docs/reference/configuration.md lists the known keys" : `did you mean ${meant}?`;
     refuse(where, `spec.config.${show(key)} is an unknown key; ${hint}`);
   }
   const says = rules.validate(config);

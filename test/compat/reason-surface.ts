@@ -13,11 +13,11 @@ function literalsIn(directory: string): Set<string> {
 
 /**
  * Condition types, condition reasons and Event reasons: users alert on them. A name exists while the operator's source
- * has it and docs/conditions.md documents it.
+ * has it and docs/reference/conditions.md documents it.
  */
 export function reasonSurface(root: string): Surface {
   const literals = literalsIn(path.join(root, "operator"));
-  const page = readFileSync(path.join(root, "docs/conditions.md"), "utf8");
+  const page = readFileSync(path.join(root, "docs/reference/conditions.md"), "utf8");
   const documented = [...page.matchAll(/(?<=`|\| )[A-Z][A-Za-z]+(?=`| \|)/g)].map(([word]) => word);
   const names = documented.filter((word) => literals.has(word));
   return { facts: Object.fromEntries(names.map((name) => [`condition or Event ${name}`, ""])), demands: {} };

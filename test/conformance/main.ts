@@ -1,6 +1,7 @@
 /*
  * Clients that others wrote, each through every feature it has, against three real brokers: one line a cell, then
- * docs/compatibility.md. A plain program; exit code 1 when a cell fails, or one that worked in the committed page does
+ * docs/reference/compatibility.md.
+ * A plain program; exit code 1 when a cell fails, or one that worked in the committed page does
  * not work any more. With `--secure` they log in over TLS, and that part of the page is written. `--clients` and
  * `--features` take names with commas: then the page is not written, nor with `--ci`, which runs a part that takes
  * minutes and in which every cell has to work.
@@ -19,7 +20,7 @@ import { type Command, killStarted, root } from "./program.ts";
 import { featuresOf, type Selection, selectionOf } from "./selection.ts";
 import { unavailable } from "./unavailable.ts";
 
-const pageFile = path.join(root, "docs", "compatibility.md");
+const pageFile = path.join(root, "docs/reference/compatibility.md");
 
 const said: Readonly<Record<Cell["outcome"], string>> = {
   works: "ok      ",
@@ -105,7 +106,8 @@ function lostIn({ isWhole, isSecure }: Selection, cells: readonly Cell[]): reado
   const lost = lostSince(partOf(readFileSync(pageFile, "utf8"), { isSecure }), cells);
   const asked = new Set(cells.map(keyOf));
   const mine = isWhole ? lost : lost.filter((key) => asked.has(key));
-  for (const cell of mine) process.stdout.write(`LOST    ${cell}: passes according to docs/compatibility.md\n`);
+  for (const cell of mine)
+    process.stdout.write(`LOST    ${cell}: passes according to docs/reference/compatibility.md\n`);
   return mine;
 }
 

@@ -74,7 +74,7 @@ export function partOf(committed: string, { isSecure }: { isSecure: boolean }): 
   return at === -1 ? text : text.slice(0, at);
 }
 
-/** docs/compatibility.md: the section of these results is rewritten, and the others stay as committed. */
+/** docs/reference/compatibility.md: the section of these results is rewritten, and the others stay as committed. */
 export function page(results: Results, { committed, isSecure }: { committed: string; isSecure: boolean }): string {
   const kept = partOf(committed, { isSecure: !isSecure });
   const tiering = committed.slice(beforeTiering(committed).length);
@@ -90,7 +90,7 @@ Third-party Kafka clients and tools are tested against three Tidemark brokers. $
 \`make conformance\` runs the tests and writes this page, unless a test that passes here fails.
 
 Each result is verified with a second client and against the brokers' files.
-\`–\` means that the client lacks the feature. For configuration, see [client settings](clients.md).
+\`–\` means that the client lacks the feature. For configuration, see [client settings](../get-started/clients.md).
 
 | program | language | version |
 | --- | --- | --- |
@@ -123,7 +123,8 @@ function securePart({ clients, cells, ...results }: Results, open: string): stri
   return `${SECURE}These tests run against a cluster started with \`tidemark up --secure\`. ${passing(cells)}.
 \`make conformance ARGS="--secure"\` runs them and writes this part.
 
-Each program authenticates as a [User](security.md#a-user-for-an-application) with the roles Producer and Consumer for
+Each program authenticates as a [User](../how-to/security.md#a-user-for-an-application)
+with the roles Producer and Consumer for
 topics, groups and transactional ids that start with the program's name. The user \`admin\` creates, alters and deletes
 topics, and runs the Kafka tools that need more permissions.
 

@@ -1,5 +1,6 @@
 /*
- * Writes the screenshots of docs/console.md, from a real cluster. With a directory as its argument, it writes them
+ * Writes the screenshots of docs/how-to/console.md, from a real cluster.
+ * With a directory as its argument, it writes them
  * there, and adds every page in both themes and widths.
  */
 import { mkdirSync } from "node:fs";

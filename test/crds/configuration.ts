@@ -19,7 +19,7 @@ const brokers = [...brokerConfigKeys.values()];
 /** Broker keys that are defaults of topics or groups: the tables of these name them. */
 const defaults = new Set([...topics, ...groups].flatMap((key) => key.synonyms.map((synonym) => synonym.key)));
 
-/** The tables of docs/configuration.md, by the heading that each stands under. */
+/** The tables of docs/reference/configuration.md, by the heading that each stands under. */
 const tables: Readonly<Record<string, Table>> = {
   "## Topics": { keys: topics.filter(({ isHint }) => isHint !== true), fourth: "broker key", of: synonymsOf },
   "### Accepted without effect": {

@@ -3,7 +3,7 @@ import path from "node:path";
 import { expect, test } from "@jest/globals";
 import { CRDS_FOLDER, crdFiles, madeFiles, policyFile } from "./files.ts";
 
-test("crds/, docs/resources.md and the tables of docs/configuration.md are what `make crds` writes", () => {
+test("crds/, the resource reference and the configuration tables are what `make crds` writes", () => {
   for (const file of madeFiles()) expect(readFileSync(file.path, "utf8")).toBe(file.text);
 });
 

@@ -36,12 +36,12 @@ export const policyFile = (): MadeFile => ({
       .join("---\n"),
 });
 
-const configuration = path.join(root, "docs", "configuration.md");
+const configuration = path.join(root, "docs/reference/configuration.md");
 
 /** Everything that `make crds` writes. */
 export const madeFiles = (): MadeFile[] => [
   ...crdFiles(),
   policyFile(),
-  { path: path.join(root, "docs", "resources.md"), text: referencePage() },
+  { path: path.join(root, "docs/reference/resources.md"), text: referencePage() },
   { path: configuration, text: configurationPage(readFileSync(configuration, "utf8")) },
 ];

@@ -14,14 +14,14 @@ const INTRODUCTION = [
     "page and `crds/` from `operator/resources/`.",
   "",
   "An unknown field in a `spec` is rejected by the ValidatingAdmissionPolicy that comes with the CRDs. An unknown " +
-    "field that is already stored, for example after a [rollback](upgrading.md#rolling-back), is kept, " +
+    "field that is already stored, for example after a [rollback](../how-to/upgrading.md#rolling-back), is kept, " +
     "and the operator reports `UnknownField`.",
   "",
   "`tidemark up` reads the same files locally. Fields marked ☸ have an effect on Kubernetes only.",
   "",
 ].join("\n");
 
-/** docs/resources.md: every field and every rule, out of the schemas. */
+/** docs/reference/resources.md: every field and every rule, out of the schemas. */
 export const referencePage = (): string =>
   [
     INTRODUCTION,

@@ -48,8 +48,8 @@ const patternOf = (lines: string): RegExp =>
     "m",
   );
 
-test("docs/backup.md prints what it shows, from the backup through a disaster to a restored topic", async () => {
-  const page = readFileSync(path.join(root, "docs/backup.md"), "utf8");
+test("docs/how-to/backup.md prints what it shows, from the backup through a disaster to a restored topic", async () => {
+  const page = readFileSync(path.join(root, "docs/how-to/backup.md"), "utf8");
   const blocks = [...page.matchAll(/^ *```(sh|text)\n([^]*?)^ *```$/gm)];
   expect(blocks).toHaveLength(11);
   let output = "";

@@ -229,8 +229,8 @@ describe("the HTTP API of a cluster", () => {
   });
 });
 
-test("the examples of docs/http.md are what they say", async () => {
-  const text = readFileSync(path.join(import.meta.dirname, "../../docs/http.md"), "utf8");
+test("the examples of docs/reference/http.md are what they say", async () => {
+  const text = readFileSync(path.join(import.meta.dirname, "../../docs/reference/http.md"), "utf8");
   const examples = [...text.matchAll(/```sh\n(curl [^\n]*)\n```\n```json\n(.*?)\n```/gs)];
   expect(examples.length).toBeGreaterThan(8);
   for (const [index, [, command = "", answer = ""]] of examples.entries()) {

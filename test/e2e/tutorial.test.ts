@@ -12,7 +12,7 @@ import { program } from "../../cli/program.ts";
 
 const root = path.resolve(import.meta.dirname, "../..");
 const read = (file: string): string => readFileSync(path.join(root, file), "utf8");
-const [, laptop = "", kubernetes = ""] = read("docs/tutorial.md").split(/^## .*\n/m);
+const [, laptop = "", kubernetes = ""] = read("docs/get-started/tutorial.md").split(/^## .*\n/m);
 
 const blocksOf = (section: string, language: string): string[] =>
   [...section.matchAll(/^```(\w+)\n([^]*?)^```$/gm)].filter(([, kind]) => kind === language).map((match) => match[2]!);

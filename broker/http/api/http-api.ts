@@ -39,7 +39,7 @@ export interface ApiParts {
   onBug(error: unknown): void;
 }
 
-/** The HTTP API of one broker (docs/http.md). */
+/** The HTTP API of one broker (docs/reference/http.md). */
 export class HttpApi {
   readonly #api: ApiContext;
   readonly #parts: ApiParts;

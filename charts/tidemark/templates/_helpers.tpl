@@ -47,7 +47,7 @@ tidemark-operator-{{ .Release.Namespace }}
 {{- end -}}
 {{- end }}
 
-{{/* Memory that the operator needs for its capacity (docs/sizing.md); 0 if no capacity is set. */}}
+{{/* Memory that the operator needs for its capacity (docs/how-to/sizing.md); 0 if no capacity is set. */}}
 {{- define "tidemark.neededMebibytes" -}}
 {{- /* Absent where an upgrade reuses the values of an earlier chart. */ -}}
 {{- $capacity := .Values.capacity | default dict -}}

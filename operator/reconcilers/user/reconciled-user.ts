@@ -68,7 +68,7 @@ const UNCONFIRMED: SecretError = {
 /** What the user authenticates with. */
 type Credentials = Pick<ManagedUser, "verifiers" | "keepsPassword">;
 
-/** Where a pod has its token, when it mounts token and Secret as one volume, as docs/security.md shows. */
+/** Where a pod has its token, when it mounts token and Secret as one volume, as docs/how-to/security.md shows. */
 const TOKEN_FILE = "/etc/kafka/token";
 
 function loginOf(username: string, access: ListenerAccess, password: string | null): ClientAccess["login"] {

@@ -17,7 +17,7 @@ export interface Bench {
 /** A thing that is asked of every client. `run` throws what is wrong. */
 export interface Feature {
   readonly name: string;
-  /** What is done and what must hold, for docs/compatibility.md. */
+  /** What is done and what must hold, for docs/reference/compatibility.md. */
   readonly what: string;
   run(bench: Bench): Promise<void>;
 }

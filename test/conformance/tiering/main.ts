@@ -2,7 +2,7 @@
  * node test/conformance/tiering/main.ts [--verbose]
  * Runs the same steps with Kafka's tools against Kafka with tiered storage and against Tidemark. Every difference must
  * be listed in `differences.ts`, and every listed step must differ. If so, it writes the result into
- * docs/compatibility.md. `--verbose` prints the equal answers too.
+ * docs/reference/compatibility.md. `--verbose` prints the equal answers too.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -122,7 +122,7 @@ const [kafka, tidemark] = await Promise.all([
   askTidemark(installed.command, directoryOf("tidemark")),
 ]);
 if (!judge({ kafka, tidemark }, values.verbose)) process.exit(1);
-const pageFile = path.join(root, "docs", "compatibility.md");
+const pageFile = path.join(root, "docs/reference/compatibility.md");
 const part = pagePart(installed.version, kafka.answers.size);
 writeFileSync(pageFile, withTieringPart(readFileSync(pageFile, "utf8"), part));
 process.exit(0);

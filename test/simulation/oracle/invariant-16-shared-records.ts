@@ -19,7 +19,8 @@ interface SharedTopic {
 
 /**
  * A record is accepted or rejected once, and the current leader does not deliver it afterwards. As in Kafka, a
- * ShareFetch does not confirm leadership, so deliveries by a stale leader are only counted (docs/share-groups.md).
+ * ShareFetch does not confirm leadership, so deliveries by a stale leader are only counted
+ * (docs/concepts/share-groups.md).
  */
 export class SharedRecords implements ShareObserver {
   readonly #facts: Facts;

@@ -7,7 +7,7 @@ import { comparable, emptyState } from "../../../operator/adapters/kubernetes/te
 const nameOf = ({ controllerEpoch, sequence }: MetadataVersion): string => `${controllerEpoch}.${sequence}`;
 const keyOf = ({ version, writer }: Written): string => `${nameOf(version)} of ${writer}`;
 
-/** Knows what the store has to hold, by applying the commits that count one after the other (docs/testing.md). */
+/** Knows what the store has to hold, by applying the commits that count one after the other. */
 export class StoreOracle {
   /** The first thing that was wrong. */
   violation: { readonly invariant: "S1" | "S2" | "S3" | "S4"; readonly text: string } | null = null;

@@ -102,10 +102,10 @@ function keepOldLogs(): void {
 
 function refuseUnfit(): void {
   if (process.platform !== "linux" || process.getuid?.() !== 0) {
-    throw new HarnessError("a Kubernetes of our own takes root on Linux; see docs/testing.md");
+    throw new HarnessError("a Kubernetes of our own takes root on Linux; see docs/development/testing.md");
   }
   if (!/^ID(?:_LIKE)?=.*debian/m.test(readFileSync("/etc/os-release", "utf8"))) {
-    throw new HarnessError("a Kubernetes of our own takes Debian's packages: see docs/testing.md");
+    throw new HarnessError("a Kubernetes of our own takes Debian's packages: see docs/development/testing.md");
   }
 }
 

@@ -135,7 +135,7 @@ async function createUsers({ kube }: Context): Promise<void> {
   for (const user of ["app", "mutual"]) await kube.condition("User", { namespace, name: user }, { type: "Ready" });
 }
 
-/** docs/tls.md, "Replacing your CA". Retries would hide a failed handshake, so a second client never retries. */
+/** docs/how-to/tls.md, "Replacing your CA". Retries would hide a failed handshake, so a second client never retries. */
 async function replaceServerAuthority(context: Context, { old, next }: { old: Files; next: Files }): Promise<number> {
   const during = async (act: () => Promise<void>): Promise<number> => {
     const client = await application(context);
@@ -184,7 +184,7 @@ export async function run(context: Context): Promise<string> {
     await reconcile(context, {});
     await context.makeTopic(TOPIC, CLUSTER);
     await giveCertificate(context, old);
-    // docs/security.md, "Securing a live cluster", steps 1 and 2.
+    // docs/how-to/security.md, "Securing a live cluster", steps 1 and 2.
     await serve(anonymous, async () => {
       const listeners = [{ name: "internal", port: PORTS.old, security: "Open" }, ...secureListeners(old.ca)];
       await reconcile(context, { security: "Secure", authorization: { mode: "Report" }, listeners });

@@ -8,15 +8,15 @@ import type { Context } from "../context.ts";
 import { earlierChart } from "../earlier.ts";
 import { CHART, changeVersions, stepToInstalled, WAIT } from "../version-changes.ts";
 
-export const name = "the upgrade of docs/upgrading.md changes the image, and can be rolled back";
+export const name = "the upgrade of docs/how-to/upgrading.md changes the image, and can be rolled back";
 
 const root = path.join(import.meta.dirname, "../../../..");
 
 /** The options after release, chart and namespace in the page's `helm upgrade`. */
 function documentedOptions(): string[] {
-  const page = readFileSync(path.join(root, "docs/upgrading.md"), "utf8");
+  const page = readFileSync(path.join(root, "docs/how-to/upgrading.md"), "utf8");
   const options = /^helm upgrade tidemark charts\/tidemark --namespace tidemark(.*)$/m.exec(page)?.[1];
-  if (options === undefined) throw new Error("docs/upgrading.md has no helm upgrade command");
+  if (options === undefined) throw new Error("docs/how-to/upgrading.md has no helm upgrade command");
   return options.split(" ").filter((word) => word !== "");
 }
 
