@@ -816,8 +816,8 @@ spec:
                             message: must be a label key, such as topology.kubernetes.io/zone
                 http:
                   type: object
-                  description: HTTP API for applications (docs/reference/http.md). It requires authentication only if it is Secure or all listeners
-                    have authentication. If omitted, the API is off.
+                  description: HTTP API for applications (docs/reference/http.md). It requires authentication only if it is Secure or all
+                    listeners have authentication. If omitted, the API is off.
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
                     port:
@@ -900,8 +900,8 @@ spec:
                         - Open
                 console:
                   type: object
-                  description: "Web console: a Deployment and the Service NAME-console (docs/how-to/kubernetes.md). Changing it restarts no
-                    broker. If omitted, there is no console."
+                  description: "Web console: a Deployment and the Service NAME-console (docs/how-to/kubernetes.md). Changing it restarts
+                    no broker. If omitted, there is no console."
                   x-kubernetes-validations:
                     - rule: "!(has(self.tls) && has(self.plaintext) && self.plaintext)"
                       message: "must not have both tls and plaintext: true; remove one"

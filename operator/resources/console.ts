@@ -139,7 +139,8 @@ export const consoleSchema = closed(
   },
   {
     description:
-      "Web console: a Deployment and the Service NAME-console (docs/how-to/kubernetes.md). " + "Changing it restarts no broker. " +
+      "Web console: a Deployment and the Service NAME-console (docs/how-to/kubernetes.md). " +
+      "Changing it restarts no broker. " +
       "If omitted, there is no console.",
     ...onKubernetes,
     ...rules(

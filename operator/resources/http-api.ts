@@ -44,7 +44,8 @@ export const httpSchema = closed(
   },
   {
     description:
-      "HTTP API for applications (docs/reference/http.md). " + "It requires authentication only if it is Secure or all listeners " +
+      "HTTP API for applications (docs/reference/http.md). " +
+      "It requires authentication only if it is Secure or all listeners " +
       "have authentication. If omitted, the API is off.",
   },
 );

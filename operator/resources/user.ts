@@ -92,7 +92,8 @@ const specSchema = closed(
     ),
     quotas: Type.Optional(
       quotasSchema(
-        "The user's quotas (docs/how-to/quotas.md). " + "If omitted, the operator leaves quotas to tools such as tidemark quotas.",
+        "The user's quotas (docs/how-to/quotas.md). " +
+          "If omitted, the operator leaves quotas to tools such as tidemark quotas.",
       ),
     ),
     secretName: Type.Optional(

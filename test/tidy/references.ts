@@ -87,7 +87,7 @@ export function pathBreaks(texts: readonly SourceFile[], files: readonly string[
   });
 }
 
-/** Decisions (ADR 14, docs/adr/0014) and headings (docs/README.md, "Concepts") that a text cites and that are not there. */
+/** Decisions (ADR 14, docs/adr/0014) and headings (docs/README.md, "Concepts") that are cited but do not exist. */
 export function citationBreaks(texts: readonly SourceFile[], documents: readonly SourceFile[]): Breaks {
   const isDecision = (number: string): boolean =>
     documents.some((document) => document.path.startsWith(`docs/adr/${number.padStart(4, "0")}-`));

@@ -6,7 +6,9 @@ export const securityKeys: ConfigKeyDrafts = {
     type: "boolean",
     defaultValue: "false",
     update: "clusterWide",
-    doc: "Whether brokers log authentications and administrative changes, with user and address " + "(docs/how-to/security.md).",
+    doc:
+      "Whether brokers log authentications and administrative changes, with user and address " +
+      "(docs/how-to/security.md).",
   },
   "connections.max.reauth.ms": {
     type: "long",
