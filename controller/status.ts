@@ -1,5 +1,6 @@
 import type { BrokerId, StorageId } from "#base/ids.ts";
 import type { Reassignment } from "#contract/control.ts";
+import type { WaitReason } from "#contract/election-wait.ts";
 import type {
   BrokerConfigRow,
   BrokerRow,
@@ -10,7 +11,7 @@ import type {
 } from "#contract/rows.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
 import type { BackupStatuses } from "./backup/backup-status.ts";
-import { waitsFor } from "./machine/offline-partitions.ts";
+import { waitOf } from "./machine/offline-partitions.ts";
 import { allPartitions, brokerRowOf, hasLeader, type State } from "./machine/state.ts";
 import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
 
@@ -50,13 +51,18 @@ export interface ControllerStanding extends BackupStatuses {
 export interface ControllerStatus extends ControllerStanding {
   readonly brokers: readonly BrokerStatus[];
   readonly topics: readonly TopicRow[];
-  /** `waitingFor`: brokers without which no leader can be elected; absent when it has a leader. */
-  readonly partitions: readonly (PartitionRow & { readonly waitingFor?: readonly BrokerId[] })[];
+  readonly partitions: readonly PartitionStatus[];
   readonly deletions: readonly DeletionRow[];
   /** Partitions on their way to another assignment, with what their copies still lack. */
   readonly reassignments: readonly Reassignment[];
   /** Absent in a cluster that neither has an object store nor asks for one. */
   readonly tiering?: TieringStatus;
+}
+
+interface PartitionStatus extends PartitionRow {
+  /** The brokers that the election waits for, and why. Absent while the partition has a leader. */
+  readonly waitingFor?: readonly BrokerId[];
+  readonly waitReason?: WaitReason;
 }
 
 export interface RegisteredBroker extends BrokerRow {
@@ -119,7 +125,9 @@ export function statusOf(state: State, at: Runtime): ControllerStatus {
     count(leads, row.leader);
     for (const broker of row.replicas) count(assigned, broker);
     for (const broker of row.removed) count(unconfirmed, broker);
-    return hasLeader(row) ? row : { ...row, waitingFor: waitsFor(state, row) };
+    if (hasLeader(row)) return row;
+    const { brokers, reason } = waitOf(state, row);
+    return { ...row, waitingFor: brokers, waitReason: reason };
   });
   const standing = standingOf(state, at);
   const tiering = tieringStatusOf(state);

@@ -364,11 +364,12 @@ describe("elections", () => {
   const rebooted = (id: number): FakeBroker =>
     new FakeBroker(id, { ...withStore(), incarnation: `rebooted-${id}` as Incarnation, bootId: "another boot" });
 
-  test("a leader that has lost its page cache and is elected uncleanly at once awaits the store", async () => {
+  test("a leader that has lost its page cache and is elected uncleanly awaits the store", async () => {
     const site = await Site.of();
     await site.createTopic("t", [[1]], { ...TIERED, "unclean.leader.election.enable": "true" });
-    await site.join(rebooted(1));
-    expect(site.row()).toMatchObject({ leader: 1, lossyEpoch: 1, awaitsStore: true });
+    await site.join(Object.assign(rebooted(1), { logEnd: 10 }));
+    await site.pass(500);
+    expect(site.row()).toMatchObject({ leader: 1, lossyEpoch: 2, awaitsStore: true });
   });
 
   test("a replica whose log equalled the leader's before the check cannot lead without a check", async () => {

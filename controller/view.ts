@@ -1,10 +1,11 @@
-import type { BrokerId, TopicId } from "#base/ids.ts";
+import type { TopicId } from "#base/ids.ts";
 import type { Reassignment } from "#contract/control.ts";
+import type { ElectionWait } from "#contract/election-wait.ts";
 import type { Quotas } from "#contract/quotas.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Security } from "#contract/security.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
-import { waitsFor } from "./machine/offline-partitions.ts";
+import { waitOf } from "./machine/offline-partitions.ts";
 import {
   clusterConfigOf,
   EMPTY_STORED_STATE,
@@ -29,8 +30,8 @@ export interface ControllerView {
   partitionsOf(topicId: TopicId): readonly PartitionRow[];
   /** Partitions of a new topic that names no number. */
   defaultPartitionCount(): number;
-  /** Brokers without which the partition can get no leader. */
-  waitsFor(row: PartitionRow): readonly BrokerId[];
+  /** What an offline partition waits for. */
+  waitOf(row: PartitionRow): ElectionWait;
   reassignments(): readonly Reassignment[];
   /** Costs by the number of topics and of tiered partitions. Null: see `ControllerStatus.tiering`. */
   tiering(): TieringStatus | null;
@@ -47,7 +48,7 @@ export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
   topicNamed: (name) => topicByName(state, name),
   partitionsOf: (topicId) => state.partitions.get(topicId) ?? [],
   defaultPartitionCount: () => clusterConfigOf(state).numPartitions,
-  waitsFor: (row) => waitsFor(state, row),
+  waitOf: (row) => waitOf(state, row),
   reassignments: runtime.reassignments,
   tiering: () => tieringStatusOf(state),
   security: state.security,

@@ -239,7 +239,8 @@ export class LogFolders implements LogStore {
       });
     }
     const { highWatermark, isStartConfirmed } = opened;
-    return { topic, topicId, partition, log, highWatermark, isDamaged, isStartConfirmed };
+    const missingEnd = stored?.isVerified === true && log.logEnd < promised ? promised : undefined;
+    return { topic, topicId, partition, log, highWatermark, missingEnd, isDamaged, isStartConfirmed };
   }
 
   #forgetFailure(folder: string): void {

@@ -12,6 +12,8 @@ export interface StoredPartition {
   readonly log: PartitionLog;
   /** As checkpointed; 0 when it was not. */
   readonly highWatermark: Offset;
+  /** The checkpointed high watermark, if the log ends below it. */
+  readonly missingEnd?: Offset | undefined;
   /** Recovery cut more than an incomplete last write, or the log ends below the checkpointed high watermark. */
   readonly isDamaged: boolean;
   /** False if the log start was inferred or has no checksum; see ReplicaStart. Omitted: true. */

@@ -47,6 +47,7 @@ export interface ReplicaOptions {
   readonly traffic: TopicTraffic;
   /** From the last checkpoint. */
   readonly highWatermark: Offset;
+  readonly missingEnd?: Offset | undefined;
   readonly isStartConfirmed?: boolean | undefined;
 }
 
@@ -63,6 +64,8 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   readonly start: ReplicaStart;
   /** From this leader epoch on, the replica is known to have every committed record; see completeness.ts. */
   completeFromEpoch = NO_EPOCH;
+  /** See `LogTail.missingEnd`. */
+  missingEnd: Offset | undefined;
   protected acceptedRow: PartitionRow | null = null;
   protected currentRole: Role = { kind: "opening" };
   protected currentConfig: LogConfig;
@@ -86,6 +89,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     this.traffic = options.traffic;
     this.currentConfig = options.config;
     this.#highWatermark = clamp(options.highWatermark, options.log);
+    this.missingEnd = options.missingEnd;
     this.reads = new ReplicaReads(this, options.traffic);
     this.start = new ReplicaStart(this, { isConfirmed: options.isStartConfirmed ?? true });
   }
@@ -335,6 +339,8 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void {
     const { log } = this;
     let hasChanged = this.reads.metLeader();
+    // A lossy election may have discarded the missing records.
+    if (this.missingEnd !== undefined && this.missingEnd > marks.highWatermark) this.missingEnd = marks.highWatermark;
     const highWatermark = marks.highWatermark < log.logEnd ? marks.highWatermark : log.logEnd;
     if (highWatermark > this.#highWatermark) {
       this.#highWatermark = highWatermark;

@@ -141,7 +141,12 @@ export class ReplicaStart implements CheckpointedStart {
     const { log } = this.#replica;
     const agreed = lowerOffset(offset, log.logStart);
     if (agreed <= this.#confirmed || agreed <= log.copyStart) return;
-    this.deleteRecords(agreed, { timeoutMs: CONFIRMED_TIMEOUT_MS }, () => undefined);
+    this.confirm(agreed);
+  }
+
+  /** On the leader: deletes the records below `offset` on all replicas, without a client that waits. */
+  confirm(offset: Offset): void {
+    this.deleteRecords(offset, { timeoutMs: CONFIRMED_TIMEOUT_MS }, () => undefined);
   }
 
   /** Empties the log; its next record gets `offset`. See PartitionLog.resetTo for what a crash leaves. */

@@ -174,13 +174,22 @@ export class Replica
   #lead(row: PartitionRow): void {
     this.log.forgetEmptyEpochs();
     this.log.startEpoch(row.leaderEpoch);
+    this.missingEnd = undefined;
     this.log.setTailBytesMax(LEADER_TAIL_BYTES);
     this.#syncedReport.forget();
     const leadership = new Leadership(this.host, this);
     this.currentRole = { kind: "leader", leadership };
     leadership.advance();
+    if (row.missedDeletion?.leaderEpoch === row.leaderEpoch) this.#repeatDeletion(row.missedDeletion.logStart);
     if (row.replicas.length === 1) this.start.corroborate(this.log.logStart);
     this.notify();
+  }
+
+  #repeatDeletion(logStart: Offset): void {
+    const offset = lowerOffset(logStart, this.log.logEnd);
+    // Only committed records are deleted.
+    if (offset > this.highWatermark) this.raiseHighWatermark(offset);
+    this.start.confirm(offset);
   }
 
   #follow(row: PartitionRow): void {

@@ -10,6 +10,9 @@ export const SHARE_GROUPS = "share-groups";
 /** A broker records its incarnation in its data directory before it registers. */
 export const RECORDS_INCARNATION = "records-incarnation";
 
+/** A leader reports when it has compared the log of a restarted in-sync follower (`IsrProposal.compared`). */
+export const COMPARES_LOGS = "compares-logs";
+
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
 export const TIERED_STORAGE = "tiered-storage";
 
@@ -23,7 +26,13 @@ export const RESTORE_SOURCE = "restore-source";
  * What a broker of this version can do beyond those of the first release, as far as it takes the whole cluster: clients
  * are told of it only once every broker can.
  */
-export const ABILITIES: readonly string[] = [TRANSACTIONS, CONSUMER_GROUPS, SHARE_GROUPS, RECORDS_INCARNATION];
+export const ABILITIES: readonly string[] = [
+  TRANSACTIONS,
+  CONSUMER_GROUPS,
+  SHARE_GROUPS,
+  RECORDS_INCARNATION,
+  COMPARES_LOGS,
+];
 
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */
 export function abilitiesOf({ hasStore, hasSource }: { hasStore: boolean; hasSource: boolean }): readonly string[] {

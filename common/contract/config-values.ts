@@ -148,6 +148,8 @@ export interface BrokerConfig {
   readonly transactionsTopicSegmentBytes: number;
   readonly uncleanLeaderElectionEnable: boolean;
   readonly uncleanRecoveryTimeoutMs: number;
+  readonly logComparisonTimeoutMs: number;
+  readonly logComparisonLossTimeoutMs: number;
 }
 
 /** An index file has room for at least one entry. */
@@ -265,6 +267,8 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     transactionsTopicSegmentBytes: number("transaction.state.log.segment.bytes"),
     uncleanLeaderElectionEnable: boolean("unclean.leader.election.enable"),
     uncleanRecoveryTimeoutMs: number("unclean.recovery.timeout.ms"),
+    logComparisonTimeoutMs: number("log.comparison.timeout.ms"),
+    logComparisonLossTimeoutMs: number("log.comparison.loss.timeout.ms"),
   };
 }
 

@@ -131,6 +131,8 @@ export interface IsrProposal extends PartitionName {
   readonly isr: readonly { readonly broker: BrokerId; readonly brokerEpoch: BrokerEpoch }[];
   /** Removed members that have lost acknowledged records, and must not enter the ELR. Older controllers ignore it. */
   readonly incomplete?: readonly BrokerId[] | undefined;
+  /** Members of `PartitionRow.uncompared` whose current process has every committed record. */
+  readonly compared?: readonly BrokerId[] | undefined;
   /** Grows by 1 with every message, also when the same ISR is proposed again. A refusal names it. */
   readonly attempt: number;
 }
@@ -149,6 +151,12 @@ export interface LogTail {
   readonly highWatermark?: Offset | undefined;
   /** The leader epochs before `lastEpoch` that end at or above the high watermark, oldest first. Absent: none. */
   readonly earlierEpochs?: readonly EpochEnd[] | undefined;
+  /** The checkpointed high watermark, if recovery found that the log ends below it. */
+  readonly missingEnd?: Offset | undefined;
+  /** The records below this offset are known to be deleted. Absent: 0. */
+  readonly logStart?: Offset | undefined;
+  /** The broker cannot open the log, so the other fields mean nothing. */
+  readonly isUnreadable?: boolean | undefined;
 }
 
 /** The response to `queryLogEnds`, after recovery. */

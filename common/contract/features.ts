@@ -14,6 +14,8 @@ export const DAMAGE_FEATURE = "damage";
 export const EVENTS_FEATURE = "events";
 /** The process supports tiered storage: a `TieringReport` on control streams, and its frames on replication streams. */
 export const TIERING_FEATURE = "tiering";
+/** Of a controller: it reads `IsrProposal.compared` and `LogTail.isUnreadable`. */
+export const COMPARISON_FEATURE = "comparison";
 
 /**
  * The kinds of messages and frames that this process understands beyond those of the first release. A process of the
@@ -30,6 +32,7 @@ export const FEATURES: readonly string[] = [
   DAMAGE_FEATURE,
   EVENTS_FEATURE,
   TIERING_FEATURE,
+  COMPARISON_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

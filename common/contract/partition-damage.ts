@@ -18,13 +18,6 @@ export const isDamaged = (row: Row, broker: BrokerId): boolean => damageOf(row, 
 /** The replica is offline until its broker has reopened it. It neither leads nor joins the ISR. */
 export const hasFailed = (row: Row, broker: BrokerId): boolean => damageOf(row, broker).failure !== undefined;
 
-/**
- * The replicas that log comparison waits for: the last ISR and ELR members. If each of them has an empty or damaged
- * disk, it waits for all replicas: one that left the ISR earlier may have the only copy of older records.
- */
-export const awaitedReplicas = ({ replicas, lost, incomplete = [] }: PartitionRow): readonly BrokerId[] =>
-  lost.every((broker) => incomplete.includes(broker)) ? replicas : lost;
-
 /** The offsets that none of these replicas can read. @param brokers  at least one. */
 export const damagedOnAll = (row: Row, brokers: readonly BrokerId[]): OffsetRanges =>
   brokers.map((broker) => rangesOn(row, broker)).reduce(commonRanges);

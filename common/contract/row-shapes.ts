@@ -111,6 +111,9 @@ export const partitionFaults = {
   damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))),
   lossyEpoch: optional(whole(0)),
   incomplete: optional(brokerIds),
+  uncompared: optional(brokerIds),
+  missingEnd: optional(whole(0)),
+  missedDeletion: optional(object({ leaderEpoch: whole(0), logStart: whole(0) })),
   awaitsStore: mark,
   awaitsRestore: mark,
 };

@@ -5,6 +5,7 @@ import type {
   ControllerEpoch,
   Incarnation,
   LeaderEpoch,
+  Offset,
   PartitionEpoch,
   PartitionIndex,
   TopicId,
@@ -52,6 +53,15 @@ export interface PartitionRow {
    * recovery of the metadata. If it includes all of `lost`, log comparison waits for every replica. Absent: none.
    */
   readonly incomplete?: readonly BrokerId[] | undefined;
+  /**
+   * Members of `isr` and `elr` that did not stop cleanly, and may have lost their log end unnoticed. They cannot lead
+   * until a leader or the controller has compared their logs. Absent: none.
+   */
+  readonly uncompared?: readonly BrokerId[] | undefined;
+  /** While offline: a high watermark that no log reaches among the replicas that have responded. Absent: none. */
+  readonly missingEnd?: Offset | undefined;
+  /** The leader of this epoch has missed a deletion of records, and advances its log start before it serves. */
+  readonly missedDeletion?: { readonly leaderEpoch: LeaderEpoch; readonly logStart: Offset } | undefined;
   /** `min.insync.replicas`, or the size of the target assignment when that is less. */
   readonly minIsr: number;
   /** `flush.messages=1` is in force, and every ISR member has synced its whole log. */
@@ -59,8 +69,8 @@ export interface PartitionRow {
   /** The replicas that have reported damage. Absent: none. */
   readonly damaged?: readonly DamagedReplica[] | undefined;
   /**
-   * The latest leader epoch in which committed records may have been lost: by an unclean election, by log comparison,
-   * or by a log conflict (docs/adr/0043). Absent: none, or all replicas have been in sync since.
+   * The latest leader epoch in which committed records may have been lost: by an unclean election, by a log comparison
+   * that was not clean, or by a log conflict (docs/adr/0043). Absent: none, or all replicas have been in sync since.
    */
   readonly lossyEpoch?: LeaderEpoch | undefined;
   /**

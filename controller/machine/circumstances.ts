@@ -2,6 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import { isTrue } from "#contract/config-text.ts";
 import { topicValue } from "#contract/config-values.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import { comparesLogs } from "./offline-partitions.ts";
 import type { Circumstances } from "./partition-election.ts";
 import { isAlive, isLeaving, type State, topicLayers } from "./state.ts";
 
@@ -13,8 +14,11 @@ export function circumstancesOf(state: State, topic: TopicRow, dead: ReadonlySet
     isLeaving: (broker) => isLeaving(state, broker),
     // Computed when asked: hardly any election gets that far.
     get isUncleanAllowed(): boolean {
-      isUncleanAllowed ??= isTrue(topicValue("unclean.leader.election.enable", topic.config, topicLayers(state)));
+      isUncleanAllowed ??= allowsUncleanElection(state, topic) && !comparesLogs(state);
       return isUncleanAllowed;
     },
   };
 }
+
+export const allowsUncleanElection = (state: State, topic: TopicRow): boolean =>
+  isTrue(topicValue("unclean.leader.election.enable", topic.config, topicLayers(state)));

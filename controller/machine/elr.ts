@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { isUncompared } from "#contract/election-wait.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 
@@ -30,7 +31,9 @@ export function settleMembership(row: PartitionRow, change: IsrChange): Membersh
   const notWhole = change.notWhole ?? NO_BROKERS;
   const gone = change.gone ?? NO_BROKERS;
   const isOut = (broker: BrokerId): boolean => notWhole.includes(broker) || gone.includes(broker);
-  const isr = row.replicas.filter((broker) => change.isr.includes(broker) && !isOut(broker));
+  const members = row.replicas.filter((broker) => change.isr.includes(broker) && !isOut(broker));
+  // An ISR needs a member that can lead. Otherwise its members wait in the ELR for log comparison.
+  const isr = members.every((broker) => isUncompared(row, broker)) ? NO_BROKERS : members;
   if (isr.length >= row.minIsr) return { isr, elr: NO_BROKERS, lost: NO_BROKERS };
   const wasEligible = (broker: BrokerId): boolean => row.isr.includes(broker) || row.elr.includes(broker);
   const elr = row.replicas.filter((broker) => wasEligible(broker) && !isr.includes(broker) && !isOut(broker));

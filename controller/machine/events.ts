@@ -7,6 +7,7 @@ import type { ConflictVerdict, ReportedConflict } from "#contract/log-conflict.t
 import type { DiskShortage } from "#contract/rows.ts";
 import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
 import type { CopiedHistory } from "./backup/restore-end.ts";
+import type { WaitReason } from "#contract/election-wait.ts";
 import type { Move } from "./decision.ts";
 
 type Admin<Kind extends AdminRequest["kind"]> = Extract<AdminRequest, { kind: Kind }>;
@@ -56,8 +57,8 @@ export type Event =
       readonly partitionEpoch: PartitionEpoch;
       readonly synced: boolean;
     }
-  /** `isTimedOut`: `unclean.recovery.timeout.ms` is over; the best of those present is taken. */
-  | { readonly kind: "logEndsReported"; readonly partition: PartitionEnds; readonly isTimedOut: boolean }
+  /** `expired`: the wait whose time limit has passed, so that the best of the reported logs leads. */
+  | { readonly kind: "logEndsReported"; readonly partition: PartitionEnds; readonly expired: WaitReason | null }
   | {
       readonly kind: "handOverAnswered";
       readonly broker: BrokerId;

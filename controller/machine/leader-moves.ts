@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { isUncompared } from "#contract/election-wait.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Move } from "./decision.ts";
@@ -12,9 +13,12 @@ const moveOf = (row: PartitionRow, target: BrokerId): Move => ({
   target,
 });
 
+export const canTakeOver = (state: State, row: PartitionRow, broker: BrokerId): boolean =>
+  broker !== row.leader && row.isr.includes(broker) && !isUncompared(row, broker) && isAvailable(state, broker);
+
 /** The in-sync replicas that can take over from the leader, in assignment order. */
 const successors = (state: State, row: PartitionRow): BrokerId[] =>
-  row.replicas.filter((replica) => replica !== row.leader && row.isr.includes(replica) && isAvailable(state, replica));
+  row.replicas.filter((replica) => canTakeOver(state, row, replica));
 
 export const hasDamagedLeader = (row: PartitionRow): boolean => isDamaged(row, row.leader);
 
@@ -46,8 +50,7 @@ export type PreferredStanding =
 export function preferredStanding(state: State, row: PartitionRow): PreferredStanding {
   const preferred = row.replicas[0]!;
   if (row.leader === preferred) return { kind: "leads" };
-  const isPossible =
-    hasLeader(row) && row.isr.includes(preferred) && isAvailable(state, preferred) && !isDamaged(row, preferred);
+  const isPossible = hasLeader(row) && canTakeOver(state, row, preferred) && !isDamaged(row, preferred);
   return isPossible ? { kind: "couldLead", move: moveOf(row, preferred) } : { kind: "notAvailable" };
 }
 

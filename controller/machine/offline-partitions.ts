@@ -1,5 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
-import { awaitedReplicas, hasFailed } from "#contract/partition-damage.ts";
+import { can, COMPARES_LOGS } from "#contract/abilities.ts";
+import { type ElectionWait, electionWaitOf } from "#contract/election-wait.ts";
+import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { hasLeader, isAlive, type State } from "./state.ts";
 
@@ -7,16 +9,13 @@ import { hasLeader, isAlive, type State } from "./state.ts";
 export const needsComparison = (row: PartitionRow): boolean =>
   !hasLeader(row) && row.isr.length === 0 && row.elr.length === 0;
 
-/**
- * The brokers that an offline partition waits for. While the ISR or ELR has members, one member is enough. Otherwise
- * all `awaitedReplicas` must return. A failed replica has returned when its broker has reopened it.
- */
-export function waitsFor(state: State, row: PartitionRow): BrokerId[] {
-  if (hasLeader(row)) return [];
-  const eligible = [...row.isr, ...row.elr];
-  if (eligible.length > 0) return eligible.filter((broker) => !isAlive(state, broker));
-  return awaitedReplicas(row).filter((broker) => !canReportEnd(state, row, broker));
-}
+/** Whether the election rules that need every broker are in effect (docs/adr/0043). */
+export const comparesLogs = (state: State): boolean =>
+  state.brokers.values().every((broker) => can(broker, COMPARES_LOGS));
+
+/** What an offline partition waits for. A failed replica has returned when its broker has reopened it. */
+export const waitOf = (state: State, row: PartitionRow): ElectionWait =>
+  electionWaitOf(row, { isPresent: (broker) => canReportEnd(state, row, broker), comparesLogs: comparesLogs(state) });
 
 export const canReportEnd = (state: State, row: PartitionRow, broker: BrokerId): boolean =>
   isAlive(state, broker) && !hasFailed(row, broker);

@@ -1,4 +1,5 @@
 import { type BrokerId, type LeaderEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
+import { isUncompared } from "#contract/election-wait.ts";
 import { compactRow, isSameList, NO_BROKERS } from "#contract/packed-partitions.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -10,7 +11,7 @@ export interface Circumstances {
   isAlive(broker: BrokerId): boolean;
   /** Whether the broker is shutting down. Such a broker is elected only when no other replica can lead. */
   isLeaving(broker: BrokerId): boolean;
-  /** `unclean.leader.election.enable` of the topic. */
+  /** The topic has `unclean.leader.election.enable`, and the cluster does not compare the live replicas first. */
   readonly isUncleanAllowed: boolean;
 }
 
@@ -18,7 +19,7 @@ export const nextLeaderEpoch = (row: PartitionRow): LeaderEpoch => leaderEpoch(r
 
 /** The changed row with its next partition epoch, or the same object when nothing differs. */
 export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "partitionEpoch">>): PartitionRow {
-  const next = tidied({ ...row, ...changed });
+  const next = tidied(withCurrentComparison({ ...row, ...changed }));
   const isSame =
     next.leader === row.leader &&
     next.leaderEpoch === row.leaderEpoch &&
@@ -26,6 +27,8 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     next.synced === row.synced &&
     next.damaged === row.damaged &&
     next.lossyEpoch === row.lossyEpoch &&
+    next.missingEnd === row.missingEnd &&
+    next.missedDeletion === row.missedDeletion &&
     next.awaitsStore === row.awaitsStore &&
     next.awaitsRestore === row.awaitsRestore &&
     isSameList(next.replicas, row.replicas) &&
@@ -35,8 +38,23 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     isSameList(next.isr, row.isr) &&
     isSameList(next.elr, row.elr) &&
     isSameList(next.lost, row.lost) &&
+    isSameList(next.uncompared ?? NO_BROKERS, row.uncompared ?? NO_BROKERS) &&
     isSameList(next.incomplete ?? NO_BROKERS, row.incomplete ?? NO_BROKERS);
   return isSame ? row : compactRow({ ...next, partitionEpoch: partitionEpoch(row.partitionEpoch + 1) });
+}
+
+/** Omits the fields of log comparison that do not apply to the row's leader and members. */
+function withCurrentComparison(row: PartitionRow): PartitionRow {
+  if (!("uncompared" in row || "missingEnd" in row || "missedDeletion" in row)) return row;
+  const { uncompared: _, missingEnd, missedDeletion, ...rest } = row;
+  const isEligible = (broker: BrokerId): boolean => row.isr.includes(broker) || row.elr.includes(broker);
+  const uncompared = row.replicas.filter((broker) => isEligible(broker) && isUncompared(row, broker));
+  return {
+    ...rest,
+    ...(uncompared.length === 0 ? {} : { uncompared }),
+    ...(missingEnd === undefined || row.leader !== NO_BROKER ? {} : { missingEnd }),
+    ...(missedDeletion?.leaderEpoch === row.leaderEpoch ? { missedDeletion } : {}),
+  };
 }
 
 /** Omits the empty optional fields, so that the rows of healthy partitions share one shape. */
@@ -61,17 +79,19 @@ function tidied(row: PartitionRow): PartitionRow {
  * Computes a partition's row from a new membership and the live brokers. The leader stays if it can. Otherwise the
  * first replica in assignment order that is alive and in the ISR leads. If the ISR is empty, an ELR member leads as the
  * only in-sync replica. If there is none and unclean elections are allowed, any live replica leads. Otherwise the
- * partition is offline. In each group, intact replicas are preferred to damaged ones.
+ * partition is offline. In each group, intact replicas are preferred to damaged ones. Members that are `uncompared`
+ * are skipped.
  *
  * @returns the row to commit; the same object when nothing changes.
  */
 export function elect(row: PartitionRow, membership: Membership, circumstances: Circumstances): PartitionRow {
   const { isr, elr, lost } = membership;
   if (isr.includes(row.leader) && circumstances.isAlive(row.leader)) return revised(row, { isr, elr, lost });
-  const fromIsr = firstAlive(row, isr, circumstances);
+  const mayLead = (broker: BrokerId): boolean => !isUncompared(row, broker);
+  const fromIsr = firstAlive(row, isr.filter(mayLead), circumstances);
   if (fromIsr !== null) return ledBy(row, fromIsr, membership);
   if (isr.length === 0) {
-    const fromElr = firstAlive(row, elr, circumstances);
+    const fromElr = firstAlive(row, elr.filter(mayLead), circumstances);
     if (fromElr !== null) {
       return ledBy(row, fromElr, settleMembership({ ...row, isr, elr, lost }, { isr: [fromElr] }));
     }

@@ -24,7 +24,7 @@ export function remainderOf(record: BrokerRecord, registration: Registration, ro
   const hasKnownStorage = record.storageId !== UNKNOWN_STORAGE;
   if (hasKnownStorage && registration.storageId !== record.storageId) return "gone";
   if (reportsDamage(registration, row)) return "notWhole";
-  if (registration.cleanStopOf === record.incarnation) return "whole";
+  if (hasStoppedCleanly(record, registration)) return "whole";
   if (registration.hasIoErrorMark || isOlderCopy(record, registration)) return "notWhole";
   return hasPageCache(record, registration) || row.synced ? "whole" : "notWhole";
 }
@@ -32,9 +32,13 @@ export function remainderOf(record: BrokerRecord, registration: Registration, ro
 /** Whether a restarted replica may lack records that the loss of its page cache does not explain. */
 export function hasDiskDamage(record: BrokerRecord, registration: Registration, row: PartitionRow): boolean {
   if (isOlderCopy(record, registration)) return true;
-  const isCleanStop = registration.cleanStopOf === record.incarnation;
-  return (isCleanStop || hasPageCache(record, registration)) && reportsDamage(registration, row);
+  return (
+    (hasStoppedCleanly(record, registration) || hasPageCache(record, registration)) && reportsDamage(registration, row)
+  );
 }
+
+export const hasStoppedCleanly = (record: BrokerRecord, { cleanStopOf }: Registration): boolean =>
+  cleanStopOf === record.incarnation;
 
 const reportsDamage = ({ damaged }: Registration, row: PartitionRow): boolean =>
   damaged.some(({ topicId, partition }) => topicId === row.topicId && partition === row.partition);

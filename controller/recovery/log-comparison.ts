@@ -4,9 +4,12 @@ import type { LogEnds, PartitionName, QueryLogEnds } from "#contract/control.ts"
 import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
+import { mayElect } from "../machine/decide/log-ends-reported.ts";
 import type { Event, PartitionEnds, ReplicaEnd } from "../machine/events.ts";
-import { canReportEnd, needsComparison, waitsFor } from "../machine/offline-partitions.ts";
-import { clusterConfigOf, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
+import { findingsOf } from "../machine/log-comparison/findings.ts";
+import { hasWaitExpired, type WaitLimits } from "../machine/log-comparison/wait-limits.ts";
+import { canReportEnd, needsComparison } from "../machine/offline-partitions.ts";
+import { clusterConfigOf, hasLeader, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
 import type { SessionHolder } from "../sessions/session.ts";
 
 const TICK_MS = 250;
@@ -18,7 +21,12 @@ const TICK_COMPARISONS_MAX = 5000;
 
 interface Comparison {
   readonly name: PartitionName;
-  readonly sinceMs: number;
+  /** Responses to earlier queries may describe a log that has changed since. */
+  readonly firstQuery: number;
+  /** Since when the partition has had no ELR, or a proven loss. */
+  lossSinceMs: number | null;
+  /** When each broker first reported its log. A restart does not reset it, so a crash loop cannot prolong a wait. */
+  readonly respondedAtMs: Map<BrokerId, number>;
   /** One entry for each broker that has responded. */
   ends: readonly ReplicaEnd[];
   /** When the brokers that had a session and had not responded were last queried. */
@@ -33,8 +41,8 @@ export interface ComparisonLinks {
 }
 
 /**
- * Finds a leader for partitions whose ISR and ELR are both empty. It queries every live replica for its log end, and
- * passes the results to the state machine once all required replicas have responded.
+ * Finds a leader for offline partitions. It queries every live replica for its log end, times the wait for the absent
+ * replicas, and passes the results to the state machine.
  */
 export class LogComparison {
   readonly #clock: Clock;
@@ -53,7 +61,7 @@ export class LogComparison {
   }
 
   start(): void {
-    for (const { row } of partitionsWhere(this.#links.state(), needsComparison)) this.#look(row);
+    for (const { row } of partitionsWhere(this.#links.state(), (one) => !hasLeader(one))) this.#look(row);
     this.#ticker = every(this.#clock, TICK_MS, () => this.#advance(this.#nextInTurn()));
   }
 
@@ -87,20 +95,24 @@ export class LogComparison {
   /** A broker has registered: it is queried immediately. */
   onRegistered(broker: BrokerId): void {
     if (this.#open.size === 0) return;
-    const open = partitionsWhere(this.#links.state(), (row) => row.replicas.includes(broker) && needsComparison(row));
+    const open = partitionsWhere(this.#links.state(), (row) => row.replicas.includes(broker) && !hasLeader(row));
     const partitions = open.map(({ row: { topicId, partition } }) => ({ topicId, partition }));
     if (partitions.length > 0) this.#ask(broker, partitions);
   }
 
   onLogEnds({ broker, epoch: brokerEpoch }: SessionHolder, message: LogEnds): void {
-    this.#askers.get(message.query)?.(message.ends[0]?.logEnd ?? null);
+    const [first] = message.ends;
+    this.#askers.get(message.query)?.(first === undefined || first.isUnreadable === true ? null : first.logEnd);
     const answered: Comparison[] = [];
-    for (const { topicId, partition, lastEpoch, logEnd, highWatermark, earlierEpochs } of message.ends) {
+    for (const { topicId, partition, ...tail } of message.ends) {
       const comparison = this.#open.get(partitionKey({ topicId, partition }));
       const row = partitionOf(this.#links.state(), { topicId, partition });
       if (comparison === undefined || row === null || hasFailed(row, broker)) continue;
+      if (message.query < comparison.firstQuery) continue;
+      const isFirst = tail.isUnreadable !== true && !comparison.respondedAtMs.has(broker);
+      if (isFirst) comparison.respondedAtMs.set(broker, this.#clock.monotonic());
       const others = comparison.ends.filter((end) => end.broker !== broker);
-      comparison.ends = others.concat({ broker, brokerEpoch, lastEpoch, logEnd, highWatermark, earlierEpochs });
+      comparison.ends = others.concat({ ...tail, broker, brokerEpoch });
       answered.push(comparison);
     }
     this.#advance(answered);
@@ -119,20 +131,29 @@ export class LogComparison {
 
   #look(row: PartitionRow): void {
     const key = partitionKey(row);
-    if (!needsComparison(row)) {
+    if (hasLeader(row)) {
       this.#open.delete(key);
       return;
     }
+    const lossSinceMs = needsComparison(row) || row.missingEnd !== undefined ? this.#clock.monotonic() : null;
     const open = this.#open.get(key);
     if (open !== undefined) {
       // A failed replica may reopen with a shorter log, and is then queried again.
       open.ends = open.ends.filter(({ broker }) => !hasFailed(row, broker));
       open.askedAtMs = null;
+      open.lossSinceMs = lossSinceMs === null ? null : (open.lossSinceMs ?? lossSinceMs);
       return;
     }
     const name: PartitionName = { topicId: row.topicId, partition: row.partition };
-    const sinceMs = this.#clock.monotonic();
-    this.#open.set(key, { name, sinceMs, ends: [], askedAtMs: null, isSubmitted: false });
+    this.#open.set(key, {
+      name,
+      firstQuery: this.#query + 1,
+      lossSinceMs,
+      respondedAtMs: new Map(),
+      ends: [],
+      askedAtMs: null,
+      isSubmitted: false,
+    });
   }
 
   #advance(comparisons: Iterable<Comparison>): void {
@@ -140,10 +161,10 @@ export class LogComparison {
     const state = this.#links.state();
     const nowMs = this.#clock.monotonic();
     const questions = new Map([...state.brokers.keys()].map((broker) => [broker, [] as PartitionName[]]));
-    const timeoutMs = clusterConfigOf(state).uncleanRecoveryTimeoutMs;
+    const limits = clusterConfigOf(state);
     for (const comparison of comparisons) {
       const row = partitionOf(state, comparison.name);
-      if (row === null || !needsComparison(row)) {
+      if (row === null || hasLeader(row)) {
         this.#open.delete(partitionKey(comparison.name));
         continue;
       }
@@ -152,18 +173,17 @@ export class LogComparison {
         comparison.askedAtMs = nowMs;
         for (const broker of missing) questions.get(broker)?.push(comparison.name);
       }
-      const isTimedOut = timeoutMs >= 0 && nowMs - comparison.sinceMs >= timeoutMs;
-      const isComplete = missing.length === 0 && waitsFor(state, row).length === 0;
-      if ((isComplete || isTimedOut) && comparison.ends.length > 0) this.#submit(comparison, isTimedOut);
+      this.#submitIfDue(comparison, row, limits);
     }
     for (const [broker, partitions] of questions) if (partitions.length > 0) this.#ask(broker, partitions);
   }
 
-  /** Live replicas whose current process has not responded yet. */
+  /** Live replicas whose current process has not reported its log yet. */
   #missing(state: State, row: PartitionRow, { ends }: Comparison): BrokerId[] {
     return row.replicas.filter((broker) => {
       if (!canReportEnd(state, row, broker)) return false;
-      return ends.find((end) => end.broker === broker)?.brokerEpoch !== state.brokers.get(broker)?.epoch;
+      const end = ends.find((one) => one.broker === broker && one.isUnreadable !== true);
+      return end?.brokerEpoch !== state.brokers.get(broker)?.epoch;
     });
   }
 
@@ -172,11 +192,19 @@ export class LogComparison {
     this.#links.send(broker, { type: "queryLogEnds", query: ++this.#query, partitions });
   }
 
-  #submit(comparison: Comparison, isTimedOut: boolean): void {
-    if (comparison.isSubmitted) return;
+  #submitIfDue(comparison: Comparison, row: PartitionRow, limits: WaitLimits): void {
+    if (comparison.isSubmitted || comparison.ends.length === 0) return;
+    const state = this.#links.state();
+    const findings = findingsOf(state, row, comparison.ends);
+    const ageMs = (sinceMs: number | null): number => (sinceMs === null ? -1 : this.#clock.monotonic() - sinceMs);
+    const responseMs = (broker: BrokerId): number => ageMs(comparison.respondedAtMs.get(broker) ?? null);
+    const isWaiting = findings.wait.brokers.length > 0 || !findings.isAnswered;
+    const isExpired =
+      isWaiting && hasWaitExpired(findings, { responseMs, lossMs: ageMs(comparison.lossSinceMs) }, limits);
+    if (findings.row === row && !mayElect(state, findings, { isExpired })) return;
     comparison.isSubmitted = true;
     const partition: PartitionEnds = { ...comparison.name, ends: comparison.ends };
-    this.#links.submit({ kind: "logEndsReported", partition, isTimedOut }, () => {
+    this.#links.submit({ kind: "logEndsReported", partition, expired: isExpired ? findings.wait.reason : null }, () => {
       comparison.isSubmitted = false;
     });
   }

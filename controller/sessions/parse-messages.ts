@@ -194,6 +194,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     partitionEpoch: whole(0),
     isr: list(object({ broker: whole(0), brokerEpoch: whole(-1) })),
     incomplete: optional(list(whole(0))),
+    compared: optional(list(whole(0))),
     attempt: whole(0),
   }),
   logEnds: object({
@@ -205,6 +206,9 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
         logEnd: whole(0),
         highWatermark: optional(whole(0)),
         earlierEpochs: optional(list(object({ epoch: whole(-1), endOffset: whole(0) }))),
+        missingEnd: optional(whole(0)),
+        logStart: optional(whole(0)),
+        isUnreadable: optional(flag),
       }),
     ),
   }),

@@ -43,7 +43,7 @@ export function commonCause(state: State, event: Event): Cause | null {
     case "handOverAnswered":
       return handOverCause(event);
     case "logEndsReported":
-      return because(event.isTimedOut ? "log-comparison-timeout" : "log-comparison");
+      return because(event.expired === null ? "log-comparison" : "log-comparison-timeout");
     case "conflictChecked":
       return because("log-conflict", event.conflict.follower);
     case "damageReported":

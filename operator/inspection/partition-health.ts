@@ -76,7 +76,7 @@ export function problemsOf(
   const lost = damaged.filter(hasNoIntactCopy);
   return {
     offline: tally(offline),
-    waitingFor: brokersIn(offline, (row) => view.waitsFor(row)),
+    waitingFor: brokersIn(offline, (row) => view.waitOf(row).brokers),
     awaitingStore: tally(rows.filter((row) => row.awaitsStore === true && !isOffline(row))),
     awaitingRestore: tally(rows.filter((row) => row.awaitsRestore === true)),
     underReplicated: tally(rows.filter(isUnderReplicated)),

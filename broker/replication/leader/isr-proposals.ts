@@ -1,5 +1,7 @@
 import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, type LeaderEpoch, type Offset } from "#base/ids.ts";
 import type { IsrProposal, IsrRefused } from "#contract/control.ts";
+import { isUncompared } from "#contract/election-wait.ts";
+import { COMPARISON_FEATURE } from "#contract/features.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { brokerEpochOf } from "../cluster-view.ts";
@@ -51,7 +53,7 @@ export class IsrProposals {
   /** No proposal is pending, every ISR member has every record, and no other replica follows. */
   get isSettled(): boolean {
     const { row, log } = this.#partition;
-    if (this.state.kind !== "committed" || row.adding.length > 0) return false;
+    if (this.state.kind !== "committed" || row.adding.length > 0 || this.#uncompared().length > 0) return false;
     return this.#leader.followers.every(({ progress }) =>
       row.isr.includes(progress.broker) ? hasAll(progress, log) : !progress.isAligned,
     );
@@ -117,10 +119,24 @@ export class IsrProposals {
       .filter((progress) => !isr.includes(progress.broker))
       .filter((progress) => this.#mayJoin(progress, highWatermark, this.#leader.epochStart))
       .map((progress) => progress.broker);
-    if (added.length === 0) return;
-    const proposal = this.#proposal([...isr, ...added]);
+    const compared = this.#uncompared().filter((broker) => this.#hasCommitted(this.#leader.progressOf(broker)!));
+    if (added.length + compared.length === 0) return;
+    const proposal = { ...this.#proposal([...isr, ...added]), ...(compared.length > 0 ? { compared } : {}) };
     this.state = { kind: "pendingExpand", ...base, added, proposal };
     this.#ports.controller.send(proposal);
+  }
+
+  /** The in-sync followers that cannot be elected until this leader has compared their logs. */
+  #uncompared(): readonly BrokerId[] {
+    const { row } = this.#partition;
+    if (row.uncompared === undefined || !this.#ports.controller.hasFeature(COMPARISON_FEATURE)) return NO_BROKERS;
+    return row.isr.filter((broker) => isUncompared(row, broker));
+  }
+
+  /** The follower's registered process has every record that may be committed. */
+  #hasCommitted({ broker, brokerEpoch, isAligned, logEnd }: FollowerProgress): boolean {
+    if (!isAligned || logEnd === null || brokerEpoch !== brokerEpochOf(this.#ports.cluster, broker)) return false;
+    return logEnd >= this.#partition.highWatermark && logEnd >= this.#leader.epochStart;
   }
 
   #proposal(isr: readonly BrokerId[]): IsrProposal {

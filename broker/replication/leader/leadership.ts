@@ -1,6 +1,7 @@
 import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
 import { NO_ITEMS } from "#base/empty.ts";
 import type { IsrRefused } from "#contract/control.ts";
+import { isUncompared } from "#contract/election-wait.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import { type Alignment, alignmentOf } from "./alignment.ts";
@@ -435,7 +436,8 @@ export class Leadership {
     follower.progress = after.progress;
     if (after.hasLostWrites) this.#reportLostWrites(broker, logEnd);
     this.advance();
-    if (progress.logEnd === null || !this.#proposals.state.isr.includes(broker)) this.#proposals.propose();
+    const isMember = this.#proposals.state.isr.includes(broker) && !isUncompared(this.#partition.row, broker);
+    if (progress.logEnd === null || !isMember) this.#proposals.propose();
     this.#partition.onProgress();
   }
 

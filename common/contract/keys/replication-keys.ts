@@ -29,6 +29,22 @@ export const replicationKeys: ConfigKeyDrafts = {
     update: "perBroker",
     doc: "Maximum bytes per second that one broker sends to all out-of-sync replicas.",
   },
+  "log.comparison.loss.timeout.ms": {
+    type: "long",
+    defaultValue: "300000",
+    least: -1,
+    doc:
+      "How long an election waits for replicas outside the last ISR if all last in-sync replicas may have lost " +
+      "records, as after a power loss. -1: no limit.",
+  },
+  "log.comparison.timeout.ms": {
+    type: "long",
+    defaultValue: "30000",
+    least: -1,
+    doc:
+      "How long an election waits for absent replicas if the candidates did not stop cleanly, but nothing indicates " +
+      "a loss. -1: no limit.",
+  },
   "replica.lag.time.max.ms": {
     type: "long",
     defaultValue: "30000",
@@ -40,7 +56,7 @@ export const replicationKeys: ConfigKeyDrafts = {
     defaultValue: "-1",
     least: -1,
     doc:
-      "How long a partition whose replicas all lost their page cache waits for the missing replicas before the " +
-      "best available replica is elected. -1: until all return or an administrator forces an election.",
+      "How long an election waits for absent replicas if the last in-sync replicas all lost their page cache, or a " +
+      "checkpoint proves a loss. -1: until they return or an administrator forces an election.",
   },
 };

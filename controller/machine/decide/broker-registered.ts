@@ -1,4 +1,5 @@
-import { type BrokerEpoch, brokerEpoch } from "#base/ids.ts";
+import { type BrokerEpoch, type BrokerId, brokerEpoch, NO_BROKER } from "#base/ids.ts";
+import { can, COMPARES_LOGS } from "#contract/abilities.ts";
 import { CONTRACT_VERSION, type Registration } from "#contract/control.ts";
 import { damageOf, INTACT } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -9,8 +10,15 @@ import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { isIncomplete, settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
+import { comparesLogs } from "../offline-partitions.ts";
 import { type Circumstances, elect, revised } from "../partition-election.ts";
-import { hasDiskDamage, leaderEpochAfterRestart, registrationCommits, remainderOf } from "../restart.ts";
+import {
+  hasDiskDamage,
+  hasStoppedCleanly,
+  leaderEpochAfterRestart,
+  registrationCommits,
+  remainderOf,
+} from "../restart.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
 import { recordedStore } from "../tiering/broker-store.ts";
 import { storeMismatch } from "../tiering/store-location.ts";
@@ -92,11 +100,16 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
 
 function consequencesOf(state: State, known: BrokerRecord, registration: Registration): Change[] {
   const changes: Change[] = [];
+  const isAble = can(registration, COMPARES_LOGS);
+  const mustCompare = isAble && comparesLogs(state) && !hasStoppedCleanly(known, registration);
   for (const { topic, row } of partitionsWhere(state, ({ replicas }) => replicas.includes(known.id))) {
     const damaged = damageAfterRestart(row, known, registration);
-    const base = damaged === row.damaged ? row : { ...row, damaged };
-    const next = rowAfterRestart({ row: base, known, registration }, circumstancesOf(state, topic));
-    if (next !== row) changes.push({ kind: "partition", row: revised(row, { ...next, damaged }) });
+    let base = damaged === row.damaged ? row : { ...row, damaged };
+    // After a rollback this broker may lead, and would never report a comparison.
+    if (!isAble && row.uncompared !== undefined) base = { ...base, uncompared: undefined };
+    const next = rowAfterRestart({ row: base, known, registration, mustCompare }, circumstancesOf(state, topic));
+    if (next !== row)
+      changes.push({ kind: "partition", row: revised(row, { ...next, damaged, uncompared: next.uncompared }) });
   }
   return changes;
 }
@@ -117,8 +130,15 @@ function damageAfterRestart(
   return withDamage(row, known.id, ranges);
 }
 
+interface Restart {
+  readonly row: PartitionRow;
+  readonly known: BrokerRecord;
+  readonly registration: Registration;
+  readonly mustCompare: boolean;
+}
+
 function rowAfterRestart(
-  { row, known, registration }: { row: PartitionRow; known: BrokerRecord; registration: Registration },
+  { row, known, registration, mustCompare }: Restart,
   circumstances: Circumstances,
 ): PartitionRow {
   const broker = known.id;
@@ -126,6 +146,7 @@ function rowAfterRestart(
   if (!isConcerned) return row;
   const remainder = remainderOf(known, registration, row);
   if (remainder === "whole") {
+    if (mustCompare && row.replicas.length > 1) return rowAfterCrash(row, broker, circumstances);
     if (row.leader !== broker) return row;
     return revised(row, { leaderEpoch: leaderEpochAfterRestart(row) });
   }
@@ -133,4 +154,13 @@ function rowAfterRestart(
   const next = elect(row, settleMembership(row, { isr: row.isr, ...out }), circumstances);
   if (!hasDiskDamage(known, registration, row) || isIncomplete(row, broker)) return next;
   return { ...next, incomplete: withIncomplete(row, [broker]) };
+}
+
+/** The replica stays in the ISR or ELR, but leads only after its log was compared. */
+function rowAfterCrash(row: PartitionRow, broker: BrokerId, circumstances: Circumstances): PartitionRow {
+  const uncompared = [...(row.uncompared ?? []), broker];
+  if (row.leader !== broker) return revised(row, { uncompared });
+  const deposed = { ...row, uncompared, leader: NO_BROKER };
+  const next = elect(deposed, settleMembership(deposed, { isr: row.isr }), circumstances);
+  return { ...next, leaderEpoch: leaderEpochAfterRestart(row) };
 }

@@ -52,6 +52,6 @@ function afterResignation(state: State, row: PartitionRow, { broker, conflict, f
   // This also happens without damage, so the partition waits for no broker that is down. The follower cannot commit
   // before the others in its ISR have compared their logs.
   const isr = [follower, ...uncompared.filter((id) => isAlive(state, id))];
-  const membership = settleMembership(row, { isr, notWhole });
+  const membership = settleMembership({ ...row, leader: follower }, { isr, notWhole });
   return revised(row, { leader: follower, leaderEpoch, synced: false, ...membership, ...lacking });
 }

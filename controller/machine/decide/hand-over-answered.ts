@@ -1,9 +1,10 @@
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
+import { canTakeOver } from "../leader-moves.ts";
 import { minInsyncReplicasOf } from "../min-isr.ts";
 import { nextLeaderEpoch, revised } from "../partition-election.ts";
 import { completed } from "../reassignment.ts";
-import { isAvailable, partitionOf, type State } from "../state.ts";
+import { partitionOf, type State } from "../state.ts";
 
 /**
  * The old leader has stopped appending, and the new one has its whole log. The leadership moves, unless something else
@@ -17,9 +18,7 @@ export function decideHandOverAnswered(state: State, event: Extract<Event, { kin
     topic !== undefined &&
     row.leader === event.broker &&
     row.leaderEpoch === event.leaderEpoch &&
-    row.leader !== event.target &&
-    row.isr.includes(event.target) &&
-    isAvailable(state, event.target);
+    canTakeOver(state, row, event.target);
   if (!isPossible) return decided([], { kind: "moved", isMoved: false });
   const led = { ...row, leader: event.target, leaderEpoch: nextLeaderEpoch(row) };
   // This may have been the last step of a reassignment.

@@ -30,9 +30,14 @@ export function decideIsrProposed(state: State, event: Extract<Event, { kind: "i
   // Once all replicas are in sync, none has records that the lossy election discarded.
   const isComplete = row.lossyEpoch !== undefined && row.replicas.every((replica) => isr.includes(replica));
   const notWhole = (proposal.incomplete ?? []).filter((member) => !isr.includes(member));
+  // The leader has also compared the log of each replica that it adds.
+  const uncompared = row.uncompared?.filter((id) =>
+    row.isr.includes(id) ? proposal.compared?.includes(id) !== true : !isr.includes(id),
+  );
   const settled = {
     ...row,
     ...settleMembership(row, { isr, notWhole }),
+    ...(uncompared === undefined ? {} : { uncompared }),
     ...(notWhole.length > 0 ? { incomplete: withIncomplete(row, notWhole) } : {}),
     ...(isComplete ? { lossyEpoch: undefined } : {}),
   };

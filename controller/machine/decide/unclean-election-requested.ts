@@ -6,11 +6,12 @@ import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event, ReplicaEnd } from "../events.ts";
+import { electBestLog } from "../log-comparison/election.ts";
+import { findingsOf } from "../log-comparison/findings.ts";
 import { canReportEnd } from "../offline-partitions.ts";
-import { elect, ledAlone } from "../partition-election.ts";
+import { elect, ledAlone, revised } from "../partition-election.ts";
 import { originalOf } from "../reassignment.ts";
 import { allPartitions, hasLeader, type State, topicByName } from "../state.ts";
-import { currentEnds, greatestEnd } from "./log-ends-reported.ts";
 
 type Answered = Extract<AdminResponse, { kind: "electLeaders" }>["partitions"][number];
 
@@ -74,9 +75,9 @@ function electUnclean(
   const circumstances = circumstancesOf(state, topic);
   const clean = elect(row, row, { ...circumstances, isUncleanAllowed: false });
   if (hasLeader(clean)) return clean;
-  const best = greatestEnd(row, currentEnds(state, row, ends.get(nameOf(row)) ?? []));
-  if (best !== null) return ledAlone(row, best.broker);
+  const findings = findingsOf(state, row, ends.get(nameOf(row)) ?? []);
+  if (findings.ends.length > 0) return revised(row, electBestLog(state, findings));
   // Replicas that are only being added come last, because they may be empty.
-  const any = [...originalOf(row), ...row.adding].find((broker) => canReportEnd(state, row, broker));
+  const any = [...row.elr, ...originalOf(row), ...row.adding].find((broker) => canReportEnd(state, row, broker));
   return any === undefined ? kafkaErrors.ELIGIBLE_LEADERS_NOT_AVAILABLE : ledAlone(row, any);
 }

@@ -12,7 +12,9 @@ import {
   topicId,
 } from "#base/ids.ts";
 import { describeRanges } from "#base/offset-ranges.ts";
+import { COMPARES_LOGS } from "#contract/abilities.ts";
 import type { AdminRequest, PartitionName, Registration } from "#contract/control.ts";
+import type { WaitReason } from "#contract/election-wait.ts";
 import type { ConflictVerdict } from "#contract/log-conflict.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { apply } from "../apply.ts";
@@ -22,7 +24,7 @@ import type { EventResult } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { checkInvariants } from "../invariants.ts";
 import { movesFromDamaged, preferredStanding } from "../leader-moves.ts";
-import { waitsFor } from "../offline-partitions.ts";
+import { comparesLogs, waitOf } from "../offline-partitions.ts";
 import { allPartitions, EMPTY_STORED_STATE, partitionOf, type State, stateOf, topicByName } from "../state.ts";
 import { registrationOf } from "./registration.ts";
 
@@ -133,12 +135,14 @@ export class Scenario {
 
   #row(topic: TopicRow, row: PartitionRow): string {
     const leader = row.leader < 0 ? "none" : `${row.leader}`;
-    const waiting = row.leader < 0 ? ` waits ${shown(waitsFor(this.#state, row))}` : "";
+    const { brokers, reason } = waitOf(this.#state, row);
+    const why = comparesLogs(this.#state) && brokers.length > 0 ? ` (${reason})` : "";
+    const waiting = row.leader < 0 ? ` waits ${shown(brokers)}${why}` : "";
     return (
       `${topic.name}-${row.partition} leader ${leader} epoch ${row.leaderEpoch}.${row.partitionEpoch} ` +
       `isr ${shown(row.isr)} elr ${shown(row.elr)} lost ${shown(row.lost)} min ${row.minIsr}` +
       `${row.incomplete === undefined ? "" : ` incomplete ${shown(row.incomplete)}`}` +
-      `${row.synced ? " synced" : ""}${waiting}${moving(row)}${faults(row)}`
+      `${row.synced ? " synced" : ""}${waiting}${moving(row)}${compared(row)}${faults(row)}`
     );
   }
 
@@ -351,6 +355,7 @@ export class Scenario {
       rack: words.value("rack") ?? null,
       bootId: `boot-${words.value("boot") ?? "1"}`,
       cleanStopOf: words.value("clean") === undefined ? null : (`${id}${words.value("clean")}` as Incarnation),
+      ...(words.has("compares") ? { abilities: [COMPARES_LOGS] } : {}),
       hasIoErrorMark: words.has("ioerror"),
       damaged: damaged === undefined ? [] : [this.#find(damaged)],
     });
@@ -374,25 +379,35 @@ export class Scenario {
         leaderEpoch: leaderEpoch(Number(words.value("epoch") ?? row.leaderEpoch)),
         partitionEpoch: partitionEpoch(Number(words.value("rev") ?? row.partitionEpoch)),
         isr,
+        compared: list(words.value("compared") ?? ""),
         attempt: 1,
       },
     };
   }
 
-  /** `ends t-0 1=3:100`: broker 1 has a last epoch of 3 and a log end of 100. */
+  /**
+   * `ends t-0 1=3:100:120:7 PossibleLoss`: broker 1 has a last epoch of 3 and a log end of 100, and optionally a
+   * checkpointed high watermark of 120 and a log start of 7. The optional last word is the wait that has expired.
+   */
   #ends(words: Words): Event {
     const name: PartitionName = this.#find(words.at(0));
     const ends = words.others().map(([broker, end]) => {
-      const [epoch, logEnd] = split(end, ":");
+      const [epoch, logEnd, missingEnd = 0, logStart = 0] = end.split(":");
       const id = brokerId(Number(broker));
       return {
         broker: id,
         brokerEpoch: this.#state.brokers.get(id)!.epoch,
         lastEpoch: leaderEpoch(Number(epoch)),
         logEnd: offset(Number(logEnd)),
+        missingEnd: offset(Number(missingEnd)),
+        logStart: offset(Number(logStart)),
       };
     });
-    return { kind: "logEndsReported", partition: { ...name, ends }, isTimedOut: words.has("timedOut") };
+    return {
+      kind: "logEndsReported",
+      partition: { ...name, ends },
+      expired: (words.plain[1] ?? null) as WaitReason | null,
+    };
   }
 
   #find(word: string): PartitionRow {
@@ -443,6 +458,11 @@ const rangesOf = (text: string | undefined) =>
     const [first, last] = split(range, "-");
     return { from: offset(Number(first)), to: offset(Number(last) + 1) };
   });
+
+const compared = ({ uncompared, missingEnd, missedDeletion }: PartitionRow): string =>
+  (uncompared === undefined ? "" : ` uncompared ${shown(uncompared)}`) +
+  (missingEnd === undefined ? "" : ` missing below ${missingEnd}`) +
+  (missedDeletion === undefined ? "" : ` starts at ${missedDeletion.logStart}`);
 
 function faults({ damaged = [], lossyEpoch }: PartitionRow): string {
   const entries = damaged.map(({ broker, ranges, failure }) =>

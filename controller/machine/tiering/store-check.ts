@@ -25,7 +25,8 @@ function isElectedFromOutside(state: State, row: PartitionRow): boolean {
   if (before === null) return false;
   // A member that has lost its page cache may leave the ISR and be elected uncleanly in one commit.
   const isLossy = row.lossyEpoch !== undefined && row.lossyEpoch > before.leaderEpoch;
-  return isLossy || (!before.isr.includes(row.leader) && !before.elr.includes(row.leader));
+  // The winner of a clean log comparison has every record of an ELR member.
+  return isLossy || (hasLeader(before) && !before.isr.includes(row.leader) && !before.elr.includes(row.leader));
 }
 
 /**

@@ -124,7 +124,10 @@ export function viewWith(
     topicNamed: (name) => topics.find((row) => row.name === name) ?? null,
     partitionsOf: (id) => partitions.filter((row) => row.topicId === id),
     defaultPartitionCount: () => 1,
-    waitsFor: (row) => partitions.find((one) => one === row)?.waitingFor ?? [],
+    waitOf: (row) => {
+      const { waitingFor = [], waitReason = "EligibleReplicaDown" } = partitions.find((one) => one === row) ?? {};
+      return { brokers: waitingFor, reason: waitReason };
+    },
     reassignments: () => reassignments,
     security,
     quotas,

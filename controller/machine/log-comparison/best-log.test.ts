@@ -3,7 +3,7 @@ import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { rowWith } from "../testing/rows.ts";
-import { greatestEnd } from "./log-ends-reported.ts";
+import { greatestEnd } from "./best-log.ts";
 
 const ids = (...brokers: number[]): BrokerId[] => brokers as BrokerId[];
 const end = (broker: number, lastEpoch: number, logEnd: number) => ({

@@ -1,0 +1,58 @@
+import type { BrokerId } from "../base/ids.ts";
+import type { PartitionRow } from "./rows.ts";
+
+/* Which replicas an offline partition waits for, and why (docs/adr/0043). */
+
+/**
+ * - `EligibleReplicaDown`: every replica that has all committed records is absent. One of them is enough.
+ * - `UncleanShutdown`: a candidate has crashed, but nothing indicates a loss.
+ * - `PossibleLoss`: all candidates may have lost records, and a last in-sync replica is absent.
+ * - `OutOfSyncReplicaDown`: the last in-sync replicas may have lost records that an earlier member has synced.
+ * - `ProvenLoss`: a high watermark shows that all candidates lack committed records.
+ */
+export type WaitReason =
+  | "EligibleReplicaDown"
+  | "UncleanShutdown"
+  | "PossibleLoss"
+  | "OutOfSyncReplicaDown"
+  | "ProvenLoss";
+
+export interface ElectionWait {
+  readonly reason: WaitReason;
+  /** Empty if no awaited replica is absent. */
+  readonly brokers: readonly BrokerId[];
+}
+
+export interface Attendance {
+  isPresent(broker: BrokerId): boolean;
+  /** Every broker has the ability `COMPARES_LOGS`. */
+  readonly comparesLogs: boolean;
+}
+
+/** A controller without `COMPARISON_FEATURE` may have elected a replica that is still listed. */
+export const isUncompared = (row: PartitionRow, broker: BrokerId): boolean =>
+  broker !== row.leader && row.uncompared?.includes(broker) === true;
+
+/**
+ * The replicas that a partition without ISR and ELR cannot do without: the last members. If each of them has an empty
+ * or damaged disk, it needs all replicas: one that left the ISR earlier may have the only copy of older records.
+ */
+export const awaitedReplicas = ({ replicas, lost, incomplete = [] }: PartitionRow): readonly BrokerId[] =>
+  lost.every((broker) => incomplete.includes(broker)) ? replicas : lost;
+
+/** @param row  has no leader. */
+export function electionWaitOf(row: PartitionRow, attendance: Attendance): ElectionWait {
+  const wait = (reason: WaitReason, awaited: readonly BrokerId[]): ElectionWait => ({
+    reason,
+    brokers: awaited.filter((broker) => !attendance.isPresent(broker)),
+  });
+  const eligible = [...row.isr, ...row.elr];
+  if (eligible.some((broker) => attendance.isPresent(broker))) {
+    // A member that may have lost records cannot confirm the candidate's log end.
+    return wait("UncleanShutdown", row.lost.length > 0 ? row.replicas : eligible);
+  }
+  if (eligible.length > 0) return wait(row.missingEnd === undefined ? "EligibleReplicaDown" : "ProvenLoss", eligible);
+  if (row.missingEnd !== undefined) return wait("ProvenLoss", row.replicas);
+  const members = wait("PossibleLoss", awaitedReplicas(row));
+  return members.brokers.length > 0 || !attendance.comparesLogs ? members : wait("OutOfSyncReplicaDown", row.replicas);
+}

@@ -1,0 +1,64 @@
+import { assert } from "#base/assert.ts";
+import { type BrokerId, FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { settleMembership } from "../elr.ts";
+import type { ReplicaEnd } from "../events.ts";
+import { ledAlone, nextLeaderEpoch } from "../partition-election.ts";
+import { isLeaving, type State } from "../state.ts";
+import { greatestEnd, isCurrent, isLastIsrKnown, isLastMember } from "./best-log.ts";
+import type { Findings } from "./findings.ts";
+import { compareEnds } from "./log-order.ts";
+
+/**
+ * Elects the best of the logs that were reported. The election is clean if one of them belongs to an ELR member, and no
+ * awaited replica is absent. Otherwise it sets `lossyEpoch`.
+ */
+export function electBestLog(state: State, findings: Findings): PartitionRow {
+  const { row, ends, wait } = findings;
+  const best = greatestEnd(row, ends);
+  assert(best !== null, "an election by log comparison has a candidate");
+  const equal = ends.filter((end) => compareEnds(end, best) === 0).map(({ broker }) => broker);
+  const winner = { leader: best.broker, equal };
+  const next = wait.reason === "UncleanShutdown" ? afterCrash(state, findings, winner) : afterLoss(findings, winner);
+  const logStart = lowerOffset(deletedEndOf(findings), best.logEnd);
+  if (logStart <= (best.logStart ?? FIRST_OFFSET)) return next;
+  return { ...next, missedDeletion: { leaderEpoch: next.leaderEpoch, logStart } };
+}
+
+interface Winner {
+  readonly leader: BrokerId;
+  /** The replicas that have the leader's log, including the leader. */
+  readonly equal: readonly BrokerId[];
+}
+
+/** An absent member stays eligible until the ISR reaches minIsr, because nothing is committed without it until then. */
+function afterCrash(state: State, { row, wait }: Findings, { leader, equal }: Winner): PartitionRow {
+  const leaderEpoch = nextLeaderEpoch(row);
+  const isClean = wait.brokers.length === 0;
+  // A leader that has yet to consult the object store may extend its log.
+  const isFinal = isClean && row.awaitsStore !== true && row.awaitsRestore !== true;
+  const inSync = isFinal ? equal.filter((broker) => row.elr.includes(broker) && !isLeaving(state, broker)) : [];
+  const uncompared = (row.uncompared ?? []).filter((broker) => !equal.includes(broker));
+  const led = { ...row, leader, leaderEpoch, uncompared, synced: row.synced && row.elr.includes(leader) };
+  const membership = settleMembership(led, { isr: [leader, ...inSync] });
+  return { ...led, ...membership, ...(isClean ? {} : { lossyEpoch: leaderEpoch }) };
+}
+
+/**
+ * The new leader's disk may fail too. Until minIsr is reached, an equal log has every committed record, and the next
+ * comparison needs the other members again.
+ */
+function afterLoss({ row, ends }: Findings, { leader, equal }: Winner): PartitionRow {
+  const led = ledAlone(row, leader);
+  if (row.minIsr === 1) return led;
+  const others = row.lost.filter((id) => id !== leader && ends.some(({ broker }) => broker === id));
+  const elr = others.filter((broker) => equal.includes(broker));
+  const lost = isLastIsrKnown(row) ? others.filter((broker) => !elr.includes(broker)) : [];
+  return { ...led, elr, lost, incomplete: row.incomplete, uncompared: undefined };
+}
+
+/** Another replica's log start may date from before a lossy election, which has reused the offsets. */
+function deletedEndOf({ row, ends }: Findings): Offset {
+  const isWitness = (end: ReplicaEnd): boolean => isLastMember(row, end.broker) && isCurrent(row, end);
+  return ends.filter(isWitness).reduce((highest, end) => higherOffset(highest, end.logStart ?? highest), FIRST_OFFSET);
+}

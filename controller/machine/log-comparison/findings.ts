@@ -1,0 +1,56 @@
+import { type BrokerId, FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
+import { type ElectionWait, electionWaitOf, isUncompared } from "#contract/election-wait.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { settleMembership, withIncomplete } from "../elr.ts";
+import type { ReplicaEnd } from "../events.ts";
+import { canReportEnd, comparesLogs } from "../offline-partitions.ts";
+import { revised } from "../partition-election.ts";
+import type { State } from "../state.ts";
+import { greatestEnd, isCurrent, isLastMember } from "./best-log.ts";
+
+/** What the responses to a log comparison show so far. */
+export interface Findings {
+  /** The partition's row with the losses that the responses prove; the same object if they prove nothing new. */
+  readonly row: PartitionRow;
+  /** The readable logs of the registered processes. */
+  readonly ends: readonly ReplicaEnd[];
+  readonly wait: ElectionWait;
+  /** Every live replica has responded. */
+  readonly isAnswered: boolean;
+}
+
+/** @param offline  has no leader. */
+export function findingsOf(state: State, offline: PartitionRow, reported: readonly ReplicaEnd[]): Findings {
+  const live = offline.replicas.filter((broker) => canReportEnd(state, offline, broker));
+  const responses = reported.filter(
+    ({ broker, brokerEpoch }) => live.includes(broker) && state.brokers.get(broker)?.epoch === brokerEpoch,
+  );
+  const ends = responses.filter(({ isUnreadable }) => isUnreadable !== true);
+  const isPresent = (id: BrokerId): boolean => ends.some(({ broker }) => broker === id);
+  const attendance = { isPresent, comparesLogs: comparesLogs(state) };
+  // The members of a partition that is being restored start with empty logs.
+  const row = attendance.comparesLogs && offline.awaitsRestore !== true ? withProvenLosses(offline, ends) : offline;
+  return { row, ends, wait: electionWaitOf(row, attendance), isAnswered: responses.length === live.length };
+}
+
+/** Moves ELR members whose logs end below a high watermark to `lost`, and records a loss that all logs share. */
+function withProvenLosses(row: PartitionRow, ends: readonly ReplicaEnd[]): PartitionRow {
+  if (ends.length === 0) return row;
+  const committedEnd = ends.map((end) => committedEndOf(row, end)).reduce(higherOffset, row.missingEnd ?? FIRST_OFFSET);
+  const short = ends.filter(({ logEnd }) => logEnd < committedEnd).map(({ broker }) => broker);
+  const notWhole = short.filter((broker) => isUncompared(row, broker));
+  const membership = settleMembership(row, { isr: row.isr, notWhole });
+  // While the ELR is merely absent, the other replicas are not candidates, and their losses change nothing.
+  const hasCandidates = row.elr.length === 0 || notWhole.length > 0 || row.missingEnd !== undefined;
+  const best = greatestEnd(row, ends)!;
+  const missingEnd = hasCandidates && best.logEnd < committedEnd ? committedEnd : undefined;
+  return revised(row, { ...membership, incomplete: withIncomplete(row, notWhole), missingEnd });
+}
+
+/** The offset below which this replica knows that records were committed, and have not been discarded since. */
+function committedEndOf(row: PartitionRow, end: ReplicaEnd): Offset {
+  const { broker, highWatermark = FIRST_OFFSET, missingEnd = FIRST_OFFSET } = end;
+  if (isCurrent(row, end)) return higherOffset(highWatermark, missingEnd);
+  // A member may have lost the very records that would show its high watermark to be current.
+  return isLastMember(row, broker) ? missingEnd : FIRST_OFFSET;
+}

@@ -1,0 +1,35 @@
+import type { BrokerId } from "#base/ids.ts";
+import type { BrokerConfig } from "#contract/config-values.ts";
+import type { Findings } from "./findings.ts";
+
+export type WaitLimits = Pick<
+  BrokerConfig,
+  "logComparisonTimeoutMs" | "logComparisonLossTimeoutMs" | "uncleanRecoveryTimeoutMs"
+>;
+
+export interface WaitAges {
+  /** Since the broker first reported its log; −1 if it has not. */
+  responseMs(broker: BrokerId): number;
+  /** Since the partition has had no ELR, or a proven loss; −1 while it has neither. */
+  readonly lossMs: number;
+}
+
+const isOver = ({ ageMs, limitMs }: { ageMs: number; limitMs: number }): boolean => limitMs >= 0 && ageMs >= limitMs;
+
+/** Whether a setting ends the wait for the absent replicas. */
+export function hasWaitExpired({ row, wait }: Findings, ages: WaitAges, limits: WaitLimits): boolean {
+  const oldestMs = (candidates: readonly BrokerId[]): number =>
+    Math.max(...candidates.map((id) => ages.responseMs(id)));
+  const isRecoveryOver = isOver({ ageMs: ages.lossMs, limitMs: limits.uncleanRecoveryTimeoutMs });
+  switch (wait.reason) {
+    case "EligibleReplicaDown":
+      return false;
+    case "UncleanShutdown":
+      return isOver({ ageMs: oldestMs(row.elr), limitMs: limits.logComparisonTimeoutMs });
+    case "OutOfSyncReplicaDown":
+      return isRecoveryOver || isOver({ ageMs: oldestMs(row.lost), limitMs: limits.logComparisonLossTimeoutMs });
+    case "PossibleLoss":
+    case "ProvenLoss":
+      return isRecoveryOver;
+  }
+}

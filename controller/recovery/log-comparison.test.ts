@@ -1,0 +1,87 @@
+import { expect, test } from "@jest/globals";
+import type { Incarnation } from "#base/ids.ts";
+import { ABILITIES } from "#contract/abilities.ts";
+import { FakeBroker, TestCluster } from "../testing/cluster.ts";
+
+const LIMITS = { "log.comparison.timeout.ms": "3000", "log.comparison.loss.timeout.ms": "6000" };
+
+/** Broker 3 has left the ISR, and then brokers 1 and 2 have crashed. */
+async function afterOutage(config = {}): Promise<TestCluster> {
+  const cluster = new TestCluster({ config: { ...LIMITS, ...config } });
+  await cluster.start(0);
+  for (const id of [1, 2, 3]) await cluster.join(new FakeBroker(id, { abilities: ABILITIES }));
+  await cluster.createTopic("t", [[1, 2, 3]], { "min.insync.replicas": "2" });
+  for (const id of [3, 2, 1]) {
+    cluster.broker(id).die();
+    await cluster.pass(7000);
+  }
+  expect(cluster.row()).toMatchObject({ leader: -1, elr: [1, 2] });
+  return cluster;
+}
+
+/** Starts a new process, which reports `tail` for its log. */
+async function restart(cluster: TestCluster, id: number, { bootId = "boot-1", ...tail }: Record<string, unknown>) {
+  const incarnation = `${id}-${cluster.brokers.length}` as Incarnation;
+  const broker = await cluster.join(new FakeBroker(id, { abilities: ABILITIES, incarnation, bootId: String(bootId) }));
+  const { query, partitions } = broker.received.findLast((message) => message.type === "queryLogEnds")!;
+  broker.say({ type: "logEnds", query, ends: [{ ...partitions[0], lastEpoch: 0, logEnd: 10, ...tail }] });
+  await cluster.pass(50);
+}
+
+const waitOf = (cluster: TestCluster) => {
+  const { waitingFor, waitReason } = cluster.controller.status().partitions[0]!;
+  return [waitReason, waitingFor];
+};
+
+test("the election is clean once all last in-sync replicas have responded", async () => {
+  const cluster = await afterOutage();
+  await restart(cluster, 1, {});
+  await restart(cluster, 2, { logEnd: 20 });
+  expect([cluster.row().leader, cluster.controller.status().uncleanElections]).toEqual([2, 0]);
+});
+
+test("the wait starts with the first candidate's response, and a crash loop does not prolong it", async () => {
+  const cluster = await afterOutage();
+  await restart(cluster, 3, {});
+  await cluster.pass(7000);
+  await restart(cluster, 1, {});
+  await cluster.pass(2000);
+  cluster.broker(1).die();
+  await restart(cluster, 1, {});
+  expect(waitOf(cluster)).toEqual(["UncleanShutdown", [2]]);
+  await cluster.pass(1500);
+  expect([cluster.row().leader, cluster.controller.status().uncleanElections]).toEqual([1, 1]);
+});
+
+test("a timeout of -1 never expires, and a log that cannot be opened counts as absent", async () => {
+  const cluster = await afterOutage({ "log.comparison.timeout.ms": "-1" });
+  await restart(cluster, 1, {});
+  await restart(cluster, 2, { isUnreadable: true, logEnd: 0 });
+  await cluster.pass(10_000);
+  expect(cluster.row().leader).toBe(-1);
+});
+
+test("after a power loss, a replica outside the last ISR is awaited for the longer timeout", async () => {
+  const cluster = await afterOutage();
+  for (const id of [1, 2]) await restart(cluster, id, { bootId: "boot-2" });
+  await cluster.pass(5000);
+  expect(waitOf(cluster)).toEqual(["OutOfSyncReplicaDown", [3]]);
+  await cluster.pass(1500);
+  expect([cluster.row().leader, cluster.controller.status().uncleanElections]).toEqual([1, 1]);
+});
+
+test("a proven loss is awaited until unclean.recovery.timeout.ms", async () => {
+  const cluster = await afterOutage({ "unclean.recovery.timeout.ms": "9000" });
+  for (const id of [1, 2]) await restart(cluster, id, { bootId: "boot-2", missingEnd: 100 });
+  await cluster.pass(8000);
+  expect(waitOf(cluster)).toEqual(["ProvenLoss", [3]]);
+  await cluster.pass(1500);
+  expect(cluster.row().leader).toBe(1);
+});
+
+test("no timeout ends the wait for the only replica that is still eligible", async () => {
+  const cluster = await afterOutage({ "unclean.recovery.timeout.ms": "0" });
+  await restart(cluster, 1, { bootId: "boot-2", missingEnd: 100 });
+  await cluster.pass(10_000);
+  expect(waitOf(cluster)).toEqual(["EligibleReplicaDown", [2]]);
+});
