@@ -1,6 +1,8 @@
 import { TidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import { partitionDamageOf } from "#contract/partition-damage.ts";
+import { describeWait, END_WAIT_ADVICE, endWaitArguments, mergedWaits } from "#contract/wait-advice.ts";
 import { backupLines, restoreLines } from "./backup/status-report.ts";
 import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
 import { topicHealth } from "../client/admin/topic-health.ts";
@@ -97,7 +99,7 @@ function report(
   if (troubled.length > 0) {
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
-  lines.push(...tieringLines(answer.tiering, { data }));
+  lines.push(...waitLines(answer, data), ...tieringLines(answer.tiering, { data }));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
   lines.push(...damageLines(damaged, { data, isDataNamed: true }));
   return `${lines.map(printable).join("\n")}\n`;
@@ -151,4 +153,15 @@ function troubledRows(answer: ControllerStatus): string[][] {
       idCell(row.replicas),
       awaitedBy(row) ?? idCell(row.waitingFor ?? []),
     ]);
+}
+
+function waitLines({ partitions }: ControllerStatus, data: string): string[] {
+  const waits = mergedWaits(
+    partitions.flatMap(({ waitReason: reason, waitingFor: brokers = [] }) =>
+      reason === undefined ? [] : { reason, brokers },
+    ),
+  );
+  if (waits.length === 0) return [];
+  const command = shellCommand([...endWaitArguments(), "--data", data]);
+  return ["", ...waits.map(describeWait), `${END_WAIT_ADVICE}:`, `  ${command}`];
 }

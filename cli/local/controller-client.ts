@@ -1,3 +1,4 @@
+import type { ElectionWait } from "#contract/election-wait.ts";
 import type { Credentials } from "#adapters/tls/credentials.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { BackupStatus } from "#contract/backup.ts";
@@ -41,7 +42,9 @@ export interface BrokerStatus {
 
 export interface PartitionStatus extends PartitionRow {
   /** Names the brokers without which no leader can be elected; absent when it has a leader. */
-  readonly waitingFor?: readonly number[];
+  readonly waitingFor?: ElectionWait["brokers"];
+  /** Absent from controllers before 0.3.0. */
+  readonly waitReason?: ElectionWait["reason"];
 }
 
 const STANDING_TIMEOUT_MS = 2000;

@@ -33,10 +33,11 @@ export const reassignCommand = (): Command =>
         .action(async (file: string | undefined, options) => (await moves()).cancelMoves(file, options)),
     )
     .addCommand(
-      command("elect", "elect the preferred leader (the first replica) of each partition")
+      command("elect", "elect the preferred leader (the first replica) of each partition, or force an election")
         .option("--topic <topic>", "elect leaders only for this topic")
         .addOption(partitionOption())
-        .action(async (options) => (await moves()).electPreferredLeaders(options)),
+        .option("--unclean", "elect the best running replica of offline partitions; acknowledged records may be lost")
+        .action(async (options) => (await moves()).electLeaders(options)),
     );
 
 const planCommand = (): Command =>

@@ -167,16 +167,20 @@ function chosenBy(
   return (place) => keys.has(topicPartitionKey(place));
 }
 
-/** `tidemark reassign elect`: the first replica of each partition leads again, where it can. */
-export async function electPreferredLeaders(options: ReassignOptions & OnePartition): Promise<void> {
+/** `tidemark reassign elect`: elects preferred leaders, or with `--unclean` ends the wait of offline partitions. */
+export async function electLeaders(
+  options: ReassignOptions & OnePartition & { readonly unclean?: boolean },
+): Promise<void> {
   endWithReader();
   const { topic, partition } = options;
   if (partition !== undefined && topic === undefined) throw bad("--partition requires --topic");
   await withReassignAdmin(options, async (admin) => {
-    const outcomes = await admin.elect(topic === undefined ? null : await placesAt(admin, topic, partition));
-    if (outcomes.length > 0 || options.output === "json")
-      return report(options.output, outcomes, "is led by its preferred leader");
-    process.stdout.write("every partition is led by its preferred leader\n");
+    const isUnclean = options.unclean === true;
+    const places = topic === undefined ? null : await placesAt(admin, topic, partition);
+    const outcomes = await admin.elect(places, { isUnclean });
+    const state = isUnclean ? "has a leader" : "is led by its preferred leader";
+    if (outcomes.length > 0 || options.output === "json") return report(options.output, outcomes, state);
+    process.stdout.write(`every partition ${state}\n`);
   });
 }
 

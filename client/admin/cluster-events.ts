@@ -56,10 +56,12 @@ export interface TopicDetails {
   readonly isTiered: boolean;
   /** The partitions that wait for the object store after an election outside ISR and ELR. Equal on all brokers. */
   readonly awaitingStore: readonly number[];
+  /** What the offline partitions wait for. Equal on all brokers. */
+  readonly waits: readonly { readonly reason: string; readonly brokers: readonly number[] }[];
 }
 
 /**
- * The details of one topic, or with null of all. A topic without owner, damage, tiering and led partitions is omitted.
+ * The details of one topic, or with null of all. A topic of which there is nothing to report is omitted.
  * @returns null if the broker does not support the request.
  */
 export async function topicDetails(connection: Connection, topic: string | null): Promise<TopicDetails[] | null> {

@@ -59,6 +59,7 @@ const PARTITIONS_PER_REQUEST = 1000;
 const ALL_BROKERS = { resourceType: 4, resourceName: "" } as const;
 const SET = 0;
 const PREFERRED_ELECTION = 0;
+const UNCLEAN_ELECTION = 1;
 
 /** The requests for reassignments and preferred leader elections. */
 export class ReassignAdmin {
@@ -155,13 +156,14 @@ export class ReassignAdmin {
     );
   }
 
-  /** Leadership back to the first replica; only those where one was needed are in the answer. */
-  async elect(places: readonly TopicPartition[] | null): Promise<Outcome[]> {
+  /** Runs preferred or unclean leader elections. The result omits the partitions that needed none. */
+  async elect(places: readonly TopicPartition[] | null, { isUnclean = false } = {}): Promise<Outcome[]> {
     const topics =
       places === null
         ? null
         : [...byTopic(places)].map(([topic, of]) => ({ topic, partitions: of.map(({ partition }) => partition) }));
-    const request = { electionType: PREFERRED_ELECTION, topicPartitions: topics, timeoutMs: TIMEOUT_MS };
+    const electionType = isUnclean ? UNCLEAN_ELECTION : PREFERRED_ELECTION;
+    const request = { electionType, topicPartitions: topics, timeoutMs: TIMEOUT_MS };
     const { errorCode, replicaElectionResults } = await this.#client.requestUnchecked(electLeaders, request);
     if (errorCode !== 0) {
       throw new TidemarkError("REFUSED", refusalOf(errorCode, null) ?? "", { cause: new KafkaError(errorCode) });

@@ -55,6 +55,8 @@ export interface TopicState {
   readonly recordsPerSecond: number | null;
   /** On the disk of one replica of each partition. */
   readonly sizeBytes: number | null;
+  /** Names the brokers that the offline partitions wait for, and why. */
+  readonly wait: string | null;
   readonly isTiered: boolean;
   /** In the object store; null unless the topic is tiered. */
   readonly remoteBytes: number | null;

@@ -14,6 +14,7 @@ const topic = (name: string, count: number): TopicState => ({
   records: 5,
   recordsPerSecond: 1,
   sizeBytes: null,
+  wait: null,
   isTiered: false,
   remoteBytes: null,
   owner: null,

@@ -2,6 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import { withoutRange } from "#base/offset-ranges.ts";
 import { rangesOnlyOn, unreadableRanges } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { mergedWaits } from "#contract/wait-advice.ts";
 import type { ControllerView } from "../../controller/view.ts";
 import type { PartitionHealth, Tally } from "../ports/cluster-overview.ts";
 
@@ -76,7 +77,7 @@ export function problemsOf(
   const lost = damaged.filter(hasNoIntactCopy);
   return {
     offline: tally(offline),
-    waitingFor: brokersIn(offline, (row) => view.waitOf(row).brokers),
+    waits: mergedWaits(offline.map((row) => view.waitOf(row))),
     awaitingStore: tally(rows.filter((row) => row.awaitsStore === true && !isOffline(row))),
     awaitingRestore: tally(rows.filter((row) => row.awaitsRestore === true)),
     underReplicated: tally(rows.filter(isUnderReplicated)),

@@ -1,5 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
+import type { ElectionWait } from "#contract/election-wait.ts";
 import type { CurrentUser } from "#contract/managed-user.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { TopicRow } from "#contract/rows.ts";
@@ -17,8 +18,8 @@ export interface Tally {
 export interface PartitionHealth {
   readonly count: number;
   readonly offline: Tally;
-  /** Brokers that offline partitions wait for. */
-  readonly waitingFor: readonly BrokerId[];
+  /** What the offline partitions wait for, by reason. */
+  readonly waits: readonly ElectionWait[];
   /** The leader does not serve until it has compared its log with the object store (`awaitsStore`). */
   readonly awaitingStore: Tally;
   /** The leader does not serve until it has loaded a restore point (`awaitsRestore`). */
@@ -180,7 +181,7 @@ export const NO_TALLY: Tally = { count: 0, names: [] };
 export const NO_PARTITIONS: PartitionHealth = {
   count: 0,
   offline: NO_TALLY,
-  waitingFor: [],
+  waits: [],
   awaitingStore: NO_TALLY,
   awaitingRestore: NO_TALLY,
   underReplicated: NO_TALLY,

@@ -1,3 +1,9 @@
+import type { BrokerId } from "#base/ids.ts";
+import { canAll, COMPARES_LOGS } from "#contract/abilities.ts";
+import { type ElectionWait, electionWaitOf } from "#contract/election-wait.ts";
+import { hasFailed } from "#contract/partition-damage.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { mergedWaits } from "#contract/wait-advice.ts";
 import {
   type DescribeTopicDetailsRequest,
   type DescribeTopicDetailsResponse,
@@ -10,7 +16,7 @@ import { type Call, handler } from "../handler.ts";
  * DescribeTopicDetails: 0, at every broker for sizes, at any broker for the rest.
  *
  * Behaviour: omits unknown topics, topics that the client may not describe, and topics of which there is nothing to
- * report: no owner, no damage, no tiering, and no partition that this broker leads.
+ * report: no owner, no damage, no tiering, no awaited broker, and no partition that this broker leads.
  */
 
 function describe(
@@ -19,6 +25,11 @@ function describe(
   { image, replicas, brokerId }: BrokerContext,
 ): void {
   const rows = request.topic === null ? image.topics() : [image.topicByName(request.topic) ?? []].flat();
+  const comparesLogs = canAll(image.brokers(), COMPARES_LOGS);
+  const waitOf = (row: PartitionRow): ElectionWait => {
+    const isPresent = (id: BrokerId): boolean => image.broker(id)?.isFenced === false && !hasFailed(row, id);
+    return electionWaitOf(row, { isPresent, comparesLogs });
+  };
   const topics = rows.flatMap(({ topicId, name, owner, tiering }) => {
     if (!call.sees("DESCRIBE", "TOPIC", name)) return [];
     const damagedPartitions: number[] = [];
@@ -33,10 +44,13 @@ function describe(
       if (log === undefined) continue;
       ledPartitions.push({ partition, sizeBytes: log.sizeBytes, remoteBytes: log.remote?.sizeBytes ?? 0 });
     }
+    const offline = image.partitions(topicId).filter(({ leader }) => leader < 0);
+    const waits = mergedWaits(offline.map(waitOf));
     const isTiered = tiering?.isEnabled === true;
-    if (owner === undefined && !isTiered && damagedPartitions.length + ledPartitions.length === 0) return [];
+    if (owner === undefined && !isTiered && damagedPartitions.length + ledPartitions.length + waits.length === 0)
+      return [];
     const resource = owner === undefined ? null : `${owner.namespace}/${owner.name}`;
-    return [{ name, owner: resource, minIsr, damagedPartitions, ledPartitions, isTiered, awaitingStore }];
+    return [{ name, owner: resource, minIsr, damagedPartitions, ledPartitions, isTiered, awaitingStore, waits }];
   });
   call.answer({ throttleTimeMs: 0, topics });
 }

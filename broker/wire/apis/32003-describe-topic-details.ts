@@ -5,7 +5,7 @@ import { array, boolean, int32, int64, string } from "../schema.ts";
 /*
  * DescribeTopicDetails: returns the Topic resource that manages a topic, its min ISR, its damaged partitions, and the
  * sizes of the partitions that the broker leads. Tidemark's own API, which requires only `Describe` on the topic.
- * The fields of tiered storage are tagged, so that older clients skip them.
+ * Later fields are tagged, so that older clients skip them.
  */
 
 const request = {
@@ -32,6 +32,8 @@ const response = {
     isTiered: boolean.tagged(0),
     /** The partitions whose elected leader waits for the object store. */
     awaitingStore: array(int32).tagged(1),
+    /** What the offline partitions wait for; `reason` is a `WaitReason`. */
+    waits: array({ reason: string, brokers: array(int32) }).tagged(2),
   }),
 };
 

@@ -21,6 +21,7 @@ import {
   readDetails,
   readMinIsr,
   readOffsets,
+  readWaits,
   readReassignments,
 } from "./topic-requests.ts";
 import type { ListedBroker } from "./tracked-brokers.ts";
@@ -194,6 +195,7 @@ export class ClusterPoller {
     });
     // Only leaders are asked for details, and damage matters most where there is no leader.
     const mayHaveDamage = (await Promise.all(measured)).includes(true) || byLeader.has(-1);
+    if (byLeader.has(-1)) await ask(this.#selector.current, "", (connection) => readWaits(connection, topics));
     if (!mayHaveDamage && !this.#hasDamage) return;
     await ask(this.#selector.current, "", (connection) => readDamage(connection, topics));
     this.#hasDamage = allPartitions(topics).some(({ damaged }) => damaged.length > 0);

@@ -1,5 +1,6 @@
 /* The requests for what Metadata does not say about topics. Each function stores its results in the given topics. */
 import type { Clock } from "#base/clock.ts";
+import { describeWait } from "#contract/wait-advice.ts";
 import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
 import { describeConfigs } from "../../../broker/wire/apis/32-describe-configs.ts";
 import { describeDamage } from "../../../broker/wire/apis/32000-describe-damage.ts";
@@ -89,6 +90,14 @@ export async function readDetails(
     }
   }
   return details.some(({ damagedPartitions }) => damagedPartitions.length > 0);
+}
+
+/** Reads what the offline partitions wait for. Any broker knows that. */
+export async function readWaits(broker: Connection, topics: TrackedTopics): Promise<void> {
+  const details = (await topicDetails(broker, null)) ?? [];
+  const waiting = details.filter(({ waits }) => waits.length > 0);
+  const texts = new Map(waiting.map(({ name, waits }) => [name, waits.map(describeWait).join(" ")]));
+  for (const [name, topic] of topics) topic.wait = texts.get(name) ?? null;
 }
 
 async function readLogDirs(leader: Connection, led: LedPartitions): Promise<void> {

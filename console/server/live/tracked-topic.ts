@@ -121,6 +121,7 @@ export class TrackedTopic {
   operations: TopicState["operations"] = null;
   owner: string | null = null;
   isTiered = false;
+  wait: string | null = null;
   minIsr: number | null = null;
   /** When `minIsr` was last read, in monotonic time. */
   minIsrAtMs: number | null = null;
@@ -152,6 +153,7 @@ export class TrackedTopic {
       records: sumOfAll(partitions.map((partition) => partition.recordsFrom(0))),
       recordsPerSecond: rounded(sumOfKnown(partitions.map(({ recordsPerSecond }) => recordsPerSecond))),
       sizeBytes: sumOfAll(partitions.map(({ sizeBytes }) => sizeBytes)),
+      wait: partitions.some(({ leader }) => leader < 0) ? this.wait : null,
       isTiered: this.isTiered,
       remoteBytes: this.isTiered ? sumOfAll(partitions.map(({ remoteBytes }) => remoteBytes)) : null,
       owner,

@@ -4,6 +4,7 @@ import type { TopicConditionType } from "../../resources/conditions.ts";
 import { configTexts } from "../../resources/kafka-config.ts";
 import { isPaused } from "../../specs/custom-resources.ts";
 import { awaitedStoreOf } from "../awaited-store.ts";
+import { offlineConditionOf } from "../offline-condition.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { conditionsOf, type ConditionState, type ConditionStates, condition } from "../conditions.ts";
 import { intactOf } from "../damage-condition.ts";
@@ -28,11 +29,8 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): ConditionState {
     }
     return condition("False", "Creating", "The topic is being created.");
   }
-  const { offline, waitingFor: waits, underMinIsr: below } = partitions;
-  if (offline.count > 0) {
-    const whom = waits.length === 0 ? "" : ` Waiting for broker ${waits.join(", ")} to return.`;
-    return condition("False", "PartitionsOffline", `No leader: partition ${listNames(offline)}.${whom}`);
-  }
+  const { offline, underMinIsr: below } = partitions;
+  if (offline.count > 0) return offlineConditionOf(partitions, { cluster: clusterNameOf(topic), topic: row.name });
   if (partitions.awaitingRestore.count > 0) {
     // Without a count, so that the status of every Topic is not written for every partition.
     return condition("False", "Loading", "The topic is being restored; see the Cluster's condition Restored.");

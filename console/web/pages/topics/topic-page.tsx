@@ -1,7 +1,9 @@
 import { Plus, SearchX, Trash } from "lucide-preact";
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
+import { shellCommand } from "#base/shell-command.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
+import { END_WAIT_ADVICE, endWaitArguments } from "#contract/wait-advice.ts";
 import type { ClusterState, TopicState } from "../../../api/cluster-state.ts";
 import { exact } from "../../../api/format.ts";
 import { missingAcl } from "../../../api/missing-acl.ts";
@@ -12,7 +14,7 @@ import { currentSession, whyBlocked } from "../../lib/session.ts";
 import { Button } from "../../ui/button.tsx";
 import { CodeBlock } from "../../ui/code.tsx";
 import { Facts, Page, Tabs } from "../../ui/page.tsx";
-import { Empty, Loading } from "../../ui/states.tsx";
+import { Empty, Loading, Notice } from "../../ui/states.tsx";
 import { Badge, Bytes, Count, HealthBadge, Name } from "../../ui/values.tsx";
 import { RecordsTab } from "../records/records-tab.tsx";
 import { GroupsTab } from "./groups-tab.tsx";
@@ -62,6 +64,18 @@ function TopicFacts({ topic }: { topic: TopicState }): VNode {
   );
 }
 
+function WaitNotice({ topic }: { topic: TopicState }): VNode {
+  const command = shellCommand([...endWaitArguments(topic.name), ...currentSession().commandOptions]);
+  return (
+    <Notice tone="bad">
+      <p>
+        {topic.wait} {END_WAIT_ADVICE}:
+      </p>
+      <CodeBlock text={command} what="command" />
+    </Notice>
+  );
+}
+
 function ExistingTopic({ topic, state, tab }: { topic: TopicState; state: ClusterState; tab: string }): VNode {
   const { name, operations } = topic;
   const [dialog, setDialog] = useState<"grow" | "delete" | null>(null);
@@ -101,6 +115,7 @@ function ExistingTopic({ topic, state, tab }: { topic: TopicState; state: Cluste
   return (
     <Page title={name} parent={PARENT} badges={topic.isInternal && <Badge>Internal</Badge>} actions={actions}>
       <TopicFacts topic={topic} />
+      {topic.wait !== null && <WaitNotice topic={topic} />}
       <Tabs label="Views of the topic" tabs={tabs} />
       {tab === "records" && <RecordsTab topic={name} />}
       {tab === "partitions" && <PartitionsTab topic={topic} />}

@@ -14,6 +14,7 @@ import { RECOVER_ANNOTATION, selectorOf } from "../../../specs/naming.ts";
 import { protectionOf } from "../../../specs/protection.ts";
 import { isExternal } from "../../../specs/services.ts";
 import { awaitedStoreOf } from "../../awaited-store.ts";
+import { offlineConditionOf } from "../../offline-condition.ts";
 import { conditionOf, conditionsOf, type ConditionState, type ConditionStates, condition } from "../../conditions.ts";
 import { intactOf } from "../../damage-condition.ts";
 import type { Status } from "../../status-writer.ts";
@@ -117,11 +118,7 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   const unrestored = unrestoredOf(restoreInputOf(observed));
   if (unrestored !== null)
     return { ...unrestored, message: `${unrestored.message}${podProblem(observed)}${imageHint(observed)}` };
-  if (health.offline.count > 0) {
-    const waits = health.waitingFor;
-    const whom = waits.length === 0 ? "" : ` Waiting for broker ${waits.join(", ")} to return.`;
-    return condition("False", "PartitionsOffline", `No leader: ${listNames(health.offline)}.${whom}`);
-  }
+  if (health.offline.count > 0) return offlineConditionOf(health, { cluster: objectNameOf(cluster) });
   const awaited = awaitedStoreOf(health, { cluster: objectNameOf(cluster) });
   if (awaited !== null) return awaited;
   if (health.underMinIsr.count > 0) {
