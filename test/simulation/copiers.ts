@@ -88,7 +88,6 @@ export class SimulatedCopiers {
   /** Which input was not copied to its end, once nobody writes there any more; null when all was. */
   notIdle(): string | null {
     const { facts, transactions } = this.#cluster.oracle;
-    if (transactions.isExcused) return null;
     const topic = [...facts.topics.values()].find(({ name }) => name === this.#input.name);
     for (const group of new Set(this.#lanes.map((lane) => lane.group))) {
       for (let index = 0; index < (topic?.partitionCount ?? 0); index++) {
@@ -129,7 +128,7 @@ export class SimulatedCopiers {
     for (const [index, { name, position }] of this.#verifiers.entries()) {
       const partition = facts.partition(topic?.topicId ?? "", index);
       const end = partition.leaderEnd;
-      if (transactions.isTrusted(partition) && position < end) return `${name} has read up to ${position} of ${end}`;
+      if (position < end) return `${name} has read up to ${position} of ${end}`;
     }
     return null;
   }

@@ -1,14 +1,16 @@
 import { parseArgs } from "node:util";
 import { counterNames, noCounts } from "./oracle/facts.ts";
+import { describeLostRecords, lossCauses, noLostRecords } from "./oracle/ledger.ts";
 import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
 
 /*
  * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--plant NAME] [--trace]
- *   [--with copiers|members|sharers|compaction|damage|tiering|backup]
+ *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages]
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and
- * `--with tiering` with an object store, and `--with backup` with backup and restores. It may be repeated.
+ * `--with tiering` with an object store, and `--with backup` with backup and restores. `--with outages` takes all
+ * brokers down repeatedly. The option may be repeated.
  * `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
 
@@ -28,10 +30,9 @@ const { values } = parseArgs({
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 function describe(result: RunResult): string {
-  const { seed, digest, events, virtualMs, counters, losses } = result;
+  const { seed, digest, events, virtualMs, counters, lost } = result;
   const counts = counterNames.map((name) => `${name} ${counters[name]}`).join(", ");
-  const lost = losses.length === 0 ? "" : `; listed losses: ${JSON.stringify(losses)}`;
-  return `seed ${seed} digest ${digest}: ${events} events, ${virtualMs} ms, ${counts}${lost}`;
+  return `seed ${seed} digest ${digest}: ${events} events, ${virtualMs} ms, ${counts}; ${describeLostRecords(lost)}`;
 }
 
 function verdict({ seed, violation, bugs, misbehaviours }: RunResult): string | null {
@@ -54,15 +55,17 @@ async function main(): Promise<void> {
   // A plant that does not need disk faults runs without them, so that nothing else can pass for the plant.
   const isBackedUp = needs.includes("backup");
   const isTiered = isBackedUp || needs.includes("tiering");
-  const damage = needs.includes("damage") ? "dense" : injected === null && !isTiered ? "some" : "none";
-  const form = { damage, isTiered, isBackedUp } as const;
-  const wanted = needs.filter((kind) => !["damage", "tiering", "backup"].includes(kind));
+  const hasOutages = needs.includes("outages");
+  const damage = needs.includes("damage") ? "dense" : injected === null && !isTiered && !hasOutages ? "some" : "none";
+  const form = { damage, isTiered, isBackedUp, hasOutages } as const;
+  const wanted = needs.filter((kind) => !["damage", "tiering", "backup", "outages"].includes(kind));
   const { clientsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
   const seeds = values.seed
     .split(",")
     .flatMap((first) => Array.from({ length: Number(values.seeds) }, (_, at) => Number(first) + at));
   const total = noCounts();
+  const lost = noLostRecords();
   const failed: number[] = [];
   let count = 0;
   const startMs = performance.now();
@@ -75,6 +78,7 @@ async function main(): Promise<void> {
     });
     count++;
     for (const name of counterNames) total[name] += result.counters[name];
+    for (const cause of lossCauses) lost[cause] += result.lost[cause];
     if (values.json) print(JSON.stringify({ ...result, bugs: result.bugs.map(({ error }) => String(error)) }));
     else if (!values.quiet) print(describe(result));
     const problem = verdict(result);
@@ -89,6 +93,7 @@ async function main(): Promise<void> {
   print(
     `${count} seeds in ${seconds.toFixed(1)} s: ${counterNames.map((name) => `${name} ${total[name]}`).join(", ")}`,
   );
+  print(describeLostRecords(lost));
   if (values["keep-going"])
     print(`${failed.length} failing seeds${failed.length > 0 ? ":" : ""} ${failed.join(" ")}`.trim());
   if (failed.length > 0 || count === 0) process.exitCode = 1;

@@ -4,12 +4,15 @@ import { SimulatedCopiers } from "./copiers.ts";
 import { DamageFaults } from "./damage/damage-faults.ts";
 import { Faults } from "./faults.ts";
 import { classicGroups, newGroups, SimulatedGroups } from "./groups.ts";
-import { type Counters, Facts, type Loss, type Violation } from "./oracle/facts.ts";
+import { type Counters, Facts, type Violation } from "./oracle/facts.ts";
 import { checkAtEnd, notHealed } from "./oracle/at-end.ts";
 import { CoordinatorCommits } from "./oracle/coordinator-commits.ts";
 import { WorkGoesOn } from "./oracle/invariant-18-work-goes-on.ts";
+import type { LostRecords } from "./oracle/ledger.ts";
+import { judgeLedgers } from "./oracle/ledger-verdict.ts";
 import { Oracle } from "./oracle/oracle.ts";
 import { checkHistoryRead } from "./oracle/tiering-at-end.ts";
+import { Outages } from "./outages.ts";
 import { planOf, type RunForm, type RunPlan } from "./plan.ts";
 import { Reassignments } from "./reassignments.ts";
 import { SimulatedSharers } from "./sharers.ts";
@@ -27,7 +30,7 @@ const FAULTS_UNTIL_MS_MAX = 90_000;
 
 /** The minimum of a run: simulated time, time with faults, faults, and acknowledged records. */
 const ORDINARY = { runMs: 60_000, faultsUntilMs: 44_000, faults: 10, acked: 2_000 };
-/** A dense run is short, and has a disk fault about every second. */
+/** A dense run is short, and has a disk fault about every second, or an outage every few seconds. */
 const DENSE = { runMs: 0, faultsUntilMs: 16_000, faults: 0, acked: 0 };
 /** A tiered run is short too: records move to the store within seconds. */
 const TIERED = { runMs: 0, faultsUntilMs: 22_000, faults: 0, acked: 0 };
@@ -48,7 +51,7 @@ export interface RunResult {
   readonly events: number;
   readonly virtualMs: number;
   readonly counters: Counters;
-  readonly losses: readonly Loss[];
+  readonly lost: LostRecords;
   readonly violation: Violation | null;
   readonly bugs: readonly Bug[];
   readonly misbehaviours: readonly string[];
@@ -76,6 +79,10 @@ export class Run {
   readonly #tiering: SimulatedTiering | null;
   /** Null: the cluster is not backed up. */
   readonly #backup: SimulatedBackup | null;
+  /** Null: brokers fail only independently. */
+  readonly #outages: Outages | null;
+  /** False in half of the runs with outages, whose clusters are healthy between the outages. */
+  readonly #hasFaults: boolean;
   readonly #plan: RunPlan;
   readonly #least: typeof ORDINARY;
   #auditors: SimulatedConsumer[] = [];
@@ -84,15 +91,15 @@ export class Run {
     this.#seed = seed;
     const random = new SeededRandom(seed, "run");
     this.#plan = planOf(random.split("plan"), options);
-    this.#least = options.damage === "dense" ? DENSE : options.isTiered ? TIERED : ORDINARY;
+    this.#least = options.damage === "dense" || options.hasOutages ? DENSE : options.isTiered ? TIERED : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
     this.#scheduler = scheduler;
-    this.#facts = new Facts(() => Math.round(scheduler.nowUs / 1000));
+    this.#facts = new Facts(() => Math.round(scheduler.nowUs / 1000), this.#plan.cluster.config);
     this.#oracle = new Oracle(this.#facts, () => scheduler.nowUs);
     const network = new SimulatedNetwork(scheduler, random.split("network"));
     const world = { scheduler, network, oracle: this.#oracle, random: random.split("cluster") };
     this.#cluster = new SimulatedCluster(world, this.#plan.cluster);
-    this.#coordinatorCommits = new CoordinatorCommits(this.#facts, this.#cluster.brokers);
+    this.#coordinatorCommits = new CoordinatorCommits(this.#facts, this.#cluster.brokers, this.#plan.copiers?.output);
     const { trace } = options;
     if (trace !== null) {
       const say = (text: string): void => trace(`${(scheduler.nowUs / 1000).toFixed(3).padStart(10)} ${text}`);
@@ -115,6 +122,8 @@ export class Run {
     const what = { client: this.#client, input: topic, plan };
     this.#copiers = new SimulatedCopiers(this.#cluster, what, random.split("copiers"));
     this.#faults = new Faults(this.#cluster, this.#client, random.split("faults"));
+    this.#outages = options.hasOutages ? new Outages(this.#cluster, random.split("outages")) : null;
+    this.#hasFaults = this.#outages === null || random.split("other faults").chance(0.5);
     const { damage, tiering, cluster } = this.#plan;
     const setting = { client: this.#client, hasReassignments: this.#reassignments.isActive };
     this.#damage = damage && new DamageFaults(this.#cluster, { ...setting, plan: damage }, random.split("damage"));
@@ -146,7 +155,8 @@ export class Run {
     this.#sharers?.start();
     this.#backup?.start();
     this.#scheduler.after(FAULTS_FROM_MS * 1000, null, () => {
-      this.#faults.start();
+      if (this.#hasFaults) this.#faults.start();
+      this.#outages?.start();
       this.#damage?.start();
       this.#tiering?.start(this.#plan.workload.topics[0] as TopicPlan);
       this.#topicChanges.start();
@@ -158,12 +168,12 @@ export class Run {
       (this.#facts.counters.faults >= this.#least.faults || this.#nowMs >= FAULTS_UNTIL_MS_MAX);
     this.#until(areEnough, goOn);
     if (goOn()) this.#finish(goOn);
+    const lost = judgeLedgers(this.#facts, { isHealed: goOn() });
     if (goOn()) this.#backup?.restore();
-    return this.#result();
+    return this.#result(lost);
   }
 
   #isSound(toleratesBugs: boolean): boolean {
-    if (this.#facts.counters.outsideFaultModel > 0) return false;
     if (this.#facts.violation !== null || this.#oracle.misbehaviours.length > 0) return false;
     if (this.#cluster.bugs.length > 0 && toleratesBugs) this.#restartTheFallen();
     return toleratesBugs || this.#cluster.bugs.length === 0;
@@ -193,6 +203,7 @@ export class Run {
     this.#damage?.stop();
     this.#tiering?.stop();
     this.#backup?.stop();
+    this.#outages?.stop();
     this.#faults.stop();
     this.#topicChanges.stop();
     this.#reassignments.stop();
@@ -246,14 +257,14 @@ export class Run {
     this.#until(isIdle, goOn);
   }
 
-  #result(): RunResult {
+  #result(lost: LostRecords): RunResult {
     return {
       seed: this.#seed,
       digest: this.#scheduler.digest.toString(16).padStart(8, "0"),
       events: this.#scheduler.executed,
       virtualMs: Math.round(this.#nowMs),
       counters: this.#facts.counters,
-      losses: this.#facts.losses,
+      lost,
       violation: this.#facts.violation,
       bugs: this.#cluster.bugs,
       misbehaviours: this.#oracle.misbehaviours,

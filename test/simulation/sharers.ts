@@ -81,8 +81,7 @@ export class SimulatedSharers {
 
   /** Where records have yet to be accepted, rejected or given up, once nobody writes any more; null: nowhere. */
   notIdle(): string | null {
-    const { facts, transactions } = this.#cluster.oracle;
-    if (transactions.isExcused) return null;
+    const { facts } = this.#cluster.oracle;
     const topic = [...facts.topics.values()].find(({ name }) => name === this.#topic.name);
     for (let index = 0; index < (topic?.partitionCount ?? 0); index++) {
       const { name, leaderEnd } = facts.partition(topic?.topicId ?? "", index);

@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { type Counters, counterNames, noCounts } from "./oracle/facts.ts";
+import { describeLostRecords, type LostRecords, lossCauses, noLostRecords } from "./oracle/ledger.ts";
 import { runChild } from "./pool.ts";
 import type { KnownSeed } from "./seeds.ts";
 
@@ -79,6 +80,7 @@ interface SeedLine {
   readonly virtualMs: number;
   readonly events: number;
   readonly counters: Counters;
+  readonly lost: LostRecords;
 }
 
 /** Sums up what the seeds of one form have done, and checks that it was enough for silence to mean something. */
@@ -87,6 +89,7 @@ export class Tally {
   readonly problems: string[] = [];
   seeds = 0;
   events = 0;
+  readonly #lost = noLostRecords();
   readonly #startMs = performance.now();
   readonly #form: Form;
 
@@ -100,11 +103,12 @@ export class Tally {
         this.#fail(this.#form === "ordinary" ? line : `with ${this.#form}, ${line}`);
       return;
     }
-    const { seed, virtualMs, counters, events } = JSON.parse(line) as SeedLine;
+    const { seed, virtualMs, counters, events, lost } = JSON.parse(line) as SeedLine;
     this.seeds++;
     this.events += events;
     for (const name of counterNames) this.total[name] += counters[name];
-    if (counters.outsideFaultModel > 0 || this.#form !== "ordinary") return;
+    for (const cause of lossCauses) this.#lost[cause] += lost[cause];
+    if (this.#form !== "ordinary") return;
     if (virtualMs < LEAST_A_SEED.virtualMs) this.#fail(`seed ${seed} ran ${virtualMs} ms only`);
     if (counters.ackedRecords < LEAST_A_SEED.ackedRecords) this.#fail(`seed ${seed}: ${counters.ackedRecords} acked`);
     if (counters.faults < LEAST_A_SEED.faults) this.#fail(`seed ${seed}: ${counters.faults} faults`);
@@ -120,6 +124,7 @@ export class Tally {
     const seconds = ((performance.now() - this.#startMs) / 1000).toFixed(0);
     const counts = counterNames.map((name) => `${name} ${this.total[name]}`).join(", ");
     process.stdout.write(`${this.seeds} seeds, ${seconds} s, ${this.events} events: ${counts}\n`);
+    process.stdout.write(`${describeLostRecords(this.#lost)}\n`);
   }
 
   checkTotals(wanted: number): void {

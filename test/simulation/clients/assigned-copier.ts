@@ -90,7 +90,10 @@ export class AssignedCopier {
 
   /** Until the position is to be looked up. */
   async #copyOn(): Promise<"aborted" | "over"> {
+    const wasStopped = this.#isStopped;
     for (;;) {
+      // One last lookup lets the oracle check the final position.
+      if (this.#isStopped !== wasStopped) return "aborted";
       const result = this.#isStopped ? "nothing" : await this.#copier.copy(this.#owner);
       if (result === "aborted" || result === "over") return result;
       await this.#pause(result === "nothing" ? IDLE_MS : this.#client.random.below(PAUSE_MS_MAX));

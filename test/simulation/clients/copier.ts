@@ -7,7 +7,7 @@ import { checkedRecords } from "./checked-records.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { KafkaConnection } from "./connection.ts";
 import type { KeyPlan } from "./producer.ts";
-import type { GroupIdentity, Outcome, TransactionalProducer } from "./transactional-producer.ts";
+import type { GroupIdentity, IdHolder, Outcome, TransactionalProducer } from "./transactional-producer.ts";
 
 /** What a transaction says of one input partition: that its group goes on elsewhere. */
 export interface Move {
@@ -18,6 +18,7 @@ export interface Move {
 }
 
 export interface CopyObserver {
+  began(transaction: string, client: IdHolder, moves: readonly Move[]): void;
   /** The request to commit a transaction leaves; nobody knows how it ends until somebody sees it. */
   committing(transaction: string, moves: readonly Move[]): void;
   /** The word of the coordinator. */
@@ -81,9 +82,10 @@ export class Copier {
     const moves = await this.#read(owner);
     if (moves.length === 0) return "nothing";
     const name = `${this.#client.process.name}.${this.#serial++}`;
+    const { observer } = this.#options;
+    observer.began(name, this.#producer.holder, moves);
     const written = await this.#write(name, owner, moves);
     if (written === "over") return "over";
-    const { observer } = this.#options;
     if (written === "done" && !this.#client.random.chance(ABORTED_SHARE)) {
       observer.committing(name, moves);
       const committed = await this.#producer.end(true);

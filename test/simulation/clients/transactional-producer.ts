@@ -123,7 +123,7 @@ export class TransactionalProducer {
     const isFresh = this.#producerId >= 0 && (this.#options.dialect.isSecond || !this.#isUnsure);
     if (isFresh) return "done";
     const { transactionalId, timeoutMs: transactionTimeoutMs, dialect, observer } = this.#options;
-    observer.usedEpochs(this.#holder, EPOCHS_OF_SESSION);
+    observer.usedEpochs(this.holder, EPOCHS_OF_SESSION);
     const session = { producerId: this.#producerId, producerEpoch: this.#epoch };
     const body = { transactionalId, transactionTimeoutMs, ...session };
     return this.#settle("InitProducerId", this.#coordinator, async (connection) => {
@@ -132,7 +132,7 @@ export class TransactionalProducer {
       if (answer?.errorCode === 0) this.#begin(answer);
       // It may have been done all the same, and is asked for again.
       else if (errorCode === null || errorCode === kafkaErrors.NOT_COORDINATOR) {
-        observer.usedEpochs(this.#holder, EPOCHS_OF_SESSION);
+        observer.usedEpochs(this.holder, EPOCHS_OF_SESSION);
       }
       return errorCode;
     });
@@ -141,14 +141,14 @@ export class TransactionalProducer {
   #begin({ producerId, producerEpoch: epoch }: { producerId: number; producerEpoch: number }): void {
     const { observer } = this.#options;
     observer.said(() => `${this.#client.process.name} is producer ${producerId} in epoch ${epoch}`);
-    observer.toldEpoch(this.#holder, { producerId, epoch });
+    observer.toldEpoch(this.holder, { producerId, epoch });
     this.#producerId = producerId;
     this.#epoch = epoch;
     this.#isUnsure = false;
     this.#nextSequences.clear();
   }
 
-  get #holder(): IdHolder {
+  get holder(): IdHolder {
     return { transactionalId: this.#options.transactionalId, name: this.#client.process.name };
   }
 
@@ -183,7 +183,7 @@ export class TransactionalProducer {
   /** Has what is behind `name` in the transaction. In version 2 it joins by itself. */
   async #join(name: string, add: () => Promise<Outcome>): Promise<Outcome> {
     const { dialect, observer } = this.#options;
-    if (this.#joined.size === 0) observer.usedEpochs(this.#holder, EPOCHS_OF_TRANSACTION);
+    if (this.#joined.size === 0) observer.usedEpochs(this.holder, EPOCHS_OF_TRANSACTION);
     const outcome = dialect.isSecond || this.#joined.has(name) ? "done" : await add();
     if (outcome === "done") this.#joined.add(name);
     return outcome;

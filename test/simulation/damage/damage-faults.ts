@@ -1,4 +1,7 @@
+import { isInternalTopic } from "#contract/internal-topics.ts";
+import { unreadableRanges } from "#contract/partition-damage.ts";
 import type { PartitionFacts } from "../oracle/facts.ts";
+import { holdersOf } from "../oracle/ledger-evidence.ts";
 import { isLog, type ReplicaMirror } from "../oracle/replica-mirror.ts";
 import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
@@ -54,6 +57,7 @@ export class DamageFaults {
 
   start(): void {
     this.#next();
+    this.#skipDestroyed();
     if (this.#plan.destroysAtMs !== null) this.#later(this.#plan.destroysAtMs, () => this.#destroyAllCopies());
   }
 
@@ -296,7 +300,10 @@ export class DamageFaults {
     const candidates = this.#partitions.filter(({ topicId }) => facts.nameOf(topicId) === this.#plan.topic);
     const partition = candidates.length === 0 ? null : this.#random.pick(candidates);
     const leader = partition?.mirrors.get(partition.row?.leader ?? -1);
-    const settled = leader?.batches.slice(0, -SETTLED_BATCHES) ?? [];
+    // No fault can reach a copy that a broker has deleted, and the ledger counts that copy as intact.
+    const settled = (leader?.batches.slice(0, -SETTLED_BATCHES) ?? []).filter(
+      ({ baseOffset: offset, leaderEpoch }) => partition?.ledger.find({ offset, leaderEpoch })?.deletedBy.length === 0,
+    );
     const batch = settled.length === 0 ? null : this.#random.pick(settled);
     const copies = [...(partition?.mirrors.values() ?? [])].map((mirror) => {
       const isCopy = (one: typeof batch): boolean => one?.crc === batch?.crc && one?.isIntact === true;
@@ -318,15 +325,31 @@ export class DamageFaults {
       this.#model.record({ mirror, contentAfter: (one) => (one === file ? content : one.content) });
       this.#apply(slot, file, { description: `loses offset ${batch.baseOffset}, as all replicas do`, content });
     }
-    this.#skipWhenReported(partition);
   }
 
-  #skipWhenReported(partition: PartitionFacts): void {
-    const { damaged = [] } = partition.row ?? {};
-    if (damaged.some(({ unavailable = [] }) => unavailable.length > 0)) {
-      const request = { topic: this.#plan.topic, partition: partition.partition as never, validateOnly: false };
-      this.#client.admin({ kind: "skipDamaged", ...request });
+  /** An administrator skips the reported offsets that have no intact copy. The ledger judges the committed ones. */
+  #skipDestroyed(): void {
+    for (const partition of this.#partitions) {
+      const topic = this.#cluster.oracle.facts.nameOf(partition.topicId);
+      const isReported = partition.row?.damaged?.some(({ unavailable = [] }) => unavailable.length > 0) === true;
+      if (!isReported || isInternalTopic(topic)) continue;
+      noteDestroyed(partition);
+      if (partition.destroyed.size === 0) continue;
+      this.#client.admin({ kind: "skipDamaged", topic, partition: partition.partition as never, validateOnly: false });
     }
-    this.#later(SKIP_RETRY_MS, () => this.#skipWhenReported(partition));
+    this.#later(SKIP_RETRY_MS, () => this.#skipDestroyed());
+  }
+}
+
+/** A leader may have damaged records that the other replicas have truncated, for example as uncommitted. */
+function noteDestroyed(partition: PartitionFacts): void {
+  const { row } = partition;
+  if (row === null) return;
+  for (const { from, to } of unreadableRanges(row)) {
+    for (let offset = from; offset < to; offset++) {
+      const leaderEpoch = partition.damage.get(row.leader)?.epochOfMissing(offset);
+      if (leaderEpoch === undefined || offset < (partition.remote?.end ?? 0) || partition.isDeletedAt(offset)) continue;
+      if (holdersOf(partition, { offset, leaderEpoch }).length === 0) partition.destroyed.add(offset);
+    }
   }
 }

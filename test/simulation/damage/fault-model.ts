@@ -144,7 +144,9 @@ export class FaultModel {
     const damage = partition.damageOf(mirror.broker);
     damage.logStart = Math.max(damage.logStart, mirror.start);
     const destroyed = destroyedBy(fault);
-    if (destroyed.length > 0 && this.#brokers[mirror.broker]?.isUp === true) damage.destroyWhileRunning(destroyed);
+    if (destroyed.length > 0 && this.#brokers[mirror.broker]?.isUp === true) {
+      damage.windowEndMs = Number.POSITIVE_INFINITY;
+    }
     this.#facts.counters.damagedBatches += destroyed.length;
     // Repair may replace deleted batches with a placeholder, and invariant 5 still has to count their sequences.
     if (destroyed.length > 0) partition.written.note(mirror, mirror.start);

@@ -1,6 +1,8 @@
 import { offsetOfName, RESET_SUFFIX } from "../../../broker/storage/files/file-names.ts";
 import { holds } from "./compacted-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import type { LedgerRecord, Permit } from "./ledger.ts";
+import { evidenceOf } from "./ledger-evidence.ts";
 import { GONE } from "./record-names.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 
@@ -10,8 +12,8 @@ export function commit(
   partition: PartitionFacts,
   { offset, id, isAcked }: { offset: number; id: number; isAcked: boolean },
 ): void {
-  if (partition.isGivenUp(offset, id)) return lose(facts, partition, { fromOffset: offset, count: 1 });
   const known = partition.committed[offset];
+  if (known !== id && !enterInLedger(facts, partition, { offset, id })) return;
   if (isAcked) partition.acked[offset] = true;
   if (known !== undefined) {
     if (known === id) return;
@@ -28,6 +30,29 @@ export function commit(
     if (!holdsUnlessDamaged(facts, partition, { broker, offset, id }))
       return lacks(facts, partition, { broker, offset });
   }
+}
+
+/** Returns false if an election has discarded the record: the response was delayed, or is from a deposed leader. */
+function enterInLedger(facts: Facts, partition: PartitionFacts, { offset, id }: { offset: number; id: number }) {
+  const { ledger } = partition;
+  // A producer's retry can put the same batch at the same offset in another leader epoch.
+  const written = ledger.writtenAt(offset).filter((one) => one.id === id);
+  const leaderEpoch = partition.mirrors.get(partition.row?.leader ?? -1)?.epochAt(offset);
+  const record = written.find((one) => one.leaderEpoch === leaderEpoch) ?? written.at(-1);
+  if (record === undefined) {
+    facts.fail(1, `${partition.name} offset ${offset}: a client was told of a record that no replica wrote there`);
+    return false;
+  }
+  if (record.leaderEpoch !== leaderEpoch && offset >= (partition.remote?.end ?? 0) && record.loss !== null)
+    return false;
+  if (!partition.isGivenUp(offset, id)) {
+    ledger.commit(record);
+    return true;
+  }
+  ledger.entries.add(record);
+  const records = record.loss === null ? [record] : [];
+  lose(facts, partition, { offset, records, permit: ledger.permitAfter(record.leaderEpoch) });
+  return false;
 }
 
 function holdsUnlessDamaged(
@@ -106,9 +131,13 @@ export function checkMember(facts: Facts, partition: PartitionFacts, broker: num
   if (offset !== null) lacks(facts, partition, { broker, offset });
 }
 
-/** Forgets what nobody kept: from `offset` on nothing is committed any more. */
-export function excuse(facts: Facts, partition: PartitionFacts, offset: number): void {
-  const gone = partition.committed.slice(offset);
+/** An election has discarded the committed records from `offset` on. The ledger keeps them, with the evidence. */
+export function discard(
+  facts: Facts,
+  partition: PartitionFacts,
+  { offset, permit }: { offset: number; permit: Permit | null },
+): void {
+  const records = partition.ledger.latest.splice(offset).filter((record) => record !== undefined);
   partition.emptiedCount++;
   for (const mirror of partition.mirrors.values()) {
     partition.deletedBeforeLoss = Math.max(partition.deletedBeforeLoss, expectedFrom(partition, mirror));
@@ -120,10 +149,15 @@ export function excuse(facts: Facts, partition: PartitionFacts, offset: number):
   }
   partition.acked.length = Math.min(partition.acked.length, offset);
   for (const mirror of partition.mirrors.values()) mirror.verifiedTo = Math.min(mirror.verifiedTo, offset);
-  lose(facts, partition, { fromOffset: offset, count: gone.filter((id) => id !== undefined).length });
+  lose(facts, partition, { offset, records, permit });
 }
 
-function lose(facts: Facts, partition: PartitionFacts, what: { fromOffset: number; count: number }): void {
-  partition.lostFrom = Math.min(partition.lostFrom, what.fromOffset);
-  facts.losses.push({ partition: partition.name, ...what, atMs: facts.nowMs });
+function lose(
+  facts: Facts,
+  partition: PartitionFacts,
+  { offset, records, permit }: { offset: number; records: readonly LedgerRecord[]; permit: Permit | null },
+): void {
+  partition.lostFrom = Math.min(partition.lostFrom, offset);
+  for (const record of records) record.loss = evidenceOf(facts, partition, { record, permit });
+  facts.losses.push({ topic: facts.nameOf(partition.topicId), records, atMs: facts.nowMs });
 }

@@ -10,14 +10,19 @@ const TOPICS: readonly string[] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARES_TOP
 
 /**
  * Tells the oracle which records of the internal topics are committed. No response names their offsets, and no consumer
- * reads them before the end of a run. So this class acts as a consumer that reads at every leader without delay.
+ * reads them before the end of a run. So this class acts as a consumer that reads at every leader without delay. It
+ * also reads the output of transactions, because no response names the offset of a marker.
  */
 export class CoordinatorCommits {
   readonly #facts: Facts;
   readonly #brokers: readonly BrokerSlot[];
   readonly #positions = new WeakMap<HostedReplica, { readonly leaderEpoch: number; readonly offset: number }>();
+  readonly #partitions = TOPICS.map((topic) => ({ topic, index: 0 }));
 
-  constructor(facts: Facts, brokers: readonly BrokerSlot[]) {
+  constructor(facts: Facts, brokers: readonly BrokerSlot[], output?: { name: string; partitionCount: number }) {
+    for (let index = 0; output !== undefined && index < output.partitionCount; index++) {
+      this.#partitions.push({ topic: output.name, index });
+    }
     this.#facts = facts;
     this.#brokers = brokers;
   }
@@ -27,11 +32,11 @@ export class CoordinatorCommits {
     for (const { id, life } of this.#brokers) {
       const context = life?.broker.gateway?.broker;
       if (context === undefined) continue;
-      for (const topic of TOPICS) {
-        const replica = context.replicas.getByName(topic, 0);
+      for (const { topic, index } of this.#partitions) {
+        const replica = context.replicas.getByName(topic, index);
         if (replica?.isReadyAsLeader !== true) continue;
         const row = context.image.topicByName(topic);
-        if (row !== undefined) this.#read(this.#facts.partition(row.topicId, 0), id, replica);
+        if (row !== undefined) this.#read(this.#facts.partition(row.topicId, index), id, replica);
       }
     }
   }

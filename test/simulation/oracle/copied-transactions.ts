@@ -1,5 +1,5 @@
-import { isCoordinatorTopic } from "#contract/internal-topics.ts";
-import type { Facts, PartitionFacts } from "./facts.ts";
+import type { Facts } from "./facts.ts";
+import { TransactionExcuses } from "./transaction-excuses.ts";
 
 /** Who shows how a transaction has ended: its coordinator, a reader of its outputs, or the offsets of its group. */
 export type Witness = "coordinator" | "reader" | "offsets";
@@ -31,30 +31,13 @@ class CopiedTransaction {
  * of it is seen; then all of it counts.
  */
 export class CopiedTransactions {
+  readonly excuses: TransactionExcuses;
   readonly #facts: Facts;
   readonly #known = new Map<string, CopiedTransaction>();
-  #isExcused = false;
 
   constructor(facts: Facts) {
     this.#facts = facts;
-  }
-
-  /** True once all replicas of a coordinator's log had lost power: it may have forgotten any transaction. */
-  get isExcused(): boolean {
-    if (this.#isExcused) return true;
-    for (const { name, topicId, partitionCount } of this.#facts.topics.values()) {
-      if (!isCoordinatorTopic(name)) continue;
-      for (let index = 0; index < partitionCount; index++) {
-        const { emptiedCount, hasLost } = this.#facts.partition(topicId, index);
-        if (emptiedCount > 0 || hasLost) this.#isExcused = true;
-      }
-    }
-    return this.#isExcused;
-  }
-
-  /** Whether what a partition shows can be held against the others: markers may be lost with the rest. */
-  isTrusted({ hasLost, unclean, emptiedCount }: PartitionFacts): boolean {
-    return !hasLost && unclean === null && emptiedCount === 0 && !this.isExcused;
+    this.excuses = new TransactionExcuses(facts);
   }
 
   ask(name: string): void {
@@ -68,7 +51,6 @@ export class CopiedTransactions {
 
   /** Somebody shows how it has ended. */
   settle(name: string, ending: Ending): void {
-    if (this.isExcused) return;
     const transaction = this.#transaction(name);
     const { ending: known, isAskedToCommit } = transaction;
     const { isCommitted, witness, text } = ending;
@@ -76,12 +58,17 @@ export class CopiedTransactions {
       transaction.ending = ending;
       if (isCommitted && isAskedToCommit) this.#facts.counters.transactions++;
       if (!isCommitted) this.#facts.counters.abortedTransactions++;
-      if (isCommitted && !isAskedToCommit) {
+      if (isCommitted && !isAskedToCommit && !this.excuses.has(name)) {
         this.#facts.fail(COMMITTED_READS, `transaction ${name}: ${text}, but nobody asked to commit it`);
       }
       return;
     }
     if (known.isCommitted === isCommitted) return;
+    if (this.excuses.has(name)) {
+      // A copier continues from the position that its coordinator has confirmed.
+      if (witness === "coordinator") transaction.ending = ending;
+      return;
+    }
     const isWord = known.witness === "coordinator" || witness === "coordinator";
     const isRead = known.witness === "reader" || witness === "reader";
     const number = isWord && isRead ? COMMITTED_READS : ALL_OR_NONE;

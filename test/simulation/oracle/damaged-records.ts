@@ -42,8 +42,6 @@ export class DamagedRecords {
   logStart = 0;
   /** The log end that the replica has claimed since the last election. It may not have noticed damage below it. */
   comparedEnd = 0;
-  /** The highest leader epoch of a destroyed record. */
-  lastEpoch = -1;
   /** The process that was running during a fault may serve damaged record bytes (ADR 20) until this time. */
   windowEndMs = -1;
   /**
@@ -51,30 +49,12 @@ export class DamagedRecords {
    * a follower reports the conflict (ADR 43). It then has to leave the ISR. The values name the destroyed records.
    */
   readonly overwritten = new Map<number, number>();
-  /** The offsets that were destroyed while the current process ran. Only valid until `hasRecovered`. */
-  readonly #destroyedWhileRunning = new Set<number>();
   readonly #records = new Map<number, DamagedRecord>();
   #end = 0;
 
   /** The process that leads or follows now was started after the last fault. */
   get hasRecovered(): boolean {
     return this.windowEndMs < Number.POSITIVE_INFINITY;
-  }
-
-  /** Notes a fault that hits a running process. */
-  destroyWhileRunning(batches: readonly MirroredBatch[]): void {
-    if (this.hasRecovered) this.#destroyedWhileRunning.clear();
-    this.windowEndMs = Number.POSITIVE_INFINITY;
-    for (const { baseOffset, count } of batches) {
-      for (let place = 0; place < count; place++) this.#destroyedWhileRunning.add(baseOffset + place);
-    }
-  }
-
-  /** The first record at or above `offset` that was missing when the current process started; null if there is none. */
-  firstLostBeforeStart(offset: number): number | null {
-    let at = this.firstMissingFrom(offset);
-    while (at !== null && !this.hasRecovered && this.#destroyedWhileRunning.has(at)) at = this.firstMissingFrom(at + 1);
-    return at;
   }
 
   /** No known record has this offset or a higher one. */
@@ -87,7 +67,6 @@ export class DamagedRecords {
       const offset = batch.baseOffset + place;
       this.#records.set(offset, { batch, id, isMissing: isMissing || this.isMissing(offset) });
     }
-    this.lastEpoch = Math.max(this.lastEpoch, batch.leaderEpoch);
     this.#end = Math.max(this.#end, batch.baseOffset + batch.count);
   }
 

@@ -1,29 +1,25 @@
-import type { BrokerId } from "#base/ids.ts";
 import type { ToController } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { checkMember, checkMembers, commit, excuse, firstLacking } from "./committed-records.ts";
-import { checkGone, holds } from "./compacted-records.ts";
-import {
-  discardsLastCopy,
-  endOverwritten,
-  excuseUndetectableLoss,
-  inheritLostEnd,
-  leadsWithOnlyCopyDamaged,
-  shareLostEnd,
-} from "./damage-limits.ts";
+import { checkMember, checkMembers, commit, discard, firstLacking } from "./committed-records.ts";
+import { checkGone } from "./compacted-records.ts";
+import { ElectionPermits } from "./election-permits.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
+import type { Permit } from "./ledger.ts";
+import { holdersOf } from "./ledger-evidence.ts";
 import { GONE } from "./record-names.ts";
+import { noteRecoveryTruncation } from "./recovery-truncations.ts";
 import type { GoneRecord, ReplicaMirror } from "./replica-mirror.ts";
 
 /**
  * A record acked with acks=all is never lost while a replica that had it keeps its files. Checked where it is decided:
  * whoever may be elected without asking (in-sync and eligible leader replicas) holds every acked record, at each ack,
- * at each change of a row, and at each change of a member's files. When all of them lost their page cache, the one
- * elected lacks only what none of the last known members kept. An unclean election, where the topic allows it, may lose
- * anything. In a compacted topic the last record of each key counts, on each replica: see compacted-records.ts.
+ * at each change of a row, and at each change of a member's files. If any other replica is elected, the ledger
+ * notes the records that it lacks, and ledger-verdict.ts judges them at the end of the run.
+ * In a compacted topic the last record of each key counts, on each replica: see compacted-records.ts.
  */
 export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused"]): Invariant {
+  const permits = new ElectionPermits(facts);
   return {
     acked(partition, ack) {
       if (ack.acks !== -1 || ack.baseOffset < 0 || facts.isVolatile(partition.topicId)) return;
@@ -32,71 +28,66 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
         commit(facts, partition, { offset: ack.baseOffset + place, id, isAcked: true });
       }
     },
-    brokerSaid: (broker, message) => noteComparedEnds(facts, broker, message),
+    brokerSaid(broker, message) {
+      permits.brokerSaid(broker, message);
+      noteComparedEnds(facts, broker, message);
+    },
     rowCommitted(change) {
-      checkElected(facts, change, tellExcused);
-      // The check of the election needs the records that a resigned leader had lost and overwritten.
-      endOverwritten(change.partition);
+      const { partition } = change;
+      const permit = permits.rowCommitted(change);
+      const offset = firstDiscarded(facts, change, permit);
+      if (offset !== null) {
+        discard(facts, partition, { offset, permit });
+        tellExcused?.(partition, offset);
+      }
+      // A replica that has left the ISR and the ELR must have the committed records again before it returns.
+      for (const [broker, { overwritten }] of partition.damage) {
+        if (!partition.members.includes(broker)) overwritten.clear();
+      }
       if (change.after.leader >= 0 && change.after.leaderEpoch !== change.before?.leaderEpoch) {
         for (const damage of change.partition.damage.values()) damage.comparedEnd = 0;
       }
-      shareLostEnd(change);
-      excuseUndetectableLoss(facts, change, tellExcused);
-      checkMembers(facts, change.partition);
-      if (leadsWithOnlyCopyDamaged(facts, change)) facts.leaveFaultModel();
+      checkMembers(facts, partition);
     },
     mirrorCleaned(partition, mirror, records) {
       for (const gone of records) checkRemoved(facts, partition, { mirror, gone });
       if (partition.members.includes(mirror.broker)) checkMember(facts, partition, mirror.broker);
     },
     mirrorChanged(partition, mirror, fromOffset) {
-      if (discardsLastCopy(facts, partition, { mirror, fromOffset })) return facts.leaveFaultModel();
+      noteRecoveryTruncation(facts, partition, { mirror, fromOffset });
       if (partition.members.includes(mirror.broker)) checkMember(facts, partition, mirror.broker);
     },
   };
 }
 
-function checkElected(facts: Facts, { partition, before, after }: RowChange, tellExcused: Invariant["excused"]): void {
-  if (before === null || after.leader < 0 || after.leaderEpoch === before.leaderEpoch) return;
-  const isAlone = after.isr.length === 1 && after.elr.length === 0 && after.lost.length === 0;
-  const isUnclean = facts.allowsUnclean(partition.topicId) && isAlone;
-  const elected = partition.mirrors.get(after.leader);
-  // Also a member may be elected uncleanly: one that lost its page cache left the ISR in the very same commit.
-  const wasMember = before.isr.includes(after.leader) || before.elr.includes(after.leader);
-  if (isUnclean || !wasMember) endWhereRecovered(partition, { before, after });
-  if (!isUnclean && !wasMember) inheritLostEnd(partition, { before, after });
-  const offset = firstLacking(facts, partition, after.leader);
-  if (wasMember && (!isUnclean || offset === null)) return;
-  if (isUnclean) facts.counters.uncleanElections++;
-  // What one elected from outside brings is the log from now on, also what an unclean election had given up.
-  if (isUnclean || partition.unclean !== null) {
+/** Follows an election. Returns the first committed offset that it discards; null if there is none. */
+function firstDiscarded(facts: Facts, { partition, before, after }: RowChange, permit: Permit | null): number | null {
+  if (before === null || after.leader < 0 || after.leaderEpoch === before.leaderEpoch) return null;
+  const { leader, leaderEpoch } = after;
+  // A member may be elected as lossy too: it has lost its page cache, and left the ISR in the same commit.
+  if ([...before.isr, ...before.elr].includes(leader) && after.lossyEpoch !== leaderEpoch) return null;
+  const elected = partition.mirrors.get(leader);
+  endWhereRecovered(partition, { before, after });
+  if (permit !== null) {
+    facts.counters[permit === "expiredWait" ? "expiredWaits" : "uncleanElections"]++;
+    partition.ledger.permits.push({ leaderEpoch, permit });
+  }
+  // The elected log is authoritative, also where it restores records that an earlier election had discarded.
+  if (permit !== null || partition.unclean !== null) {
     const from = Math.max(elected?.end ?? 0, partition.adoptableTo);
-    partition.unclean = { epoch: after.leaderEpoch, broker: after.leader, from };
+    partition.unclean = { epoch: leaderEpoch, broker: leader, from };
   }
-  if (offset === null) return;
-  if (isUnclean) return lose(offset);
-  const keeper = keeperOf(facts, partition, { before, elected, from: offset });
-  if (keeper !== null) {
-    const isAwaited = [...after.elr, ...after.lost].includes(keeper.broker);
-    // The leader lost power after it had reported its log end. Nothing is excused: the next election is checked.
-    if (facts.unsettled.has(after.leader) && isAwaited) return;
-    facts.fail(
-      1,
-      `${partition.name} elected ${after.leader}, which lacks offset ${keeper.offset}; ${keeper.broker} kept it`,
-    );
-  } else if (facts.counters.powerLosses === 0) {
-    facts.fail(1, `${partition.name} lost offset ${offset} although the power never went`);
-  } else if (elected?.idAt(offset) === GONE) {
-    facts.fail(
-      1,
-      `${partition.name} elected ${after.leader}, which compacted offset ${offset} and lost what took its place`,
-    );
-  } else lose(offset);
-
-  function lose(from: number): void {
-    excuse(facts, partition, from);
-    tellExcused?.(partition, from);
+  const offset = firstLacking(facts, partition, leader);
+  if (offset === null || permit !== null) return offset;
+  if (facts.unsettled.has(leader)) {
+    // The leader lost power after it had reported its log end. The next election must keep what still has a copy.
+    const keptTo = partition.ledger.latest.findLastIndex((one) => one && holdersOf(partition, one).length > 0) + 1;
+    return keptTo < partition.committed.length ? Math.max(offset, keptTo) : null;
   }
+  if (elected?.idAt(offset) === GONE) {
+    facts.fail(1, `${partition.name} elected ${leader}, which compacted offset ${offset} and lost what took its place`);
+  }
+  return offset;
 }
 
 /** Notes the log ends for which a replica may be elected. A follower with a conflict has the record at `from`. */
@@ -126,24 +117,6 @@ function endWhereRecovered(partition: PartitionFacts, rows: { before: PartitionR
   if (damage === undefined || !(damage.hasRecovered || isReopened)) return;
   const reported = partition.row?.damaged?.find((one) => one.broker === broker)?.ranges.at(-1)?.to ?? 0;
   damage.endAt(Math.max(partition.mirrors.get(broker)?.end ?? 0, reported, damage.comparedEnd));
-}
-
-/** A last known member that has a committed record which the elected replica lacks. */
-function keeperOf(
-  facts: Facts,
-  partition: PartitionFacts,
-  { before, elected, from }: { before: PartitionRow; elected: ReplicaMirror | undefined; from: number },
-): { broker: BrokerId; offset: number } | null {
-  const members = [...before.isr, ...before.elr, ...before.lost];
-  for (let offset = from; offset < partition.committed.length; offset++) {
-    const id = partition.committed[offset];
-    if (id === undefined || holds(facts, partition, { mirror: elected, offset, id })) continue;
-    const broker = members.find(
-      (member) => partition.mirrors.get(member)?.idAt(offset) === id && !partition.isMissing(member, offset),
-    );
-    if (broker !== undefined) return { broker, offset };
-  }
-  return null;
 }
 
 function checkRemoved(

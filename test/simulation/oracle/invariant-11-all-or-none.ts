@@ -15,6 +15,12 @@ class Chain {
   told: number | null = null;
   /** Since then, in their order. */
   links: Link[] = [];
+  /** Every transaction that began to move the group, in order. */
+  readonly begun: string[] = [];
+  /** How many of them were excused when `told` was requested. */
+  excusedCount = 0;
+  /** A copier may still continue from a position that was lost. */
+  mayJump = false;
 }
 
 /**
@@ -32,6 +38,10 @@ export class AllOrNone {
     this.#transactions = transactions;
   }
 
+  began(transaction: string, moves: readonly Move[]): void {
+    for (const { group, partition } of moves) this.#chain(group, partition).begun.push(transaction);
+  }
+
   committing(transaction: string, moves: readonly Move[]): void {
     for (const { group, partition, from, to } of moves) {
       this.#chain(group, partition).links.push({ transaction, from, to });
@@ -41,15 +51,23 @@ export class AllOrNone {
   /** See `PositionObserver`. */
   positioning(group: string, partition: number): (offset: number) => void {
     const chain = this.#chain(group, partition);
-    const { told, links } = chain;
-    const known = [...links];
+    const toldBefore = chain.told;
+    const asked = [...chain.links];
+    const { excusedCount } = chain;
+    const excusedAtRequest = this.#excusedIn(chain).length;
     return (answered) => {
-      if (this.#transactions.isExcused) return;
+      const excused = this.#excusedIn(chain);
+      const isInDoubt = excused.length > excusedCount || asked.some((link) => excused.includes(link.transaction));
+      // An excused transaction may or may not have moved the group, so the position shows only the later outcomes.
+      const doubtful = isInDoubt ? chain.begun.slice(0, chain.begun.indexOf(excused.at(-1) as string) + 1) : [];
+      const isCertain = ({ transaction }: Link): boolean => !doubtful.includes(transaction);
+      const told = isInDoubt ? null : toldBefore;
+      const known = asked.filter(isCertain);
       this.#facts.counters.stablePositions++;
       const offset = Math.max(0, answered);
       const text = `group ${group} goes on at ${offset} of partition ${partition}`;
       // What was asked for since may have been committed since.
-      const since = chain.links.filter((link) => !known.includes(link));
+      const since = chain.links.filter((link) => !asked.includes(link));
       const last = this.#lastTo(offset, [...known, ...since]);
       if (last === undefined && told !== null && told !== offset) {
         return this.#facts.fail(11, `${text}, where no transaction has left it; it was at ${told}`);
@@ -58,11 +76,28 @@ export class AllOrNone {
       const isLater = last !== undefined && place < 0;
       if (last !== undefined) this.#settle(last, true, text);
       for (const link of isLater ? [] : known.slice(place + 1)) this.#settle(link, false, text);
-      this.#checkOrder(chain, text);
+      const from = isInDoubt || chain.mayJump ? null : chain.told;
+      this.#checkOrder({ told: from, links: chain.links.filter(isCertain) }, text);
       // Somebody else may have been told more meanwhile.
-      if (isLater || chain.told !== told) return;
+      if (isLater || chain.told !== toldBefore) return;
+      chain.mayJump = isInDoubt || (chain.mayJump && last === undefined);
+      chain.excusedCount = excusedAtRequest;
       chain.told = offset;
       chain.links = since;
+    };
+  }
+
+  #excusedIn({ begun }: Chain): string[] {
+    return this.#facts.losses.length === 0 ? [] : begun.filter((name) => this.#transactions.excuses.has(name));
+  }
+
+  /** The returned function tells whether a loss may have undone the position that `consumedTo` returns now. */
+  watchLosses(group: string, partition: number): () => boolean {
+    const chain = this.#chain(group, partition);
+    const { excusedCount, links } = chain;
+    return () => {
+      const excused = this.#excusedIn(chain);
+      return excused.length > excusedCount || links.some(({ transaction }) => excused.includes(transaction));
     };
   }
 
@@ -84,7 +119,7 @@ export class AllOrNone {
   }
 
   /** What was committed on the way followed one another. */
-  #checkOrder({ told, links }: Chain, text: string): void {
+  #checkOrder({ told, links }: Pick<Chain, "told" | "links">, text: string): void {
     let at = told;
     for (const { transaction, from, to } of links) {
       if (this.#transactions.isCommitted(transaction) !== true) continue;

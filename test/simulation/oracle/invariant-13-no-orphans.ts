@@ -1,4 +1,3 @@
-import type { CopiedTransactions } from "./copied-transactions.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { openTransactions } from "./open-transactions.ts";
 
@@ -10,11 +9,10 @@ export interface OpenTransaction {
   readonly sinceMs: number;
 }
 
-/** Of every partition whose markers can be expected to be there. */
-export function* transactionsLeftOpen(facts: Facts, transactions: CopiedTransactions): Generator<OpenTransaction> {
+export function* transactionsLeftOpen(facts: Facts): Generator<OpenTransaction> {
   for (const partition of facts.partitions.values()) {
     const mirror = partition.mirrors.get(partition.row?.leader ?? -1);
-    if (partition.isDeleted || mirror === undefined || !transactions.isTrusted(partition)) continue;
+    if (partition.isDeleted || mirror === undefined) continue;
     for (const [producerId, firstOffset] of openTransactions(mirror, mirror.end)) {
       yield { partition, producerId, firstOffset, sinceMs: (partition.writtenAtUs[firstOffset] ?? 0) / 1000 };
     }
@@ -25,12 +23,8 @@ export function* transactionsLeftOpen(facts: Facts, transactions: CopiedTransact
  * No partition has a transaction open that its coordinator does not know: the coordinator would end it after its
  * time-out. Looked at once all faults are over, `sinceMs`.
  */
-export function checkNoOrphans(
-  facts: Facts,
-  transactions: CopiedTransactions,
-  { sinceMs, limitMs }: { sinceMs: number; limitMs: number },
-): void {
-  for (const open of transactionsLeftOpen(facts, transactions)) {
+export function checkNoOrphans(facts: Facts, { sinceMs, limitMs }: { sinceMs: number; limitMs: number }): void {
+  for (const open of transactionsLeftOpen(facts)) {
     const ageMs = Math.round(facts.nowMs - Math.max(sinceMs, open.sinceMs));
     if (ageMs < limitMs) continue;
     const what = `a transaction of producer ${open.producerId} is open since offset ${open.firstOffset}`;

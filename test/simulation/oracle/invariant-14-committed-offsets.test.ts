@@ -6,7 +6,7 @@ import { CommittedOffsets } from "./invariant-14-committed-offsets.ts";
 function breaks(response: number, isLaterConfirmed: boolean | null): boolean {
   let nowMs = 0;
   const facts = new Facts(() => nowMs++);
-  const offsets = new CommittedOffsets(facts, { isExcused: false });
+  const offsets = new CommittedOffsets(facts);
   offsets.marking("g", { staged: 10, plain: 11 })(true);
   offsets.marking("g", { staged: 20, plain: 21 })(true);
   const respond = offsets.askingMark("g");

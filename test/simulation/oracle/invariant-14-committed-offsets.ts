@@ -1,5 +1,5 @@
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { MarkOffsets } from "../clients/assigned-copier.ts";
-import type { CopiedTransactions } from "./copied-transactions.ts";
 import type { Facts } from "./facts.ts";
 
 /** No request is in flight for longer. */
@@ -25,13 +25,11 @@ const precedes = (mark: Mark, last: Mark): boolean =>
  * whose marker came later; and so it is after the coordinator has reloaded its log.
  */
 export class CommittedOffsets {
-  readonly #facts: Pick<Facts, "nowMs" | "counters" | "fail">;
-  readonly #transactions: Pick<CopiedTransactions, "isExcused">;
+  readonly #facts: Facts;
   readonly #marks = new Map<string, Mark[]>();
 
-  constructor(facts: Pick<Facts, "nowMs" | "counters" | "fail">, transactions: Pick<CopiedTransactions, "isExcused">) {
+  constructor(facts: Facts) {
     this.#facts = facts;
-    this.#transactions = transactions;
   }
 
   /** See `PositionObserver`. */
@@ -51,13 +49,16 @@ export class CommittedOffsets {
    */
   askingMark(group: string): (offset: number) => void {
     const marks = this.#marksOf(group);
-    const last = marks.findLast(({ confirmedMs }) => confirmedMs < Number.POSITIVE_INFINITY);
+    const confirmed = marks.filter(({ confirmedMs }) => confirmedMs < Number.POSITIVE_INFINITY);
     return (offset) => {
-      if (this.#transactions.isExcused) return;
+      const lost = this.#facts.lossesOf({ topic: OFFSETS_TOPIC, owner: group }).flatMap(({ records }) => records);
+      const isLost = ({ startMs, confirmedMs }: Mark): boolean =>
+        lost.some(({ owner, writtenAtMs }) => owner === group && writtenAtMs >= startMs && writtenAtMs <= confirmedMs);
+      const last = confirmed.findLast((mark) => !isLost(mark));
       if (last !== undefined) this.#facts.counters.markedOffsets++;
       const allowed = marks
         .filter((mark) => last === undefined || !precedes(mark, last))
-        .flatMap(({ staged, plain, mayCommitStaged }) => (mayCommitStaged ? [staged, plain] : [plain]));
+        .flatMap((mark) => (mark.mayCommitStaged || isLost(mark) ? [mark.staged, mark.plain] : [mark.plain]));
       if (last === undefined) allowed.push(NO_OFFSET);
       if (allowed.includes(offset)) return;
       this.#facts.fail(14, `group ${group} fetched offset ${offset}; the last record has one of ${allowed.join(", ")}`);

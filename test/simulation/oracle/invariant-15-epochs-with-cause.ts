@@ -1,5 +1,5 @@
+import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { IdHolder } from "../clients/transactional-producer.ts";
-import type { CopiedTransactions } from "./copied-transactions.ts";
 import type { Facts } from "./facts.ts";
 
 /** What is known of a transactional id. */
@@ -22,14 +22,12 @@ const WORN_EPOCH = 32_700;
  */
 export class EpochsWithCause {
   readonly #facts: Facts;
-  readonly #transactions: CopiedTransactions;
   readonly #sessions = new Map<string, Session>();
   /** By client. */
   readonly #told = new Map<string, { producerId: number; epoch: number }>();
 
-  constructor(facts: Facts, transactions: CopiedTransactions) {
+  constructor(facts: Facts) {
     this.#facts = facts;
-    this.#transactions = transactions;
   }
 
   usedEpochs({ transactionalId, name }: IdHolder, count: number): void {
@@ -41,12 +39,12 @@ export class EpochsWithCause {
     const session = this.#session(transactionalId);
     const known = session.producerId === producerId ? session.epoch : epoch;
     const count = [...session.causes.values()].reduce((sum, one) => sum + one, 0);
-    if (epoch > known + count && !this.#transactions.isExcused) {
+    if (epoch > known + count) {
       const what = `epoch ${epoch} after ${known}, with causes for ${count}`;
       this.#facts.fail(15, `transactional id ${transactionalId} has ${what}`);
     }
     const last = this.#told.get(name);
-    if (last?.producerId === producerId && epoch < last.epoch && !this.#transactions.isExcused) {
+    if (last?.producerId === producerId && epoch < last.epoch && !this.#hasLostState(transactionalId)) {
       this.#facts.fail(15, `${name} is told epoch ${epoch} of producer ${producerId} after epoch ${last.epoch}`);
     }
     if (last !== undefined && last.producerId !== producerId) this.#facts.counters.epochOverflows++;
@@ -59,8 +57,12 @@ export class EpochsWithCause {
   }
 
   toldUnknown(transactionalId: string, request: string): void {
-    if (this.#session(transactionalId).isWorn || this.#transactions.isExcused) return;
+    if (this.#session(transactionalId).isWorn || this.#hasLostState(transactionalId)) return;
     this.#facts.fail(15, `${request} of transactional id ${transactionalId} is told that its producer is unknown`);
+  }
+
+  #hasLostState(transactionalId: string): boolean {
+    return this.#facts.lossesOf({ topic: TRANSACTIONS_TOPIC, owner: transactionalId }).length > 0;
   }
 
   #session(transactionalId: string): Session {

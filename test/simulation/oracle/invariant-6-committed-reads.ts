@@ -13,7 +13,6 @@ import type { PartitionFacts } from "./facts.ts";
 export function committedReads(transactions: CopiedTransactions) {
   return (partition: PartitionFacts, reading: CommittedReading): void => {
     const { reader, broker, bytes, fetchOffset, aborted } = reading;
-    if (!transactions.isTrusted(partition)) return;
     const handedOn = batchesHandedOn(bytes, aborted);
     for (const [at, isCommitted] of [...transactionalBatches(bytes)].map((at) => [at, handedOn.has(at)] as const)) {
       for (const { offset, value, headers } of recordsOf(bytes, at)) {

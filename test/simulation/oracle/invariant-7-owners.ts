@@ -1,6 +1,7 @@
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { type GroupObserver, type Ownership, SESSION_MS } from "../clients/group-member.ts";
-import type { Facts } from "./facts.ts";
-import { logOfGroup } from "./invariant-7-groups.ts";
+import { partitionFor } from "../../../broker/groups/coordinator.ts";
+import type { Facts, PartitionFacts } from "./facts.ts";
 
 /** A coordinator that was replaced may hold a member for half a session: docs/adr/0029. */
 const SURE_MS = SESSION_MS / 2;
@@ -148,11 +149,17 @@ export class OwnerOracle implements GroupObserver {
 
   /** What is known; it begins anew when the coordinator's log may have lost what was confirmed. */
   #group(group: string): GroupOwners {
-    const lostCount = logOfGroup(this.#facts, group)?.emptiedCount ?? 0;
+    const lostCount = this.#facts.lossesOf({ topic: OFFSETS_TOPIC, owner: group }).length;
     const known = this.#groups.get(group);
     if (known?.lostCount === lostCount) return known.facts;
     const facts = new GroupOwners();
     this.#groups.set(group, { facts, lostCount });
     return facts;
   }
+}
+
+/** The partition in which a group's coordinator keeps it. */
+function logOfGroup(facts: Facts, group: string): PartitionFacts | undefined {
+  const topic = [...facts.topics.values()].find(({ name }) => name === OFFSETS_TOPIC);
+  return topic && facts.partition(topic.topicId, partitionFor(group, topic.partitionCount));
 }

@@ -53,8 +53,8 @@ export class ReplicaMirror {
   endBefore = 0;
   /** At that time one batch followed the last gap of the last segment, so no successor confirmed its base offset. */
   hadUnconfirmedEnd = false;
-  /** The last batch at that time. */
-  lastBefore: MirroredBatch | undefined;
+  /** The batches at that time. */
+  batchesBefore: readonly MirroredBatch[] = [];
   /** Another one after each change. */
   version = 0;
   /** The segment files that the batches were read from. */
@@ -98,6 +98,11 @@ export class ReplicaMirror {
   /** Undefined where the files hold nothing, `GONE` where they hold a place only. */
   idAt(offset: number): number | undefined {
     return this.ids[offset - this.start];
+  }
+
+  /** The leader epoch of the batch that holds `offset`; undefined outside the log. */
+  epochAt(offset: number): number | undefined {
+    return offset < this.start ? undefined : this.batches[this.batchIndexOf(offset)]?.leaderEpoch;
   }
 
   idsOf({ baseOffset, count }: MirroredBatch): number[] {
@@ -149,7 +154,7 @@ export class ReplicaMirror {
   rebuild(): Rebuilt {
     const before = { start: this.start, ids: this.ids, batches: this.batches };
     this.endBefore = this.end;
-    this.lastBefore = this.batches.at(-1);
+    this.batchesBefore = this.batches;
     this.hadUnconfirmedEnd = this.files.at(-1)?.batches.at(-2)?.isIntact === false;
     this.#readAll();
     // Retention has removed the last segment, and the next one has no file yet.

@@ -5,7 +5,7 @@ import type { ParsedKey } from "../../../broker/tiering/format/object-keys.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
 import type { Reading } from "../clients/consumer.ts";
 import { CLUSTER_ID } from "../world/hosts.ts";
-import { checkMembers, excuse, firstLacking } from "./committed-records.ts";
+import { checkMembers, discard, firstLacking } from "./committed-records.ts";
 import { CompactedStore } from "./compacted-store.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { FileMirror } from "./file-mirror.ts";
@@ -35,6 +35,8 @@ export class TieringOracle implements Invariant {
    * tell the inherited records from those of a copy of the cluster, so the election loses them.
    */
   readonly #inheritedBlindly = new Set<PartitionFacts>();
+  /** The last leader epoch before the partition began to await the store. */
+  readonly #servedEpochs = new Map<PartitionFacts, number>();
 
   constructor(facts: Facts, said: (text: () => string) => void, tellExcused: Invariant["excused"]) {
     this.#tellExcused = tellExcused;
@@ -193,6 +195,7 @@ export class TieringOracle implements Invariant {
   /** Must precede invariant 1, because the records of the store count again when the leader starts to serve. */
   rowCommitted({ partition, before, after }: RowChange): void {
     const facts = this.#facts;
+    if (before !== null && before.awaitsStore !== true) this.#servedEpochs.set(partition, before.leaderEpoch);
     if (before === null || after.awaitsStore === true || partition.remote === null) return;
     if (before.awaitsStore !== true) {
       const isLossy = after.lossyEpoch !== before.lossyEpoch || ![...before.isr, ...before.elr].includes(after.leader);
@@ -222,7 +225,8 @@ export class TieringOracle implements Invariant {
     if (unclean !== null) partition.unclean = { ...unclean, from: mirrors.get(unclean.broker)?.end ?? 0 };
     const lacking = members.flatMap((broker) => firstLacking(facts, partition, broker) ?? []);
     if (lacking.length === 0) return;
-    excuse(facts, partition, Math.min(...lacking));
+    const permit = partition.ledger.permitAfter(this.#servedEpochs.get(partition) ?? -1);
+    discard(facts, partition, { offset: Math.min(...lacking), permit });
     this.#tellExcused?.(partition, Math.min(...lacking));
   }
 }

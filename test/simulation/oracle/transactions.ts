@@ -56,13 +56,13 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
     this.#six = committedReads(transactions);
     this.#eleven = new AllOrNone(facts, transactions);
     this.#twelve = stableOffsetAsSeen(facts);
-    this.#fourteen = new CommittedOffsets(facts, transactions);
-    this.#fifteen = new EpochsWithCause(facts, transactions);
+    this.#fourteen = new CommittedOffsets(facts);
+    this.#fifteen = new EpochsWithCause(facts);
   }
 
-  /** A coordinator that has lost its log gives epochs again: then a new batch may be taken for one of before. */
   acked(ack: Ack): void {
-    if (!this.#transactions.isExcused) this.#parts.acked(ack);
+    this.#transactions.excuses.acked(ack);
+    this.#parts.acked(ack);
   }
 
   said(text: () => string): void {
@@ -75,7 +75,7 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
       counters.fencedRequests++;
     }
     if (errorCode === kafkaErrors.INVALID_PRODUCER_ID_MAPPING) this.#fifteen.toldUnknown(transactionalId, request);
-    if (!neverTold.has(errorCode) || this.#transactions.isExcused) return;
+    if (!neverTold.has(errorCode)) return;
     this.#parts.misbehaved(`${transactionalId}: ${request} was answered ${kafkaErrorName(errorCode)}`);
   }
 
@@ -84,7 +84,13 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
   }
 
   toldEpoch(client: IdHolder, session: { producerId: number; epoch: number }): void {
+    this.#transactions.excuses.toldProducerId(client, session.producerId);
     this.#fifteen.toldEpoch(client, session);
+  }
+
+  began(transaction: string, client: IdHolder, moves: readonly Move[]): void {
+    this.#transactions.excuses.began(transaction, client);
+    this.#eleven.began(transaction, moves);
   }
 
   committing(transaction: string, moves: readonly Move[]): void {
@@ -107,11 +113,12 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
   /** No broker tells a position in partition 0 that the group had passed when it was asked. */
   watching({ group, topic }: { group: string; topic: string }): (offset: number) => void {
     const passed = this.consumedTo(group, 0);
+    const isUndone = this.#eleven.watchLosses(group, 0);
     return (offset) => {
-      if (Math.max(0, offset) >= passed) return;
+      if (Math.max(0, offset) >= passed || isUndone()) return;
       // A group goes back when its input has lost records.
       const input = [...this.#facts.topics.values()].find(({ name }) => name === topic);
-      if (input === undefined || !this.isTrusted(this.#facts.partition(input.topicId, 0))) return;
+      if (input === undefined || this.#mayHaveShrunk(input.topicId)) return;
       this.#facts.fail(9, `group ${group} is told to go on at ${offset}, after ${passed} was committed`);
     };
   }
@@ -134,25 +141,21 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
     this.#six(partition, reading);
   }
 
-  /** True once coordinators may have forgotten what they knew. */
-  get isExcused(): boolean {
-    return this.#transactions.isExcused;
-  }
-
-  /** Whether everything that readers wait for may be expected to come. */
-  isTrusted(partition: PartitionFacts): boolean {
-    return this.#transactions.isTrusted(partition);
+  /** The ledger does not know which input a copier has read. */
+  #mayHaveShrunk(topicId: string): boolean {
+    const { unclean, emptiedCount } = this.#facts.partition(topicId, 0);
+    return unclean !== null || emptiedCount > 0;
   }
 
   /** Which transaction is still open, once nobody writes any more; null when none is. */
   leftOpen(): string | null {
-    for (const { partition, producerId, firstOffset } of transactionsLeftOpen(this.#facts, this.#transactions)) {
+    for (const { partition, producerId, firstOffset } of transactionsLeftOpen(this.#facts)) {
       return `${partition.name} has a transaction of producer ${producerId} open since offset ${firstOffset}`;
     }
     return null;
   }
 
   checkNoOrphans(of: { sinceMs: number; limitMs: number }): void {
-    checkNoOrphans(this.#facts, this.#transactions, of);
+    checkNoOrphans(this.#facts, of);
   }
 }

@@ -1,0 +1,59 @@
+import type { ToController } from "#contract/control.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { entryIn } from "./entry-in.ts";
+import type { Facts, PartitionFacts } from "./facts.ts";
+import type { RowChange } from "./invariant.ts";
+import type { Permit } from "./ledger.ts";
+
+/** The documented defaults. The oracle does not take them from the product. */
+const DEFAULT_WAITS_MS = { "log.comparison.timeout.ms": 30_000, "log.comparison.loss.timeout.ms": 300_000 };
+
+/** A replica has reported its log end while the partition had no leader. */
+interface Answer {
+  readonly broker: number;
+  readonly atMs: number;
+  /** No power loss can have shortened the log. */
+  readonly hasKeptWrites: boolean;
+}
+
+/** Decides from the settings and the simulator's own clock whether an election was permitted to lose records. */
+export class ElectionPermits {
+  readonly #facts: Facts;
+  readonly #answers = new Map<PartitionFacts, Answer[]>();
+
+  constructor(facts: Facts) {
+    this.#facts = facts;
+  }
+
+  brokerSaid(broker: number, message: ToController): void {
+    for (const { topicId, partition: index } of message.type === "logEnds" ? message.ends : []) {
+      const partition = this.#facts.partition(topicId, index);
+      if (partition.row?.leader !== -1) continue;
+      const hasKeptWrites = !partition.torn.has(broker) || this.#facts.syncsEveryRecord(topicId);
+      entryIn(this.#answers, partition, () => []).push({ broker, atMs: this.#facts.nowMs, hasKeptWrites });
+    }
+  }
+
+  /** Must be called for every row. Null unless the row reports a lossy election, and that election was permitted. */
+  rowCommitted({ partition, before, after }: RowChange): Permit | null {
+    if (before === null || after.leader < 0 || after.leaderEpoch === before.leaderEpoch) return null;
+    const answers = this.#answers.get(partition) ?? [];
+    this.#answers.delete(partition);
+    if (after.lossyEpoch !== after.leaderEpoch) return null;
+    if (this.#facts.allowsUnclean(partition.topicId)) return "uncleanElection";
+    return this.#hasWaitExpired(before, answers) ? "expiredWait" : null;
+  }
+
+  #hasWaitExpired({ isr, elr, lost }: PartitionRow, answers: readonly Answer[]): boolean {
+    const members: readonly number[] = [...isr, ...elr, ...lost];
+    const candidates = answers.filter(({ broker }) => members.includes(broker));
+    const hasWaited = (key: keyof typeof DEFAULT_WAITS_MS): boolean => {
+      const waitMs = Number(this.#facts.config[key] ?? DEFAULT_WAITS_MS[key]);
+      return waitMs >= 0 && candidates.some(({ atMs }) => this.#facts.nowMs - atMs >= waitMs);
+    };
+    if (candidates.some(({ hasKeptWrites }) => hasKeptWrites) && hasWaited("log.comparison.timeout.ms")) return true;
+    // After a possible loss, only the wait for the replicas outside the last ISR is bounded.
+    const haveAllAnswered = members.every((member) => candidates.some(({ broker }) => broker === member));
+    return haveAllAnswered && hasWaited("log.comparison.loss.timeout.ms");
+  }
+}

@@ -1,0 +1,72 @@
+import { isCoordinatorTopic } from "#contract/internal-topics.ts";
+import { recordsOf } from "../../../broker/wire/records/record-batch-records.ts";
+import type { Facts, PartitionFacts } from "./facts.ts";
+import type { Evidence, LedgerRecord, Permit } from "./ledger.ts";
+import { GONE } from "./record-names.ts";
+import type { ReplicaMirror } from "./replica-mirror.ts";
+
+/* What the simulated disks show about the records of a ledger. No broker is asked. */
+
+/** Notes the records from `fromOffset` on that no replica has written before. */
+export function noteWrites(facts: Facts, mirror: ReplicaMirror, fromOffset: number): void {
+  const { ledger } = facts.partition(mirror.topicId, mirror.partition);
+  const hasOwners = isCoordinatorTopic(facts.nameOf(mirror.topicId));
+  for (const batch of mirror.batches.slice(mirror.batchIndexOf(fromOffset))) {
+    const { baseOffset, leaderEpoch } = batch;
+    if (ledger.find({ offset: baseOffset, leaderEpoch }) !== undefined) continue;
+    const segment = hasOwners && !batch.isControl ? mirror.files.findLast(({ start }) => start <= baseOffset) : null;
+    const owners = segment ? Array.from(recordsOf(segment.file.content, batch.at), ({ key }) => ownerOf(key)) : [];
+    const producerId = batch.isTransactional ? batch.producerId : -1;
+    for (const [place, id] of mirror.idsOf(batch).entries()) {
+      const [offset, owner] = [baseOffset + place, owners[place] ?? null];
+      ledger.write({ offset, leaderEpoch, id, writtenAtMs: facts.nowMs, producerId, owner, deletedBy: [], loss: null });
+    }
+  }
+}
+
+/** A coordinator's key starts with an int16 version and a string, which is the group or the transactional id. */
+function ownerOf(key: Uint8Array | null): string | null {
+  if (key === null || key.length < 4) return null;
+  const bytes = Buffer.from(key);
+  return bytes.toString("utf8", 4, 4 + bytes.readInt16BE(2));
+}
+
+/** The broker has truncated its log at `fromOffset`, or has removed the replica. */
+export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): void {
+  const isRemoved = partition.mirrors.get(mirror.broker) !== mirror;
+  for (const { baseOffset, count, leaderEpoch, isIntact } of isRemoved ? mirror.batches : mirror.batchesBefore) {
+    if (!isIntact) continue;
+    for (let offset = Math.max(baseOffset, fromOffset); offset < baseOffset + count; offset++) {
+      if (!isRemoved && mirror.epochAt(offset) === leaderEpoch) continue;
+      partition.ledger.find({ offset, leaderEpoch })?.deletedBy.push(mirror.broker);
+    }
+  }
+}
+
+/** The brokers whose files hold an intact copy, whether or not they are running or in sync. */
+export function holdersOf(partition: PartitionFacts, record: { offset: number; leaderEpoch: number }): number[] {
+  const { offset, leaderEpoch } = record;
+  return [...partition.mirrors.values()]
+    .filter((mirror) => mirror.epochAt(offset) === leaderEpoch && mirror.idAt(offset) !== GONE)
+    .map(({ broker }) => broker)
+    .filter((broker) => !partition.isMissing(broker, offset));
+}
+
+export function evidenceOf(
+  facts: Facts,
+  partition: PartitionFacts,
+  { record, permit }: { record: LedgerRecord; permit: Permit | null },
+): Evidence {
+  const { offset, leaderEpoch } = record;
+  const isCompacted = partition.isCompacted && partition.goneIn[offset] === leaderEpoch;
+  return {
+    atMs: facts.nowMs,
+    heldBy: holdersOf(partition, record),
+    deletedBy: [...new Set(record.deletedBy)],
+    permit,
+    isObsolete: isCompacted || partition.isDeletedAt(offset),
+    isDestroyed: partition.destroyed.has(offset),
+    hadPowerLoss: partition.powerLostAtMs >= record.writtenAtMs,
+    mustBeSynced: facts.syncsEveryRecord(partition.topicId),
+  };
+}

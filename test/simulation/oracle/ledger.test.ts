@@ -1,0 +1,27 @@
+import { expect, test } from "@jest/globals";
+import { causeOf, type Evidence, type LossCause } from "./ledger.ts";
+
+const afterPowerLoss: Evidence = {
+  atMs: 0,
+  heldBy: [],
+  deletedBy: [],
+  permit: null,
+  isObsolete: false,
+  isDestroyed: false,
+  hadPowerLoss: true,
+  mustBeSynced: false,
+};
+
+test.each<[string, LossCause | null, Partial<Evidence>]>([
+  ["no replica has a copy after a power loss", "powerLoss", {}],
+  ["no fault explains the loss", "unexcused", { hadPowerLoss: false }],
+  ["any replica has a copy", "unexcused", { heldBy: [2] }],
+  ["a broker has deleted a copy", "unexcused", { deletedBy: [2] }],
+  ["the wait for the last copy has expired", "expiredWait", { heldBy: [2], permit: "expiredWait" }],
+  ["the record had to be synced", "unexcused", { mustBeSynced: true }],
+  ["an unclean election follows a missing sync", "unexcused", { mustBeSynced: true, permit: "uncleanElection" }],
+  ["faults have destroyed all synced copies", "allCopiesDamaged", { mustBeSynced: true, isDestroyed: true }],
+  ["retention has removed the record", null, { heldBy: [2], isObsolete: true }],
+])("if %s, the cause of a missing record is %s", (_, cause, evidence) => {
+  expect(causeOf({ ...afterPowerLoss, ...evidence })).toBe(cause);
+});

@@ -1,0 +1,91 @@
+import { entryIn } from "./entry-in.ts";
+
+/** What permits an election to lose records of which a replica has a copy. */
+export type Permit = "uncleanElection" | "expiredWait";
+
+/** Why a committed record is missing. `unexcused` fails the run. */
+export const lossCauses = ["powerLoss", "allCopiesDamaged", "uncleanElection", "expiredWait", "unexcused"] as const;
+export type LossCause = (typeof lossCauses)[number];
+export type LostRecords = Record<LossCause, number>;
+
+export const noLostRecords = (): LostRecords =>
+  Object.fromEntries(lossCauses.map((cause) => [cause, 0])) as LostRecords;
+
+export const describeLostRecords = (lost: LostRecords): string =>
+  `lost records: ${lossCauses.map((cause) => `${cause} ${lost[cause]}`).join(", ")}`;
+
+/** What the simulator knew when a committed record left the partition's log. */
+export interface Evidence {
+  readonly atMs: number;
+  /** The brokers whose files held an intact copy. */
+  readonly heldBy: readonly number[];
+  /** The brokers that had deleted an intact copy. */
+  readonly deletedBy: readonly number[];
+  /** Null unless the election was reported as lossy, and was permitted. */
+  readonly permit: Permit | null;
+  /** Retention, deletion or compaction had already removed the record from some replica. */
+  readonly isObsolete: boolean;
+  /** Disk faults destroyed the copies, and an administrator skips the offset. */
+  readonly isDestroyed: boolean;
+  readonly hadPowerLoss: boolean;
+  readonly mustBeSynced: boolean;
+}
+
+/** The rule for a missing record. Null: the record was due for removal, so it is not lost. */
+export function causeOf(evidence: Evidence): LossCause | null {
+  if (evidence.isObsolete) return null;
+  if (evidence.heldBy.length + evidence.deletedBy.length > 0) return evidence.permit ?? "unexcused";
+  if (evidence.isDestroyed) return "allCopiesDamaged";
+  return evidence.hadPowerLoss && !evidence.mustBeSynced ? "powerLoss" : "unexcused";
+}
+
+/** A record that a leader has written. */
+export interface LedgerRecord {
+  readonly offset: number;
+  readonly leaderEpoch: number;
+  readonly id: number;
+  readonly writtenAtMs: number;
+  /** −1 unless the record is part of a transaction, or its marker. */
+  readonly producerId: number;
+  /** In a coordinator's log: the group or transactional id that the key names. Otherwise null. */
+  readonly owner: string | null;
+  /** The brokers that have truncated or removed an intact copy. */
+  readonly deletedBy: number[];
+  /** Null unless the record was committed, and has left the log. */
+  loss: Evidence | null;
+}
+
+/** Every record that was ever committed in one partition. No election and no fault removes an entry. */
+export class Ledger {
+  readonly entries = new Set<LedgerRecord>();
+  /** By offset: the entry that was committed last. */
+  readonly latest: (LedgerRecord | undefined)[] = [];
+  /** The lossy elections that were permitted, oldest first. */
+  readonly permits: { readonly leaderEpoch: number; readonly permit: Permit }[] = [];
+  /** By offset: the records of all leader epochs, committed or not. */
+  readonly #written = new Map<number, LedgerRecord[]>();
+
+  write(record: LedgerRecord): void {
+    entryIn(this.#written, record.offset, () => []).push(record);
+  }
+
+  writtenAt(offset: number): readonly LedgerRecord[] {
+    return this.#written.get(offset) ?? [];
+  }
+
+  find(place: { offset: number; leaderEpoch: number | undefined }): LedgerRecord | undefined {
+    return this.writtenAt(place.offset).find(({ leaderEpoch }) => leaderEpoch === place.leaderEpoch);
+  }
+
+  /** A later election can restore a record that an earlier one has lost. */
+  commit(record: LedgerRecord): void {
+    this.entries.add(record);
+    this.latest[record.offset] = record;
+    for (const same of this.writtenAt(record.offset)) if (same.id === record.id) same.loss = null;
+  }
+
+  /** The permit of the first lossy election after that leader epoch. */
+  permitAfter(leaderEpoch: number): Permit | null {
+    return this.permits.find((one) => one.leaderEpoch > leaderEpoch)?.permit ?? null;
+  }
+}
