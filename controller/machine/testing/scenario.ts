@@ -30,6 +30,8 @@ import { registrationOf } from "./registration.ts";
 
 const CLUSTER = "scenario";
 
+type Line = string | (() => string);
+
 /** A command's words: `name first second key=value flag`. */
 class Words {
   readonly name: string;
@@ -93,12 +95,15 @@ export class Scenario {
     const { commits, answer } = decide(this.#state, event);
     const cut = words.value("commits");
     const kept = cut === undefined ? commits : commits.slice(0, Number(cut));
-    const lines = kept.flatMap((changes) => this.#commit(changes));
+    // A row's wait depends on the brokers, which the same decision may change.
+    const lines = kept
+      .flatMap((changes) => this.#commit(changes))
+      .map((one) => (typeof one === "string" ? one : one()));
     if (kept.length < commits.length) return [...lines, `cut off after ${kept.length} of ${commits.length} commits`];
     return [...lines, ...answered(answer)];
   }
 
-  #commit(changes: readonly Change[]): string[] {
+  #commit(changes: readonly Change[]): Line[] {
     checkInvariants(this.#state, changes);
     const lines = changes.flatMap((change) => this.#changed(change));
     const { version } = this.#state;
@@ -106,11 +111,11 @@ export class Scenario {
     return lines;
   }
 
-  #changed(change: Change): string[] {
+  #changed(change: Change): Line[] {
     switch (change.kind) {
       case "partition": {
         const topic = this.#state.topics.get(change.row.topicId);
-        return topic === undefined ? [] : [this.#row(topic, change.row)];
+        return topic === undefined ? [] : [() => this.#row(topic, change.row)];
       }
       case "broker": {
         const { id, epoch, rack, isFenced, isShuttingDown, isDraining } = change.broker;
