@@ -26,7 +26,8 @@ export class PlayedLeaders {
 
   onChange(rows: readonly PartitionRow[]): void {
     for (const row of rows) {
-      if (row.isr.length < row.replicas.length) this.#short.set(partitionKey(row), { row, dueAtMs: 0 });
+      if (row.isr.length < row.replicas.length || row.uncompared !== undefined)
+        this.#short.set(partitionKey(row), { row, dueAtMs: 0 });
       else if (this.#short.size > 0) this.#short.delete(partitionKey(row));
     }
   }
@@ -37,21 +38,32 @@ export class PlayedLeaders {
     let count = 0;
     for (const entry of this.#short.values()) {
       const { row } = entry;
-      const returned = row.replicas.find((id) => !row.isr.includes(id) && this.#follows(id));
+      const returned = row.replicas.find(
+        (id) => (!row.isr.includes(id) || row.uncompared?.includes(id) === true) && this.#follows(id),
+      );
       if (returned === undefined || entry.dueAtMs > nowMs) continue;
       entry.dueAtMs = nowMs + PROPOSE_AGAIN_MS;
-      this.propose(row, [...row.isr, returned]);
+      this.propose(row, [...new Set([...row.isr, returned])]);
       if (++count === PROPOSALS_MAX) return;
     }
   }
 
   propose(
-    { topicId, partition, leader, leaderEpoch, partitionEpoch }: PartitionRow,
+    { topicId, partition, leader, leaderEpoch, partitionEpoch, uncompared: compared }: PartitionRow,
     members: readonly BrokerId[],
   ): void {
     const isr = members.map((broker) => ({ broker, brokerEpoch: this.#image.broker(broker)!.epoch }));
     const attempt = ++this.#attempts;
-    this.#brokers[leader]?.send({ type: "isrProposal", topicId, partition, leaderEpoch, partitionEpoch, isr, attempt });
+    this.#brokers[leader]?.send({
+      type: "isrProposal",
+      topicId,
+      partition,
+      leaderEpoch,
+      partitionEpoch,
+      isr,
+      compared,
+      attempt,
+    });
   }
 
   #follows(id: BrokerId): boolean {
