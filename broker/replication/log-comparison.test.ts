@@ -1,0 +1,48 @@
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
+import { brokerId, leaderEpoch, offset } from "#base/ids.ts";
+import { TestCluster } from "./testing/test-cluster.ts";
+
+let cluster: TestCluster;
+
+beforeEach(async () => {
+  cluster = new TestCluster([1, 2, 3], { minIsr: 2 });
+  await cluster.start();
+  await cluster.clock.advance(50);
+  for (const text of "abcde") cluster.produce(1, text);
+  await cluster.clock.advance(100);
+});
+
+afterEach(() => expect(cluster.failures).toEqual([]));
+
+async function restartFollower(options: { logEnd?: number }): Promise<void> {
+  await cluster.kill(2, options);
+  await cluster.commit({ uncompared: [brokerId(2)] });
+  expect(cluster.proposals()).toEqual([]);
+  await cluster.startBroker(2);
+  await cluster.clock.advance(1000);
+}
+
+test("a leader reports a restarted follower as compared once its new process has connected", async () => {
+  await restartFollower({});
+  const isr = [{ broker: 1 }, { broker: 2, brokerEpoch: cluster.broker(2).epoch }, { broker: 3 }];
+  expect(cluster.proposals()).toMatchObject([{ compared: [2], isr }]);
+});
+
+test("a restarted follower that lacks committed records is removed from the ISR instead", async () => {
+  await restartFollower({ logEnd: 3 });
+  expect(cluster.proposals().map(({ compared, incomplete }) => [compared, incomplete])).toEqual([[undefined, [2]]]);
+});
+
+test("an older controller gets no report", async () => {
+  cluster.isControllerOlder = true;
+  await restartFollower({});
+  expect(cluster.proposals()).toEqual([]);
+});
+
+test("a leader repeats a deletion that it has missed, but only in the leader epoch of its election", async () => {
+  await cluster.commit({ missedDeletion: { leaderEpoch: leaderEpoch(3), logStart: offset(2) } });
+  await cluster.elect(2, [1, 2, 3]);
+  expect(cluster.log(2).logStart).toBe(0);
+  await cluster.elect(3, [1, 2, 3]);
+  expect(cluster.log(3).logStart).toBe(2);
+});
