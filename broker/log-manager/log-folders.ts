@@ -238,8 +238,7 @@ export class LogFolders implements LogStore {
         highWatermark: promised,
       });
     }
-    const { highWatermark, isStartConfirmed } = opened;
-    const missingEnd = stored?.isVerified === true && log.logEnd < promised ? promised : undefined;
+    const { highWatermark, missingEnd, isStartConfirmed } = opened;
     return { topic, topicId, partition, log, highWatermark, missingEnd, isDamaged, isStartConfirmed };
   }
 
@@ -322,13 +321,14 @@ export class LogFolders implements LogStore {
   async checkpoint(partitions: readonly CheckpointSource[]): Promise<void> {
     // An fsync that succeeded beside the failed one may have moved the recovery point of a failed log.
     const healthy = partitions.values().filter(({ log }) => !log.hasFailed);
-    const checkpoints = healthy.map(({ highWatermark, log, start }) => {
+    const checkpoints = healthy.map(({ highWatermark, missingEnd, log, start }) => {
       const checkpoint: PartitionCheckpoint = {
         topicId: log.topicId,
         recoveryPoint: log.recoveryPoint,
         syncedEnd: log.syncedEnd,
         logStart: start?.toStore ?? log.keptStart,
         highWatermark,
+        missingEnd,
         cleanedEnd: log.compaction.cleanedEnd,
         isVerified: true,
         isStartConfirmed: start?.isConfirmed ?? true,

@@ -2,6 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { brokerId, leaderEpoch, offset, partitionIndex } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
+import type { CheckpointSource } from "../replication/log-store.ts";
 import { CHECKPOINTS_NAME } from "../storage/directory/checkpoint-format.ts";
 import { DataFolder } from "../storage/directory/data-folder.ts";
 import { CANARY_NAME } from "../storage/directory/directory-files.ts";
@@ -34,9 +35,10 @@ async function start(disk = new MemoryDisk(), { losesPageCache = true } = {}) {
     disk,
     clock,
     log,
+    missingEnd: stored.missingEnd,
     found: { end: log.logEnd, damaged: log.damage.ranges.map(({ from, to }) => [from, to]), isDamaged },
     ageMs: () => logs.backgroundSync.oldestAgeMs(clock.monotonic()),
-    checkpoint: () => logs.checkpoint([{ ...NAME, log, highWatermark: offset(0) }]),
+    checkpoint: (changed: Partial<CheckpointSource> = {}) => logs.checkpoint([{ ...stored, ...changed }]),
     append: async (count: number) => {
       for (let at = 0; at < count; at++)
         log.appendAsLeader(batchOf(["abc"]), { leaderEpoch: leaderEpoch(0), nowMs: 0 });
@@ -126,4 +128,16 @@ describe("the recorded synced end", () => {
     await disk.remove(CANARY_NAME);
     expect((await start(disk, { losesPageCache: false })).log.syncedEnd).toBe(0);
   });
+});
+
+test("a high watermark above the log end survives restarts until the replica clears it", async () => {
+  const { disk, append, checkpoint } = await withFiveSynced();
+  await append(3);
+  await checkpoint({ highWatermark: offset(8) });
+  await start(disk);
+  await (await start(disk)).checkpoint();
+  const last = await start(disk);
+  expect([last.found.end, last.missingEnd]).toEqual([5, 8]);
+  await last.checkpoint({ missingEnd: undefined });
+  expect((await start(disk)).missingEnd).toBeUndefined();
 });

@@ -49,6 +49,7 @@ export interface CheckpointedStart {
 /** What checkpoints are written from. */
 export interface CheckpointSource extends StoredName {
   readonly highWatermark: Offset;
+  readonly missingEnd?: Offset | undefined;
   readonly log: PartitionLog;
   /** Omitted: the start of `log`, confirmed. */
   readonly start?: CheckpointedStart;

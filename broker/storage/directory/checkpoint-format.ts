@@ -31,6 +31,8 @@ export interface PartitionCheckpoint {
   readonly syncedEnd?: Offset;
   readonly logStart: Offset;
   readonly highWatermark: Offset;
+  /** An earlier high watermark that the log no longer reaches; see `LogTail.missingEnd`. */
+  readonly missingEnd?: Offset | undefined;
   /** Below, the log is compacted. */
   readonly cleanedEnd: Offset;
   /** False for offsets that had no valid checksum, until the log has been opened. */
@@ -39,15 +41,18 @@ export interface PartitionCheckpoint {
   readonly isStartConfirmed: boolean;
 }
 
+export type FolderOffsets = readonly (readonly [folder: string, offset: Offset])[];
+
 interface Header {
   /** Grows with every write. Of two files, the one with the lower generation is an older copy. */
   readonly generation: number;
   readonly state: DirectoryState;
   /**
-   * By partition directory. Version 0.2.0 truncates logs without lowering these offsets. It keeps unknown fields of
+   * Version 0.2.0 truncates logs without lowering these offsets. It keeps unknown fields of
    * `state`, but drops this field with the checkpoint that it writes before it changes a log.
    */
-  readonly syncedEnds?: readonly (readonly [folder: string, end: Offset])[];
+  readonly syncedEnds?: FolderOffsets;
+  readonly missingEnds?: FolderOffsets;
 }
 
 export interface CheckpointsFile {
@@ -72,6 +77,7 @@ const header = {
   generation: whole(0),
   state: directoryStateShape,
   syncedEnds: optional(list(folderOffset)),
+  missingEnds: optional(list(folderOffset)),
 };
 const checkpointsHeader = object({ ...header, bodyCrc: whole(0) });
 const checksumsHeader = object({

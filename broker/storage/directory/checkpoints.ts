@@ -7,6 +7,7 @@ import {
   CHECKSUMS_NAME,
   encodeCheckpoints,
   encodeChecksums,
+  type FolderOffsets,
   type PartitionCheckpoint,
 } from "./checkpoint-format.ts";
 import { CANARY_NAME, type Judgement } from "./directory-files.ts";
@@ -18,6 +19,7 @@ const isSame = (one: PartitionCheckpoint, other: PartitionCheckpoint): boolean =
   one.syncedEnd === other.syncedEnd &&
   one.logStart === other.logStart &&
   one.highWatermark === other.highWatermark &&
+  one.missingEnd === other.missingEnd &&
   one.cleanedEnd === other.cleanedEnd &&
   one.topicId === other.topicId &&
   one.isVerified === other.isVerified &&
@@ -108,7 +110,7 @@ export class Checkpoints {
     const disk = this.#disk;
     try {
       // Encoded in one step, so that the files agree with each other.
-      const head = { generation: ++this.#generation, state: this.#state, syncedEnds: this.#syncedEnds() };
+      const head = { generation: ++this.#generation, state: this.#state, ...this.#headerOffsets() };
       const checkpoints = encodeCheckpoints(head, this.#known);
       const outdated = this.#encodeOutdated();
       const checksums = encodeChecksums({ ...head, ...this.#summary() });
@@ -137,12 +139,15 @@ export class Checkpoints {
     });
   }
 
-  #syncedEnds(): [folder: string, end: Offset][] {
-    const ends: [string, Offset][] = [];
-    for (const [folder, { syncedEnd, recoveryPoint }] of this.#known) {
-      if (syncedEnd !== undefined && syncedEnd > recoveryPoint) ends.push([folder, syncedEnd]);
+  /** Omits the offsets that the partition's line implies. */
+  #headerOffsets(): { syncedEnds: FolderOffsets; missingEnds: FolderOffsets } {
+    const syncedEnds: [string, Offset][] = [];
+    const missingEnds: [string, Offset][] = [];
+    for (const [folder, { syncedEnd, recoveryPoint, missingEnd, highWatermark }] of this.#known) {
+      if (syncedEnd !== undefined && syncedEnd > recoveryPoint) syncedEnds.push([folder, syncedEnd]);
+      if (missingEnd !== undefined && missingEnd > highWatermark) missingEnds.push([folder, missingEnd]);
     }
-    return ends;
+    return { syncedEnds, missingEnds };
   }
 
   #summary() {

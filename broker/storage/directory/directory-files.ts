@@ -8,6 +8,7 @@ import {
   type ChecksumsFile,
   decodeCheckpoints,
   decodeChecksums,
+  type FolderOffsets,
   type PartitionCheckpoint,
 } from "./checkpoint-format.ts";
 import { type DirectoryState, lastIncarnationOf, type Owner } from "./directory-record.ts";
@@ -89,11 +90,8 @@ export function judgeDirectory(files: DirectoryFiles): Judgement {
   const isCurrent = sums?.generation === header?.generation;
   const isClean = named !== undefined && (isOwnStop || hasOlderVersionRun || state === null);
   const found = hasOlderVersionRun ? ofOlderVersion(files, main) : ofThisVersion(files, { main, sums }, confirmed);
-  for (const [folder, syncedEnd] of header?.syncedEnds ?? []) {
-    const checkpoint = found.checkpoints.get(folder);
-    // No checkpoint is verified after version 0.1.0 has run, which leaves the header as it was.
-    if (checkpoint?.isVerified === true) found.checkpoints.set(folder, { ...checkpoint, syncedEnd });
-  }
+  addOffsets(found, "syncedEnd", header?.syncedEnds);
+  addOffsets(found, "missingEnd", header?.missingEnds);
   const problems = [...found.problems];
   const owner = ownerOf(meta, { stored: state?.owner ?? null, hasOlderVersionRun });
   const isMetaRight = "owner" in meta && meta.owner.storageId === owner?.storageId;
@@ -135,6 +133,14 @@ function ownerOf(meta: MetaProperties, found: { stored: Owner | null; hasOlderVe
 }
 
 type Found = Pick<Judgement, "checkpoints" | "hasLostCheckpoints" | "problems">;
+
+function addOffsets({ checkpoints }: Found, field: "syncedEnd" | "missingEnd", offsets: FolderOffsets = []): void {
+  for (const [folder, offset] of offsets) {
+    const checkpoint = checkpoints.get(folder);
+    // No checkpoint is verified after version 0.1.0 has run, which leaves the header as it was.
+    if (checkpoint?.isVerified === true) checkpoints.set(folder, { ...checkpoint, [field]: offset });
+  }
+}
 
 function ofThisVersion(files: DirectoryFiles, { main, sums }: Copies, confirmed: readonly Mark[]): Found {
   const problems: FileProblem[] = [];

@@ -31,6 +31,7 @@ export function checkpointAfterRecovery(log: PartitionLog, stored: PartitionChec
     syncedEnd: log.syncedEnd,
     logStart: log.logStart,
     highWatermark: higherOffset(stored === null ? FIRST_OFFSET : highWatermarkOf(log, stored), uploadedEnd),
+    missingEnd: stored === null ? undefined : missingEndOf(log, stored),
     cleanedEnd: log.compaction.cleanedEnd,
     isVerified: true,
     isStartConfirmed: log.logStart === FIRST_OFFSET || (stored !== null && isStartConfirmed(log, stored)),
@@ -41,6 +42,12 @@ export function checkpointAfterRecovery(log: PartitionLog, stored: PartitionChec
 function highWatermarkOf({ logEnd }: PartitionLog, { highWatermark, isVerified }: PartitionCheckpoint): Offset {
   if (isVerified) return lowerOffset(highWatermark, logEnd);
   return highWatermark === logEnd ? logEnd : FIRST_OFFSET;
+}
+
+/** The proof that committed records are missing must outlast further restarts, until an election has used it. */
+function missingEndOf({ logEnd }: PartitionLog, stored: PartitionCheckpoint): Offset | undefined {
+  const committedEnd = higherOffset(stored.highWatermark, stored.missingEnd ?? FIRST_OFFSET);
+  return stored.isVerified && logEnd < committedEnd ? committedEnd : undefined;
 }
 
 function isStartConfirmed(log: PartitionLog, stored: PartitionCheckpoint): boolean {
