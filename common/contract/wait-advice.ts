@@ -5,7 +5,7 @@ import type { ElectionWait, WaitReason } from "./election-wait.ts";
 const EXPLANATIONS: Readonly<Record<WaitReason, string>> = {
   EligibleReplicaDown: "no running replica is known to have every committed record",
   UncleanShutdown:
-    "the running replicas did not stop cleanly, so the logs must be compared; log.comparison.timeout.ms limits the wait",
+    "the running replicas did not stop cleanly, so logs must be compared; log.comparison.timeout.ms limits the wait",
   PossibleLoss: "the running replicas may have lost records, so the logs of the last in-sync replicas must be compared",
   OutOfSyncReplicaDown:
     "the last in-sync replicas may have lost records that another replica has; log.comparison.loss.timeout.ms " +
