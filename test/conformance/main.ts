@@ -6,8 +6,6 @@
  * `--features` take names with commas: then the page is not written, nor with `--ci`, which runs a part that takes
  * minutes and in which every cell has to work.
  */
-import { readFileSync, writeFileSync } from "node:fs";
-import path from "node:path";
 import type { Logins } from "./access.ts";
 import { type Cell, nameOf, oneLine } from "./cell.ts";
 import type { Client } from "./client.ts";
@@ -16,11 +14,10 @@ import { Cluster } from "./cluster.ts";
 import { Driver } from "./driver.ts";
 import type { Feature } from "./features/feature.ts";
 import { keyOf, lostSince, page, partOf, type Results } from "./page.ts";
-import { type Command, killStarted, root } from "./program.ts";
+import { publishResults, readResults } from "./summary.ts";
+import { type Command, killStarted } from "./program.ts";
 import { featuresOf, type Selection, selectionOf } from "./selection.ts";
 import { unavailable } from "./unavailable.ts";
-
-const pageFile = path.join(root, "docs/reference/compatibility.md");
 
 const said: Readonly<Record<Cell["outcome"], string>> = {
   works: "ok      ",
@@ -103,17 +100,16 @@ async function main(selection: Selection): Promise<number> {
 
 /** What worked in the committed page, was asked now, and does not work any more. */
 function lostIn({ isWhole, isSecure }: Selection, cells: readonly Cell[]): readonly string[] {
-  const lost = lostSince(partOf(readFileSync(pageFile, "utf8"), { isSecure }), cells);
+  const lost = lostSince(partOf(readResults(), { isSecure }), cells);
   const asked = new Set(cells.map(keyOf));
   const mine = isWhole ? lost : lost.filter((key) => asked.has(key));
-  for (const cell of mine)
-    process.stdout.write(`LOST    ${cell}: passes according to docs/reference/compatibility.md\n`);
+  for (const cell of mine) process.stdout.write(`LOST    ${cell}: passes according to test/conformance/results.md\n`);
   return mine;
 }
 
 function writePage(results: Results, { isSecure }: Selection): void {
   for (const { name, why } of unavailable) process.stdout.write(`not run ${name}: ${why}\n`);
-  writeFileSync(pageFile, page(results, { committed: readFileSync(pageFile, "utf8"), isSecure }));
+  publishResults(page(results, { committed: readResults(), isSecure }));
 }
 
 /** The closing lines; the exit code. Nothing that ran is no success. */

@@ -86,6 +86,6 @@ describe("the page of compatibility", () => {
   });
 
   test("that is committed says what works", () => {
-    expect(worksIn(readFileSync("docs/reference/compatibility.md", "utf8")).size).toBeGreaterThan(50);
+    expect(worksIn(readFileSync("test/conformance/results.md", "utf8")).size).toBeGreaterThan(50);
   });
 });

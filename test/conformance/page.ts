@@ -17,7 +17,7 @@ export interface Results {
   readonly cells: readonly Cell[];
 }
 
-const row = (...columns: readonly string[]): string => `| ${columns.join(" | ")} |\n`;
+export const row = (...columns: readonly string[]): string => `| ${columns.join(" | ")} |\n`;
 /** Under which name a cell is known to be lost. */
 export const keyOf = ({ client, feature }: { client: string; feature: string }): string => `${client}: ${feature}`;
 
@@ -60,7 +60,7 @@ function passing(cells: readonly Cell[]): string {
 const SECURE = "\n## With TLS and authentication\n";
 
 /** Begins the last part, which `make conformance-tiering` writes. */
-const TIERING = "\n## Tiered storage\n";
+export const TIERING = "\n## Tiered storage\n";
 
 const beforeTiering = (text: string): string => text.split(TIERING)[0]!;
 
@@ -74,7 +74,7 @@ export function partOf(committed: string, { isSecure }: { isSecure: boolean }): 
   return at === -1 ? text : text.slice(0, at);
 }
 
-/** docs/reference/compatibility.md: the section of these results is rewritten, and the others stay as committed. */
+/** test/conformance/results.md: the section of these results is rewritten, and the others stay as committed. */
 export function page(results: Results, { committed, isSecure }: { committed: string; isSecure: boolean }): string {
   const kept = partOf(committed, { isSecure: !isSecure });
   const tiering = committed.slice(beforeTiering(committed).length);
@@ -85,12 +85,12 @@ function openPart(results: Results): string {
   const { clients, versions, cells } = results;
   const known = clients.map(({ name, language }) => row(name, language, versions.get(name) || "not available"));
   const features = new Map(clients.flatMap(({ features: list }) => list.map(({ name, what }) => [name, what])));
-  return `# Compatibility
+  return `# Conformance results
 Third-party Kafka clients and tools are tested against three Tidemark brokers. ${passing(cells)}.
 \`make conformance\` runs the tests and writes this page, unless a test that passes here fails.
 
 Each result is verified with a second client and against the brokers' files.
-\`–\` means that the client lacks the feature. For configuration, see [client settings](../get-started/clients.md).
+\`–\` means that the client lacks the feature. See [client settings](../../docs/get-started/clients.md).
 
 | program | language | version |
 | --- | --- | --- |
@@ -123,7 +123,7 @@ function securePart({ clients, cells, ...results }: Results, open: string): stri
   return `${SECURE}These tests run against a cluster started with \`tidemark up --secure\`. ${passing(cells)}.
 \`make conformance ARGS="--secure"\` runs them and writes this part.
 
-Each program authenticates as a [User](../how-to/security.md#a-user-for-an-application)
+Each program authenticates as a [User](../../docs/how-to/security.md#a-user-for-an-application)
 with the roles Producer and Consumer for
 topics, groups and transactional ids that start with the program's name. The user \`admin\` creates, alters and deletes
 topics, and runs the Kafka tools that need more permissions.

@@ -4,7 +4,7 @@
  * be listed in `differences.ts`, and every listed step must differ. If so, it writes the result into
  * docs/reference/compatibility.md. `--verbose` prints the equal answers too.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -12,7 +12,8 @@ import { BROKERS, Cluster } from "../cluster.ts";
 import { ofMaven } from "../installers.ts";
 import { KafkaNode } from "../kafka-node.ts";
 import { withTieringPart } from "../page.ts";
-import { type Command, killStarted, root } from "../program.ts";
+import { publishResults, readResults } from "../summary.ts";
+import { type Command, killStarted } from "../program.ts";
 import { configSteps } from "./config-steps.ts";
 import { differences } from "./differences.ts";
 import { recordSteps } from "./record-steps.ts";
@@ -122,7 +123,6 @@ const [kafka, tidemark] = await Promise.all([
   askTidemark(installed.command, directoryOf("tidemark")),
 ]);
 if (!judge({ kafka, tidemark }, values.verbose)) process.exit(1);
-const pageFile = path.join(root, "docs/reference/compatibility.md");
 const part = pagePart(installed.version, kafka.answers.size);
-writeFileSync(pageFile, withTieringPart(readFileSync(pageFile, "utf8"), part));
+publishResults(withTieringPart(readResults(), part));
 process.exit(0);

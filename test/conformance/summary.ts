@@ -1,0 +1,73 @@
+/* Three runs each write one part of the full results. The manual's page is derived from all parts. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { keyOf, partOf, row, TIERING, worksIn } from "./page.ts";
+
+const RESULTS = new URL("results.md", import.meta.url);
+export const SUMMARY = new URL("../../docs/reference/compatibility.md", import.meta.url);
+
+/** Rows of cells, starting with the header. */
+type Table = readonly (readonly string[])[];
+
+function tablesIn(text: string, firstHeader: string): Table[] {
+  const cellsOf = (line: string): string[] => line.slice(2, -2).split(" | ");
+  return (text.match(/(?:^\|.*\n)+/gm) ?? [])
+    .map((table) => table.trimEnd().split("\n").toSpliced(1, 1).map(cellsOf))
+    .filter(([header]) => header?.[0] === firstHeader);
+}
+
+const textOf = ([header = [], ...rows]: Table): string =>
+  `${row(...header)}${"|---".repeat(header.length)}|\n${rows.map((cells) => row(...cells)).join("")}`;
+
+/** The features of a program that are among the keys of `works`. */
+function featuresOf(client: string, works: ReadonlySet<string>): string {
+  const prefix = keyOf({ client, feature: "" });
+  return [...works].flatMap((key) => (key.startsWith(prefix) ? [key.slice(prefix.length)] : [])).join(", ");
+}
+
+const totalOf = (part: string): string => /(?:All|\d+ of) \d+ applicable tests pass/.exec(part)?.[0] ?? "No test ran";
+
+/** docs/reference/compatibility.md: one matrix, and what differs with authentication and with tiered storage. */
+export function summaryOf(results: string): string {
+  const [open, secure] = [partOf(results, { isSecure: false }), partOf(results, { isSecure: true })];
+  const [matrix = []] = tablesIn(open, "feature");
+  const [clients = []] = matrix;
+  const programs = tablesIn(open, "program").flatMap((table) => table.slice(1));
+  const versions = new Map(programs.map(([name = "", , version = ""]) => [name, version]));
+  const works = worksIn(open);
+  const tools = [...versions]
+    .filter(([name]) => !clients.includes(name))
+    .map(([name, version]) => [`${name} ${version}`, featuresOf(name, works)]);
+  const secureWorks = worksIn(secure);
+  const openOnly = new Set([...works].filter((key) => !secureWorks.has(key)));
+  const differences = tablesIn(secure, "program")
+    .flatMap((table) => table.slice(1))
+    .map(([name = "", , acls = ""]) => [name, featuresOf(name, openOnly), acls])
+    .filter(([, features, acls]) => features !== "" || acls !== "");
+  const tiering = tablesIn(results, "intended difference").flatMap((table) => table.slice(1));
+  const header = clients.map((name) => `${name} ${versions.get(name) ?? ""}`.trim());
+  return `# Compatibility
+\`make conformance\` tests third-party clients and tools against three brokers, and generates this page.
+${totalOf(open)}. The [full results](../../test/conformance/results.md) describe each test and each omission.
+
+## Clients
+\`–\` means that the client lacks the feature. See also [client settings](../get-started/clients.md).
+
+${textOf(matrix.with(0, header))}
+## Tools and frameworks
+${textOf([["program", "passes"], ...tools])}
+## With TLS and authentication
+${totalOf(secure)}. Each program is a [User](../how-to/security.md#a-user-for-an-application) with the roles
+Producer and Consumer. These programs differ:
+
+${textOf([["program", "passes only without authentication", "additional ACLs"], ...differences])}${TIERING}\
+\`make conformance-tiering\` compares Tidemark's responses with Kafka's. They differ in these cases:
+
+${tiering.map(([difference]) => `- ${difference}\n`).join("")}`;
+}
+
+export const readResults = (): string => readFileSync(RESULTS, "utf8");
+
+export function publishResults(results: string): void {
+  writeFileSync(RESULTS, results);
+  writeFileSync(SUMMARY, summaryOf(results));
+}
