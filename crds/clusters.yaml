@@ -1148,7 +1148,7 @@ spec:
                     resources:
                       type: object
                       description: Resources of the console's container. Defaults to requests of 50m CPU and 128Mi of memory, and a limit of
-                        1Gi.
+                        1Gi. Setting any part replaces all of these defaults.
                       x-kubernetes-validations:
                         - rule: "!(has(self.requests) && has(self.limits) && has(self.requests.cpu) && has(self.limits.cpu) &&
                             isQuantity(string(self.requests.cpu)) && isQuantity(string(self.limits.cpu))) ||
@@ -1871,7 +1871,7 @@ spec:
                 resources:
                   type: object
                   description: Resources of a broker's container. Defaults to requests of 100m CPU and 192Mi of memory, and a limit of
-                    512Mi.
+                    512Mi. Setting any part replaces all of these defaults.
                   x-kubernetes-validations:
                     - rule: "!(has(self.requests) && has(self.limits) && has(self.requests.cpu) && has(self.limits.cpu) &&
                         isQuantity(string(self.requests.cpu)) && isQuantity(string(self.limits.cpu))) ||

@@ -175,16 +175,25 @@ export function knownMetrics(): Known[] {
 export const seriesOf = ({ name, type }: Known): string[] =>
   type === "histogram" ? [`${name}_bucket`, `${name}_sum`, `${name}_count`] : [name];
 
-/** The tables of docs/reference/metrics.md. */
+function tableOf(metrics: readonly Known[]): string {
+  const rows = metrics.map(({ name, type, labels, help }) => {
+    const selector = labels.length === 0 ? "" : `{${labels.join(", ")}}`;
+    return `| \`${name}${selector}\` | ${type} | ${help} |\n`;
+  });
+  return `| metric and labels | type | description |\n|---|---|---|\n${rows.join("")}`;
+}
+
+/** The tables of docs/reference/metrics.md. Metrics of both processes are listed once. */
 export function metricsTables(known: readonly Known[]): string {
-  const table = (from: Known["from"]): string => {
-    const rows = known
-      .filter((one) => one.from === from)
-      .map(({ name, type, labels, help }) => {
-        const shown = labels.map((label) => `\`${label}\``).join(", ");
-        return `| \`${name}\` | ${type} | ${shown} | ${help} |`;
-      });
-    return ["| metric | type | labels | description |", "|---|---|---|---|", ...rows].join("\n");
-  };
-  return `## Broker\n\n${table("broker")}\n\n## Operator\n\n${table("operator")}\n`;
+  const isShared = (one: Known): boolean => known.some(({ name, from }) => name === one.name && from !== one.from);
+  const only = (from: Known["from"]): Known[] => known.filter((one) => one.from === from && !isShared(one));
+  const shared = known.filter((one) => one.from === "broker" && isShared(one));
+  const runtime = shared.filter(({ name }) => name.startsWith("nodejs_"));
+  return [
+    `## Broker\n${tableOf(only("broker"))}`,
+    `## Operator\n${tableOf(only("operator"))}`,
+    `## Broker and operator\n${tableOf(shared.filter((one) => !runtime.includes(one)))}`,
+    "Both also export the Node.js metrics of prom-client; event loop percentiles cover the time since the last scrape:",
+    `${runtime.map(({ name }) => `\`${name}\``).join(", ")}.\n`,
+  ].join("\n");
 }

@@ -50,7 +50,7 @@ crds:
 rbac:
   # Create roles and bindings. If false, grant the ServiceAccount the same permissions yourself.
   create: true
-  # Allow the operator to read nodes (get). Required by a Cluster with spec.rack.
+  # Allow the operator to read nodes (get). Required by spec.rack, unless pods carry their node's label.
   nodes: false
   # Allow the operator to read the public keys of service account tokens. Required by a listener with serviceAccounts,
   # but only if Kubernetes' default binding system:service-account-issuer-discovery was removed.

@@ -131,7 +131,7 @@ export const consoleSchema = closed(
       resourcesSchema({
         description:
           "Resources of the console's container. Defaults to requests of 50m CPU and 128Mi of memory, and a limit " +
-          "of 1Gi.",
+          "of 1Gi. Setting any part replaces all of these defaults.",
         requests: "Resources reserved for the console.",
         limits: "Resource limits of the console. With less than 1Gi of memory, concurrent searches can restart it.",
       }),

@@ -113,7 +113,7 @@ export const podFields = {
     resourcesSchema({
       description:
         "Resources of a broker's container. Defaults to requests of 100m CPU and 192Mi of memory, and a limit of " +
-        "512Mi.",
+        "512Mi. Setting any part replaces all of these defaults.",
       requests: "Resources reserved for a broker.",
       limits: "Resource limits of a broker; half of the memory is used for its heap.",
     }),

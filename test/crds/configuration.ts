@@ -3,15 +3,7 @@ import { brokerConfigKeys, groupConfigKeys, topicConfigKeys } from "#contract/co
 
 const code = (text: string): string => `\`${text}\``;
 
-const changed = { readOnly: "at startup", clusterWide: "all brokers", perBroker: "all or one" } as const;
-
-interface Table {
-  readonly keys: readonly ConfigKey[];
-  readonly fourth: string;
-  readonly of: (key: ConfigKey) => string;
-}
-
-const synonymsOf = ({ synonyms }: ConfigKey): string => synonyms.map(({ key }) => code(key)).join(", ");
+type Table = readonly ConfigKey[];
 
 const topics = [...topicConfigKeys.values()];
 const groups = [...groupConfigKeys.values()];
@@ -19,29 +11,28 @@ const brokers = [...brokerConfigKeys.values()];
 /** Broker keys that are defaults of topics or groups: the tables of these name them. */
 const defaults = new Set([...topics, ...groups].flatMap((key) => key.synonyms.map((synonym) => synonym.key)));
 
-/** The tables of docs/reference/configuration.md, by the heading that each stands under. */
+const brokerKeys = (update: ConfigKey["update"]): Table =>
+  brokers.filter((key) => !defaults.has(key.name) && key.update === update);
+
+/** The tables of docs/reference/configuration.md, by their headings. */
 const tables: Readonly<Record<string, Table>> = {
-  "## Topics": { keys: topics.filter(({ isHint }) => isHint !== true), fourth: "broker key", of: synonymsOf },
-  "### Accepted without effect": {
-    keys: topics.filter(({ isHint }) => isHint === true),
-    fourth: "broker key",
-    of: synonymsOf,
-  },
-  "## Groups": { keys: groups, fourth: "broker key", of: synonymsOf },
-  "## Brokers": {
-    keys: brokers.filter(({ name }) => !defaults.has(name)),
-    fourth: "changed",
-    of: ({ update }) => changed[update],
-  },
+  "## Topics": topics.filter(({ isHint }) => isHint !== true),
+  "### Accepted without effect": topics.filter(({ isHint }) => isHint === true),
+  "## Groups": groups,
+  "### Dynamic, for all brokers": brokerKeys("clusterWide"),
+  "### Dynamic, for all brokers or one": brokerKeys("perBroker"),
+  "### Read at startup": brokerKeys("readOnly"),
 };
 
-function linesOf({ keys, fourth, of }: Table): string[] {
-  const rows = keys.map((key) => {
-    const { name, type, defaultValue, doc } = key;
-    const shown = defaultValue === null || defaultValue === "" ? "" : code(defaultValue);
-    return `| ${[code(name), type, shown, of(key), doc].join(" | ")} |`;
+function linesOf(keys: Table): string[] {
+  const hasBrokerKeys = keys.some((key) => !brokers.includes(key));
+  const rows = keys.map(({ name, type, defaultValue, doc, synonyms }) => {
+    const shown = defaultValue === null || defaultValue === "" ? type : `${type}; ${code(defaultValue)}`;
+    const brokerKey = hasBrokerKeys ? [synonyms.map(({ key }) => code(key)).join(", ")] : [];
+    return `| ${[code(name), shown, ...brokerKey, doc].join(" | ")} |`;
   });
-  return [`| key | type | default | ${fourth} | meaning |`, "|---|---|---|---|---|", ...rows];
+  const header = ["key", "type and default", ...(hasBrokerKeys ? ["broker key"] : []), "meaning"];
+  return [`| ${header.join(" | ")} |`, `${"|---".repeat(header.length)}|`, ...rows];
 }
 
 /** The page with the tables of `tables` as the keys say them; every other line stays. */

@@ -2,9 +2,16 @@ import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
 import { CRDS_FOLDER, crdFiles, madeFiles, policyFile } from "./files.ts";
+import { referencePage } from "./reference.ts";
 
 test("crds/, the resource reference and the configuration tables are what `make crds` writes", () => {
   for (const file of madeFiles()) expect(readFileSync(file.path, "utf8")).toBe(file.text);
+});
+
+test("the resource reference lists a shared type once, and no missing bound", () => {
+  expect(referencePage().match(/^\| `\S+\.issuerRef\.name`/gm)).toHaveLength(1);
+  expect(referencePage()).toContain("| `spec.http.tls` | as `spec.listeners[].tls` |");
+  expect(referencePage()).not.toContain("undefined");
 });
 
 test("crds/ has nothing else in it", () => {

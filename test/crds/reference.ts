@@ -4,7 +4,14 @@ import { topicSchema } from "../../operator/resources/topic.ts";
 import { userSchema } from "../../operator/resources/user.ts";
 
 /** Fields that are copied from Kubernetes: its own documents explain what is in them. */
-const AS_IN_A_POD = new Set(["affinity", "tolerations", "topologySpreadConstraints"]);
+const KUBERNETES_TYPES = new Set([
+  "conditions",
+  "namespaceSelector",
+  "podSelector",
+  "affinity",
+  "tolerations",
+  "topologySpreadConstraints",
+]);
 
 const INTRODUCTION = [
   "# Custom resources",
@@ -17,11 +24,23 @@ const INTRODUCTION = [
     "field that is already stored, for example after a [rollback](../how-to/upgrading.md#rolling-back), is kept, " +
     "and the operator reports `UnknownField`.",
   "",
-  "`tidemark up` reads the same files locally. Fields marked ☸ have an effect on Kubernetes only.",
+  "`tidemark up` reads the same files locally. Fields marked ☸ have an effect on Kubernetes only. " +
+    "`≤` gives the maximum length of a string, list or map. The syntax of names, URLs and quantities is validated too.",
   "",
 ].join("\n");
 
-/** docs/reference/resources.md: every field and every rule, out of the schemas. */
+interface Field {
+  readonly path: string;
+  readonly schema: Schema;
+  readonly isRequired: boolean;
+  /** An earlier field of the same type, under which the page lists the type's fields. */
+  readonly sameAs: string | undefined;
+}
+
+/** The path of the first field of each object type, by the JSON of the type's properties. */
+type SeenTypes = Map<string, string>;
+
+/** docs/reference/resources.md: the fields and rules of the schemas. */
 export const referencePage = (): string =>
   [
     INTRODUCTION,
@@ -32,76 +51,78 @@ export const referencePage = (): string =>
 
 function pagePart(kind: string, schema: Schema): string[] {
   const { spec = {}, status = {} } = schema.properties ?? {};
+  const fields = fieldsOf(spec, "spec", new Map());
   return [
     `## ${kind}\n${schema.description ?? ""}\n`,
-    table("spec", spec),
-    `### Validation rules\n${ruleLines(kind, schema).join("\n")}\n`,
-    `### Status of a ${kind}\n`,
-    table("status", status),
+    "| field | type and default | description |\n|---|---|---|",
+    ...fields.map(specRow),
+    "\n### Validation rules",
+    ...ruleLines([{ path: kind, schema }, { path: "spec", schema: spec }, ...fields]),
+    `\n### Status of a ${kind}`,
+    ...fieldsOf(status, "status", new Map()).map(statusLine),
+    "",
   ];
 }
 
-const table = (section: string, schema: Schema): string =>
-  ["| field | type | default | description |", "|---|---|---|---|", ...rowsOf(schema, section), ""].join("\n");
-
-function rowsOf(schema: Schema, path: string): string[] {
-  return Object.entries(schema.properties ?? {}).flatMap(([key, part]) => {
-    const isRequired = (schema.required ?? []).includes(key);
-    const byDefault = part.default ?? part["x-tidemark-default"];
-    const cells = [
-      `\`${path}.${key}\`${part["x-tidemark-kubernetes-only"] === true ? " ☸" : ""}`,
-      typeOf(part),
-      isRequired ? "required" : byDefault === undefined ? "" : `\`${JSON.stringify(byDefault)}\``,
-      (part.description ?? "").replaceAll("|", "\\|"),
-    ];
-    const row = `| ${cells.join(" | ")} |`;
-    if (AS_IN_A_POD.has(key) || key === "conditions") return [row];
-    const items = part.items;
-    return items === undefined ? [row, ...rowsOf(part, `${path}.${key}`)] : [row, ...rowsOf(items, `${path}.${key}[]`)];
+function fieldsOf(parent: Schema, parentPath: string, seen: SeenTypes): Field[] {
+  return Object.entries(parent.properties ?? {}).flatMap(([key, schema]) => {
+    const path = `${parentPath}.${key}`;
+    const inner = schema.items ?? schema;
+    const properties = KUBERNETES_TYPES.has(key) ? {} : (inner.properties ?? {});
+    const type = JSON.stringify(properties);
+    const field = { path, schema, isRequired: (parent.required ?? []).includes(key), sameAs: seen.get(type) };
+    if (field.sameAs !== undefined || Object.keys(properties).length === 0) return [field];
+    seen.set(type, path);
+    return [field, ...fieldsOf(inner, inner === schema ? path : `${path}[]`, seen)];
   });
 }
 
-const maximumOf = ({ maximum }: Schema): string => (maximum === Number.MAX_SAFE_INTEGER ? "2^53 − 1" : String(maximum));
+const code = (text: unknown): string => `\`${String(text)}\``;
+
+function specRow({ path, schema, isRequired, sameAs }: Field): string {
+  const byDefault = schema.default ?? schema["x-tidemark-default"];
+  const type = sameAs === undefined ? typeOf(schema) + boundsOf(schema) : `as ${code(sameAs)}`;
+  const cells = [
+    code(path) + (schema["x-tidemark-kubernetes-only"] === true ? " ☸" : ""),
+    type + (isRequired ? "; required" : byDefault === undefined ? "" : `; ${code(JSON.stringify(byDefault))}`),
+    (schema.description ?? "").replaceAll("|", "\\|"),
+  ];
+  return `| ${cells.join(" | ")} |`;
+}
+
+const statusLine = ({ path, schema }: Field): string => `- ${code(path)} (${typeOf(schema)}): ${schema.description}`;
 
 function typeOf(schema: Schema): string {
-  if (schema.enum !== undefined) return schema.enum.map((word) => `\`${String(word)}\``).join(", ");
+  if (schema.enum !== undefined) return schema.enum.map(code).join(", ");
   if (schema["x-kubernetes-int-or-string"] === true)
     return schema.maximum === undefined ? "quantity" : "integer or string";
-  if (schema.patternProperties !== undefined) return `map of strings, at most ${schema.maxProperties}`;
-  switch (schema.type) {
-    case "integer":
-      return `integer, ${schema.minimum} to ${maximumOf(schema)}`;
-    case "string":
-      return `string, at most ${schema.maxLength}`;
-    case "array":
-      return `list, at most ${schema.maxItems}`;
-    case "boolean":
-      return "boolean";
-    default:
-      return "object";
-  }
+  if (schema.patternProperties !== undefined) return "map";
+  return schema.type === "array" ? "list" : String(schema.type ?? "object");
 }
 
-/** What rules say, each once, with the fields that it is said of. */
-function ruleLines(kind: string, schema: Schema): string[] {
-  const fields = new Map<string, string[]>();
-  for (const { path, says } of rulesOf(schema, "")) {
-    fields.set(says, [...(fields.get(says) ?? []), `\`${path === "" ? kind : path}\``]);
-  }
-  return [...fields].map(([says, paths]) => `- ${paths.join(", ")}: ${says}`);
+function boundsOf(schema: Schema): string {
+  const { minimum = 0, maximum = Number.MAX_SAFE_INTEGER } = schema;
+  if (schema.type === "integer") return maximum === Number.MAX_SAFE_INTEGER ? ` ≥${minimum}` : ` ${minimum}–${maximum}`;
+  const length = schema.maxLength ?? schema.maxItems ?? schema.maxProperties;
+  return length === undefined || !["string", "list", "map"].includes(typeOf(schema)) ? "" : ` ≤${length}`;
 }
 
-function rulesOf(schema: Schema, path: string): { path: string; says: string }[] {
-  const own = (schema["x-kubernetes-validations"] ?? []).map(({ message }) => message);
-  const must = schema["x-tidemark-must"];
-  const all = must === undefined ? own : [...new Set([`must ${must}`, ...own])];
-  const { spec } = schema.properties ?? {};
-  const parts = path === "" && spec !== undefined ? [["spec", spec] as const] : Object.entries(schema.properties ?? {});
-  const values = Object.values(schema.patternProperties ?? {})[0];
-  return [
-    ...all.map((says) => ({ path, says })),
-    ...parts.flatMap(([key, part]) => rulesOf(part, path === "" ? key : `${path}.${key}`)),
-    ...(schema.items === undefined ? [] : rulesOf(schema.items, `${path}[]`)),
-    ...(values === undefined ? [] : rulesOf(values, `${path}.*`)),
-  ];
+/** Each rule once, with the fields that it applies to. */
+function ruleLines(fields: readonly Pick<Field, "path" | "schema">[]): string[] {
+  const rules = fields.flatMap(({ path, schema }) => [
+    ...rulesOf(schema).map((text) => ({ path, text })),
+    ...rulesOf(schema.items ?? {}).map((text) => ({ path: `${path}[]`, text })),
+  ]);
+  return Array.from(
+    Map.groupBy(rules, ({ text }) => text),
+    ([text, group]) => `- ${group.map(({ path }) => code(path)).join(", ")}: ${text}`,
+  );
+}
+
+/** Omits the advice after a rule's semicolon, and syntax rules unless they state a range. Errors have both. */
+function rulesOf(schema: Schema): string[] {
+  if (typeOf(schema) === "quantity") return [];
+  const syntax = `must ${schema["x-tidemark-must"] ?? ""}`;
+  const rules = (schema["x-kubernetes-validations"] ?? []).map(({ message }) => message).filter((m) => m !== syntax);
+  return [...(/ to \d/.test(syntax) ? [syntax] : []), ...rules].map((rule) => rule.split("; ")[0]!);
 }
