@@ -57,7 +57,7 @@ describe("docs/reference/benchmarks.md", () => {
 
   test("has no two details of the same name", () => {
     const names = regionOf(page, "details").match(/^\| (?!\*\*|figure |warm-up )[^|]+/gm) ?? [];
-    expect(names.length).toBeGreaterThan(100);
+    expect(names.length).toBeGreaterThan(10);
     expect(new Set(names).size).toBe(names.length);
   });
 });

@@ -1,7 +1,7 @@
 /*
  * node bench/cost/main.ts [LOAD...]
  * Counts what leader and follower do for each request, beside the C baseline.
- * docs/reference/benchmarks.md describes the method.
+ * bench/README.md describes the method.
  * Exit code 1 when a count is over its budget.
  */
 import { readFileSync, writeFileSync } from "node:fs";

@@ -13,8 +13,16 @@ import { warmUpTableOf } from "../report/report.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { tidemarkSystem } from "../systems/tidemark-system.ts";
 import { AIM_STAGES } from "./aim-stages.ts";
-import { aimsOf, HEADLINE_CHART, HEADLINE_RESULT, headlineChartOf, headlinesOf, withHeadlines } from "./render.ts";
-import type { Result } from "./result.ts";
+import {
+  aimsOf,
+  comparisonOf,
+  HEADLINE_CHART,
+  HEADLINE_RESULT,
+  headlineChartOf,
+  headlinesOf,
+  withHeadlines,
+} from "./render.ts";
+import { type Result, UNPUBLISHED } from "./result.ts";
 import { HeadlineRun } from "./run.ts";
 import { type Stage, STAGES } from "./stages.ts";
 
@@ -42,7 +50,11 @@ const jsonOf = (result: Result): string => `${JSON.stringify(result, null, 2)}\n
 
 function reportOf(result: Result, chart: string): string {
   const aims = result.hasAims === true ? [aimsOf(result)] : [];
-  return `${[headlinesOf(result, chart), ...aims, warmUpTableOf(result.warmUps)].join("\n\n")}\n`;
+  const unpublished = comparisonOf(
+    result,
+    UNPUBLISHED.filter((id) => id in result.figures),
+  );
+  return `${[headlinesOf(result, chart), unpublished, ...aims, warmUpTableOf(result.warmUps)].join("\n\n")}\n`;
 }
 
 function publish(result: Result): void {

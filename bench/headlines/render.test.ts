@@ -21,7 +21,7 @@ const result: Result = {
   warmUps: [{ workload: "latency", system: "Apache Kafka", rounds: [1, 2, 3], seconds: 95, isSettled: false }],
   failures: [{ stage: "backlog", error: "a fetch failed" }],
 };
-const page = ["headlines", "warm-ups"].map((name) => `text\n<!-- ${name} -->\nold\n\n<!-- /${name} -->\n`).join("");
+const page = ["headlines", "further"].map((name) => `text\n<!-- ${name} -->\nold\n\n<!-- /${name} -->\n`).join("");
 
 test("the table names the better system, for losses too", () => {
   expect(headlinesOf(result)).toContain("Java client | 200 MB (190 … 210) | 100 MB | Tidemark, 2.0 × |");
@@ -41,10 +41,9 @@ test("a failed stage leaves its row in the table, without a ratio", () => {
 });
 
 test("publishing replaces only the generated regions, and can be repeated", () => {
-  const published = withHeadlines(page, result);
+  const published = withHeadlines(page, { ...result, hasAims: true });
   expect(published).not.toMatch(/^old$/m);
   expect(published.match(/^text$/gm)).toHaveLength(2);
-  expect(published).toContain("| latency | – | 95 s, 3 rounds, **not settled** |");
   expect(withHeadlines(published, result)).toBe(published);
 });
 
@@ -58,10 +57,15 @@ test("an aim is a minimum or a maximum, for the ratio to Kafka or for Tidemark's
   expect(table).toContain("| 1,000 MB | – | – | ≥ 1.3 × Kafka: **not measured** |");
 });
 
-test("only a run with the aims replaces the table of aims", () => {
-  const withAims = `${page}<!-- aims -->\nearlier aims\n\n<!-- /aims -->\n`;
-  expect(withHeadlines(withAims, result)).toContain("earlier aims");
-  expect(withHeadlines(withAims, { ...result, hasAims: true })).toContain(`<!-- aims -->\n${aimsOf(result)}\n\n<!--`);
+test("the page gets each figure once, without aims, verdicts or commits", () => {
+  const published = withHeadlines(page, { ...result, hasAims: true });
+  expect(published.match(/^\| time to compact/gm)).toHaveLength(1);
+  expect(published.match(/^\| resident memory.*idle/gm)).toHaveLength(1);
+  expect(published).not.toMatch(/\baim\b|missed|0000000/);
+});
+
+test("a run of the headline figures keeps the further figures", () => {
+  expect(withHeadlines(page, result)).toContain("<!-- further -->\nold\n");
 });
 
 test("a smoke test is labelled in table and chart, and cannot be published", () => {

@@ -1,9 +1,9 @@
 import { withRegion } from "../report/document.ts";
 import { row } from "../figures/context.ts";
 import { tag } from "../report/plots.ts";
-import { cell, cellsOf, type Row, warmUpTableOf } from "../report/report.ts";
+import { cell, cellsOf, type Row } from "../report/report.ts";
 import { AIMS, verdictOf } from "./aims.ts";
-import { FIGURES, HEADLINES, type FigureId, type Result } from "./result.ts";
+import { FIGURES, HEADLINES, type FigureId, type Result, UNPUBLISHED } from "./result.ts";
 
 export const HEADLINE_CHART = "benchmarks-headlines.svg";
 export const HEADLINE_RESULT = "benchmarks-headlines.json";
@@ -36,7 +36,8 @@ function lineOf(result: Result, id: FigureId): Line {
   return { ...line, advantage, overlaps: tidemark.least <= kafka.greatest && kafka.least <= tidemark.greatest };
 }
 
-const linesOf = (result: Result): Line[] => (Object.keys(HEADLINES) as FigureId[]).map((id) => lineOf(result, id));
+const HEADLINE_IDS = Object.keys(HEADLINES) as FigureId[];
+const linesOf = (result: Result, ids: readonly FigureId[]): Line[] => ids.map((id) => lineOf(result, id));
 const winnerOf = (advantage: number): "Tidemark" | "Kafka" => (advantage > 1 ? "Tidemark" : "Kafka");
 
 function factorOf({ advantage = 1, overlaps }: Line): string {
@@ -44,28 +45,39 @@ function factorOf({ advantage = 1, overlaps }: Line): string {
   return `${factor.toFixed(factor < 10 ? 1 : 0)} ×${overlaps ? " (ranges overlap)" : ""}`;
 }
 
-/** The chart, the table and the origin of a run, in Markdown. */
-export function headlinesOf(result: Result, chartFile = HEADLINE_CHART): string {
-  const rows = linesOf(result).map((line) => {
+/** A Markdown table that names the better system for each figure. */
+export function comparisonOf(result: Result, ids: readonly FigureId[]): string {
+  const rows = linesOf(result, ids).map((line) => {
     const better = line.advantage === undefined ? "–" : `${winnerOf(line.advantage)}, ${factorOf(line)}`;
     return `| ${[line.name, ...line.cells, better].join(" | ")} |`;
   });
   const first = result.isSmokeTest ? "SMOKE TEST, NOT A RESULT" : "figure";
+  return [`| ${first} | Tidemark | Apache Kafka | better |`, "|---|---|---|---|", ...rows].join("\n");
+}
+
+/** The table names its run, because a later run may measure only the headline figures. */
+function furtherFiguresOf(result: Result): string {
+  const ids = (Object.keys(FIGURES) as FigureId[]).filter((id) => !(id in HEADLINES) && !UNPUBLISHED.includes(id));
+  return `${comparisonOf(result, ids)}\n\nMeasured by \`${result.command}\` on ${result.date}: ${result.setup}.`;
+}
+
+/** The chart, the table and the origin of a run, in Markdown. */
+export function headlinesOf(result: Result, chartFile = HEADLINE_CHART): string {
   const origin = [
     `Medians (minimum … maximum), measured by \`${result.command}\` in ${Math.round(result.seconds / 60)} minutes on`,
-    `${result.date} at commit ${result.commit}: ${result.setup}. Memory: ${result.memory}.`,
+    `${result.date}: ${result.setup}. Memory: ${result.memory}.`,
     ...(result.isFinished ? [] : ["**The run did not finish.**"]),
     ...result.failures.map(({ stage }) => `**The stage \`${stage}\` failed**, so its figures lack rounds.`),
   ];
   return [
     ...(result.isSmokeTest ? [`**${SMOKE_WARNING}**`] : []),
     `![The headline figures as ratios between Tidemark and Apache Kafka](${chartFile})`,
-    [`| ${first} | Tidemark | Apache Kafka | better |`, "|---|---|---|---|", ...rows].join("\n"),
+    comparisonOf(result, HEADLINE_IDS),
     origin.join(" "),
   ].join("\n\n");
 }
 
-/** The table of aims, in Markdown. It names its run, because a later run may measure only the headline figures. */
+/** The aims and their verdicts, for the console only. */
 export function aimsOf(result: Result): string {
   const lines = Object.entries(AIMS).map(([id, aim]) => {
     const measured = rowOf(result, id as FigureId);
@@ -76,13 +88,12 @@ export function aimsOf(result: Result): string {
   return [...head, ...lines, "", result.isSmokeTest ? `**${SMOKE_WARNING}**` : origin].join("\n");
 }
 
-/** docs/reference/benchmarks.md with the figures and warm-up times of a run. @throws Error for a smoke test */
+/** docs/reference/benchmarks.md with the figures of a run. @throws Error for a smoke test */
 export function withHeadlines(page: string, result: Result): string {
   if (result.isSmokeTest) throw new Error("the result of a smoke test cannot be published");
   const regions = [
     { name: "headlines", text: headlinesOf(result) },
-    { name: "warm-ups", text: warmUpTableOf(result.warmUps) },
-    ...(result.hasAims === true ? [{ name: "aims", text: aimsOf(result) }] : []),
+    ...(result.hasAims === true ? [{ name: "further", text: furtherFiguresOf(result) }] : []),
   ];
   return regions.reduce((text, region) => withRegion(text, region), page);
 }
@@ -93,7 +104,7 @@ const COLORS = { Tidemark: "#0b6fb8", Kafka: "#c2570c" } as const;
 /** One bar per headline on a logarithmic scale: to the right where Tidemark is better, to the left where Kafka is. */
 export function headlineChartOf(result: Result): string {
   const { width, axis, reach, top, rowHeight } = CHART;
-  const lines = linesOf(result);
+  const lines = linesOf(result, HEADLINE_IDS);
   const lengthOf = ({ advantage = 1 }: Line): number => Math.abs(Math.log(advantage));
   const scale = reach / Math.max(Math.log(10), ...lines.map(lengthOf));
   const bars = lines.flatMap((line, index) => {

@@ -23,14 +23,14 @@ export const HEADLINES = {
   failoverKill: less("failover time after kill -9 of a leader, cold", "ms"),
   failoverPause: less("failover time after SIGSTOP of a leader, cold", "ms"),
   startup: less("startup of three brokers, until the first acknowledged record", "ms"),
-  memoryIdle: less("resident memory per broker, idle, cold", "MB"),
   memoryLoaded: less("resident memory per broker, under produce load", "MB"),
-  memoryConnections: less("broker memory added by 10,000 idle connections, cold", "MB"),
 } as const;
 
-/** The headline figures, and those that only the table of aims shows. */
+/** The headline figures, and all others. */
 export const FIGURES = {
   ...HEADLINES,
+  memoryIdle: less("resident memory per broker, idle, cold", "MB"),
+  memoryConnections: less("broker memory added by 10,000 idle connections, cold", "MB"),
   produceFloor: more("produce per broker CPU-second, relative to the C baseline", "×"),
   produceSmall: more("produce 100 B records, per broker CPU-second", "k records"),
   produceLz4: more("produce with lz4, per broker CPU-second", "MB"),
@@ -51,6 +51,12 @@ export const FIGURES = {
 } as const;
 
 export type FigureId = keyof typeof FIGURES;
+
+/**
+ * Figures that only the console shows. Users run the package, which needs less memory than a checkout. Nothing verifies
+ * that an old backlog is still in the page cache.
+ */
+export const UNPUBLISHED: readonly FigureId[] = ["memoryIdle", "memoryConnections", "oldBacklogCached"];
 
 /** The JSON file of a run. Table and chart derive from it alone. */
 export interface Result {

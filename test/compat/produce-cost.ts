@@ -1,7 +1,7 @@
 /*
  * node test/compat/produce-cost.ts COMMIT [LOAD...]
  * Compares the broker CPU time of this checkout with that of another commit.
- * docs/reference/benchmarks.md describes the method.
+ * bench/README.md describes the method.
  * Exit code 1 when this checkout is slower.
  */
 import { spawnSync } from "node:child_process";
