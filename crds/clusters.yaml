@@ -900,8 +900,8 @@ spec:
                         - Open
                 console:
                   type: object
-                  description: "Web console: a Deployment and the Service NAME-console (docs/how-to/kubernetes.md). Changing it restarts
-                    no broker. If omitted, there is no console."
+                  description: "Web console: a Deployment and the Service NAME-console (docs/how-to/console.md). Changing it restarts no
+                    broker. If omitted, there is no console."
                   x-kubernetes-validations:
                     - rule: "!(has(self.tls) && has(self.plaintext) && self.plaintext)"
                       message: "must not have both tls and plaintext: true; remove one"

@@ -1,5 +1,5 @@
 # Restores the Cluster of examples/backup.yaml from its bucket, and backs the new cluster up under its own cluster id.
-# Create the Secret s3-credentials and the Secrets that you saved (docs/how-to/kubernetes.md), then apply this file:
+# Create the Secret s3-credentials and the Secrets that you saved (docs/how-to/backup.md), then apply this file:
 #   kubectl wait --for=condition=Ready --timeout=5m cluster.tidemark.dev/shop       # clients are served
 #   kubectl wait --for=condition=Restored --timeout=1h cluster.tidemark.dev/shop    # the source is no longer needed
 apiVersion: tidemark.dev/v1alpha1

@@ -139,7 +139,7 @@ export const consoleSchema = closed(
   },
   {
     description:
-      "Web console: a Deployment and the Service NAME-console (docs/how-to/kubernetes.md). " +
+      "Web console: a Deployment and the Service NAME-console (docs/how-to/console.md). " +
       "Changing it restarts no broker. " +
       "If omitted, there is no console.",
     ...onKubernetes,

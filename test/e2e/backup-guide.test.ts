@@ -50,7 +50,8 @@ const patternOf = (lines: string): RegExp =>
 
 test("docs/how-to/backup.md prints what it shows, from the backup through a disaster to a restored topic", async () => {
   const page = readFileSync(path.join(root, "docs/how-to/backup.md"), "utf8");
-  const blocks = [...page.matchAll(/^ *```(sh|text)\n([^]*?)^ *```$/gm)];
+  const drill = page.slice(page.indexOf("## Run a disaster drill"));
+  const blocks = [...drill.matchAll(/^ *```(sh|text)\n([^]*?)^ *```$/gm)];
   expect(blocks).toHaveLength(11);
   let output = "";
   for (const [, kind, indented = ""] of blocks) {

@@ -2,7 +2,7 @@ import path from "node:path";
 import { run, until } from "./cluster/shell.ts";
 import type { Kube } from "./kube.ts";
 
-/* Saves objects and volumes as docs/how-to/kubernetes.md describes, and as Velero does. */
+/* Saves objects and volumes as docs/how-to/backup.md describes, and as Velero does. */
 
 export interface Saved {
   readonly apiVersion: string;
