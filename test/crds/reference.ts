@@ -3,8 +3,9 @@ import type { Schema } from "../../operator/resources/schema.ts";
 import { topicSchema } from "../../operator/resources/topic.ts";
 import { userSchema } from "../../operator/resources/user.ts";
 
-/** Fields that are copied from Kubernetes: its own documents explain what is in them. */
-const KUBERNETES_TYPES = new Set([
+/** Fields whose types Kubernetes or an RFC documents. */
+const STANDARD_TYPES = new Set([
+  "jwks",
   "conditions",
   "namespaceSelector",
   "podSelector",
@@ -68,7 +69,7 @@ function fieldsOf(parent: Schema, parentPath: string, seen: SeenTypes): Field[] 
   return Object.entries(parent.properties ?? {}).flatMap(([key, schema]) => {
     const path = `${parentPath}.${key}`;
     const inner = schema.items ?? schema;
-    const properties = KUBERNETES_TYPES.has(key) ? {} : (inner.properties ?? {});
+    const properties = STANDARD_TYPES.has(key) ? {} : (inner.properties ?? {});
     const type = JSON.stringify(properties);
     const field = { path, schema, isRequired: (parent.required ?? []).includes(key), sameAs: seen.get(type) };
     if (field.sameAs !== undefined || Object.keys(properties).length === 0) return [field];
@@ -113,10 +114,9 @@ function ruleLines(fields: readonly Pick<Field, "path" | "schema">[]): string[] 
     ...rulesOf(schema).map((text) => ({ path, text })),
     ...rulesOf(schema.items ?? {}).map((text) => ({ path: `${path}[]`, text })),
   ]);
-  return Array.from(
-    Map.groupBy(rules, ({ text }) => text),
-    ([text, group]) => `- ${group.map(({ path }) => code(path)).join(", ")}: ${text}`,
-  );
+  const byText = Map.groupBy(rules, ({ text }) => text);
+  const byFields = Map.groupBy(byText, ([, group]) => group.map(({ path }) => code(path)).join(", "));
+  return Array.from(byFields, ([paths, group]) => `- ${paths}: ${group.map(([text]) => text).join(";\n  ")}`);
 }
 
 /** Omits the advice after a rule's semicolon, and syntax rules unless they state a range. Errors have both. */
