@@ -39,6 +39,7 @@ import { Authentication } from "./security/authentication.ts";
 import { OAUTH_KEYS_FILE } from "./security/oauth/stored-keys.ts";
 import { addOauthMetrics } from "./security/oauth/token-issuers.ts";
 import { KafkaServer } from "./server/kafka-server.ts";
+import { SetAsideRecords } from "./set-aside/set-aside-records.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
 import { DataFolder } from "./storage/directory/data-folder.ts";
 import type { TieringService } from "./tiering/tiering-service.ts";
@@ -89,6 +90,7 @@ export class RunningBroker {
   earlierRows: MetadataRows | null;
   readonly replicas: ReplicaManager;
   readonly repair: RepairService;
+  readonly setAside: SetAsideRecords;
   readonly context: BrokerContext;
   /** Null if no listener authenticates clients. */
   readonly authentication: Authentication | null;
@@ -130,6 +132,7 @@ export class RunningBroker {
     // The stored configuration is lost, so any topic may have `flush.messages=1`: sync every log.
     if (base.metadata.wasDamaged) for (const { log } of broker.replicas.replicas()) await log.flush();
     await broker.authentication?.issuers.load();
+    await broker.setAside.load();
     await folder.begin(base.incarnation);
     return broker;
   }
@@ -143,7 +146,8 @@ export class RunningBroker {
     this.#config = new EffectiveConfig(setup.brokerId, image, setup.config);
     this.#memory = new StateMemory(ports, setup.heapLimitBytes ?? Number.POSITIVE_INFINITY);
     this.#memory.addMetrics(metrics);
-    const logs = new LogFolders(ports, folder, {
+    this.setAside = this.#newSetAside();
+    const logs = new LogFolders({ ...ports, setAside: this.setAside }, folder, {
       // Recovery may skip an unidentifiable directory only if the stored metadata reveals which partition is missing.
       mayLeaveOut: earlierRows !== null,
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
@@ -247,6 +251,7 @@ export class RunningBroker {
     this.context.shareStates.stop();
     await this.scrubber.stop();
     await undisturbed(this.#base.ports.disk, () => this.replicas.stop());
+    await this.setAside.stop();
     await repairStopped;
     await keysStored;
   }
@@ -292,6 +297,7 @@ export class RunningBroker {
         cluster: image,
         controller: session,
         logs,
+        keeper: this.setAside,
         remoteTier: this.tiering ?? this.backup?.sourceTier ?? null,
         onDamage: (replica) => this.repair.onDamage(replica),
         clusterId: () => session.clusterId,
@@ -356,6 +362,20 @@ export class RunningBroker {
       replicas: () => this.replicas.replicas(),
       replica: (topicId, partition) => this.replicas.get(topicId, partition),
       isShortOfSpace: () => this.replicas.isShortOfSpace,
+    });
+  }
+
+  #newSetAside(): SetAsideRecords {
+    const { ports, image, session, onBug } = this.#base;
+    const { disk, clock, logger } = ports;
+    return new SetAsideRecords({
+      ...{ disk, clock, logger, onBug },
+      cluster: image,
+      retentionOf: (topicId) => {
+        const topic = image.topic(topicId);
+        return topic === undefined ? null : logConfigOf(this.#config, topic);
+      },
+      onChange: () => session.hurryHeartbeat(),
     });
   }
 

@@ -7,11 +7,13 @@ import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
 import type {
   CheckpointSource,
+  ComparedReplica,
   LogStore,
   ReopenOptions,
   StoredName,
   StoredPartition,
 } from "../replication/log-store.ts";
+import type { SetAsideRecords } from "../set-aside/set-aside-records.ts";
 import { type DataFolder, folderOf, type PartitionFolder } from "../storage/directory/data-folder.ts";
 import type { PartitionCheckpoint } from "../storage/directory/checkpoint-format.ts";
 import {
@@ -41,6 +43,7 @@ export interface LogFoldersPorts {
   readonly fileRoom?: FileRoom;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly setAside?: Pick<SetAsideRecords, "keepRemoved">;
 }
 
 type Opening = Pick<OpenOptions, "config" | "isCleanStart" | "hasPageCache" | "hasFailed" | "isIdKnown" | "summary">;
@@ -186,7 +189,7 @@ export class LogFolders implements LogStore {
     // The records of another topic may be their only copy.
     if (!isDamagedCopy(topicId, { of: name.topicId }) && topicId !== name.topicId) {
       await this.#folder.setAside(folder, topicId);
-    } else {
+    } else if (!(await this.#keepIfLate(folder, name))) {
       await this.#quarantine(folder);
       await this.#folder.removePartition(folder, name.topicId);
     }
@@ -280,9 +283,15 @@ export class LogFolders implements LogStore {
     this.#folder.noteCheckpoint(folder, { ...known, recoveryPoint, syncedEnd: FIRST_OFFSET });
   }
 
-  async remove(name: StoredName): Promise<void> {
+  async remove(name: StoredName | ComparedReplica): Promise<void> {
     const folder = folderOf(name.topic, name.partition);
-    await this.#orLeave(folder, () => this.#folder.removePartition(folder, name.topicId));
+    await this.#orLeave(folder, async () => {
+      if (!(await this.#keepIfLate(folder, name))) await this.#folder.removePartition(folder, name.topicId);
+    });
+  }
+
+  async #keepIfLate(folder: string, name: StoredName | ComparedReplica): Promise<boolean> {
+    return (await this.#ports.setAside?.keepRemoved(name, (to) => this.#folder.rename(folder, to))) === true;
   }
 
   unopened(topicId: TopicId): StoredName[] {

@@ -1,4 +1,4 @@
-import type { BrokerId, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { LogConfig } from "../storage/log-config.ts";
@@ -55,6 +55,11 @@ export interface CheckpointSource extends StoredName {
   readonly start?: CheckpointedStart;
 }
 
+export interface ComparedReplica extends Omit<CheckpointSource, "start"> {
+  /** The latest leader epoch in which this process led, or found its log to be a prefix of the leader's log. */
+  alignedEpoch: LeaderEpoch;
+}
+
 /**
  * The partitions in a broker's data folder. Calls for one folder come one after the other. Failures reject with
  * TidemarkError and end the process.
@@ -68,8 +73,8 @@ export interface LogStore {
   markFailed(name: StoredName): Promise<void>;
   /** Recovers a failed log that is closed, once the controller knows of the failure. Null while the disk fails. */
   reopen(name: StoredName, config: LogConfig, options?: ReopenOptions): Promise<StoredPartition | null>;
-  /** Removes the folder of a log that was closed. */
-  remove(name: StoredName): Promise<void>;
+  /** Removes the folder of a log that was closed, unless its records must be set aside. */
+  remove(replica: ComparedReplica): Promise<void>;
   /** The partitions of a topic whose directories could not be opened. */
   unopened(topicId: TopicId): StoredName[];
   /** Removes the directory if it is one of `unopened`. */

@@ -1,5 +1,6 @@
 import type { ClusterView } from "./cluster-view.ts";
 import type { Following } from "./follower/following.ts";
+import type { RecordKeeper } from "./follower/possibly-committed.ts";
 import type { LeaderPorts } from "./leader/leader-ports.ts";
 import type { CheckpointSource } from "./log-store.ts";
 import type { ProducerGate } from "./producers/producer-limit.ts";
@@ -8,6 +9,7 @@ import type { RemoteTier } from "./remote-tier.ts";
 /** What a replica needs of its broker. */
 export interface ReplicaHost<Replica> extends LeaderPorts {
   readonly cluster: ClusterView;
+  readonly keeper: RecordKeeper | undefined;
   /** Null if the broker has no object store. */
   readonly remoteTier: RemoteTier<Replica> | null;
   /** The disk will soon be so full that producers are throttled. */

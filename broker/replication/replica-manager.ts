@@ -28,6 +28,7 @@ import type { ClusterView, ControllerLink } from "./cluster-view.ts";
 import { type CopiesView, type CopyRates, CopyThrottle } from "./transport/copy-throttle.ts";
 import { Deadlines } from "./deadlines.ts";
 import type { Following } from "./follower/following.ts";
+import type { RecordKeeper } from "./follower/possibly-committed.ts";
 import { LinkToLeader, type LinkToLeaderHost } from "./transport/link-to-leader.ts";
 import { LinkToFollower, type LinkToFollowerHost } from "./transport/link-to-follower.ts";
 import { logEndsOf } from "./log-ends-answer.ts";
@@ -66,6 +67,7 @@ export interface ReplicaManagerOptions extends UpkeepOptions {
   /** Whether the current `replica.selector.class` sends consumers to followers. */
   followersServeReads(): boolean;
   readonly remoteTier?: RemoteTier<Replica> | null | undefined;
+  readonly keeper?: RecordKeeper | undefined;
   /** A replica's damaged ranges changed, or its log was opened with some. */
   onDamage?(replica: Replica): void;
   /** A disk failed: the process must report it and exit. Called at most once. */
@@ -82,6 +84,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly copyThrottle: CopyThrottle;
   readonly cluster: ClusterView;
   readonly controller: ControllerLink;
+  readonly keeper: RecordKeeper | undefined;
   readonly #options: ReplicaManagerOptions;
   readonly traffics = new TopicTraffics();
   logConflictCount = 0;
@@ -122,6 +125,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.cluster = options.cluster;
     this.controller = options.controller;
     this.#options = options;
+    this.keeper = options.keeper;
     this.remoteTier = options.remoteTier ?? null;
     this.#upkeep = new Upkeep(this, options);
     this.#failed = new FailedReplicas(this, options.logs);
@@ -407,7 +411,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     // While the log was opening, its topic was deleted, the partition was reassigned, or this broker began to stop.
     this.#drop(replica);
     await replica.close();
-    if (this.cluster.isDeleted(name.topicId) || this.#wasRemoved(name)) await this.#options.logs.remove(name);
+    if (this.cluster.isDeleted(name.topicId) || this.#wasRemoved(name)) await this.#options.logs.remove(replica);
     else if (!this.#isStopped) await this.#options.logs.setAside(name);
   }
 
@@ -462,7 +466,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   #onDeletion(row: DeletionRow): void {
     if (!row.waitingFor.includes(this.me)) {
       this.#removals.delete(row.topicId);
-      return;
+      return void this.keeper?.deleteTopic(row.topicId);
     }
     const state = this.#removals.get(row.topicId);
     if (state === "done") this.#sayRemoved(row.topicId);
@@ -479,6 +483,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const busy = [...this.#folders].filter(([key]) => key.startsWith(`${topic}-`));
     const ends = busy.map(([, queue]) => new Promise<void>((resolve) => queue.run(resolve)));
     await Promise.all([...removals, ...ends]);
+    await this.keeper?.deleteTopic(topicId);
     this.#removals.set(topicId, "done");
     this.#sayRemoved(topicId);
   }

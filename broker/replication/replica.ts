@@ -12,6 +12,7 @@ import { emptyForCopy, whenToCopyAgain } from "./follower/compacted-copy.ts";
 import { completeFromAfterRow } from "./completeness.ts";
 import { reportOf } from "./damage/damage-reports.ts";
 import { type FollowedPartition, Following } from "./follower/following.ts";
+import { SET_ASIDE_AGAIN_MS } from "./follower/possibly-committed.ts";
 import { epochBefore } from "./leader-epochs.ts";
 import type { LedPartition } from "./leader/leader-ports.ts";
 import { Leadership } from "./leader/leadership.ts";
@@ -48,6 +49,8 @@ export class Replica
   /** The replica has led with an unknown log end, committed no record of its own, and has not followed since. */
   hasLedWithUnknownEnd = false;
   readonly #queue = new SerialQueue(this);
+  /** See ComparedReplica. */
+  alignedEpoch = NO_EPOCH;
   readonly #syncedReport: SyncedReport;
   /** The leader epoch in which this replica has loaded its restore point. */
   #loadedEpoch = NO_EPOCH;
@@ -148,7 +151,7 @@ export class Replica
   #enterRole(): void | Promise<void> {
     if (this.#isClosed || this.currentRole.kind !== "opening") return;
     const copy = whenToCopyAgain(this, this.host.me);
-    if (copy === "now") return emptyForCopy(this, this.host.logger).then(() => this.#enterRole());
+    if (copy === "now") return this.#copyAgain();
     this.scheduleTick();
     const { row } = this;
     if (this.awaitsStore || this.mustLoad) return this.failWaiters();
@@ -156,6 +159,13 @@ export class Replica
     this.failWaiters();
     if (row.leader < 0 || row.leader === this.host.me || copy === "later") this.currentRole = { kind: "offline" };
     else this.#follow(row);
+  }
+
+  async #copyAgain(): Promise<void> {
+    const role = this.currentRole;
+    const isWanted = (): boolean => this.currentRole === role;
+    if (await emptyForCopy(this, this.host, isWanted)) return await this.#enterRole();
+    this.host.clock.after(SET_ASIDE_AGAIN_MS, () => isWanted() && this.#queue.run(() => this.#enterRole()));
   }
 
   /**
@@ -174,6 +184,7 @@ export class Replica
   #lead(row: PartitionRow): void {
     this.log.forgetEmptyEpochs();
     this.log.startEpoch(row.leaderEpoch);
+    this.alignedEpoch = row.leaderEpoch;
     this.missingEnd = undefined;
     this.log.setTailBytesMax(LEADER_TAIL_BYTES);
     this.#syncedReport.forget();

@@ -48,6 +48,7 @@ const belowHandlers = [
   "broker/quotas",
   "broker/fetch-sessions",
   "broker/audit",
+  "broker/set-aside",
 ];
 
 /** These run at partition leaders and share coordinators, which the group coordinator reaches only by requests. */
@@ -97,6 +98,11 @@ const broker: readonly Layer[] = [
     path: "broker/repair",
     may: [base, ports, contract, "broker/storage", "broker/replication", "broker/wire/records/record-batch"],
     hint: "repair moves batches between replicas; broker/storage/repair decides what is written",
+  },
+  {
+    path: "broker/set-aside",
+    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/wire/records/record-batch"],
+    hint: "the broker stores and serves set-aside batches; the client decodes them",
   },
   {
     path: "broker/tiering",

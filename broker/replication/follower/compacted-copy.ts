@@ -2,17 +2,16 @@ import { type BrokerId, FIRST_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { PartitionLog } from "../../storage/partition-log.ts";
+import type { ComparedReplica } from "../log-store.ts";
+import { isLate, type RecordKeeper } from "./possibly-committed.ts";
 
 /*
  * A compacted log that has lost its end lacks, for some keys, both the newest record and those that compaction removed
  * for it. As a follower it is emptied and copied again (docs/adr/0018).
  */
 
-interface CompactedReplica {
-  readonly topic: string;
+interface CompactedReplica extends ComparedReplica {
   readonly row: PartitionRow;
-  readonly log: PartitionLog;
   lowerHighWatermark(): Promise<void>;
 }
 
@@ -22,10 +21,17 @@ export function whenToCopyAgain({ row, log }: CompactedReplica, me: BrokerId): "
   return isDamaged(row, row.leader) ? "later" : "now";
 }
 
-export async function emptyForCopy(replica: CompactedReplica, logger: Logger): Promise<void> {
+/** False, without a change, if the records of a late replica could not be set aside. */
+export async function emptyForCopy(
+  replica: CompactedReplica,
+  { logger, keeper }: { logger: Logger; keeper: RecordKeeper | undefined },
+  isWanted: () => boolean,
+): Promise<boolean> {
   const { topic, row, log } = replica;
+  if (isLate(replica, row) && (await keeper?.keep(replica, { from: FIRST_OFFSET, isWanted })) === false) return false;
   const fields = { topic, partition: row.partition, logEnd: log.logEnd, supersededEnd: log.compaction.supersededEnd };
   logger.warn("compacted log lost its tail; deleting the local log and replicating it from the leader", fields);
   await log.resetTo(FIRST_OFFSET);
   await replica.lowerHighWatermark();
+  return true;
 }

@@ -1,5 +1,7 @@
+import type { Timer } from "#base/clock.ts";
 import {
   type BrokerId,
+  FIRST_OFFSET,
   type LeaderEpoch,
   lowerOffset,
   NO_OFFSET,
@@ -8,6 +10,7 @@ import {
   type TopicId,
 } from "#base/ids.ts";
 import type { TruncateLog } from "#contract/log-conflict.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "../../storage/log-config.ts";
 import type { RemoteState, RestartPoint } from "../../storage/remote/remote-state.ts";
@@ -28,8 +31,11 @@ import {
   type TierPorts,
   truncateBothTiers,
 } from "../tiered/tiered-replica.ts";
+import { mayBeCommitted, type RecordKeeper, SET_ASIDE_AGAIN_MS } from "./possibly-committed.ts";
 import { type Cut, truncationPoint } from "./truncation.ts";
 import { type GuardPorts, TruncationGuard } from "./truncation-guard.ts";
+
+type FollowerPorts = GuardPorts & TierPorts & { readonly keeper: RecordKeeper | undefined };
 
 /** The partition that is followed, as its following sees and changes it. */
 export interface FollowedPartition extends TieredReplica {
@@ -37,6 +43,9 @@ export interface FollowedPartition extends TieredReplica {
   readonly partition: PartitionIndex;
   readonly start: TieredReplica["start"] & Pick<ReplicaStart, "save">;
   readonly config: LogConfig;
+  readonly row: PartitionRow;
+  /** See ComparedReplica. */
+  alignedEpoch: LeaderEpoch;
   readonly producerLimit: ProducerGate;
   /** The leader says what is committed, and where its log begins. */
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void;
@@ -52,7 +61,7 @@ export class Following {
   readonly partition: FollowedPartition;
   readonly leader: BrokerId;
   readonly epoch: LeaderEpoch;
-  readonly #ports: GuardPorts & TierPorts;
+  readonly #ports: FollowerPorts;
   /** Created when the logs differ. */
   #guard: TruncationGuard | null = null;
   #state: "copying" | "cutting" | "ended" = "copying";
@@ -62,11 +71,12 @@ export class Following {
   #carriedEnd: Offset = NO_OFFSET;
   /** The leader's remote state, until this follower can store it. */
   #offered: RemoteState | null = null;
+  #retry: Timer | null = null;
 
   constructor(
     partition: FollowedPartition,
     { leader, leaderEpoch }: { readonly leader: BrokerId; readonly leaderEpoch: LeaderEpoch },
-    ports: GuardPorts & TierPorts,
+    ports: FollowerPorts,
   ) {
     this.partition = partition;
     this.leader = leader;
@@ -82,6 +92,7 @@ export class Following {
   /** The epoch is over for this broker. */
   end(): void {
     this.#state = "ended";
+    this.#retry?.cancel();
   }
 
   /** Where the log ends, for the leader to compare with its own. */
@@ -98,6 +109,7 @@ export class Following {
     const isComplete = partition.completeFromEpoch > this.epoch && partition.log.logEnd >= marks.highWatermark;
     if (isComplete) partition.completeFromEpoch = this.epoch;
     partition.onLeaderMarks(marks);
+    partition.alignedEpoch = this.epoch;
   }
 
   /** Whether `truncate` or `restart` may follow this response. If not, the follower keeps its log and asks again. */
@@ -250,11 +262,13 @@ export class Following {
 
   /** The leader's log differs: cuts this one where the leader epochs part, then calls `done`. */
   truncate(leaderEnd: EpochEnd, done: () => void): void {
-    this.#cut(done, async () => {
-      const cut = this.#cutFor(leaderEnd);
-      this.#report(cut.offset, cut.isLoss);
-      await truncateBothTiers(this.partition, cut.offset);
-      await this.partition.lowerHighWatermark();
+    this.#cut(done, () => {
+      const { log } = this.partition;
+      const { offset } = this.#cutFor(leaderEnd);
+      // This truncation empties a compacted log, although the next comparison could find an earlier divergence.
+      const isAll =
+        offset < log.compaction.supersededEnd && log.endOffsetFor(leaderEnd.epoch).epoch !== leaderEnd.epoch;
+      return this.#discard(isAll ? FIRST_OFFSET : offset, () => truncateBothTiers(this.partition, offset));
     });
   }
 
@@ -266,36 +280,40 @@ export class Following {
 
   /** The two logs have no record in common: empties this one, to go on at `logStart`, then calls `done`. */
   restart(logStart: Offset, done: () => void): void {
-    this.#cut(done, async () => {
-      const { start, highWatermark } = this.partition;
-      this.#report(logStart, highWatermark > logStart);
-      await start.resetLog(logStart);
-      await this.partition.lowerHighWatermark();
-    });
+    this.#cut(done, () => this.#discard(logStart, () => this.partition.start.resetLog(logStart)));
   }
 
-  #cut(done: () => void, work: () => Promise<void>): void {
+  /** Runs `remove`, which deletes the records from `from` on, after the possibly committed ones are set aside. */
+  async #discard(from: Offset, remove: () => Promise<void>): Promise<"postponed" | undefined> {
+    const { topic, partition, log, highWatermark, row } = this.partition;
+    const { logger, keeper } = this.#ports;
+    const fields = { topic, partition, leaderEpoch: this.epoch, from, to: log.logEnd, highWatermark };
+    if (mayBeCommitted(this.partition, row, from)) {
+      const isWanted = (): boolean => this.#state === "cutting";
+      if ((await keeper?.keep(this.partition, { from, isWanted })) === false || !isWanted()) return "postponed";
+      logger.warn("truncating possibly committed records: the log diverges from the leader's log", fields);
+    } else if (from < highWatermark) {
+      logger.warn("truncating records below the high watermark: the log diverges from the leader's log", fields);
+    } else if (from < log.logEnd) {
+      logger.info("truncating uncommitted records: the log diverges from the leader's log", fields);
+    }
+    await remove();
+    await this.partition.lowerHighWatermark();
+    return undefined;
+  }
+
+  #cut(done: () => void, work: () => Promise<"postponed" | undefined>): void {
     this.#state = "cutting";
     this.#offered = null;
+    const resume = (): void => {
+      if (this.#state === "cutting") this.#state = "copying";
+    };
     this.partition.cutLog(async () => {
       // The epoch may have ended before the turn of this cut came.
       if (this.#state !== "cutting") return;
-      await work();
-      if (this.#state === "cutting") this.#state = "copying";
+      if ((await work()) !== "postponed") resume();
+      else if (this.#state === "cutting") this.#retry = this.#ports.clock.after(SET_ASIDE_AGAIN_MS, resume);
     }, done);
-  }
-
-  #report(offset: Offset, isLoss: boolean): void {
-    const { topic, partition, log, highWatermark } = this.partition;
-    const fields = { topic, partition, leaderEpoch: this.epoch, from: offset, to: log.logEnd, highWatermark };
-    if (isLoss) {
-      this.#ports.logger.warn(
-        "truncating records below the high watermark: the log diverges from the leader's log",
-        fields,
-      );
-    } else if (offset < log.logEnd) {
-      this.#ports.logger.info("truncating uncommitted records: the log diverges from the leader's log", fields);
-    }
   }
 }
 

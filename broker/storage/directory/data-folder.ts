@@ -414,7 +414,7 @@ export class DataFolder {
   /** Removes a partition's folder for good: its log is closed. The name is free at once. */
   async removePartition(folder: string, topicId: TopicId): Promise<void> {
     const doomed = await this.#freeName(folder, { topicId, suffix: DELETE_SUFFIX });
-    await this.#rename(folder, doomed);
+    await this.rename(folder, doomed);
     await this.#removeDoomed(doomed);
   }
 
@@ -431,7 +431,7 @@ export class DataFolder {
   /** Keeps a partition's folder under a name by which nobody serves it: its log is closed. Resolves to that name. */
   async setAside(folder: string, topicId: TopicId | null): Promise<string> {
     const aside = await this.#freeName(folder, { topicId, suffix: STRAY_SUFFIX });
-    await this.#rename(folder, aside);
+    await this.rename(folder, aside);
     return aside;
   }
 
@@ -445,7 +445,8 @@ export class DataFolder {
     return name;
   }
 
-  async #rename(folder: string, to: string): Promise<void> {
+  /** Durably renames the directory of a closed log, and forgets its checkpoint. */
+  async rename(folder: string, to: string): Promise<void> {
     await this.#disk.rename(folder, to);
     await this.#sync.run();
     this.#checkpoints.delete(folder);

@@ -5,6 +5,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
+import { settledLoss } from "../lossy-epoch.ts";
 import { minInsyncReplicasOf } from "../min-isr.ts";
 import { revised } from "../partition-election.ts";
 import { completed } from "../reassignment.ts";
@@ -27,8 +28,6 @@ export function decideIsrProposed(state: State, event: Extract<Event, { kind: "i
   const problem = memberProblem(state, row, proposal);
   if (problem !== null) return refuse(problem);
   const isr = proposal.isr.map((member) => member.broker);
-  // Once all replicas are in sync, none has records that the lossy election discarded.
-  const isComplete = row.lossyEpoch !== undefined && row.replicas.every((replica) => isr.includes(replica));
   const notWhole = (proposal.incomplete ?? []).filter((member) => !isr.includes(member));
   // The leader has also compared the log of each replica that it adds.
   const uncompared = row.uncompared?.filter((id) =>
@@ -39,7 +38,7 @@ export function decideIsrProposed(state: State, event: Extract<Event, { kind: "i
     ...settleMembership(row, { isr, notWhole }),
     ...(uncompared === undefined ? {} : { uncompared }),
     ...(notWhole.length > 0 ? { incomplete: withIncomplete(row, notWhole) } : {}),
-    ...(isComplete ? { lossyEpoch: undefined } : {}),
+    ...settledLoss({ ...row, isr }),
   };
   const next = revised(row, completed(row, settled, minInsyncReplicasOf(state, topic)));
   if (next === row) return refuse("the ISR is unchanged");

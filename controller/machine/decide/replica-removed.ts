@@ -1,5 +1,6 @@
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
+import { settledLoss } from "../lossy-epoch.ts";
 import { revised } from "../partition-election.ts";
 import { partitionOf, type State } from "../state.ts";
 
@@ -11,5 +12,5 @@ export function decideReplicaRemoved(state: State, event: Extract<Event, { kind:
   const row = partitionOf(state, event.partition);
   if (row === null || row.leaderEpoch !== event.leaderEpoch || !row.removed.includes(event.broker)) return decided([]);
   const removed = row.removed.filter((broker) => broker !== event.broker);
-  return decided([{ kind: "partition", row: revised(row, { removed }) }]);
+  return decided([{ kind: "partition", row: revised(row, { removed, ...settledLoss({ ...row, removed }) }) }]);
 }

@@ -1,0 +1,23 @@
+import { higherOffset, NO_EPOCH, type Offset, type TopicId } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { ComparedReplica } from "../log-store.ts";
+
+/** How long a follower waits after it could not set records aside. */
+export const SET_ASIDE_AGAIN_MS = 5000;
+
+/** Keeps possibly committed records that a replica has to delete (docs/adr/0053). */
+export interface RecordKeeper {
+  /** Durably copies the records from `from` on. False if that failed or is no longer wanted: the log must stay. */
+  keep(replica: ComparedReplica, request: { from: Offset; isWanted(): boolean }): Promise<boolean>;
+  deleteTopic(topicId: TopicId): Promise<void>;
+}
+
+/** Whether a local record at or above `from` may have been committed. */
+export function mayBeCommitted({ log, highWatermark }: ComparedReplica, row: PartitionRow, from: Offset): boolean {
+  const first = higherOffset(from, log.localStart);
+  return first < log.logEnd && (first < highWatermark || log.epochAt(first) < (row.lossyEpoch ?? NO_EPOCH));
+}
+
+/** Whether the replica has records, and has not been compared with a leader since a possibly lossy election. */
+export const isLate = ({ log, alignedEpoch }: ComparedReplica, row: PartitionRow): boolean =>
+  log.localStart < log.logEnd && Math.max(alignedEpoch, log.lastEpoch) < (row.lossyEpoch ?? NO_EPOCH);

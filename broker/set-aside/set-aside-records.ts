@@ -1,0 +1,233 @@
+import type { Clock, Timer } from "#base/clock.ts";
+import { crc32c } from "#base/crc32c.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import { FIRST_OFFSET, higherOffset, NO_EPOCH, NO_OFFSET, type Offset, type TopicId } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { Semaphore } from "#base/semaphore.ts";
+import type { Disk } from "#ports/disk.ts";
+import type { ClusterView } from "../replication/cluster-view.ts";
+import { isLate, type RecordKeeper } from "../replication/follower/possibly-committed.ts";
+import { epochBefore } from "../replication/leader-epochs.ts";
+import type { ComparedReplica, StoredName } from "../replication/log-store.ts";
+import { folderOf } from "../storage/directory/data-folder.ts";
+import type { LogConfig } from "../storage/log-config.ts";
+import { copyLogEnd, forEachSegment, segmentsIn } from "./copy-files.ts";
+import { type CopyName, directoryOf, parseDirectory, temporaryOf } from "./copy-name.ts";
+
+const EXPIRY_CHECK_MS = 10_000;
+/** Each copy holds a few MiB of memory while it is written. */
+const COPIES_AT_ONCE = 4;
+const UNKNOWN_RANGE = { from: FIRST_OFFSET, to: NO_OFFSET, epochBefore: NO_EPOCH, lastEpoch: NO_EPOCH };
+
+export interface Copy extends CopyName {
+  /** Names the copy in commands. It is derived from the directory's name. */
+  readonly id: string;
+  readonly sizeBytes: number;
+}
+
+interface SetAsideHost {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly cluster: Omit<ClusterView, "broker">;
+  /** Null while the metadata does not have the topic. */
+  retentionOf(topicId: TopicId): Pick<LogConfig, "deletesOld" | "retentionMs"> | null;
+  /** A copy was added or deleted. */
+  onChange(): void;
+  onBug(error: unknown): void;
+}
+
+type KeepRequest = Parameters<RecordKeeper["keep"]>[1];
+
+/** The possibly committed records that this broker's replicas had to delete (docs/adr/0053). Idle without any. */
+export class SetAsideRecords implements RecordKeeper {
+  /** Attempts to set records aside that a disk error ended. */
+  failureCount = 0;
+  readonly #host: SetAsideHost;
+  /** By directory. */
+  readonly #copies = new Map<string, Copy>();
+  /** The copies of deleted topics, until their deletion succeeds. */
+  readonly #obsolete = new WeakSet<Copy>();
+  readonly #writers = new Semaphore(COPIES_AT_ONCE);
+  readonly #deletions = new Semaphore(1);
+  #timer: Timer | null = null;
+  #isStopped = false;
+
+  constructor(host: SetAsideHost) {
+    this.#host = host;
+  }
+
+  /** Finds the copies that earlier processes left. */
+  async load(): Promise<void> {
+    for (const directory of await this.#host.disk.list("")) {
+      const name = parseDirectory(directory);
+      if (name !== null) await this.#add(name);
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    await this.#deletions.pass(async () => undefined);
+  }
+
+  get copies(): Copy[] {
+    return [...this.#copies.values()];
+  }
+
+  /** Unix time; null if the copy stays until it is released. Retention counts from the time of the copy. */
+  expiresAtMs({ topicId, atMs }: Copy): number | null {
+    const config = this.#host.retentionOf(topicId);
+    if (config === null || !config.deletesOld || config.retentionMs < 0) return null;
+    return Number.isSafeInteger(atMs + config.retentionMs) ? atMs + config.retentionMs : null;
+  }
+
+  async keep(replica: ComparedReplica, request: KeepRequest): Promise<boolean> {
+    try {
+      await this.#writers.pass(() => this.#copy(replica, request));
+      return request.isWanted();
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      this.failureCount++;
+      const fields = { topic: replica.topic, partition: replica.partition, why: error.message };
+      this.#host.logger.error("cannot set aside possibly committed records; keeping the log and retrying", fields);
+      return false;
+    }
+  }
+
+  async #copy(replica: ComparedReplica, { from, isWanted }: KeepRequest): Promise<void> {
+    if (!isWanted()) return;
+    const { disk } = this.#host;
+    const name: CopyName = { ...this.#originOf(replica), ...rangeOf(replica, from), reason: "truncated" };
+    // A crash or an election may have come between an earlier copy and its truncation.
+    if (this.copies.some((copy) => contains(copy, name))) return await disk.syncFolder("");
+    const directory = temporaryOf(name);
+    try {
+      const unreadableOffsets = await copyLogEnd(disk, replica.log, { directory, from: name.from, isWanted });
+      if (!isWanted()) return;
+      if (unreadableOffsets > 0) {
+        const fields = { topic: replica.topic, partition: replica.partition, unreadableOffsets };
+        this.#host.logger.error("cannot set aside damaged records", fields);
+      }
+      if ((await segmentsIn(disk, directory)).length === 0) return;
+      await disk.rename(directory, directoryOf(name));
+      await this.#announce(name);
+      await disk.syncFolder("");
+    } finally {
+      await disk.remove(directory);
+    }
+  }
+
+  /**
+   * Keeps the whole directory of a removed replica that is late, because no leader has told it where the logs diverge.
+   * The log is closed, or could not be opened. False if the caller may delete the directory.
+   * @param rename  durably gives the partition's directory another name
+   */
+  async keepRemoved(replica: StoredName | ComparedReplica, rename: (to: string) => Promise<void>): Promise<boolean> {
+    const { disk, cluster } = this.#host;
+    const row = cluster.partition(replica.topicId, replica.partition);
+    if (row?.lossyEpoch === undefined || cluster.isDeleted(replica.topicId)) return false;
+    if ("log" in replica && !isLate(replica, row)) return false;
+    const range = "log" in replica ? rangeOf(replica, FIRST_OFFSET) : UNKNOWN_RANGE;
+    const name: CopyName = { ...this.#originOf(replica), ...range, reason: "removed" };
+    const folder = folderOf(replica.topic, replica.partition);
+    // A retry of a failed fsync proves nothing, and the rename deletes nothing.
+    await this.#orWarn(name, async () => {
+      await forEachSegment(disk, folder, (file) => file.sync());
+      await disk.syncFolder(folder);
+    });
+    await rename(directoryOf(name));
+    await this.#announce(name);
+    return true;
+  }
+
+  /** @throws TidemarkError for a disk error */
+  release(copy: Copy): Promise<void> {
+    return this.#delete(copy, "an administrator released them");
+  }
+
+  async deleteTopic(topicId: TopicId): Promise<void> {
+    const copies = this.copies.filter((copy) => copy.topicId === topicId);
+    for (const copy of copies) this.#obsolete.add(copy);
+    await this.#deleteDue(copies);
+  }
+
+  async #deleteDue(copies: readonly Copy[]): Promise<void> {
+    for (const copy of copies) {
+      const isObsolete = this.#obsolete.has(copy);
+      if (!isObsolete && (this.expiresAtMs(copy) ?? Infinity) > this.#host.clock.now()) continue;
+      await this.#orWarn(copy, () => this.#delete(copy, isObsolete ? "the topic was deleted" : "retention.ms passed"));
+    }
+  }
+
+  #delete(copy: Copy, why: string): Promise<void> {
+    const { disk, logger } = this.#host;
+    return this.#deletions.pass(async () => {
+      if (!this.#copies.has(directoryOf(copy))) return;
+      // A crash must not leave a part of a copy. An administrator may have deleted the directory.
+      if ((await disk.list("")).includes(directoryOf(copy))) await disk.rename(directoryOf(copy), temporaryOf(copy));
+      await disk.syncFolder("");
+      await disk.remove(temporaryOf(copy));
+      this.#copies.delete(directoryOf(copy));
+      logger.info("deleted set-aside records", { ...this.#fieldsOf(copy), why });
+      this.#host.onChange();
+    });
+  }
+
+  async #announce(name: CopyName): Promise<void> {
+    const copy = await this.#add(name);
+    this.#host.logger.warn("set aside possibly committed records; see `tidemark set-aside list`", this.#fieldsOf(copy));
+    this.#host.onChange();
+  }
+
+  async #add(name: CopyName): Promise<Copy> {
+    const directory = directoryOf(name);
+    let sizeBytes = 0;
+    await this.#orWarn(name, () => forEachSegment(this.#host.disk, directory, (file) => (sizeBytes += file.sizeBytes)));
+    const copy = { ...name, id: crc32c(Buffer.from(directory)).toString(16).padStart(8, "0"), sizeBytes };
+    this.#copies.set(directory, copy);
+    this.#scheduleExpiry();
+    return copy;
+  }
+
+  #scheduleExpiry(): void {
+    if (this.#isStopped || this.#copies.size === 0) return;
+    this.#timer ??= this.#host.clock.after(EXPIRY_CHECK_MS, () => {
+      this.#deleteDue(this.copies).then(() => {
+        this.#timer = null;
+        this.#scheduleExpiry();
+      }, this.#host.onBug);
+    });
+  }
+
+  /** A disk error in a copy must not stop the broker. */
+  async #orWarn(name: CopyName, work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      this.#host.logger.warn("cannot access set-aside records", { folder: directoryOf(name), why: error.message });
+    }
+  }
+
+  #originOf({ topicId, partition }: StoredName): Pick<CopyName, "topicId" | "partition" | "atMs"> {
+    return { topicId, partition, atMs: Math.floor(this.#host.clock.now()) };
+  }
+
+  #fieldsOf({ topicId, partition, id, from, to, reason }: Copy): Record<string, string | number> {
+    return { topic: this.#host.cluster.topic(topicId)?.name ?? topicId, partition, id, from, to, reason };
+  }
+}
+
+function rangeOf({ log }: ComparedReplica, offset: Offset): typeof UNKNOWN_RANGE {
+  const from = higherOffset(offset, log.localStart);
+  return { from, to: log.logEnd, epochBefore: epochBefore(log, from), lastEpoch: log.lastEpoch };
+}
+
+/** Two logs that have the same leader epoch at an offset have the same records up to that offset. */
+const contains = (copy: CopyName, part: CopyName): boolean =>
+  copy.topicId === part.topicId &&
+  copy.partition === part.partition &&
+  copy.lastEpoch === part.lastEpoch &&
+  copy.to === part.to &&
+  copy.from <= part.from;
