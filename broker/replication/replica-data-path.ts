@@ -267,6 +267,14 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     else (this.#commitWaiters ??= new CommitWaiters(this.host.deadlines)).add(lastOffset, options, done);
   }
 
+  /** Like `whenCommitted`, and then waits up to `timeoutMs` more until all in-sync replicas have synced the records. */
+  whenSynced(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
+    this.whenCommitted(lastOffset, options, (errorCode) => {
+      if (errorCode === 0 && this.leadership !== null) this.leadership.syncs.add(lastOffset, options, done);
+      else done(errorCode || kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    });
+  }
+
   /**
    * For acks=1. Calls `done` with 0 once the leader has written everything up to `lastOffset` (synced, with
    * `flush.messages=1`); errors are as for `whenCommitted`. It waits for the commit instead while the record could be

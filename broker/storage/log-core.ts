@@ -197,6 +197,14 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     await this.#syncer.sync();
   }
 
+  async syncTo(end: Offset): Promise<boolean> {
+    while (this.ends.syncedEnd < end) {
+      if (this.failure !== null || this.isClosed || this.turns.isCutting || this.ends.writtenEnd < end) return false;
+      await this.syncWritten();
+    }
+    return true;
+  }
+
   fail(error: unknown): void {
     if (this.failure !== null) return;
     this.failure = error;

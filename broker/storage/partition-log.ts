@@ -530,6 +530,11 @@ export class PartitionLog {
     return count;
   }
 
+  /** Raises `syncedEnd` to the current `writtenEnd`. False if the log fails, closes or is truncated first. */
+  sync(): Promise<boolean> {
+    return this.#core.syncTo(this.writtenEnd);
+  }
+
   /** Syncs everything appended so far, and advances the recovery point to it. Rejects when the disk has failed. */
   async flush(): Promise<void> {
     await this.#core.flush();

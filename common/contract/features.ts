@@ -14,6 +14,8 @@ export const DAMAGE_FEATURE = "damage";
 export const EVENTS_FEATURE = "events";
 /** The process supports tiered storage: a `TieringReport` on control streams, and its frames on replication streams. */
 export const TIERING_FEATURE = "tiering";
+/** Of a follower: it syncs its log on request (`sync` on replication streams). */
+export const SYNC_FEATURE = "sync";
 /** Of a controller: it reads `IsrProposal.compared` and `LogTail.isUnreadable`. */
 export const COMPARISON_FEATURE = "comparison";
 
@@ -32,6 +34,7 @@ export const FEATURES: readonly string[] = [
   DAMAGE_FEATURE,
   EVENTS_FEATURE,
   TIERING_FEATURE,
+  SYNC_FEATURE,
   COMPARISON_FEATURE,
 ];
 

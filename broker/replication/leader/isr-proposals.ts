@@ -31,6 +31,7 @@ interface ProposingLeader {
   readonly followers: readonly { readonly progress: FollowerProgress }[];
   readonly deletion: Pick<RecordDeletion, "isHiddenBy">;
   progressOf(broker: BrokerId): FollowerProgress | undefined;
+  hasSyncedPromised(broker: BrokerId): boolean;
   electableReplicas(): readonly BrokerId[];
 }
 
@@ -118,6 +119,7 @@ export class IsrProposals {
     const added = followers
       .filter((progress) => !isr.includes(progress.broker))
       .filter((progress) => this.#mayJoin(progress, highWatermark, this.#leader.epochStart))
+      .filter((progress) => this.#leader.hasSyncedPromised(progress.broker))
       .map((progress) => progress.broker);
     const compared = this.#uncompared().filter((broker) => this.#hasCommitted(this.#leader.progressOf(broker)!));
     if (added.length + compared.length === 0) return;

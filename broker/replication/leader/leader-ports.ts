@@ -19,6 +19,8 @@ export interface PushTarget {
   wakeRemote(): void;
   /** Asks the follower to confirm that it still follows in this leader epoch. */
   ask(question: number): void;
+  /** Returns the follower's synced end as far as it is known, and requests a sync if that is below `end`. */
+  requestSync(end: Offset): Offset;
   /** The leader epoch has ended, or the follower opened a newer channel. */
   end(): void;
 }

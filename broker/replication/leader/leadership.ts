@@ -1,4 +1,11 @@
-import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
+import {
+  type BrokerEpoch,
+  type BrokerId,
+  FIRST_OFFSET,
+  type LeaderEpoch,
+  lowerOffset,
+  type Offset,
+} from "#base/ids.ts";
 import { NO_ITEMS } from "#base/empty.ts";
 import type { IsrRefused } from "#contract/control.ts";
 import { isUncompared } from "#contract/election-wait.ts";
@@ -26,6 +33,7 @@ import {
   newProgress,
 } from "./progress.ts";
 import { type DeletionDone, RecordDeletion } from "./record-deletion.ts";
+import { SyncWaiters } from "./sync-waiters.ts";
 import { Verification } from "../producers/verification-state.ts";
 
 /** Another replica of the partition. */
@@ -49,6 +57,7 @@ export class Leadership {
   readonly #partition: LedPartition;
   readonly deletion: RecordDeletion;
   #check: LeaderCheck | null = null;
+  #syncs: SyncWaiters | null = null;
   #verification: Verification | null = null;
   #followers: readonly Follower[] = NO_ITEMS;
   readonly #proposals: IsrProposals;
@@ -84,6 +93,31 @@ export class Leadership {
   /** See LeaderCheck.openQuestion. */
   get openQuestion(): number | null {
     return this.#check?.openQuestion ?? null;
+  }
+
+  /** Created on first use. */
+  get syncs(): SyncWaiters {
+    this.#syncs ??= new SyncWaiters(this.#ports, this.#partition, this);
+    return this.#syncs;
+  }
+
+  /** See PushTarget.requestSync. A follower is asked to sync only records that it has acked. */
+  requestSync(broker: BrokerId, end: Offset): Offset {
+    const follower = this.#follower(broker);
+    const acked = follower?.progress.logEnd ?? FIRST_OFFSET;
+    if (follower?.progress.isSynced === true) return acked;
+    return follower?.target?.requestSync(lowerOffset(end, acked)) ?? FIRST_OFFSET;
+  }
+
+  /** Whether a follower has synced enough to join the ISR (`SyncWaiters.promisedEnd`). If not, it is asked to. */
+  hasSyncedPromised(broker: BrokerId): boolean {
+    const end = this.#syncs?.promisedEnd ?? this.epochStart;
+    return this.requestSync(broker, end) >= end;
+  }
+
+  onFollowerSynced(): void {
+    this.advance();
+    this.#proposals.propose();
   }
 
   /** Created for the first transaction. */
@@ -311,6 +345,7 @@ export class Leadership {
       minIsr: row.minIsr,
     });
     if (next > highWatermark) this.#partition.raiseHighWatermark(next);
+    this.#syncs?.review(joining);
   }
 
   /** Applies a newer row of the same leader epoch. */
@@ -384,6 +419,7 @@ export class Leadership {
     }
     this.deletion.end();
     this.#check?.end();
+    this.#syncs?.end();
   }
 
   /** Every in-sync follower applies `flush.messages=1`, and has synced every record that it acked. */

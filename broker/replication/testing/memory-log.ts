@@ -70,6 +70,7 @@ export class MemoryLog {
   #written = 0;
   #epochs: { epoch: number; start: number }[] = [];
   #isScheduled = false;
+  #stalledSync: { end: number; promise: Promise<void> } | null = null;
 
   fail(): void {}
 
@@ -108,7 +109,22 @@ export class MemoryLog {
   }
 
   get syncedEnd(): Offset {
-    return this.#written as Offset;
+    return (this.#stalledSync?.end ?? this.#written) as Offset;
+  }
+
+  /** Nothing more counts as synced until the returned function is called. */
+  stallSync(): () => void {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#stalledSync = { end: this.#written, promise };
+    return () => {
+      this.#stalledSync = null;
+      resolve();
+    };
+  }
+
+  async sync(): Promise<boolean> {
+    await this.#stalledSync?.promise;
+    return true;
   }
 
   get ackableEnd(): Offset {

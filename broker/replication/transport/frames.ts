@@ -43,6 +43,8 @@ export const FrameKind = {
   checked: 13,
   remote: 14,
   restartPoint: 15,
+  sync: 16,
+  synced: 17,
 } as const;
 
 /** First frame of a follower. */
@@ -150,6 +152,20 @@ export interface CheckedFrame {
   readonly question: number;
 }
 
+/** Requests that the follower has synced its log up to `end`, which it has acked. Needs SYNC_FEATURE. */
+export interface SyncFrame {
+  readonly kind: "sync";
+  readonly handle: number;
+  readonly end: Offset;
+}
+
+/** The response to `sync`: the follower has synced every record below `end`. */
+export interface SyncedFrame {
+  readonly kind: "synced";
+  readonly handle: number;
+  readonly end: Offset;
+}
+
 /** The summary of a confirmed manifest. Sent only to those that have TIERING_FEATURE. */
 export interface RemoteFrame {
   readonly kind: "remote";
@@ -180,8 +196,16 @@ export interface PingFrame {
   readonly kind: "ping";
 }
 
-export type FromFollower = HelloFrame | OpenFrame | AckFrame | StartedFrame | CheckedFrame | CloseFrame | PingFrame;
-type SmallFromLeader = OpenedFrame | MarksFrame | StartFrame | CheckFrame | EndedFrame | PingFrame;
+export type FromFollower =
+  | HelloFrame
+  | OpenFrame
+  | AckFrame
+  | StartedFrame
+  | CheckedFrame
+  | SyncedFrame
+  | CloseFrame
+  | PingFrame;
+type SmallFromLeader = OpenedFrame | MarksFrame | StartFrame | CheckFrame | SyncFrame | EndedFrame | PingFrame;
 export type FromLeader = SmallFromLeader | DataFrame | RemoteFrame | RestartPointFrame;
 
 const TWO_32 = 0x1_0000_0000;
@@ -288,6 +312,9 @@ export const encodeCheck = (frame: Omit<CheckFrame, "kind">): Uint8Array =>
 
 export const encodeChecked = (frame: Omit<CheckedFrame, "kind">): Uint8Array =>
   new FrameWriter(FrameKind.checked, 8).int(frame.handle).int(frame.question).bytes;
+
+export const encodeSync = (frame: SyncFrame | SyncedFrame): Uint8Array =>
+  new FrameWriter(FrameKind[frame.kind], 12).int(frame.handle).long(frame.end).bytes;
 
 /** The frame up to its batches, which have `batchesBytes` bytes and are sent behind it. */
 export const encodeDataHeader = (frame: Omit<DataFrame, "kind" | "batches">, batchesBytes: number): Uint8Array =>
@@ -410,6 +437,10 @@ function decodeBody(kind: number, reader: FrameReader): FromFollower | SmallFrom
       return { kind: "check", handle: reader.int(), question: reader.int() };
     case FrameKind.checked:
       return { kind: "checked", handle: reader.int(), question: reader.int() };
+    case FrameKind.sync:
+      return { kind: "sync", handle: reader.int(), end: reader.long(0) as Offset };
+    case FrameKind.synced:
+      return { kind: "synced", handle: reader.int(), end: reader.long(0) as Offset };
     case FrameKind.ended:
       return { kind: "ended", handle: reader.int() };
     case FrameKind.ping:

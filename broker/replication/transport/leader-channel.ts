@@ -1,5 +1,5 @@
 import type { Timer } from "#base/clock.ts";
-import { NO_OFFSET, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, NO_OFFSET, type Offset } from "#base/ids.ts";
 import type { PushTarget } from "../leader/leader-ports.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { Replica } from "../replica.ts";
@@ -12,6 +12,7 @@ interface ChannelLink {
   sendStart(channel: Channel): void;
   sendRemote(channel: Channel): void;
   sendCheck(channel: Channel, question: number): void;
+  sendSync(channel: Channel, end: Offset): void;
   sendEnded(channel: Channel): void;
 }
 
@@ -37,6 +38,9 @@ export class Channel implements PushTarget {
   /** Where the next push starts. */
   pushedEnd: Offset;
   sentMark = NO_OFFSET;
+  /** From the follower's last `synced` frame. One `sync` frame is in flight at a time. */
+  syncedEnd = FIRST_OFFSET;
+  isSyncing = false;
   unackedBytes = 0;
   unacked: Pushed[] = [];
   firstUnacked = 0;
@@ -70,6 +74,11 @@ export class Channel implements PushTarget {
 
   ask(question: number): void {
     this.link.sendCheck(this, question);
+  }
+
+  requestSync(end: Offset): Offset {
+    if (this.syncedEnd < end && !this.isSyncing && this.isLive) this.link.sendSync(this, end);
+    return this.syncedEnd;
   }
 
   end(): void {

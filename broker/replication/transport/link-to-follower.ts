@@ -3,7 +3,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerId, type Offset, type PartitionIndex, type TopicId, NO_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { writeAndRelease } from "#base/memory-pool.ts";
-import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE, TIERING_FEATURE } from "#contract/features.ts";
+import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE, SYNC_FEATURE, TIERING_FEATURE } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { baseOffsetOf } from "../../wire/records/record-batch.ts";
 import type { Alignment } from "../leader/alignment.ts";
@@ -20,6 +20,7 @@ import {
   encodeOpened,
   encodePing,
   encodeStart,
+  encodeSync,
   type FromFollower,
   type FromLeader,
   type HelloFrame,
@@ -27,6 +28,7 @@ import {
   type OpenFrame,
   REPLICATION_VERSION,
   type StartedFrame,
+  type SyncedFrame,
   type AckFrame,
 } from "./frames.ts";
 import { leaderEpochStanding } from "../leader-epochs.ts";
@@ -168,6 +170,13 @@ export class LinkToFollower {
     else this.#host.clock.soon(() => this.#onChecked({ kind: "checked", handle, question }));
   }
 
+  /** A follower of an older version cannot sync on request, so nothing waits for it. */
+  sendSync(channel: Channel, end: Offset): void {
+    channel.isSyncing = this.#stream.features.has(SYNC_FEATURE);
+    if (channel.isSyncing) this.#write(encodeSync({ kind: "sync", handle: channel.frame.handle, end }));
+    else channel.syncedEnd = end;
+  }
+
   sendEnded(channel: Channel): void {
     this.#write(encodeEnded(channel.frame.handle));
   }
@@ -197,6 +206,8 @@ export class LinkToFollower {
         return this.#onStarted(frame);
       case "checked":
         return this.#onChecked(frame);
+      case "synced":
+        return this.#onSynced(frame);
       case "close":
         return this.#onClose(frame.handle);
       case "ping":
@@ -294,6 +305,14 @@ export class LinkToFollower {
   #onChecked({ handle, question }: CheckedFrame): void {
     const channel = this.#channels.get(handle);
     if (channel?.isLive === true) channel.leadership?.check.answered(this.follower, question);
+  }
+
+  #onSynced({ handle, end }: SyncedFrame): void {
+    const channel = this.#channels.get(handle);
+    if (channel?.isLive !== true) return;
+    channel.isSyncing = false;
+    channel.syncedEnd = end;
+    channel.leadership?.onFollowerSynced();
   }
 
   #onClose(handle: number): void {

@@ -17,6 +17,7 @@ import {
   encodeOpen,
   encodePing,
   encodeStarted,
+  encodeSync,
   encodeAck,
   type FromFollower,
   type FromLeader,
@@ -26,6 +27,7 @@ import {
   REPLICATION_VERSION,
   type RestartPointFrame,
   type StartFrame,
+  type SyncFrame,
 } from "./frames.ts";
 
 const DIAL_TIMEOUT_MS = 1000;
@@ -300,6 +302,8 @@ export class LinkToLeader {
         return this.#onRestartPoint(frame);
       case "check":
         return this.#onCheck(frame);
+      case "sync":
+        return void this.#onSync(frame);
       case "ended":
         return this.#onEnded(frame.handle);
       case "ping":
@@ -423,6 +427,16 @@ export class LinkToLeader {
     const channel = this.#channels.get(handle);
     if (channel?.state !== "aligned" || !channel.following.isCopying) return;
     this.#write(encodeChecked({ handle, question }));
+  }
+
+  /** A failure or a truncation ends the channel. The leader then repeats its request on the next channel. */
+  async #onSync({ handle, end }: SyncFrame): Promise<void> {
+    const channel = this.#channels.get(handle);
+    if (channel?.state !== "aligned" || !channel.following.isCopying) return;
+    const { log } = channel.following.partition;
+    if (log.syncedEnd < end && !(await log.sync())) return;
+    if (this.#channels.get(handle) !== channel || channel.state !== "aligned") return;
+    this.#write(encodeSync({ kind: "synced", handle, end: log.syncedEnd }));
   }
 
   #onEnded(handle: number): void {

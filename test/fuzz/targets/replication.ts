@@ -46,6 +46,8 @@ const FRAMES: Readonly<Record<keyof typeof frames.FrameKind, Encoded>> = {
   started: [frames.encodeStarted, { handle, logStart: 20 }],
   check: [frames.encodeCheck, { handle, question: 8 }],
   checked: [frames.encodeChecked, { handle, question: 8 }],
+  sync: [frames.encodeSync, { kind: "sync", handle, end: 30 }],
+  synced: [frames.encodeSync, { kind: "synced", handle, end: 30 }],
   remote: [(frame) => encodeRemote(frame, remote as never), { ...marks, state: remote }],
   restartPoint: [() => encodeRestartPoint(handle, point as never), { handle, point }],
 };
