@@ -41,7 +41,8 @@ export class Outages {
     cluster.oracle.facts.counters.outages++;
     cluster.say(`fault outage: ${late.name} ${how}, and returns late`);
     late.isHeldDown = true;
-    if (how === "stops") cluster.stopBroker(late, () => {});
+    // A slow shutdown may outlast the outage. Until then the broker is held down, and does not start.
+    if (how === "stops") cluster.stopBroker(late, () => cluster.startBroker(late));
     else if (how === "crashes") cluster.crashBroker(late);
     else cluster.powerOff([late.machine]);
     // After a delay, the other brokers have committed records without the late one.

@@ -68,7 +68,20 @@ const LEAST_OF_2000_BACKED_UP: Partial<Counters> = {
   restoredTransactions: 50_000,
   restoredOffsets: 10_000,
 };
-const leastOfForms = { ordinary: LEAST_OF_2000, tiering: LEAST_OF_2000_TIERED, backup: LEAST_OF_2000_BACKED_UP };
+/** The same over 2,000 seeds with outages. */
+const LEAST_OF_2000_WITH_OUTAGES: Partial<Counters> = {
+  outages: 3000,
+  waitsForAll: 4000,
+  expiredWaits: 200,
+  syncedTransactions: 2000,
+  excusedTransactions: 500,
+};
+const leastOfForms = {
+  outages: LEAST_OF_2000_WITH_OUTAGES,
+  ordinary: LEAST_OF_2000,
+  tiering: LEAST_OF_2000_TIERED,
+  backup: LEAST_OF_2000_BACKED_UP,
+};
 type Form = keyof typeof leastOfForms;
 /** What each ordinary seed must have by itself. */
 const LEAST_A_SEED = { virtualMs: 60_000, ackedRecords: 2000, faults: 10 } as const;

@@ -1,7 +1,9 @@
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import { unreadableRanges } from "#contract/partition-damage.ts";
+import { CHECKPOINTS_NAME, decodeCheckpoints } from "../../../broker/storage/directory/checkpoint-format.ts";
 import type { PartitionFacts } from "../oracle/facts.ts";
 import { holdersOf } from "../oracle/ledger-evidence.ts";
+import type { MirroredBatch } from "../oracle/mirrored-batch.ts";
 import { isLog, type ReplicaMirror } from "../oracle/replica-mirror.ts";
 import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
@@ -31,6 +33,11 @@ const filesIn = (folder: FolderNode): FileNode[] =>
   [...folder.entries.values()]
     .filter((node) => node instanceof FileNode)
     .filter(({ name }) => !TEMPORARY.test(name) && name !== IDENTITY);
+
+function withFlippedBit(file: FileNode, { at, sizeBytes }: MirroredBatch): Uint8Array {
+  const last = at + sizeBytes - 1;
+  return file.content.with(last, (file.content[last] as number) ^ 1);
+}
 
 /** Damages the brokers' disks, within the fault model. It has a random stream of its own. */
 export class DamageFaults {
@@ -200,12 +207,17 @@ export class DamageFaults {
     }
   }
 
-  /** A leader loses its last batches and restarts while no controller runs, so that it leads again. */
+  /** A leader loses its last batches and restarts while no controller runs. */
   protected loseLogEnd(slot: BrokerSlot): void {
     const cluster = this.#cluster;
     const { activeController, controllers } = cluster;
     cluster.crashController(activeController);
     cluster.crashBroker(slot);
+    // Followers that crash too return with an outdated high watermark, so they cannot tell what was committed.
+    for (const other of this.#random.chance(0.5) ? cluster.brokers : []) {
+      cluster.crashBroker(other);
+      this.#later(this.#random.pick([5, 600, 1500]), () => cluster.startBroker(other));
+    }
     for (const mirror of this.#mirrorsOn(slot)) {
       const { file, batches = [] } = mirror.files.at(-1) ?? {};
       const first = batches.at(-this.#random.between(1, 3));
@@ -293,6 +305,35 @@ export class DamageFaults {
     this.#later(this.#random.pick([5, 300, 2000]), () => this.#cluster.startBroker(slot));
   }
 
+  /**
+   * All brokers lose their page cache, and each replica of one partition loses another synced batch of its active
+   * segment. If recovery truncates at the damage, no copy of the later records remains.
+   */
+  protected damageSyncedEverywhere(): void {
+    const { brokers } = this.#cluster;
+    const isSuitable = ({ mirrors }: PartitionFacts): boolean =>
+      mirrors.size > 1 && mirrors.values().every((mirror) => this.#syncedBatches(mirror).length > brokers.length);
+    const partition = this.#random.shuffled(this.#partitions).find(isSuitable);
+    if (partition === undefined) return;
+    for (const slot of brokers) this.remount(slot);
+    for (const slot of brokers) {
+      const mirror = partition.mirrors.get(slot.id);
+      const [file, batch] = [mirror?.files.at(-1)?.file, mirror && this.#syncedBatches(mirror)[slot.id]];
+      if (mirror === undefined || file === undefined || batch === undefined) continue;
+      const content = withFlippedBit(file, batch);
+      if (!this.#model.admit([{ mirror, contentAfter: (one) => (one === file ? content : one.content) }])) continue;
+      this.#apply(slot, file, { description: `loses the synced offset ${batch.baseOffset}`, content });
+    }
+  }
+
+  /** The intact batches of the active segment that the broker's checkpoint records as synced. */
+  #syncedBatches({ broker, folder, files }: ReplicaMirror): MirroredBatch[] {
+    const file = this.#cluster.brokers[broker]?.volume.file(CHECKPOINTS_NAME);
+    const ends = file?.isDamaged === false ? decodeCheckpoints(file.content).header?.syncedEnds : undefined;
+    const end = ends?.find(([name]) => name === folder.name)?.[1] ?? 0;
+    return files.at(-1)?.batches.filter(({ isIntact, baseOffset }) => isIntact && baseOffset < end) ?? [];
+  }
+
   /** Outside the fault model: one batch is destroyed on every replica, and an administrator skips it. */
   #destroyAllCopies(): void {
     if (this.#isOver) return;
@@ -317,9 +358,7 @@ export class DamageFaults {
     for (let place = 0; place < batch.count; place++) partition.destroyed.add(batch.baseOffset + place);
     for (const { mirror, file, copy } of copies) {
       if (file === undefined || copy === undefined) continue;
-      const content = file.content.slice();
-      const last = copy.at + copy.sizeBytes - 1;
-      content[last] = (content[last] as number) ^ 1;
+      const content = withFlippedBit(file, copy);
       const slot = this.#cluster.brokers[mirror.broker] as BrokerSlot;
       slot.volume.writeBack(mirror.folder);
       this.#model.record({ mirror, contentAfter: (one) => (one === file ? content : one.content) });

@@ -14,6 +14,7 @@ const kindWeights = {
   failWrite: 1,
   failSync: 2,
   remount: 1,
+  damageSyncedEverywhere: 3,
 } as const;
 
 const fileFaultWeights: Readonly<Record<FileFaultName, number>> = {

@@ -12,7 +12,7 @@ function isHandOver({ leader, removing }: PartitionRow, after: PartitionRow): bo
 export function handOversLoseNothing(facts: Facts): Invariant {
   /** By partition: records by offset that were acked with acks=1 in its leader epoch of now. */
   const acked = new Map<PartitionFacts, Map<number, number>>();
-  /** By partition: the last leader epoch in which the leader reported that its replica has failed. */
+  /** By partition: the last leader epoch in which the leader exited, or reported that its replica has failed. */
   const failedIn = new Map<PartitionFacts, number>();
 
   const check = ({ partition, before, after }: RowChange & { before: PartitionRow }): void => {
@@ -41,6 +41,12 @@ export function handOversLoseNothing(facts: Facts): Invariant {
       const partition = facts.partition(message.topicId, message.partition);
       // The commit that replaces a failed leader can also complete its removal, so the row looks like a hand-over.
       if (partition.row?.leader === broker) failedIn.set(partition, partition.row.leaderEpoch);
+    },
+    processEnded(broker) {
+      // A restarted leader may stay in the ISR when a follower takes over.
+      for (const partition of facts.partitions.values()) {
+        if (partition.row?.leader === broker) failedIn.set(partition, partition.row.leaderEpoch);
+      }
     },
     rowCommitted(change) {
       const { partition, before, after } = change;

@@ -34,10 +34,11 @@ function ownerOf(key: Uint8Array | null): string | null {
 /** The broker has truncated its log at `fromOffset`, or has removed the replica. */
 export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): void {
   const isRemoved = partition.mirrors.get(mirror.broker) !== mirror;
-  for (const { baseOffset, count, leaderEpoch, isIntact } of isRemoved ? mirror.batches : mirror.batchesBefore) {
+  const { start, ids, batches } = isRemoved ? mirror : mirror.before;
+  for (const { baseOffset, count, leaderEpoch, isIntact } of batches) {
     if (!isIntact) continue;
     for (let offset = Math.max(baseOffset, fromOffset); offset < baseOffset + count; offset++) {
-      if (!isRemoved && mirror.epochAt(offset) === leaderEpoch) continue;
+      if (ids[offset - start] === GONE || (!isRemoved && mirror.epochAt(offset) === leaderEpoch)) continue;
       partition.ledger.find({ offset, leaderEpoch })?.deletedBy.push(mirror.broker);
     }
   }

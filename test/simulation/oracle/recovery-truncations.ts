@@ -30,8 +30,8 @@ export function noteRecoveryTruncation(
  * The truncated batch was the only one of its epoch, a fault has damaged the copy of the epochs, and the background
  * save had not reached the checkpoint. Nothing tells that batch from one with a damaged epoch.
  */
-function isEpochUnconfirmed({ folder, batches, batchesBefore, end }: ReplicaMirror): boolean {
-  const lastBefore = batchesBefore.at(-1);
+function isEpochUnconfirmed({ folder, batches, before, end }: ReplicaMirror): boolean {
+  const lastBefore = before.batches.at(-1);
   if (lastBefore?.baseOffset !== end || lastBefore.leaderEpoch === batches.at(-1)?.leaderEpoch) return false;
   const [checkpoint, copy] = [EPOCHS_NAME, EPOCHS_NAME + CHECKED_SUFFIX].map((name) => folder.entries.get(name));
   const entry = `\n${lastBefore.leaderEpoch} ${end}\n`;

@@ -53,8 +53,8 @@ export class ReplicaMirror {
   endBefore = 0;
   /** At that time one batch followed the last gap of the last segment, so no successor confirmed its base offset. */
   hadUnconfirmedEnd = false;
-  /** The batches at that time. */
-  batchesBefore: readonly MirroredBatch[] = [];
+  /** The log at that time. */
+  before: Pick<ReplicaMirror, "start" | "ids" | "batches"> = { start: 0, ids: [], batches: [] };
   /** Another one after each change. */
   version = 0;
   /** The segment files that the batches were read from. */
@@ -154,7 +154,7 @@ export class ReplicaMirror {
   rebuild(): Rebuilt {
     const before = { start: this.start, ids: this.ids, batches: this.batches };
     this.endBefore = this.end;
-    this.batchesBefore = this.batches;
+    this.before = before;
     this.hadUnconfirmedEnd = this.files.at(-1)?.batches.at(-2)?.isIntact === false;
     this.#readAll();
     // Retention has removed the last segment, and the next one has no file yet.

@@ -331,6 +331,36 @@ export const injectedBugs: readonly InjectedBug[] = [
     needs: "damage",
   },
   {
+    name: "stopped-replica-not-awaited",
+    replaces: "controller/machine/log-comparison/findings.ts",
+    story: "after a power loss, log comparison does not wait for a replica that had stopped cleanly",
+    needs: "outages",
+  },
+  {
+    name: "wait-ends-early",
+    replaces: "controller/machine/log-comparison/wait-limits.ts",
+    story: "log comparison reports an expired wait before the configured time has passed",
+    needs: "outages",
+  },
+  {
+    name: "crashed-replica-leads",
+    replaces: "controller/machine/restart.ts",
+    story: "a crashed replica that has lost its log end leads without log comparison",
+    needs: "damage",
+  },
+  {
+    name: "synced-end-ignored",
+    replaces: "broker/storage/recovery/log-recovery.ts",
+    story: "recovery takes damage in the synced part of the active segment for a torn write",
+    needs: "damage",
+  },
+  {
+    name: "flush-messages-ignored",
+    replaces: "common/contract/config-values.ts",
+    story: "flush.messages=1 has no effect",
+    needs: "outages",
+  },
+  {
     name: "claim-omitted",
     replaces: "broker/tiering/upload/fencing.ts",
     story: "a new leader continues the newest manifest without a claim",
