@@ -13,6 +13,9 @@ export const RECORDS_INCARNATION = "records-incarnation";
 /** A leader reports when it has compared the log of a restarted in-sync follower (`IsrProposal.compared`). */
 export const COMPARES_LOGS = "compares-logs";
 
+/** A broker syncs its log before a reassignment removes other replicas (`CopyProgress.syncedEpoch`). */
+export const SYNCS_REASSIGNMENTS = "syncs-reassignments";
+
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
 export const TIERED_STORAGE = "tiered-storage";
 
@@ -32,6 +35,7 @@ export const ABILITIES: readonly string[] = [
   SHARE_GROUPS,
   RECORDS_INCARNATION,
   COMPARES_LOGS,
+  SYNCS_REASSIGNMENTS,
 ];
 
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */

@@ -192,12 +192,15 @@ export interface ReplicaRemoved extends PartitionName {
   readonly leaderEpoch: LeaderEpoch;
 }
 
-/** How many bytes new replicas still lack, by their leader. For people only: the controller decides nothing by it. */
+/** A leader's report on reassignments. */
 export interface CopyProgress {
   readonly type: "copyProgress";
   readonly partitions: readonly (PartitionName & {
     readonly leaderEpoch: LeaderEpoch;
+    /** The bytes that new replicas still lack. The controller only displays them. */
     readonly missing: readonly { readonly broker: BrokerId; readonly bytes: number }[];
+    /** In this partition epoch, all target replicas have synced what they copied. Older controllers ignore it. */
+    readonly syncedEpoch?: PartitionEpoch;
   })[];
 }
 

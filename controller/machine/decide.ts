@@ -32,6 +32,7 @@ import { decideShutdownStarted } from "./decide/shutdown-started.ts";
 import { decideStoreCheckSkipRequested } from "./decide/store-check-skip-requested.ts";
 import { decideStoreReported } from "./decide/store-reported.ts";
 import { decideSyncedReported } from "./decide/synced-reported.ts";
+import { decideTargetSynced } from "./decide/target-synced.ts";
 import { decideTieringReported } from "./decide/tiering-reported.ts";
 import { decideTieringReviewed } from "./decide/tiering-reviewed.ts";
 import { decideTopicRemoved } from "./decide/topic-removed.ts";
@@ -60,6 +61,8 @@ function decideEvent(state: State, event: Event): Decision {
       return decideCircumstancesChanged(state);
     case "isrProposed":
       return decideIsrProposed(state, event);
+    case "targetSynced":
+      return decideTargetSynced(state, event);
     case "syncedReported":
       return decideSyncedReported(state, event);
     case "logEndsReported":

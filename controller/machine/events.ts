@@ -49,6 +49,7 @@ export type Event =
   /** A broker came or went, a setting changed, a controller took over: offline partitions are looked at again. */
   | { readonly kind: "circumstancesChanged" }
   | { readonly kind: "isrProposed"; readonly broker: BrokerId; readonly proposal: IsrProposal }
+  | { readonly kind: "targetSynced"; readonly partition: PartitionName; readonly partitionEpoch: PartitionEpoch }
   | {
       readonly kind: "syncedReported";
       readonly broker: BrokerId;

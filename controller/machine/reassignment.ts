@@ -1,12 +1,13 @@
 import type { BrokerId } from "#base/ids.ts";
 import { withoutRange } from "#base/offset-ranges.ts";
+import { can, SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
 import { damagedOnAll, damageOf, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { settleMembership } from "./elr.ts";
-import { minIsrOf, withMinIsr } from "./min-isr.ts";
+import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "./min-isr.ts";
 import { needsComparison } from "./offline-partitions.ts";
 import { nextLeaderEpoch, revised } from "./partition-election.ts";
-import { hasLeader } from "./state.ts";
+import { hasLeader, type State } from "./state.ts";
 
 export const isReassigning = ({ adding, removing }: PartitionRow): boolean => adding.length + removing.length > 0;
 
@@ -56,7 +57,7 @@ export type RetargetProblem =
 export function retargeted(
   row: PartitionRow,
   target: readonly BrokerId[],
-  minInsyncReplicas: number,
+  state: State,
 ): PartitionRow | RetargetProblem {
   const original = originalOf(row);
   const dropped = row.adding.filter((broker) => !target.includes(broker));
@@ -68,8 +69,8 @@ export function retargeted(
   const base = withoutReplicas(row, dropped);
   const removed = base.removed.filter((broker) => !target.includes(broker));
   const aimed = { ...base, replicas: [...target, ...removing], adding, removing, removed };
-  const next = sized(inOrder(row, aimed), minInsyncReplicas);
-  return revised(row, completed(row, next, minInsyncReplicas));
+  const next = sized(inOrder(row, aimed), state);
+  return revised(row, completed(row, next, { state }));
 }
 
 /** Whether a replica that is known to have every committed record remains after `out` is removed. */
@@ -98,8 +99,8 @@ function inOrder(before: PartitionRow, after: PartitionRow): PartitionRow {
   return { ...after, ...settleMembership(members, { isr: before.isr }) };
 }
 
-function sized(row: PartitionRow, minInsyncReplicas: number): PartitionRow {
-  const minIsr = minIsrOf(minInsyncReplicas, row);
+function sized(row: PartitionRow, state: State): PartitionRow {
+  const minIsr = minIsrOf(minInsyncReplicasOf(state, state.topics.get(row.topicId)!), row);
   return minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
 }
 
@@ -113,15 +114,29 @@ export const isTargetInSync = (row: PartitionRow): boolean =>
   targetOf(row).every((broker) => row.isr.includes(broker) && (row.removing.length === 0 || !isDamaged(row, broker)));
 
 /**
+ * Whether replicas are removed only after the leader has reported that the target has synced its logs. Otherwise a
+ * power loss on the target could lose records of any age. Brokers before version 0.3.0 cannot sync on request.
+ */
+export const awaitsTargetSync = (state: State, row: PartitionRow): boolean =>
+  row.removing.length > 0 && targetOf(row).every((id) => can(state.brokers.get(id) ?? {}, SYNCS_REASSIGNMENTS));
+
+/**
  * The row after the last step of its reassignment, if that step is possible: the entire target is in sync and includes
  * the leader. A departing leader transfers leadership first, so that not even a record sent with acks=1 is lost.
  *
  * @param before  The committed row that `after` succeeds. If `after` starts a leader epoch, no second one is started.
  */
-export function completed(before: PartitionRow, after: PartitionRow, minInsyncReplicas: number): PartitionRow {
-  const isDone = isTargetInSync(after) && !after.removing.includes(after.leader);
+export function completed(
+  before: PartitionRow,
+  after: PartitionRow,
+  { state, isTargetSynced = false }: { state: State; isTargetSynced?: boolean },
+): PartitionRow {
+  const isDone =
+    isTargetInSync(after) &&
+    !after.removing.includes(after.leader) &&
+    (isTargetSynced || !awaitsTargetSync(state, after));
   const left = isDone ? withoutReplicas(after, after.removing) : after;
-  const next = isDone ? sized({ ...left, adding: [], removing: [] }, minInsyncReplicas) : left;
+  const next = isDone ? sized({ ...left, adding: [], removing: [] }, state) : left;
   const isSmaller = before.replicas.some((broker) => !next.replicas.includes(broker));
   if (!isSmaller || next.leaderEpoch > before.leaderEpoch) return next;
   return { ...next, leaderEpoch: nextLeaderEpoch(before) };

@@ -2,7 +2,6 @@ import type { BrokerId } from "#base/ids.ts";
 import { crowding, misplacedReplica } from "#contract/failure-domains.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "./changes.ts";
-import { minInsyncReplicasOf } from "./min-isr.ts";
 import { type Seat, seatsOf } from "./placement.ts";
 import { isReassigning, retargeted, targetOf } from "./reassignment.ts";
 import { allPartitions, partitionsWhere, type State } from "./state.ts";
@@ -36,10 +35,10 @@ export function begin(
 ): { changes: Change[]; underWay: number; remaining: number } {
   const underWay = partitionsWhere(state, isReassigning).length;
   const changes: Change[] = [];
-  for (const { topic, row, target } of plan.relocations) {
+  for (const { row, target } of plan.relocations) {
     // A partition that is already being reassigned needs no additional slot.
     if (underWay + changes.length >= countMax && !isReassigning(row)) continue;
-    const next = retargeted(row, target, minInsyncReplicasOf(state, topic));
+    const next = retargeted(row, target, state);
     // A partition that cannot be retargeted now is considered again later.
     if (typeof next !== "string" && next !== row) changes.push({ kind: "partition", row: next });
   }

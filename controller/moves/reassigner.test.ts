@@ -1,5 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, type Incarnation } from "#base/ids.ts";
+import { ABILITIES } from "#contract/abilities.ts";
 import type { AdminResponse } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
@@ -35,6 +36,45 @@ function confirm(cluster: TestCluster, broker: number, row: PartitionRow): void 
   const { topicId, partition, leaderEpoch } = row;
   cluster.broker(broker).say({ type: "replicaRemoved", topicId, partition, leaderEpoch });
 }
+
+describe("the removal of a replica", () => {
+  /** Broker 4 is of an older version. */
+  async function withAbilities(): Promise<TestCluster> {
+    const cluster = new TestCluster();
+    await cluster.start(0);
+    for (const id of [1, 2, 3, 4]) await cluster.join(new FakeBroker(id, { abilities: id === 4 ? [] : ABILITIES }));
+    await cluster.createTopic("t", [[1, 2]]);
+    return cluster;
+  }
+
+  async function reportSynced(cluster: TestCluster, row: PartitionRow): Promise<void> {
+    const { topicId, partition, leaderEpoch, partitionEpoch: syncedEpoch } = row;
+    const partitions = [{ topicId, partition, leaderEpoch, missing: [], syncedEpoch }];
+    cluster.broker(row.leader).say({ type: "copyProgress", partitions });
+    await cluster.pass(20);
+  }
+
+  test.each([[[1, 3]], [[3, 2]], [[1]]])("waits until the leader reports that %j have synced", async (target) => {
+    const cluster = await withAbilities();
+    const outdated = cluster.row();
+    await reassign(cluster, target);
+    await inSync(cluster, [...cluster.row().replicas]);
+    await cluster.pass(2000);
+    await reportSynced(cluster, outdated);
+    const waiting = cluster.row();
+    expect(waiting).toMatchObject({ leader: target[0], removed: [] });
+    await reportSynced(cluster, waiting);
+    const leaderEpoch = waiting.leaderEpoch + 1;
+    expect(cluster.row()).toMatchObject({ replicas: target, removed: waiting.removing, leaderEpoch });
+  });
+
+  test("does not wait if a target broker cannot sync on request", async () => {
+    const cluster = await withAbilities();
+    await reassign(cluster, [1, 4]);
+    await inSync(cluster, [1, 2, 4]);
+    expect(cluster.row().removed).toEqual([2]);
+  });
+});
 
 describe("a reassignment", () => {
   test("transfers leadership from a departing leader, and completes once the deletion is confirmed", async () => {

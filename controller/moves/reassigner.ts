@@ -6,7 +6,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
 import type { EventResult, Move } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
-import { isReassigning, isTargetInSync, originalOf, targetOf } from "../machine/reassignment.ts";
+import { awaitsTargetSync, isReassigning, isTargetInSync, originalOf, targetOf } from "../machine/reassignment.ts";
 import { partitionsWhere, isAvailable, partitionOf, type State, topicByName } from "../machine/state.ts";
 import type { HandOvers } from "./hand-overs.ts";
 import { RestingPartitions } from "./resting-partitions.ts";
@@ -76,6 +76,8 @@ export class Reassigner {
       const row = partitionOf(this.#links.state(), one);
       if (row === null || row.leader !== broker || row.leaderEpoch !== one.leaderEpoch) continue;
       if (this.#open.has(partitionKey(one))) this.#progress.set(partitionKey(one), one);
+      if (one.syncedEpoch !== row.partitionEpoch) continue;
+      this.#links.submit({ kind: "targetSynced", partition: one, partitionEpoch: one.syncedEpoch }, () => {});
     }
   }
 
@@ -159,7 +161,7 @@ export class Reassigner {
   async #handOver(): Promise<void> {
     if (this.#isHandingOver) return;
     const ready = this.#ready();
-    if (ready.some((row) => !row.removing.includes(row.leader))) {
+    if (ready.some((row) => !row.removing.includes(row.leader) && !awaitsTargetSync(this.#links.state(), row))) {
       // The target is in sync and includes the leader, as after an election. Only the removal of old replicas remains.
       this.#links.submit({ kind: "circumstancesChanged" }, () => {});
     }

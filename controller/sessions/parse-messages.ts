@@ -227,6 +227,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
         ...partitionName,
         leaderEpoch: whole(-1),
         missing: list(object({ broker: whole(0), bytes: whole(0) })),
+        syncedEpoch: optional(whole(0)),
       }),
     ),
   }),

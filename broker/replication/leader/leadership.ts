@@ -118,6 +118,7 @@ export class Leadership {
   onFollowerSynced(): void {
     this.advance();
     this.#proposals.propose();
+    this.#partition.onProgress();
   }
 
   /** Created for the first transaction. */

@@ -3,14 +3,16 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { type LogConfig, mustSync } from "../../storage/log-config.ts";
 import type { ControllerLink } from "../cluster-view.ts";
 import type { Leadership } from "./leadership.ts";
+import { isRemovalDue, TargetSync } from "./target-sync.ts";
 
 /**
  * A leader's report whether all in-sync replicas have synced what they acknowledged. The controller keeps the answer in
- * the partition's row (`synced`); the leader reports only what differs from the row.
+ * the partition's row (`synced`); the leader reports only what differs from the row. It also runs `TargetSync`.
  */
 export class SyncedReport {
   readonly #controller: ControllerLink;
   #reported: boolean | null = null;
+  #targetSync: TargetSync | null = null;
 
   constructor(controller: ControllerLink) {
     this.#controller = controller;
@@ -19,6 +21,8 @@ export class SyncedReport {
   /** The last report may be lost, or was about an earlier row: the next one is sent in any case. */
   forget(): void {
     this.#reported = null;
+    this.#targetSync?.cancel();
+    this.#targetSync = null;
   }
 
   /** Reports if the row does not say what holds. */
@@ -32,6 +36,10 @@ export class SyncedReport {
     },
   ): void {
     const { row, config, highWatermark, log } = partition;
+    if (row.removing.length > 0 && isRemovalDue(row)) {
+      this.#targetSync ??= new TargetSync(this.#controller, leadership, partition);
+      this.#targetSync.check();
+    }
     const mustBeSynced = mustSync(config);
     if (!mustBeSynced && !row.synced) return;
     const isSynced =

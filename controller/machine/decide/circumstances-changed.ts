@@ -37,7 +37,7 @@ export function decideCircumstancesChanged(state: State): Decision {
       const synced = row.synced && mayBeSynced;
       const minIsr = minIsrOf(minInsyncReplicas, row);
       if (synced === row.synced && minIsr === row.minIsr && isSteady(row, circumstances)) continue;
-      const next = fitted(state, { circumstances, minIsr, minInsyncReplicas, synced }, row);
+      const next = fitted(state, { circumstances, minIsr, synced }, row);
       if (next !== row) changes.push({ kind: "partition", row: next });
     }
   }
@@ -65,10 +65,10 @@ function isSteady(row: PartitionRow, circumstances: Circumstances): boolean {
 
 function fitted(
   state: State,
-  settings: { circumstances: Circumstances; minIsr: number; minInsyncReplicas: number; synced: boolean },
+  settings: { circumstances: Circumstances; minIsr: number; synced: boolean },
   row: PartitionRow,
 ): PartitionRow {
-  const { circumstances, minIsr, minInsyncReplicas, synced } = settings;
+  const { circumstances, minIsr, synced } = settings;
   const sized = minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
   // A broker that has left the cluster can no longer confirm a deletion.
   const removed = row.removed.filter((broker) => state.brokers.has(broker));
@@ -77,5 +77,5 @@ function fitted(
   const isSettled = isr.length === base.isr.length && isr.includes(base.leader);
   const next = isSettled ? base : elect(base, settleMembership(base, { isr }), circumstances);
   // The partition epoch is bumped once, however many changes the step has.
-  return revised(row, completed(row, next, minInsyncReplicas));
+  return revised(row, completed(row, next, { state }));
 }

@@ -6,7 +6,6 @@ import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
-import { minInsyncReplicasOf } from "../min-isr.ts";
 import { type Circumstances, elect, nextLeaderEpoch, revised } from "../partition-election.ts";
 import { completed } from "../reassignment.ts";
 import { hasLeader, partitionOf, type State } from "../state.ts";
@@ -28,7 +27,7 @@ export function decideDamageReported(state: State, event: Extract<Event, { kind:
   if (report.failure !== undefined && report.failure !== damageOf(row, broker).failure) {
     next = afterFailure(next, broker, circumstances);
   } else if (!hasLeader(row)) next = elect(next, next, circumstances);
-  next = completed(row, next, minInsyncReplicasOf(state, topic));
+  next = completed(row, next, { state });
   // `next` has no `damaged` field if the last entry was removed.
   return decided([{ kind: "partition", row: revised(row, { ...next, damaged: next.damaged }) }]);
 }

@@ -1,7 +1,6 @@
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { canTakeOver } from "../leader-moves.ts";
-import { minInsyncReplicasOf } from "../min-isr.ts";
 import { nextLeaderEpoch, revised } from "../partition-election.ts";
 import { completed } from "../reassignment.ts";
 import { partitionOf, type State } from "../state.ts";
@@ -22,6 +21,6 @@ export function decideHandOverAnswered(state: State, event: Extract<Event, { kin
   if (!isPossible) return decided([], { kind: "moved", isMoved: false });
   const led = { ...row, leader: event.target, leaderEpoch: nextLeaderEpoch(row) };
   // This may have been the last step of a reassignment.
-  const next = revised(row, completed(row, led, minInsyncReplicasOf(state, topic)));
+  const next = revised(row, completed(row, led, { state }));
   return decided([{ kind: "partition", row: next }], { kind: "moved", isMoved: true });
 }

@@ -6,7 +6,6 @@ import { type Decision, decided } from "../decision.ts";
 import { settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { settledLoss } from "../lossy-epoch.ts";
-import { minInsyncReplicasOf } from "../min-isr.ts";
 import { revised } from "../partition-election.ts";
 import { completed } from "../reassignment.ts";
 import { isSameProcess } from "../restart.ts";
@@ -40,7 +39,7 @@ export function decideIsrProposed(state: State, event: Extract<Event, { kind: "i
     ...(notWhole.length > 0 ? { incomplete: withIncomplete(row, notWhole) } : {}),
     ...settledLoss({ ...row, isr }),
   };
-  const next = revised(row, completed(row, settled, minInsyncReplicasOf(state, topic)));
+  const next = revised(row, completed(row, settled, { state }));
   if (next === row) return refuse("the ISR is unchanged");
   return decided([{ kind: "partition", row: next }]);
 }

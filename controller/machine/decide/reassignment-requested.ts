@@ -5,7 +5,6 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { minInsyncReplicasOf } from "../min-isr.ts";
 import { isReassigning, originalOf, type RetargetProblem, retargeted } from "../reassignment.ts";
 import { type State, topicByName } from "../state.ts";
 
@@ -68,8 +67,7 @@ function aimed(
     const errorMessage = `The partition has ${size} replicas, but the target assignment lists ${target.length}.`;
     return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage };
   }
-  const topic = state.topics.get(row.topicId)!;
-  const next = retargeted(row, target, minInsyncReplicasOf(state, topic));
+  const next = retargeted(row, target, state);
   return typeof next === "string" ? refusals[next] : next;
 }
 
