@@ -31,17 +31,21 @@ function ownerOf(key: Uint8Array | null): string | null {
   return bytes.toString("utf8", 4, 4 + bytes.readInt16BE(2));
 }
 
-/** The broker has truncated its log at `fromOffset`, or has removed the replica. */
-export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): void {
+/** The broker has truncated its log at `fromOffset`, or has removed the replica. Returns the deleted records. */
+export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): LedgerRecord[] {
+  const deleted: LedgerRecord[] = [];
   const isRemoved = partition.mirrors.get(mirror.broker) !== mirror;
   const { start, ids, batches } = isRemoved ? mirror : mirror.before;
   for (const { baseOffset, count, leaderEpoch, isIntact } of batches) {
     if (!isIntact) continue;
     for (let offset = Math.max(baseOffset, fromOffset); offset < baseOffset + count; offset++) {
       if (ids[offset - start] === GONE || (!isRemoved && mirror.epochAt(offset) === leaderEpoch)) continue;
-      partition.ledger.find({ offset, leaderEpoch })?.deletedBy.push(mirror.broker);
+      const record = partition.ledger.find({ offset, leaderEpoch });
+      if (record !== undefined) deleted.push(record);
     }
   }
+  for (const { deletedBy } of deleted) deletedBy.push(mirror.broker);
+  return deleted;
 }
 
 /** The brokers whose files hold an intact copy, whether or not they are running or in sync. */
