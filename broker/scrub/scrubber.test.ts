@@ -23,7 +23,7 @@ async function scrubbed(limits = { intervalMs: HOUR_MS, bytesPerSecondMax: 1e9 }
     const file = await disk.open(`${FOLDER}/${logName(log.segments[2]!.baseOffset)}`);
     await file!.write([Buffer.from("y")], 500);
   };
-  return { log, clock, limits, start, flip };
+  return { log, disk, clock, limits, start, flip };
 }
 
 function fail(error: unknown): never {
@@ -84,4 +84,16 @@ test("a disabled scrub reads nothing until it is enabled", async () => {
   scrubber.refresh();
   await clock.advance(HOUR_MS / 4);
   expect(scrubber.figures.bytesRead).toBe(log.sizeBytes);
+});
+
+test.each([
+  ["a closed", 0],
+  ["the active", -1],
+])("the scrub truncates the file of %s segment that has grown", async (_, index) => {
+  const { log, disk, clock, start } = await scrubbed();
+  const { path, sizeBytes } = log.segments.at(index)!;
+  await (await disk.open(path))!.write([Buffer.alloc(100, "y")], sizeBytes);
+  start();
+  await clock.advance(HOUR_MS / 2);
+  expect([disk.contentOf(path)!.length, log.damage.ranges, log.logEnd]).toEqual([sizeBytes, [], 30]);
 });

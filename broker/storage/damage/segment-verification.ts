@@ -43,7 +43,7 @@ export async function verifySegment(
 }
 
 /** The size of the file that has this path now; 0 if there is none. */
-async function sizeAt(disk: Disk, path: string): Promise<number> {
+export async function sizeAt(disk: Disk, path: string): Promise<number> {
   const file = await disk.open(path, { create: false });
   const sizeBytes = file?.sizeBytes ?? 0;
   await file?.close();
@@ -57,6 +57,8 @@ class Verification {
   readonly #truncations: number;
   /** The segment, and those before it that were replayed. */
   readonly #read = new Set<Segment>();
+  /** The bytes of the file beyond those that the log has appended. */
+  #growth: Gap | null = null;
 
   constructor(log: VerifiedLog, segment: Segment) {
     this.#log = log;
@@ -93,7 +95,9 @@ class Verification {
       }),
     );
     await this.#release();
-    return { gaps: rebuild.gaps, wrongFiles: rebuild.wrongFiles };
+    // While the segment has other gaps, the extra bytes may hold the missing records.
+    const gaps = rebuild.gaps.length === 0 && this.#growth !== null ? [this.#growth] : rebuild.gaps;
+    return { gaps, wrongFiles: rebuild.wrongFiles };
   }
 
   /** The scrub reads every segment once, so what it has read must not fill the caches of indexes and open files. */
@@ -110,9 +114,14 @@ class Verification {
   async #reopen(): Promise<void> {
     const { disk, files, indexes } = this.#log.folder.shared;
     const { path, writtenBytes } = this.#segment;
-    // A file that is in use or has unsynced writes stays open, unless it was deleted or replaced by a shorter one.
+    // A file that is in use or unsynced stays open, unless it was deleted or replaced by one of another size.
     const isClosed = await files.putAway(path);
-    if (!isClosed && (await sizeAt(disk, path)) < writtenBytes) await files.forget(path);
+    const fileBytes = await sizeAt(disk, path);
+    // Read after the file's size, so that a concurrent append does not look like growth.
+    const { sizeBytes, endOffset: offset } = this.#segment;
+    if (fileBytes > sizeBytes)
+      this.#growth = { start: { position: sizeBytes, offset }, end: { position: fileBytes, offset } };
+    if (!isClosed && (fileBytes < writtenBytes || fileBytes > sizeBytes)) await files.forget(path);
     for (const file of this.#segment.indexFiles) {
       indexes.forget(file);
       await files.putAway(file.path);

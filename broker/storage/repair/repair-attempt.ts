@@ -121,8 +121,10 @@ export class RepairAttempt {
   }
 
   /** Removes the bytes of a segment that lie between or after its batches. */
-  async removeSurplus({ baseOffset, endOffset: to }: Segment): Promise<void> {
+  async removeSurplus(segment: Segment): Promise<void> {
+    const { baseOffset, endOffset: to } = segment;
     let found = await this.#locate({ from: baseOffset, to });
+    if (found === null) await this.editor.truncateGrowth(segment);
     while (found !== null) found = await this.#locate({ from: found.gap.end.offset, to });
   }
 

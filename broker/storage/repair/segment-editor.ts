@@ -8,6 +8,7 @@ import { readEndMarker } from "../../wire/records/end-marker.ts";
 import type { LogCompaction } from "../compaction/log-compaction.ts";
 import { writeDamagedRanges } from "../damage/log-damage.ts";
 import type { Gap, Place } from "../damage/segment-survey.ts";
+import { sizeAt } from "../damage/segment-verification.ts";
 import { CLEANED_SUFFIX, indexNames, logName } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import type { AbortedTransaction } from "../producers/producer-state.ts";
@@ -125,6 +126,17 @@ export class SegmentEditor {
     await keepAside(this.#log.folder, { name: logName(segment.baseOffset), from: 0, to: sizeBytes });
     this.hasReshaped = true;
     await this.#overwrite(segment, { position: 0, chunks: [new Uint8Array(sizeBytes)], isLast: false });
+  }
+
+  /** Removes the bytes of a segment file beyond those that the log has appended. */
+  async truncateGrowth(segment: Segment): Promise<void> {
+    const { folder, logger } = this.#log;
+    const extraBytes = (await sizeAt(folder.shared.disk, segment.path)) - segment.sizeBytes;
+    if (extraBytes <= 0) return;
+    await this.close(segment);
+    await keepAside(folder, { name: logName(segment.baseOffset), from: segment.sizeBytes });
+    await this.#edit(segment, () => this.#withFile(segment, (file) => file.truncate(segment.sizeBytes)));
+    logger.warn("truncated a segment file that was longer than its batches", { path: segment.path, extraBytes });
   }
 
   /** Unless `.txnindex` lists exactly the abort markers among the batches, it must be rebuilt before its next use. */
