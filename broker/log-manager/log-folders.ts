@@ -64,6 +64,7 @@ export class LogFolders implements LogStore {
     folder: DataFolder,
     {
       mayLeaveOut = false,
+      verifiesAllReads = false,
       onFailure = () => undefined,
     }: {
       /**
@@ -71,6 +72,8 @@ export class LogFolders implements LogStore {
        * missing, and tells the controller.
        */
       mayLeaveOut?: boolean;
+      /** `log.verify.all.reads`. */
+      verifiesAllReads?: boolean;
       /** The disk failed to keep records of a log that nobody was using at that moment. */
       onFailure?: (folder: string, error: unknown) => void;
     } = {},
@@ -78,7 +81,11 @@ export class LogFolders implements LogStore {
     this.#ports = ports;
     this.#folder = folder;
     this.#mayLeaveOut = mayLeaveOut;
-    this.#shared = new SharedStorage(ports.disk, { fileRoom: ports.fileRoom, slices: new TimeSlices(ports.clock) });
+    this.#shared = new SharedStorage(ports.disk, {
+      fileRoom: ports.fileRoom,
+      slices: new TimeSlices(ports.clock),
+      verifiesAllReads,
+    });
     this.#shared.lowerSyncedEnd = (path, end) => folder.lowerSyncedEnd(path, end);
     this.#shared.files.onFailure = (error, path) => onFailure(path.slice(0, path.indexOf("/")), error);
   }

@@ -76,6 +76,8 @@ export class Segment {
   appended: { readonly batches: BatchPlace[]; readonly aborted: AbortedTransaction[] } | null = null;
   readonly #shared: SharedStorage;
   #bytesSinceEntry = 0;
+  /** Below this position the page cache may hold bytes from the device instead of the bytes that were written. */
+  #reloadedEnd = 0;
 
   constructor(
     shared: SharedStorage,
@@ -117,6 +119,19 @@ export class Segment {
 
   get isEmpty(): boolean {
     return this.sizeBytes === 0;
+  }
+
+  /** Whether a Kafka client's fetch may skip the CRCs between two positions (docs/adr/0020). */
+  isRecentlyVerified(from: number, to: number, nowMs: number): boolean {
+    if (this.#shared.verifiesAllReads) return false;
+    if (from >= this.#reloadedEnd && this.verifiedAtWrite?.holds(from, to, nowMs) === true) return true;
+    return this.verifiedAtRead?.holds(from, to, nowMs) === true;
+  }
+
+  /** Applies to the whole file: the kernel reads ahead, so later reads find unverified bytes in the page cache. */
+  noteCacheMiss(): void {
+    this.#reloadedEnd = this.writtenBytes;
+    this.verifiedAtRead = null;
   }
 
   get areIndexesVerified(): boolean {
@@ -223,6 +238,7 @@ export class Segment {
     this.syncedBytes = Math.min(this.syncedBytes, to.sizeBytes - 1);
     this.verifiedAtWrite?.cutTo(to.sizeBytes);
     this.verifiedAtRead?.cutTo(to.sizeBytes);
+    this.#reloadedEnd = Math.min(this.#reloadedEnd, to.sizeBytes);
     this.truncations++;
     if (this.surplusBytes !== null) this.surplusBytes = 0;
     if (this.resumes.length > 0) this.resumes = this.resumes.filter(({ offset }) => offset <= to.endOffset);

@@ -37,6 +37,8 @@ export class SharedStorage {
   readonly backgroundSync = new BackgroundSync();
   /** Resolves when the broker's checkpoint records no synced end above `end` for this partition directory. */
   lowerSyncedEnd: (folder: string, end: Offset) => Promise<void> = () => DONE;
+  /** `log.verify.all.reads`. */
+  readonly verifiesAllReads: boolean;
   readonly #rootSync = new CoalescedTask(() => this.disk.syncFolder(""));
   #foldersNoted = 0;
   #foldersSynced = 0;
@@ -48,9 +50,11 @@ export class SharedStorage {
       tailBytesMax?: number;
       indexBytesMax?: number;
       slices?: TimeSlices;
+      verifiesAllReads?: boolean;
     } = {},
   ) {
     this.slices = limits.slices ?? { run: runAtOnce };
+    this.verifiesAllReads = limits.verifiesAllReads ?? false;
     this.disk = new BriefDisk(disk);
     this.quarantine = new Quarantine(disk);
     this.files = new OpenFiles(disk, limits.fileRoom ?? { logFilesMax: FILES_MAX, onLess: () => undefined });

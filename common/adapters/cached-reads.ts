@@ -75,14 +75,15 @@ export class CachedReads {
     this.#calls = calls;
   }
 
-  /** Fills `target`, or returns false: the caller then reads through the thread pool. */
-  read(target: Uint8Array, descriptor: number, position: number): boolean {
+  /** Unless `target` is filled, the caller reads through the thread pool. `deferred`: the page cache has the bytes. */
+  read(target: Uint8Array, descriptor: number, position: number): "filled" | "deferred" | "miss" {
     const part = { descriptor, position, sizeBytes: target.length };
-    if (target.length === 0 || this.#copiedBytes + target.length > ITERATION_BYTES_MAX) return false;
-    if (!this.#calls.isCached(part)) return false;
+    if (target.length === 0) return "filled";
+    if (!this.#calls.isCached(part)) return "miss";
+    if (this.#copiedBytes + target.length > ITERATION_BYTES_MAX) return "deferred";
     this.#copiedBytes += target.length;
     this.#scheduleEnd();
-    return fill(target, part);
+    return fill(target, part) ? "filled" : "miss";
   }
 
   /** See DiskFile.cachedPart. `onRange` is called if a range is made of the part. */

@@ -264,12 +264,16 @@ class NodeFile implements DiskFile {
 
   async readBacklog(
     target: Uint8Array,
-    { position, behindBytes }: { position: number; behindBytes: number },
+    { position, behindBytes, onCacheMiss }: { position: number; behindBytes: number; onCacheMiss?: () => void },
   ): Promise<number> {
     const isDirect = this.#backlog.isDirect({ sizeBytes: target.length, behindBytes, nowMs: performance.now() });
-    if (isDirect) return await this.readUncached(target, position);
-    if (this.#cached?.read(target, this.#descriptor, position) === true) return target.length;
-    return await this.read(target, position);
+    const outcome = isDirect ? "miss" : this.#cached?.read(target, this.#descriptor, position);
+    if (outcome === "filled") return target.length;
+    if (outcome === "deferred") return await this.read(target, position);
+    onCacheMiss?.();
+    const length = await (isDirect ? this.readUncached(target, position) : this.read(target, position));
+    onCacheMiss?.();
+    return length;
   }
 
   cachedPart(at: { position: number; sizeBytes: number; behindBytes: number }): CachedPart | null {

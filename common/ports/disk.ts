@@ -20,9 +20,13 @@ export interface DiskFile {
   read(target: Uint8Array, position: number): Promise<number>;
   /**
    * The same for records that `behindBytes` of newer ones follow; Infinity for those that were written long ago. A disk
-   * that has this method keeps such reads from pushing the newest records out of the page cache.
+   * that has this method keeps such reads from pushing the newest records out of the page cache. Unless it knows that
+   * the bytes come from the page cache, it calls `onCacheMiss` before the read and after it.
    */
-  readBacklog?(target: Uint8Array, at: { position: number; behindBytes: number }): Promise<number>;
+  readBacklog?(
+    target: Uint8Array,
+    at: { position: number; behindBytes: number; onCacheMiss?: () => void },
+  ): Promise<number>;
   /**
    * In place of `readBacklog`, for a caller that sends the bytes on. Null unless the page cache has all of them. Disks
    * that cannot tell do not have this method.

@@ -141,7 +141,5 @@ function hasRightCrc(
 
 /** Whether a part of the block was verified within the last ten minutes. */
 function isRecent({ wanted: { segment }, position, nowMs }: TakeLimits, part: { at: number; end: number }): boolean {
-  const from = position + part.at;
-  const to = position + part.end;
-  return segment.verifiedAtWrite?.holds(from, to, nowMs) || segment.verifiedAtRead?.holds(from, to, nowMs) || false;
+  return segment.isRecentlyVerified(position + part.at, position + part.end, nowMs);
 }

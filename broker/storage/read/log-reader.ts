@@ -108,10 +108,8 @@ export class LogReader {
     const { position, segment: source } = hint;
     const maxBytes = Math.min(limits.maxBytes, READ_BYTES_MAX - BATCH_HEADER_BYTES, source.writtenBytes - position);
     const sizeBytes = Math.min(maxBytes + BATCH_HEADER_BYTES, source.writtenBytes - position);
-    const [end, nowMs] = [position + maxBytes, clock.monotonic()];
-    const isVerified =
-      source.verifiedAtWrite?.holds(position, end, nowMs) || source.verifiedAtRead?.holds(position, end, nowMs);
-    if (isVerified !== true || maxBytes < Math.max(READ_BYTES_MIN, hint.batchBytes ?? 0)) return null;
+    const isVerified = source.isRecentlyVerified(position, position + maxBytes, clock.monotonic());
+    if (!isVerified || maxBytes < Math.max(READ_BYTES_MIN, hint.batchBytes ?? 0)) return null;
     const behindBytes = this.#behindBytes(source, position);
     const part = this.#shared.files.heldToRead(source.path)?.cachedPart?.({ position, sizeBytes, behindBytes }) ?? null;
     const next = part === null ? null : takeRange({ segment: source, epochs, part }, hint, { ...limits, maxBytes });
@@ -129,8 +127,9 @@ export class LogReader {
   async #readFile(wanted: Wanted): Promise<Read | null> {
     const { segment } = wanted;
     const reading = this.#shared.files.use(segment.path, { create: false }, (file) => {
+      const onCacheMiss = (): void => segment.noteCacheMiss();
       const readBacklog = (target: Uint8Array, position: number): Promise<number> =>
-        file.readBacklog?.(target, { position, behindBytes: this.#behindBytes(segment, position) }) ??
+        file.readBacklog?.(target, { position, behindBytes: this.#behindBytes(segment, position), onCacheMiss }) ??
         file.read(target, position);
       return this.#readBatches({ read: readBacklog }, wanted);
     });

@@ -32,6 +32,13 @@ export const storageKeys: ConfigKeyDrafts = {
       "Whether the broker reads from the page cache without its thread pool, and sends cached records to plaintext " +
       "consumers with sendfile. Needs Node 26 and Linux 6.5; without them the key has no effect.",
   },
+  "log.verify.all.reads": {
+    type: "boolean",
+    defaultValue: "false",
+    doc:
+      "Whether every read of a segment file verifies CRCs, which rules out sendfile. If false, a consumer's fetch " +
+      "skips the CRCs of batches that are in the page cache and were verified within the last ten minutes.",
+  },
   "producer.id.expiration.ms": {
     type: "int",
     defaultValue: "86400000",

@@ -1643,6 +1643,17 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    log.verify.all.reads:
+                      x-kubernetes-preserve-unknown-fields: true
+                      enum:
+                        - true
+                        - false
+                        - "true"
+                        - "false"
+                        - "True"
+                        - "False"
+                        - "TRUE"
+                        - "FALSE"
                     max.connection.creation.rate:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
