@@ -163,7 +163,9 @@ export class RepairService {
     job.tried = log.damage.ranges;
     // Repair gives up deleted records only below a stored log start, and a follower may not store one for minutes.
     if (!start.isSaved && job.tried.some(({ from }) => from < log.logStart)) start.save(() => this.#hurry(job));
-    const outcome = await log.repair.attempt({ sources, highWatermark, deletedEnd: start.propagated, skip: job.skip });
+    const follower = replica.isLeading ? undefined : { isInSync: replica.row.isr.includes(this.#host.replicas.me) };
+    const request = { sources, highWatermark, deletedEnd: start.propagated, skip: job.skip, follower };
+    const outcome = await log.repair.attempt(request);
     job.skip = commonRanges(job.skip, log.damage.ranges);
     if (this.#state === "running") this.#report(replica, job, outcome);
   }

@@ -182,6 +182,30 @@ test("a replica takes no compacted batches from a source that relies on records 
   expect([await one.values(), one.log.compaction.supersededEnd]).toEqual([["old", "old", "new"], 4]);
 });
 
+test.each([
+  ["is out of sync", { isInSync: false, copiedEnd: 3 }],
+  ["does not know that it has left the ISR", { isInSync: true, copiedEnd: 4 }],
+])("a follower that %s adopts no removals that its source has copied", async (_, { isInSync, copiedEnd }) => {
+  const logs = await DamagedLog.replicas(3, { ...CONFIG, segmentBytes: 100 });
+  const [one, leader, copy] = logs as [DamagedLog, DamagedLog, DamagedLog];
+  for (const log of [one, leader]) for (const key of ["a", "b", "c"]) log.appendKeyed([[key, "old"]]);
+  for (const key of ["a", "d"]) leader.appendKeyed([[key, "new"]]);
+  await leader.written();
+  await leader.during(leader.compact());
+  const files = await leader.files();
+  for (const { path, position, sizeBytes, to } of await leader.batches()) {
+    if (to <= copiedEnd) copy.log.appendAsFollower(files.get(path)!.slice(position, position + sizeBytes));
+  }
+  await copy.written();
+  await one.damage(0);
+  const repair = (follower: { isInSync: boolean }) =>
+    one.during(one.log.repair.attempt({ sources: [copy.source], highWatermark: one.log.logEnd, skip: [], follower }));
+  expect(await repair({ isInSync })).toMatchObject({ repaired: [], error: { code: "REFUSED" } });
+  one.appendKeyed([["a", "new"]]);
+  await repair({ isInSync: true });
+  expect(await one.values()).toEqual(["old", "old", "new"]);
+});
+
 test("aborted records that local compaction had removed from a gap do not become visible", async () => {
   const [one, other] = (await DamagedLog.replicas(2, { ...CONFIG, segmentBytes: 100 })) as [DamagedLog, DamagedLog];
   const options = { producer: { id: 1, epoch: 0, baseSequence: 0 }, isTransactional: true };

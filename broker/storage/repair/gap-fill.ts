@@ -1,4 +1,3 @@
-import { TidemarkError } from "#base/errors.ts";
 import { higherOffset, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
 import { baseOffsetOf, emptyBatch, isPlaceholder, leaderEpochOf } from "../../wire/records/record-batch.ts";
@@ -14,7 +13,7 @@ import {
   visitRecords,
   withoutDeadValues,
 } from "./batch-merge.ts";
-import type { Found, SourceCursor } from "./source-cursor.ts";
+import { type Found, type SourceCursor, waitFor } from "./source-cursor.ts";
 import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 
 /** Memory for the keys of tombstones that this replica has removed and another replica still has. */
@@ -171,5 +170,3 @@ function holeOf(found: readonly Found[], range: OffsetRange): Hole {
   if (found.some(({ kind }) => kind === "ahead")) throw waitFor("this replica to catch up with the leader");
   return { kind: "hole", ...range, isSkipped: found.some(({ kind }) => kind === "skipped") };
 }
-
-const waitFor = (what: string): TidemarkError => new TidemarkError("REFUSED", `repair waits for ${what}`);

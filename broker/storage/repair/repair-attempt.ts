@@ -27,6 +27,8 @@ export interface RepairRequest {
   readonly deletedEnd?: Offset;
   /** The offsets that an administrator has chosen to skip. */
   readonly skip: OffsetRanges;
+  /** Omitted: the replica leads. */
+  readonly follower?: { readonly isInSync: boolean } | undefined;
 }
 
 export interface RepairResult {
@@ -71,6 +73,7 @@ export class RepairAttempt {
 
   constructor(repair: RepairedLog, request: AttemptRequest) {
     const log = repair.core;
+    const { follower } = request;
     this.#repair = repair;
     this.#log = log;
     this.#request = request;
@@ -80,6 +83,8 @@ export class RepairAttempt {
       logEnd: log.ends.logEnd,
       highWatermark: request.highWatermark,
       epochAt: (offset) => log.epochs.epochAt(offset),
+      // A follower may not know yet that it has left the ISR.
+      hasCaughtUp: (committedEnd) => follower === undefined || (follower.isInSync && log.ends.logEnd >= committedEnd),
     };
     // Requested only if needed: a source may have to verify its transaction indexes first.
     const withTransactions = repair.isCompacted;
@@ -257,7 +262,7 @@ export class RepairAttempt {
   #local(): SourceCursor {
     // The local log needs no comparison with itself.
     const all = Number.MAX_SAFE_INTEGER as Offset;
-    const itself = { ...this.#receiver, logEnd: all, highWatermark: all };
+    const itself = { ...this.#receiver, logEnd: all, highWatermark: all, hasCaughtUp: () => true };
     return new SourceCursor((request) => this.#repair.supply(request, all), itself, { withTransactions: true });
   }
 

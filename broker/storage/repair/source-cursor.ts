@@ -1,3 +1,4 @@
+import { TidemarkError } from "#base/errors.ts";
 import { higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
 import {
@@ -25,7 +26,11 @@ export interface Receiver {
   readonly logEnd: Offset;
   readonly highWatermark: Offset;
   epochAt(offset: Offset): LeaderEpoch;
+  /** Whether the log has every committed record, given the high watermark that a source has just reported. */
+  hasCaughtUp(sourceHighWatermark: Offset): boolean;
 }
+
+export const waitFor = (what: string): TidemarkError => new TidemarkError("REFUSED", `repair waits for ${what}`);
 
 /** What one replica has from an offset up to `end`. */
 export type Found = { readonly end: Offset } & (
@@ -106,6 +111,9 @@ export class SourceCursor {
     if (!isAligned || lastOffsetOf(batch, 0) >= to || !this.#isSameRecord(batch)) return { kind: "missing", end };
     if (isSkipped(stored, 0)) return { kind: "skipped", end };
     if (isReduced(batch)) {
+      // `supersededEnd` does not cover the removals that the source has copied from its leader.
+      if (!this.#receiver.hasCaughtUp(response.highWatermark))
+        throw waitFor("this replica to catch up with the leader");
       if (!this.#hasSuperseding(response)) return { kind: "ahead", end };
       this.supersededEnd = higherOffset(this.supersededEnd, response.supersededEnd);
     }

@@ -31,7 +31,7 @@ export class SuppliedLog implements BatchSource {
 
   constructor({ log, highWatermark }: Replica, source: Source, range: OffsetRange) {
     const epochAt = (offset: Offset): ReturnType<typeof log.epochAt> => log.epochAt(offset);
-    const receiver = { firstOffset: range.from, logEnd: log.logEnd, highWatermark, epochAt };
+    const receiver = { firstOffset: range.from, logEnd: log.logEnd, highWatermark, epochAt, hasCaughtUp: () => true };
     this.#source = source;
     this.#range = range;
     this.#cursor = new SourceCursor((request) => this.#fetch(request), receiver, { withTransactions: true });
