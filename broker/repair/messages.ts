@@ -1,6 +1,6 @@
 import { decodeCheckedFile, encodeCheckedFile } from "#base/checked-file.ts";
 import type { PartitionIndex, TopicId } from "#base/ids.ts";
-import { type Check, flag, list, nullable, object, oneOf, text, whole } from "#base/shape.ts";
+import { type Check, flag, list, nullable, object, oneOf, optional, text, whole } from "#base/shape.ts";
 import type { SuppliedBatches, Supply, SupplyRequest } from "../storage/repair/supply.ts";
 import { batchPositions, sizeBytesOf } from "../wire/records/record-batch.ts";
 
@@ -27,9 +27,14 @@ const request = object({
   from: whole(0),
   to: whole(1),
   withTransactions: flag,
+  wantsStart: optional(flag),
 });
 const transaction: Check = (value) => list(whole(-1))(value) && (value as unknown[]).length === 3;
-const missing = object({ kind: oneOf("missing"), to: whole(0) });
+const epochStarts: Check = (value) =>
+  list(list(whole(0)))(value) &&
+  (value as number[][]).every((entry, at, all) => entry.length === 2 && entry[1]! >= (all[at - 1]?.[1] ?? 0));
+const start = object({ offset: whole(0), isInSync: flag, epochs: nullable(epochStarts) });
+const missing = object({ kind: oneOf("missing"), to: whole(0), start: optional(start) });
 const batches = object({
   kind: oneOf("batches"),
   highWatermark: whole(0),

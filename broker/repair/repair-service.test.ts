@@ -14,9 +14,17 @@ import { RepairService } from "./repair-service.ts";
 const VALUES = ["a", "b", "c", "d"];
 const SECOND = { from: offset(1), to: offset(2) };
 
+/** Recovers like a broker that has lost its checkpoints. */
+class UncheckpointedStore extends DiskStore {
+  override async recover(...options: Parameters<DiskStore["recover"]>) {
+    const stored = await super.recover(...options);
+    return stored.map((one) => ({ ...one, isStartConfirmed: one.log.logStart === 0 }));
+  }
+}
+
 /** Three replicas with real logs, and a repair service on each broker. */
 class Brokers {
-  readonly cluster = new TestCluster([1, 2, 3], { minIsr: 1, newStore: (clock) => new DiskStore(clock) });
+  readonly cluster = new TestCluster([1, 2, 3], { minIsr: 1, newStore: (clock) => new UncheckpointedStore(clock) });
   readonly services = new Map<number, RepairService>();
   /** `old`: a version without repair. `silent`: it accepts the exchange and never responds. */
   readonly faults = new Map<number, "old" | "silent">();
@@ -48,6 +56,22 @@ class Brokers {
     this.disk(id).corrupt(`orders-0/${logName(offset(0))}`, 2 * batchOf(["a"]).length - 1);
     await replica.log.verifySegment(replica.log.segments[0]!, {});
     this.services.get(id)!.onDamage(replica);
+  }
+
+  /** Broker 1 restarts without the segment that has VALUES, and leads. A later leader epoch has offset 4. */
+  async loseFirstSegment(isr = [1, 2, 3]): Promise<void> {
+    const { cluster } = this;
+    await cluster.elect(1, [1, 2, 3]);
+    cluster.replica(1).log.repair.core.roll();
+    cluster.replica(1).append(batchOf(["e"]), { acks: -1, nowMs: 0 });
+    await cluster.clock.advance(1000);
+    await cluster.kill(1);
+    await this.disk(1).remove(`orders-0/${logName(offset(0))}`);
+    await cluster.startBroker(1);
+    await cluster.elect(1, isr);
+    cluster.manager(1).onDamage = (replica) => this.services.get(1)!.onDamage(replica);
+    this.#startService(1);
+    await cluster.clock.advance(1000);
   }
 
   async values(id: number): Promise<string[]> {
@@ -168,6 +192,26 @@ test("a follower that needs a damaged range of its leader continues after the re
       .at(-1)
       ?.isr.map(({ broker }) => broker),
   ).toContain(3 as BrokerId);
+});
+
+test.each([0, 2, 4])("a lost first segment is refetched from the highest log start of the others, %d", async (from) => {
+  const brokers = await Brokers.start();
+  brokers.cluster.replica(3).start.advance(offset(from));
+  await brokers.loseFirstSegment();
+  const { log } = brokers.cluster.replica(1);
+  const read = await log.read(log.logStart, { endOffset: offset(4), maxBytes: 1000 });
+  expect([log.logStart, valuesOf(read)]).toEqual([from, VALUES.slice(from)]);
+  expect(log.epochAt(log.logStart)).toBe(brokers.cluster.replica(2).log.epochAt(log.logStart));
+});
+
+test("an out-of-sync replica lowers an inferred log start only after every replica has responded", async () => {
+  const brokers = await Brokers.start();
+  brokers.faults.set(3, "old");
+  await brokers.loseFirstSegment([1, 3]);
+  expect(brokers.cluster.replica(1).log.logStart).toBe(4);
+  brokers.faults.clear();
+  await brokers.cluster.clock.advance(5000);
+  expect(await brokers.values(1)).toEqual(VALUES);
 });
 
 test("a message with a flipped bit in its header, or without its end, is rejected", () => {

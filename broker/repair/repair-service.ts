@@ -13,6 +13,7 @@ import type { Source, Supply } from "../storage/repair/supply.ts";
 import type { RepairFetch } from "./messages.ts";
 import { QuarantineSweep, type SweepHost } from "./quarantine-sweep.ts";
 import { RepairTransport } from "./repair-transport.ts";
+import { StartChecks, suppliedStart } from "./start-checks.ts";
 
 /** Replicas that a broker repairs at a time. */
 const ATTEMPTS_MAX = 2;
@@ -20,7 +21,7 @@ const BACKOFF_MS_MIN = 100;
 const BACKOFF_MS_MAX = 30_000;
 
 export interface RepairHost extends Pick<SweepHost, "quarantine" | "onBug"> {
-  readonly replicas: Pick<ReplicaManager, "me" | "clusterId" | "get" | "getByName">;
+  readonly replicas: Pick<ReplicaManager, "me" | "clusterId" | "get" | "getByName" | "replicas">;
   readonly cluster: ClusterView & SweepHost["cluster"];
 }
 
@@ -55,6 +56,7 @@ export class RepairService {
   readonly #host: RepairHost;
   readonly #transport: RepairTransport;
   readonly #sweep: QuarantineSweep;
+  readonly #startChecks: StartChecks;
   /** In the order in which queued jobs run. */
   readonly #jobs = new Map<Replica, Job>();
   readonly #running = new Set<Promise<void>>();
@@ -65,6 +67,11 @@ export class RepairService {
     this.#logger = ports.logger;
     this.#host = host;
     this.#sweep = new QuarantineSweep(ports.clock, host);
+    this.#startChecks = new StartChecks(ports.clock, {
+      replicas: () => host.replicas.replicas(),
+      sourcesOf: (replica) => this.sourcesOf(replica),
+      onBug: (error) => this.#onBug(error),
+    });
     this.#transport = new RepairTransport(ports, (fetch) => this.#supply(fetch));
   }
 
@@ -96,6 +103,7 @@ export class RepairService {
 
   /** A broker may have returned. */
   onBrokers(): void {
+    if (this.#state === "running") this.#startChecks.start();
     for (const job of this.#jobs.values()) {
       job.backoffMs = 0;
       this.#hurry(job);
@@ -117,13 +125,20 @@ export class RepairService {
     this.#transport.stop();
     this.#sweep.stop();
     for (const job of this.#jobs.values()) job.timer?.cancel();
-    await Promise.all(this.#running);
+    await Promise.all([...this.#running, this.#startChecks.stop()]);
   }
 
   async #supply({ clusterId, topicId, partition, ...request }: RepairFetch): Promise<Supply | null> {
     const replica =
       clusterId === this.#host.replicas.clusterId() ? this.#host.replicas.get(topicId, partition) : undefined;
-    return replica === undefined ? null : await replica.log.repair.supply(request, replica.highWatermark);
+    if (replica === undefined) return null;
+    if (request.wantsStart !== true) return await replica.log.repair.supply(request, replica.highWatermark);
+    const { to } = request;
+    return { kind: "missing", to, start: suppliedStart(replica, { to, isInSync: this.#isInSync(replica) }) };
+  }
+
+  #isInSync({ rowOrNull }: Replica): boolean {
+    return rowOrNull?.isr.includes(this.#host.replicas.me) === true;
   }
 
   #hurry(job: Job): void {
@@ -163,7 +178,7 @@ export class RepairService {
     job.tried = log.damage.ranges;
     // Repair gives up deleted records only below a stored log start, and a follower may not store one for minutes.
     if (!start.isSaved && job.tried.some(({ from }) => from < log.logStart)) start.save(() => this.#hurry(job));
-    const follower = replica.isLeading ? undefined : { isInSync: replica.row.isr.includes(this.#host.replicas.me) };
+    const follower = replica.isLeading ? undefined : { isInSync: this.#isInSync(replica) };
     const request = { sources, highWatermark, deletedEnd: start.propagated, skip: job.skip, follower };
     const outcome = await log.repair.attempt(request);
     job.skip = commonRanges(job.skip, log.damage.ranges);

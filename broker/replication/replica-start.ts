@@ -69,6 +69,17 @@ export class ReplicaStart implements CheckpointedStart {
     return this.#confirmed >= this.toStore;
   }
 
+  get #isDoubtful(): boolean {
+    const { logStart } = this.#replica.log;
+    return logStart === this.#recovered && this.#confirmed < logStart;
+  }
+
+  /** Recovery may have taken the log start from a segment's name, after the segments before it were lost. */
+  get isInferred(): boolean {
+    const { log } = this.#replica;
+    return this.#isDoubtful && log.remote === null && log.segments.some((one) => one.baseOffset === log.logStart);
+  }
+
   /** Whether a restart would find the log start that is in effect. */
   get isSaved(): boolean {
     return this.#saved.isSaved;
@@ -109,14 +120,18 @@ export class ReplicaStart implements CheckpointedStart {
   /** Applies the leader's log start. Returns whether the log start moved. */
   follow(offset: Offset): boolean {
     const { log } = this.#replica;
-    const isDoubtful = log.logStart === this.#recovered && this.#confirmed < log.logStart;
     // A leader also sends 0 while its own log start is not confirmed.
     const isCorrection = offset > FIRST_OFFSET && offset >= this.#confirmed && offset < log.logStart;
-    if (!isDoubtful || !isCorrection || log.logStart === lowestStart(log)) return this.advance(offset);
-    log.correctLogStart(offset);
+    if (!this.#isDoubtful || !isCorrection || log.logStart === lowestStart(log)) return this.advance(offset);
+    this.correct(offset);
+    return true;
+  }
+
+  /** Lowers an unconfirmed log start to that of another replica. */
+  correct(offset: Offset): void {
+    this.#replica.log.correctLogStart(offset);
     this.#saved.cut();
     this.#confirmed = offset;
-    return true;
   }
 
   /** See Replica.deleteRecords. */

@@ -6,6 +6,7 @@ import type { LogCore } from "../log-core.ts";
 import { firstReadable } from "../remote/tiers-state.ts";
 import { segmentHolding } from "../segment.ts";
 import { assertOpen, readIntact } from "./intact-read.ts";
+import type { EpochStarts } from "./lost-prefix.ts";
 
 /** A response ends with the batch that reaches this size. */
 const SUPPLY_BYTES = 2 * 1024 * 1024;
@@ -13,6 +14,16 @@ const SUPPLY_BYTES = 2 * 1024 * 1024;
 export interface SupplyRequest extends OffsetRange {
   /** The response should say how the transactions in its batches ended. */
   readonly withTransactions: boolean;
+  /** Requests the log start instead of batches. Version 0.2.0 ignores it. */
+  readonly wantsStart?: boolean;
+}
+
+export interface SuppliedStart {
+  /** The records below this offset are deleted. */
+  readonly offset: Offset;
+  readonly isInSync: boolean;
+  /** Null unless the replica's log reaches from `offset` to the end of the request, and is committed so far. */
+  readonly epochs: EpochStarts | null;
 }
 
 /** The transactions that did not commit. An open transaction has the last offset −1. */
@@ -32,7 +43,9 @@ export interface SuppliedBatches {
 }
 
 /** `missing`: the replica has no intact batch from the requested offset up to `to`. */
-export type Supply = SuppliedBatches | { readonly kind: "missing"; readonly to: Offset };
+export type Supply =
+  | SuppliedBatches
+  | { readonly kind: "missing"; readonly to: Offset; readonly start?: SuppliedStart };
 
 /** A replica of the partition. Null if it does not respond, or if its log is not open. */
 export type Source = (request: SupplyRequest) => Promise<Supply | null>;
