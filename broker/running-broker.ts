@@ -150,7 +150,7 @@ export class RunningBroker {
     const logs = new LogFolders({ ...ports, setAside: this.setAside }, folder, {
       // Recovery may skip an unidentifiable directory only if the stored metadata reveals which partition is missing.
       mayLeaveOut: earlierRows !== null,
-      verifiesAllReads: this.#config.ofBroker().logVerifyAllReads,
+      verifiesAllReads: this.#config.ofBroker().logVerifyAllReadsEnable,
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
     });
     this.#logs = logs;

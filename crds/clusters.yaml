@@ -1641,7 +1641,7 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
-                    log.verify.all.reads:
+                    log.verify.all.reads.enable:
                       x-kubernetes-preserve-unknown-fields: true
                       enum:
                         - true

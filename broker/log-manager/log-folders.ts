@@ -72,7 +72,7 @@ export class LogFolders implements LogStore {
        * missing, and tells the controller.
        */
       mayLeaveOut?: boolean;
-      /** `log.verify.all.reads`. */
+      /** `log.verify.all.reads.enable`. */
       verifiesAllReads?: boolean;
       /** The disk failed to keep records of a log that nobody was using at that moment. */
       onFailure?: (folder: string, error: unknown) => void;

@@ -37,7 +37,7 @@ export class SharedStorage {
   readonly backgroundSync = new BackgroundSync();
   /** Resolves when the broker's checkpoint records no synced end above `end` for this partition directory. */
   lowerSyncedEnd: (folder: string, end: Offset) => Promise<void> = () => DONE;
-  /** `log.verify.all.reads`. */
+  /** `log.verify.all.reads.enable`. */
   readonly verifiesAllReads: boolean;
   readonly #rootSync = new CoalescedTask(() => this.disk.syncFolder(""));
   #foldersNoted = 0;

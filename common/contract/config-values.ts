@@ -97,7 +97,7 @@ export interface BrokerConfig {
   readonly logCleanerDedupeBufferBytes: number;
   readonly logCleanerIoBytesPerSecondMax: number;
   readonly logSendfileEnable: boolean;
-  readonly logVerifyAllReads: boolean;
+  readonly logVerifyAllReadsEnable: boolean;
   /** −1: no scrub. */
   readonly logScrubIntervalMs: number;
   /** −1: unlimited. */
@@ -228,7 +228,7 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     leaderReplicationThrottledRate: number("leader.replication.throttled.rate"),
     logCleanerBackoffMs: number("log.cleaner.backoff.ms"),
     logSendfileEnable: boolean("log.sendfile.enable"),
-    logVerifyAllReads: boolean("log.verify.all.reads"),
+    logVerifyAllReadsEnable: boolean("log.verify.all.reads.enable"),
     logUnsyncedAgeMsMax: number("log.unsynced.max.age.ms"),
     logScrubIntervalMs: number("log.scrub.interval.ms"),
     logScrubIoBytesPerSecondMax: number("log.scrub.io.max.bytes.per.second"),

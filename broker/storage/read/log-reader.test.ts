@@ -70,7 +70,7 @@ test("batches that the kernel has read ahead after a miss are verified too", asy
   await expect(read(DAMAGED)).rejects.toMatchObject(CORRUPT);
 });
 
-test("log.verify.all.reads verifies cached batches, and rules out sendfile", async () => {
+test("log.verify.all.reads.enable verifies cached batches, and rules out sendfile", async () => {
   await fill({ systemCalls: WARM, verifiesAllReads: true });
   expect(await nextRange()).toBeNull();
   await expect(read(DAMAGED)).rejects.toMatchObject(CORRUPT);

@@ -32,7 +32,7 @@ export const storageKeys: ConfigKeyDrafts = {
       "Whether the broker reads from the page cache without its thread pool, and sends cached records to plaintext " +
       "consumers with sendfile. Needs Node 26 and Linux 6.5; without them the key has no effect.",
   },
-  "log.verify.all.reads": {
+  "log.verify.all.reads.enable": {
     type: "boolean",
     defaultValue: "false",
     doc:
