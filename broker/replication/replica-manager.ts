@@ -20,6 +20,7 @@ import type {
   PartitionName,
   QueryLogEnds,
 } from "#contract/control.ts";
+import { COMPARISON_FEATURE } from "#contract/features.ts";
 import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
 import type { DeletionRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
@@ -490,8 +491,9 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
 
   /** A row says that this broker was removed from a partition and must delete its data. */
   #onRemoved({ topicId, partition }: PartitionName): void {
+    const [replica, row] = [this.#table.get(topicId, partition), this.cluster.partition(topicId, partition)];
+    if (row?.awaitsSync === true && this.controller.hasFeature(COMPARISON_FEATURE)) return replica?.applyRow(row);
     this.#removed.set(partitionKey({ topicId, partition }), { topicId, partition });
-    const replica = this.#table.get(topicId, partition);
     if (replica !== undefined) void this.#remove(replica);
     const topic = replica?.topic ?? this.cluster.topic(topicId)?.name;
     if (topic === undefined) return this.#confirmRemoval({ topicId, partition });

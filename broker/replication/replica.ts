@@ -120,6 +120,7 @@ export class Replica
   #keepsRole(current: PartitionRow, next: PartitionRow): boolean {
     const { me } = this.host;
     if (current.leaderEpoch !== next.leaderEpoch || current.leader !== next.leader) return false;
+    if (current.replicas.includes(me) !== next.replicas.includes(me)) return false;
     if (next.leader === me && current.awaitsStore !== next.awaitsStore) return false;
     return this.currentRole.kind !== "offline" || whenToCopyAgain(this, me) !== "now";
   }
@@ -150,6 +151,11 @@ export class Replica
   /** Enters the role that the newest row assigns. Rows that were replaced while this task was queued are skipped. */
   #enterRole(): void | Promise<void> {
     if (this.#isClosed || this.currentRole.kind !== "opening") return;
+    if (!this.row.replicas.includes(this.host.me)) {
+      // The replica was removed, and only keeps its files (`PartitionRow.awaitsSync`).
+      this.currentRole = { kind: "offline" };
+      return;
+    }
     const copy = whenToCopyAgain(this, this.host.me);
     if (copy === "now") return this.#copyAgain();
     this.scheduleTick();

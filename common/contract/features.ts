@@ -16,7 +16,7 @@ export const EVENTS_FEATURE = "events";
 export const TIERING_FEATURE = "tiering";
 /** Of a follower: it syncs its log on request (`sync` on replication streams). */
 export const SYNC_FEATURE = "sync";
-/** Of a controller: it reads `IsrProposal.compared` and `LogTail.isUnreadable`. */
+/** Of a controller: it reads `IsrProposal.compared` and `LogTail.isUnreadable`, and clears `awaitsSync`. */
 export const COMPARISON_FEATURE = "comparison";
 
 /**

@@ -114,6 +114,7 @@ export const partitionFaults = {
   uncompared: optional(brokerIds),
   missingEnd: optional(whole(0)),
   missedDeletion: optional(object({ leaderEpoch: whole(0), logStart: whole(0) })),
+  awaitsSync: mark,
   awaitsStore: mark,
   awaitsRestore: mark,
 };

@@ -35,6 +35,8 @@ export interface PartitionRow {
    * replica's data only when a row names it here.
    */
   readonly removed: readonly BrokerId[];
+  /** The `removed` brokers keep their data until the ISR has synced the records that were committed with them. */
+  readonly awaitsSync?: true | undefined;
   /** −1 while the partition is offline. */
   readonly leader: BrokerId;
   readonly leaderEpoch: LeaderEpoch;

@@ -29,6 +29,7 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     next.lossyEpoch === row.lossyEpoch &&
     next.missingEnd === row.missingEnd &&
     next.missedDeletion === row.missedDeletion &&
+    next.awaitsSync === row.awaitsSync &&
     next.awaitsStore === row.awaitsStore &&
     next.awaitsRestore === row.awaitsRestore &&
     isSameList(next.replicas, row.replicas) &&
@@ -59,9 +60,9 @@ function withCurrentComparison(row: PartitionRow): PartitionRow {
 
 /** Omits the empty optional fields, so that the rows of healthy partitions share one shape. */
 function tidied(row: PartitionRow): PartitionRow {
-  const mayWait = "awaitsStore" in row || "awaitsRestore" in row;
+  const mayWait = "awaitsStore" in row || "awaitsRestore" in row || "awaitsSync" in row;
   if (!("damaged" in row || "lossyEpoch" in row || "incomplete" in row || mayWait)) return row;
-  const { damaged: _, lossyEpoch, incomplete: listed, awaitsStore, awaitsRestore, ...rest } = row;
+  const { damaged: _, lossyEpoch, incomplete: listed, awaitsStore, awaitsRestore, awaitsSync, ...rest } = row;
   const damaged = damageOfReplicas(row);
   // An offline row keeps every entry, so that a recovered row stays recognizable when a disk is replaced.
   const incomplete = (row.leader === NO_BROKER ? row.replicas : row.lost).filter((broker) => listed?.includes(broker));
@@ -72,6 +73,7 @@ function tidied(row: PartitionRow): PartitionRow {
     ...(incomplete.length === 0 ? {} : { incomplete }),
     ...(awaitsStore === undefined ? {} : { awaitsStore }),
     ...(awaitsRestore === undefined ? {} : { awaitsRestore }),
+    ...(awaitsSync === undefined || row.removed.length === 0 ? {} : { awaitsSync }),
   };
 }
 

@@ -118,7 +118,10 @@ export const isTargetInSync = (row: PartitionRow): boolean =>
  * power loss on the target could lose records of any age. Brokers before version 0.3.0 cannot sync on request.
  */
 export const awaitsTargetSync = (state: State, row: PartitionRow): boolean =>
-  row.removing.length > 0 && targetOf(row).every((id) => can(state.brokers.get(id) ?? {}, SYNCS_REASSIGNMENTS));
+  row.removing.length > 0 && canSync(state, targetOf(row));
+
+const canSync = (state: State, brokers: readonly BrokerId[]): boolean =>
+  brokers.every((id) => can(state.brokers.get(id) ?? {}, SYNCS_REASSIGNMENTS));
 
 /**
  * The row after the last step of its reassignment, if that step is possible: the entire target is in sync and includes
@@ -138,6 +141,9 @@ export function completed(
   const left = isDone ? withoutReplicas(after, after.removing) : after;
   const next = isDone ? sized({ ...left, adding: [], removing: [] }, state) : left;
   const isSmaller = before.replicas.some((broker) => !next.replicas.includes(broker));
-  if (!isSmaller || next.leaderEpoch > before.leaderEpoch) return next;
-  return { ...next, leaderEpoch: nextLeaderEpoch(before) };
+  if (!isSmaller && next.awaitsSync === undefined) return next;
+  // Records are committed up to the moment of a removal, and no sync precedes a cancellation.
+  const awaitsSync = (isSmaller || !isTargetSynced) && canSync(state, next.replicas) ? true : undefined;
+  const startsEpoch = isSmaller && next.leaderEpoch <= before.leaderEpoch;
+  return { ...next, awaitsSync, leaderEpoch: startsEpoch ? nextLeaderEpoch(before) : next.leaderEpoch };
 }

@@ -68,6 +68,16 @@ describe("the removal of a replica", () => {
     expect(cluster.row()).toMatchObject({ replicas: target, removed: waiting.removing, leaderEpoch });
   });
 
+  test("keeps the data, also after a cancellation, until the leader reports a later sync", async () => {
+    const cluster = await withAbilities();
+    await reassign(cluster, [1, 3]);
+    await reassign(cluster, [1, 2]);
+    await cluster.pass(2000);
+    expect(cluster.row()).toMatchObject({ removed: [3], awaitsSync: true });
+    await reportSynced(cluster, cluster.row());
+    expect(cluster.row()).not.toHaveProperty("awaitsSync");
+  });
+
   test("does not wait if a target broker cannot sync on request", async () => {
     const cluster = await withAbilities();
     await reassign(cluster, [1, 4]);

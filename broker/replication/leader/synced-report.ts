@@ -36,7 +36,7 @@ export class SyncedReport {
     },
   ): void {
     const { row, config, highWatermark, log } = partition;
-    if (row.removing.length > 0 && isRemovalDue(row)) {
+    if (row.awaitsSync === true || (row.removing.length > 0 && isRemovalDue(row))) {
       this.#targetSync ??= new TargetSync(this.#controller, leadership, partition);
       this.#targetSync.check();
     }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
-import { brokerId } from "#base/ids.ts";
+import { brokerId, leaderEpoch } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
 
@@ -36,5 +36,42 @@ describe("the report that the target of a reassignment is synced", () => {
     await cluster.elect(2, [1, 2, 3]);
     await cluster.clock.advance(1000);
     expect(reports()).toEqual([2, 2, 3, 4]);
+  });
+});
+
+describe("a removed replica", () => {
+  async function removed() {
+    const scene = await reassigning(2);
+    const [replicas, removed] = [[brokerId(1), brokerId(2)], [brokerId(3)]];
+    const epoch = { leaderEpoch: leaderEpoch(2), awaitsSync: true } as const;
+    await scene.cluster.commit({ replicas, isr: replicas, removing: [], removed, ...epoch });
+    await scene.cluster.clock.advance(1000);
+    return scene;
+  }
+
+  test("keeps its log until the ISR has synced", async () => {
+    const { cluster, finishSync, reports } = await removed();
+    expect([cluster.log(3).logEnd, cluster.replica(3).following, reports()]).toEqual([1, null, []]);
+    finishSync();
+    await cluster.clock.advance(1000);
+    expect(reports()).toEqual([cluster.row.partitionEpoch]);
+    await cluster.commit({ awaitsSync: undefined });
+    expect(cluster.log(3)).toBeUndefined();
+  });
+
+  test("follows again if it is added before that", async () => {
+    const { cluster } = await removed();
+    await cluster.commit({ replicas: [1, 2, 3].map(brokerId), removed: [], awaitsSync: undefined });
+    cluster.append(1, "b");
+    await cluster.clock.advance(1000);
+    expect(cluster.log(3).logEnd).toBe(2);
+  });
+
+  test("is deleted under a controller that would never end the wait", async () => {
+    const { cluster } = await removed();
+    cluster.isControllerOlder = true;
+    cluster.manager(3).onSession();
+    await settle();
+    expect(cluster.log(3)).toBeUndefined();
   });
 });

@@ -10,7 +10,7 @@ export const isRemovalDue = ({ replicas, removing, isr, leader }: PartitionRow):
 /**
  * The last step of a reassignment, for one version of the partition's row: the target replicas sync the records that
  * are committed by now, and the leader reports that. The departing replicas take no part, because their disks may be
- * the reason for the reassignment.
+ * the reason for the reassignment. It runs before their removal, and again before they delete their data.
  */
 export class TargetSync {
   readonly #controller: ControllerLink;
@@ -39,9 +39,9 @@ export class TargetSync {
   /** Requests the missing syncs, or reports that none is missing. */
   check(): void {
     if (this.#isDone) return;
-    const { topicId, partition, leader, leaderEpoch, partitionEpoch, replicas, removing } = this.#row;
-    const ends = replicas
-      .filter((id) => !removing.includes(id))
+    const { topicId, partition, leader, leaderEpoch, partitionEpoch, isr, removing } = this.#row;
+    const ends = isr
+      .filter((id) => id === leader || !removing.includes(id))
       .map((id) => (id === leader ? this.#syncOwnLog() : this.#leadership.requestSync(id, this.#end)));
     if (Math.min(...ends) < this.#end) return;
     this.#isDone = true;

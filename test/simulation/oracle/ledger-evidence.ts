@@ -66,7 +66,8 @@ export function evidenceOf(
   const isCompacted = partition.isCompacted && partition.goneIn[offset] === leaderEpoch;
   return {
     atMs: facts.nowMs,
-    heldBy: holdersOf(partition, record),
+    // A removed broker is not a replica. Its copy counts in `deletedBy` unless it is set aside.
+    heldBy: holdersOf(partition, record).filter((broker) => partition.row?.removed.includes(broker as never) !== true),
     deletedBy: [...new Set(record.deletedBy)],
     permit,
     isObsolete: isCompacted || partition.isDeletedAt(offset),
