@@ -215,3 +215,17 @@ describe("partition folders", () => {
     expect((await disk.list("")).filter((name) => name.startsWith("t-0"))).toEqual([]);
   });
 });
+
+test.each([
+  ["a damaged Kafka checkpoint keeps", "garbage", TOPIC_ID],
+  ["a changed Kafka checkpoint discards", "0\n1\nt 0 8\n", null],
+])("if an older version may have run, %s the checkpointed topic id", async (_, content, topicId) => {
+  const disk = new MemoryDisk();
+  const folder = await open(disk);
+  await makePartition(disk, "t-0");
+  await folder.writeCheckpoints(new Map([["t-0", checkpoint(7, 2, 9)]]));
+  await disk.remove("older-versions-delete");
+  await disk.remove("t-0/partition.metadata");
+  await (await disk.open("recovery-point-offset-checkpoint"))!.write([Buffer.from(content)], 0);
+  expect(await (await open(disk)).partitions()).toMatchObject([{ topicId }]);
+});

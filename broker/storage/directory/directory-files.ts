@@ -181,13 +181,15 @@ function ofThisVersion(files: DirectoryFiles, { main, sums }: Copies, confirmed:
 
 function ofOlderVersion(files: DirectoryFiles, main: CheckpointsFile | null): Found {
   const { checkpoints, malformed } = kafkaCheckpointsOf(files);
+  // A damaged file does not show that its offsets have changed.
+  const readable = MARKS.filter((mark) => mark !== "cleanedEnd" && !malformed.includes(mark));
   for (const [folder, claimed] of checkpoints) {
     const before = main?.entries.get(folder);
-    if (before?.logStart !== claimed.logStart) continue;
+    if (before === undefined) continue;
     // An older version may have created the topic again, but hardly with the same offsets.
-    const isSameLog = before.recoveryPoint === claimed.recoveryPoint && before.highWatermark === claimed.highWatermark;
-    const topicId = isSameLog ? before.topicId : null;
-    checkpoints.set(folder, { ...claimed, topicId, isStartConfirmed: before.isStartConfirmed });
+    const isSameLog = readable.length >= 2 && readable.every((mark) => before[mark] === claimed[mark]);
+    const isStartConfirmed = before.isStartConfirmed && before.logStart === claimed.logStart;
+    checkpoints.set(folder, { ...claimed, topicId: isSameLog ? before.topicId : null, isStartConfirmed });
   }
   const problems = malformed.map((mark) => problemOf(files, KAFKA_CHECKPOINT_NAMES[mark]));
   return { checkpoints, hasLostCheckpoints: malformed.includes("logStart"), problems };
