@@ -72,6 +72,7 @@ export class Broker {
         registration: () => this.#registration(),
         keptMetadata: () => this.#metadata.newest,
         diskShortage: () => this.#running?.context.space.shortage ?? null,
+        setAside: () => this.#running?.setAside.summary ?? null,
         lacksOauthKeys: () => this.#lacksOauthKeys,
         objectStore: () => this.#running?.tiering?.report ?? null,
         onChange: (change, update) => this.#onChange(change, update),

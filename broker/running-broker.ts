@@ -39,6 +39,7 @@ import { Authentication } from "./security/authentication.ts";
 import { OAUTH_KEYS_FILE } from "./security/oauth/stored-keys.ts";
 import { addOauthMetrics } from "./security/oauth/token-issuers.ts";
 import { KafkaServer } from "./server/kafka-server.ts";
+import { addSetAsideMetrics } from "./set-aside/set-aside-metrics.ts";
 import { SetAsideRecords } from "./set-aside/set-aside-records.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
 import { DataFolder } from "./storage/directory/data-folder.ts";
@@ -176,6 +177,7 @@ export class RunningBroker {
       config: this.#config,
       stateMemory: this.#memory,
       backup: this.backup,
+      setAside: this.setAside,
       ask: (broker, question) => this.peers.ask(broker, question),
       access: this.#accessControl(),
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
@@ -369,15 +371,17 @@ export class RunningBroker {
   #newSetAside(): SetAsideRecords {
     const { ports, image, session, onBug } = this.#base;
     const { disk, clock, logger } = ports;
-    return new SetAsideRecords({
+    const setAside = new SetAsideRecords({
       ...{ disk, clock, logger, onBug },
       cluster: image,
       retentionOf: (topicId) => {
         const topic = image.topic(topicId);
         return topic === undefined ? null : logConfigOf(this.#config, topic);
       },
-      onChange: () => session.hurryHeartbeat(),
+      onFirstCopy: () => session.hurryHeartbeat(),
     });
+    addSetAsideMetrics(this.#base.metrics, setAside);
+    return setAside;
   }
 
   #newScrubber(): Scrubber {

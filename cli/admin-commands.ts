@@ -3,6 +3,7 @@ import { aclsCommand, quotasCommand, usersCommand } from "./access/command.ts";
 import { backupCommand } from "./backup/command.ts";
 import { reassignCommand } from "./reassign/command.ts";
 import { collect, adminCommand as command, partitionOption, integerIn } from "./terminal/command-options.ts";
+import { setAsideCommand } from "./set-aside/command.ts";
 import { transactionsCommand } from "./transactions/command.ts";
 
 const PARTITIONS_MAX = 100_000;
@@ -134,6 +135,7 @@ export const adminCommands = (): Command[] => [
   configsCommand(),
   groupsCommand(),
   transactionsCommand(),
+  setAsideCommand(),
   reassignCommand(),
   usersCommand(),
   aclsCommand(),

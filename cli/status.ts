@@ -101,8 +101,15 @@ function report(
   }
   lines.push(...waitLines(answer, data), ...tieringLines(answer.tiering, { data }));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
+  lines.push(...setAsideLines(answer.brokers));
   lines.push(...damageLines(damaged, { data, isDataNamed: true }));
   return `${lines.map(printable).join("\n")}\n`;
+}
+
+function setAsideLines(brokers: readonly BrokerStatus[]): string[] {
+  const ids = brokers.flatMap(({ id, setAside }) => (setAside === undefined ? [] : [id]));
+  if (ids.length === 0) return [];
+  return ["", `possibly committed records are set aside on broker ${ids.join(", ")}; see \`tidemark set-aside list\``];
 }
 
 /** Of what it has, or is on its way to. */

@@ -10,6 +10,7 @@ import type {
   TopicRow,
 } from "#contract/rows.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
+import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { BackupStatuses } from "./backup/backup-status.ts";
 import { waitOf } from "./machine/offline-partitions.ts";
 import { allPartitions, brokerRowOf, hasLeader, type State } from "./machine/state.ts";
@@ -72,6 +73,8 @@ export interface RegisteredBroker extends BrokerRow {
   readonly sessionAgeMs: number | null;
   readonly isDraining: boolean;
   readonly node?: string;
+  /** Absent: the broker has no set-aside records. */
+  readonly setAside?: SetAsideSummary;
   /** The broker has no key of one of its OAuth issuers. */
   readonly lacksOauthKeys?: true;
 }
@@ -99,6 +102,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     sessionAgeMs: at.silenceMs(record.id),
     isDraining: record.isDraining,
     ...(record.node === undefined ? {} : { node: record.node }),
+    ...(record.setAside === undefined ? {} : { setAside: record.setAside }),
     ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
   }));
   return {

@@ -20,6 +20,7 @@ import { alterUserScramCredentials } from "../wire/apis/51-alter-user-scram-cred
 import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
 import { skipStoreCheck } from "../wire/apis/32004-skip-store-check.ts";
 import { ALTER_OPERATIONS, type AlterBackupRequest, alterBackup } from "../wire/apis/32007-alter-backup.ts";
+import { releaseSetAside } from "../wire/apis/32012-release-set-aside.ts";
 import type { Draft, Infer, Shape } from "../wire/schema.ts";
 import { rowOf } from "../security/acl-wire.ts";
 
@@ -135,6 +136,9 @@ const table: ReadonlyMap<number, Changes> = new Map([
   of(skipStoreCheck, ({ topic, validateOnly }, { partitions, errorCode }) =>
     validateOnly ? [] : [{ what: `object store check skipped for ${topic} [${partitions.join(",")}]`, errorCode }],
   ),
+  of(releaseSetAside, ({ topic, id }, { errorCode }) => [
+    { what: `set-aside records ${id} of ${topic} released`, errorCode },
+  ]),
   of(alterBackup, (request, { point, errorCode }) => {
     const where = point ? ` (restore point ${point.pointId} of cluster ${point.clusterId})` : "";
     return request.validateOnly ? [] : [{ what: backupChangeText(request) + where, errorCode }];

@@ -13,6 +13,7 @@ import type { EffectiveConfig } from "./effective-config.ts";
 import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
 import type { AskBroker } from "../wire/question.ts";
 import type { Replicas } from "../replication/hosted-replica.ts";
+import type { SetAsideRecords } from "../set-aside/set-aside-records.ts";
 
 /** What a broker's context is made of: the broker hands it in when it starts. */
 export interface BrokerParts {
@@ -30,6 +31,7 @@ export interface BrokerParts {
   readonly stateMemory: StateMemory;
   /** Null or omitted without an object store and a restore source. */
   readonly backup?: BackupService | null;
+  readonly setAside?: SetAsideRecords | undefined;
   /** Other brokers, and this one, as a client of theirs. */
   readonly ask: AskBroker;
   /** What clients may do; null or left out: everything. */

@@ -33,6 +33,7 @@ import { FetchSessions } from "../fetch-sessions/fetch-sessions.ts";
 import { MetadataLimit } from "./metadata-limit.ts";
 import { ProducerIds } from "./producer-ids.ts";
 import type { Replicas } from "../replication/hosted-replica.ts";
+import type { SetAsideRecords } from "../set-aside/set-aside-records.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -48,6 +49,7 @@ export class BrokerContext {
   readonly ask: AskBroker;
   /** Null without an object store and a restore source. */
   readonly backup: BackupService | null;
+  readonly setAside: SetAsideRecords | null;
   /** What clients may do; null: everything. */
   readonly access: AccessControl | null;
   /** Clients log in here: then the cluster itself keeps its first user. */
@@ -84,6 +86,7 @@ export class BrokerContext {
     this.controller = new MetadataLimit(parts.controller, parts.image, parts.stateMemory.pools.metadata);
     this.ask = parts.ask;
     this.backup = parts.backup ?? null;
+    this.setAside = parts.setAside ?? null;
     this.access = parts.access ?? null;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
     this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas, parts.stateMemory.pools.quota_usage);

@@ -37,6 +37,7 @@ import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";
 import { type DiskShortage, isSameVersion, type MetadataVersion } from "#contract/rows.ts";
 import { EVENTS_FEATURE, NO_FEATURES, PIECES_FEATURE, TIERING_FEATURE } from "#contract/features.ts";
 import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
+import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
 import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-image.ts";
@@ -63,6 +64,7 @@ export interface ControlHandlers {
   /** The shortage of space on the broker's disk; null if it has enough space. */
   diskShortage(): DiskShortage | null;
   lacksOauthKeys(): boolean;
+  setAside?(): SetAsideSummary | null;
   /** For the registration and every heartbeat. Null or absent: the broker has no object store. */
   objectStore?(): BrokerStore | null;
   /** After every change of the image, in the same turn. */
@@ -489,12 +491,14 @@ export class ControlSession {
 
   #sendHeartbeat(): void {
     const diskShortage = this.#handlers.diskShortage();
+    const setAside = this.#handlers.setAside?.() ?? null;
     const objectStore = this.#handlers.objectStore?.() ?? null;
     this.send({
       type: "heartbeat",
       brokerEpoch: this.#brokerEpoch,
       applied: this.#image.version,
       ...(diskShortage === null ? {} : { diskShortage }),
+      ...(setAside === null ? {} : { setAside }),
       ...(this.#handlers.lacksOauthKeys() ? { lacksOauthKeys: true } : {}),
       ...(objectStore === null ? {} : { objectStore }),
     });

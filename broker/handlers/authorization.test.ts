@@ -29,6 +29,9 @@ import { deleteGroups } from "../wire/apis/42-delete-groups.ts";
 import { describeDamage } from "../wire/apis/32000-describe-damage.ts";
 import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
 import { skipStoreCheck } from "../wire/apis/32004-skip-store-check.ts";
+import { listSetAside } from "../wire/apis/32010-list-set-aside.ts";
+import { readSetAside } from "../wire/apis/32011-read-set-aside.ts";
+import { releaseSetAside } from "../wire/apis/32012-release-set-aside.ts";
 import { electLeaders } from "../wire/apis/43-elect-leaders.ts";
 import { listPartitionReassignments } from "../wire/apis/46-list-partition-reassignments.ts";
 import { describeUserScramCredentials } from "../wire/apis/50-describe-user-scram-credentials.ts";
@@ -236,6 +239,38 @@ test("what is asked of the cluster takes rights to the cluster", async () => {
     includeFencedBrokers: false,
   });
   expect([cluster.errorCode, cluster.clusterAuthorizedOperations]).toEqual([0, 0]);
+});
+
+test("set-aside records require Describe, Read and Delete on their topic", async () => {
+  const range = {
+    partition: 0,
+    from: 0,
+    to: 1,
+    epochBefore: -1,
+    lastEpoch: 0,
+    sizeBytes: 70,
+    atMs: 1,
+    reason: "removed",
+  };
+  const setAside = {
+    copies: [1, 2, 9].map((id) => ({ ...range, id: String(id), topicId: idOf(id) })),
+    expiresAtMs: () => null,
+    read: async () => ({ records: new Uint8Array(), next: null }),
+    release: async () => undefined,
+  };
+  Object.assign(broker.context, { setAside });
+  expect((await client.request(listSetAside, 0, { topic: null })).copies).toMatchObject([{ topic: "open" }]);
+  const read = async (topic: string, id: string) =>
+    (await client.request(readSetAside, 0, { topic, id, cursor: null })).errorCode;
+  const release = async () => (await client.request(releaseSetAside, 0, { topic: "open", id: "1" })).errorCode;
+  expect([await read("open", "1"), await read("open", "2"), await read(SECRET, "2"), await release()]).toEqual([
+    0,
+    91,
+    TOPIC_DENIED,
+    TOPIC_DENIED,
+  ]);
+  allow("ALL", "TOPIC", "*");
+  expect([await release(), await read(idOf(9), "9")]).toEqual([0, CLUSTER_DENIED]);
 });
 
 test("users are altered by who may alter the cluster, and others learn nothing", async () => {

@@ -74,6 +74,9 @@ import { skipStoreCheckHandler } from "./cluster/32004-skip-store-check.ts";
 import { backupRoundHandler } from "./cluster/32005-backup-round.ts";
 import { describeBackupHandler } from "./cluster/32006-describe-backup.ts";
 import { alterBackupHandler } from "./cluster/32007-alter-backup.ts";
+import { listSetAsideHandler } from "./cluster/32010-list-set-aside.ts";
+import { readSetAsideHandler } from "./cluster/32011-read-set-aside.ts";
+import { releaseSetAsideHandler } from "./cluster/32012-release-set-aside.ts";
 import type { Handler } from "./handler.ts";
 
 const withoutVersions: readonly Handler[] = [
@@ -151,6 +154,9 @@ const withoutVersions: readonly Handler[] = [
   skipStoreCheckHandler,
   describeBackupHandler,
   alterBackupHandler,
+  listSetAsideHandler,
+  readSetAsideHandler,
+  releaseSetAsideHandler,
 ];
 
 /** The handlers of all API keys. ApiVersions lists them. */

@@ -4,6 +4,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, NO_EPOCH, NO_OFFSET, type Offset, type TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
+import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
 import { isLate, type RecordKeeper } from "../replication/follower/possibly-committed.ts";
@@ -13,6 +14,7 @@ import { folderOf } from "../storage/directory/data-folder.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import { copyLogEnd, forEachSegment, segmentsIn } from "./copy-files.ts";
 import { type CopyName, directoryOf, parseDirectory, temporaryOf } from "./copy-name.ts";
+import { type Cursor, type Page, readPage } from "./copy-reader.ts";
 
 const EXPIRY_CHECK_MS = 10_000;
 /** Each copy holds a few MiB of memory while it is written. */
@@ -32,8 +34,8 @@ interface SetAsideHost {
   readonly cluster: Omit<ClusterView, "broker">;
   /** Null while the metadata does not have the topic. */
   retentionOf(topicId: TopicId): Pick<LogConfig, "deletesOld" | "retentionMs"> | null;
-  /** A copy was added or deleted. */
-  onChange(): void;
+  /** The controller must learn of it before a removal is confirmed, or a scale-down could delete this disk. */
+  onFirstCopy(): void;
   onBug(error: unknown): void;
 }
 
@@ -49,7 +51,8 @@ export class SetAsideRecords implements RecordKeeper {
   /** The copies of deleted topics, until their deletion succeeds. */
   readonly #obsolete = new WeakSet<Copy>();
   readonly #writers = new Semaphore(COPIES_AT_ONCE);
-  readonly #deletions = new Semaphore(1);
+  /** Serializes reads and deletions. */
+  readonly #turns = new Semaphore(1);
   #timer: Timer | null = null;
   #isStopped = false;
 
@@ -68,11 +71,25 @@ export class SetAsideRecords implements RecordKeeper {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
-    await this.#deletions.pass(async () => undefined);
+    await this.#turns.pass(async () => undefined);
   }
 
   get copies(): Copy[] {
     return [...this.#copies.values()];
+  }
+
+  /** Null without copies. */
+  get summary(): SetAsideSummary | null {
+    if (this.#copies.size === 0) return null;
+    return { copies: this.#copies.size, sizeBytes: this.copies.reduce((sum, copy) => sum + copy.sizeBytes, 0) };
+  }
+
+  /** Null for an invalid cursor, or if the copy was deleted meanwhile. @throws TidemarkError for a disk error */
+  read(copy: Copy, cursor: Cursor | null): Promise<Page | null> {
+    const directory = directoryOf(copy);
+    return this.#turns.pass(async () =>
+      this.#copies.has(directory) ? await readPage(this.#host.disk, directory, cursor) : null,
+    );
   }
 
   /** Unix time; null if the copy stays until it is released. Retention counts from the time of the copy. */
@@ -162,7 +179,7 @@ export class SetAsideRecords implements RecordKeeper {
 
   #delete(copy: Copy, why: string): Promise<void> {
     const { disk, logger } = this.#host;
-    return this.#deletions.pass(async () => {
+    return this.#turns.pass(async () => {
       if (!this.#copies.has(directoryOf(copy))) return;
       // A crash must not leave a part of a copy. An administrator may have deleted the directory.
       if ((await disk.list("")).includes(directoryOf(copy))) await disk.rename(directoryOf(copy), temporaryOf(copy));
@@ -170,14 +187,12 @@ export class SetAsideRecords implements RecordKeeper {
       await disk.remove(temporaryOf(copy));
       this.#copies.delete(directoryOf(copy));
       logger.info("deleted set-aside records", { ...this.#fieldsOf(copy), why });
-      this.#host.onChange();
     });
   }
 
   async #announce(name: CopyName): Promise<void> {
     const copy = await this.#add(name);
     this.#host.logger.warn("set aside possibly committed records; see `tidemark set-aside list`", this.#fieldsOf(copy));
-    this.#host.onChange();
   }
 
   async #add(name: CopyName): Promise<Copy> {
@@ -186,6 +201,7 @@ export class SetAsideRecords implements RecordKeeper {
     await this.#orWarn(name, () => forEachSegment(this.#host.disk, directory, (file) => (sizeBytes += file.sizeBytes)));
     const copy = { ...name, id: crc32c(Buffer.from(directory)).toString(16).padStart(8, "0"), sizeBytes };
     this.#copies.set(directory, copy);
+    if (this.#copies.size === 1) this.#host.onFirstCopy();
     this.#scheduleExpiry();
     return copy;
   }

@@ -219,6 +219,23 @@ const damage = [
     }).map(([legend, metric]) => ({ query: `sum(increase(${metric}${c}[$__rate_interval]))`, legend })),
   }),
   graph({
+    title: "Set-aside records",
+    description: "Possibly committed records that a topic has lost. Runbook: tidemark-records-set-aside.",
+    unit: "bytes",
+    lines: [{ query: `sum by (pod) (tidemark_set_aside_bytes${c})`, legend: "{{pod}}" }],
+  }),
+  graph({
+    title: "Set-aside copies",
+    description: "A replica that fails to set its records aside stays out of sync.",
+    lines: [
+      { query: `sum by (pod) (tidemark_set_aside_copies${c})`, legend: "{{pod}}" },
+      {
+        query: `sum by (pod) (increase(tidemark_set_aside_failures_total${c}[$__rate_interval]))`,
+        legend: "{{pod}} failed",
+      },
+    ],
+  }),
+  graph({
     title: "Repair traffic",
     description: "Records fetched from other replicas.",
     unit: "Bps",

@@ -30,6 +30,7 @@ import { TopicTraffic } from "../../broker/replication/topic-traffic.ts";
 import { AccessControl } from "../../broker/security/access-control.ts";
 import { addOauthMetrics } from "../../broker/security/oauth/token-issuers.ts";
 import { ServerMetrics } from "../../broker/server/server-metrics.ts";
+import { addSetAsideMetrics } from "../../broker/set-aside/set-aside-metrics.ts";
 import { addBackupMetrics, BackupFigures } from "../../broker/backup/backup-metrics.ts";
 import { MeasuredStore } from "../../broker/tiering/measured-store.ts";
 import { addTieringMetrics } from "../../broker/tiering/tiering-metrics.ts";
@@ -68,6 +69,7 @@ function brokerMetrics(): Metrics {
   addReplicaMetrics(metrics, { replicas: () => [replica], traffics: () => [["orders", new TopicTraffic()]] });
   const repair = { repairedRanges: 0, repairedBytes: 0, failedAttempts: 0, skippedRanges: 0 };
   addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0, logConflictCount: 0 }, repair);
+  addSetAsideMetrics(metrics, { summary: null, failureCount: 0 });
   addSyncMetrics(metrics, () => 0);
   addScrubMetrics(metrics, { figures: { bytesRead: 0, verifiedAtMs: 0 }, nowMs: () => 0 });
   addStableOffsetMetrics(metrics, { replicas: () => [], nowMs: () => 0 });

@@ -54,6 +54,20 @@ export const cases: readonly Case[] = [
     labels: managed,
   },
   {
+    alert: "TidemarkRecordsSetAside",
+    series: { [`tidemark_set_aside_copies{${broker}}`]: "0x4 1x5 0x10" },
+    firesAtMinute: 6,
+    clearAtMinute: 15,
+    labels: { ...cluster, pod: "log-broker-0" },
+  },
+  {
+    alert: "TidemarkRecordsSetAside",
+    series: { [`tidemark_set_aside_failures_total{${broker}}`]: "0x4 9x20" },
+    firesAtMinute: 6,
+    clearAtMinute: 15,
+    labels: { ...cluster, pod: "log-broker-0" },
+  },
+  {
     alert: "TidemarkNoIntactCopy",
     series: { [`tidemark_controller_partitions_without_intact_copy{${controller}}`]: "1x5 0x10" },
     waitsAtMinute: 0,

@@ -6,6 +6,7 @@ import type { RestoreStatus } from "#contract/restore.ts";
 import type { AdminRequest, AdminResponse, Reassignment } from "#contract/control.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
+import type { SetAsideSummary } from "#contract/set-aside.ts";
 import { requestJson } from "./json-request.ts";
 
 /** What the controller answers to GET /v1/standing, as far as it is used here. */
@@ -38,6 +39,7 @@ export interface BrokerStatus {
   readonly node?: string;
   /** Absent: the broker's disk has enough space. */
   readonly diskShortage?: string;
+  readonly setAside?: SetAsideSummary;
 }
 
 export interface PartitionStatus extends PartitionRow {

@@ -51,6 +51,7 @@ export const CAUSES: Readonly<Record<EventCause, CauseWording>> = {
   "log-conflict": warning("repair", (who) => `the log on ${who} conflicted with the leader's log`),
   "damage-found": warning("repair", (who) => `${who} found damaged records`),
   "damage-cleared": info("repair", (who) => `the damage on ${who} was repaired or skipped`),
+  "records-set-aside": warning("broker", (who) => `${who} set aside possibly committed records`),
   "damage-skipped": warning("repair", () => "an administrator skipped damaged records"),
   "damaged-leader": warning("repair", (who) => `the leader's replica on ${who} was damaged`),
   "replica-failed": warning("repair", (who) => `a write failed or a partition directory disappeared on ${who}`),

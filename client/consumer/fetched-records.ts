@@ -113,7 +113,7 @@ export function isVisible(batch: Uint8Array, aborted: AbortedTransactions, place
  */
 export function* chunksOf(
   topic: string,
-  fetched: FetchedPartition,
+  fetched: Pick<FetchedPartition, "partition" | "batches" | "aborted">,
   { next, end }: { readonly next: bigint; readonly end: bigint | null },
 ): Generator<Chunk> {
   const place = { topic, partition: fetched.partition };

@@ -31,6 +31,7 @@ export type EventCause =
   | "log-comparison"
   | "log-comparison-timeout"
   | "log-conflict"
+  | "records-set-aside"
   | "damage-found"
   | "damage-cleared"
   | "damage-skipped"

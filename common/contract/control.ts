@@ -22,6 +22,7 @@ import type { ManagedUser } from "./managed-user.ts";
 import type { QuotaChange } from "./quotas.ts";
 import type { BrokerStore, TieringReport } from "./tiering.ts";
 import type { VerifierChange } from "./users.ts";
+import type { SetAsideSummary } from "./set-aside.ts";
 
 /** Grows when a message changes its meaning. Processes refuse each other when their versions differ. */
 export const CONTRACT_VERSION = 1;
@@ -114,6 +115,8 @@ export interface Heartbeat {
   readonly applied: MetadataVersion | null;
   /** Absent: the broker's disk has enough space. */
   readonly diskShortage?: DiskShortage;
+  /** Absent: the broker has no set-aside records. */
+  readonly setAside?: SetAsideSummary;
   /** The broker has no key of one of its OAuth issuers. Absent: false. */
   readonly lacksOauthKeys?: boolean;
   /** Absent: the broker has no object store. */

@@ -25,6 +25,7 @@ import { decideQuotasAlterRequested } from "./decide/quotas-alter-requested.ts";
 import { decideRacksSetRequested } from "./decide/racks-set-requested.ts";
 import { decideReassignmentRequested } from "./decide/reassignment-requested.ts";
 import { decideReplicaRemoved } from "./decide/replica-removed.ts";
+import { decideSetAsideReported } from "./decide/set-aside-reported.ts";
 import { decideReplicationFactorRequested } from "./decide/replication-factor-requested.ts";
 import { decideRetentionResumeRequested } from "./decide/retention-resume-requested.ts";
 import { decideShutdownPrepared } from "./decide/shutdown-prepared.ts";
@@ -69,6 +70,8 @@ function decideEvent(state: State, event: Event): Decision {
       return decideLogEndsReported(state, event);
     case "handOverAnswered":
       return decideHandOverAnswered(state, event);
+    case "setAsideReported":
+      return decideSetAsideReported(state, event);
     case "diskShortageReported":
       return decideDiskShortageReported(state, event);
     case "damageReported":

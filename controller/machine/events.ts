@@ -8,6 +8,7 @@ import type { DiskShortage } from "#contract/rows.ts";
 import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
 import type { CopiedHistory } from "./backup/restore-end.ts";
 import type { WaitReason } from "#contract/election-wait.ts";
+import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Move } from "./decision.ts";
 
 type Admin<Kind extends AdminRequest["kind"]> = Extract<AdminRequest, { kind: Kind }>;
@@ -67,6 +68,12 @@ export type Event =
       readonly leaderEpoch: LeaderEpoch;
       readonly target: BrokerId;
       readonly cause: HandOverCause;
+    }
+  | {
+      readonly kind: "setAsideReported";
+      readonly broker: BrokerId;
+      readonly epoch: BrokerEpoch;
+      readonly summary: SetAsideSummary | undefined;
     }
   /** Null: the broker has enough space. */
   | {

@@ -35,6 +35,7 @@ import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import { NO_QUOTAS, type QuotaRow, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import type { RestoreRow } from "#contract/restore.ts";
 import { NO_SECURITY, type Security, type SecurityRows, securityRowsOf, withSecurityRows } from "#contract/security.ts";
+import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { History } from "./history.ts";
 import { type Holdings, HoldingsDraft } from "./holdings.ts";
 
@@ -51,6 +52,8 @@ export interface BrokerRecord extends BrokerRow {
   readonly isDraining: boolean;
   /** The machine that it runs on. Known only where the Cluster has `brokersPerNode`. */
   readonly node?: string;
+  /** Absent: the broker has no set-aside records. */
+  readonly setAside?: SetAsideSummary;
   /** See `Registration`. */
   readonly heapLimitBytes?: number;
 }

@@ -16,6 +16,7 @@ import {
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
+import { isSameSummary, type SetAsideSummary } from "#contract/set-aside.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { BackupReports } from "../backup/backup-reports.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
@@ -184,6 +185,7 @@ export class BrokerSessions {
           return session.break("the broker sent a message with another broker epoch");
         session.lacksOauthKeys = message.lacksOauthKeys === true;
         if (message.objectStore !== undefined) this.#onStore(holder, message.objectStore);
+        this.#onSetAside(holder, message.setAside);
         return this.#onSpace(holder, message.diskShortage ?? null);
       case "isrProposal":
         return this.#onProposal(session, holder, message);
@@ -241,6 +243,13 @@ export class BrokerSessions {
     const { queue } = this.#options;
     if ((queue.state.brokers.get(broker)?.diskShortage ?? null) === shortage) return;
     queue.submit({ kind: "diskShortageReported", broker, epoch, shortage });
+  }
+
+  #onSetAside({ broker, epoch }: SessionHolder, reported: SetAsideSummary | undefined): void {
+    const { queue } = this.#options;
+    if (isSameSummary(queue.state.brokers.get(broker)?.setAside, reported)) return;
+    const summary = reported && { copies: reported.copies, sizeBytes: reported.sizeBytes };
+    queue.submit({ kind: "setAsideReported", broker, epoch, summary });
   }
 
   #onStore({ broker, epoch }: SessionHolder, store: BrokerStore): void {

@@ -38,6 +38,7 @@ import {
   verifiers,
 } from "#contract/row-shapes.ts";
 import { scramMechanismNames } from "#contract/users.ts";
+import { setAsideSummary } from "#contract/set-aside.ts";
 
 /** Kafka's requests carry 32-bit numbers, and wrong ones are answered with Kafka's error: they must get that far. */
 const int32 = whole(-(2 ** 31));
@@ -185,6 +186,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     brokerEpoch: whole(-1),
     applied: nullable(metadataVersion),
     diskShortage: optional(diskShortage),
+    setAside: optional(setAsideSummary),
     lacksOauthKeys: optional(flag),
     objectStore: optional(brokerStore),
   }),

@@ -38,6 +38,10 @@ export function commonCause(state: State, event: Event): Cause | null {
       return because("broker-removed", event.request.broker);
     case "diskShortageReported":
       return because(event.shortage === null ? "disk-freed" : DISK_CAUSES[event.shortage], event.broker);
+    case "setAsideReported": {
+      const isMore = (event.summary?.copies ?? 0) > (state.brokers.get(event.broker)?.setAside?.copies ?? 0);
+      return isMore ? because("records-set-aside", event.broker) : null;
+    }
     case "drainRequested":
       return because(event.request.isDraining ? "drain" : "drain-cancelled", event.request.broker);
     case "handOverAnswered":

@@ -264,11 +264,13 @@ export class Following {
   truncate(leaderEnd: EpochEnd, done: () => void): void {
     this.#cut(done, () => {
       const { log } = this.partition;
-      const { offset } = this.#cutFor(leaderEnd);
+      const { offset, isLoss } = this.#cutFor(leaderEnd);
       // This truncation empties a compacted log, although the next comparison could find an earlier divergence.
       const isAll =
         offset < log.compaction.supersededEnd && log.endOffsetFor(leaderEnd.epoch).epoch !== leaderEnd.epoch;
-      return this.#discard(isAll ? FIRST_OFFSET : offset, () => truncateBothTiers(this.partition, offset));
+      return this.#discard({ offset: isAll ? FIRST_OFFSET : offset, isLoss }, () =>
+        truncateBothTiers(this.partition, offset),
+      );
     });
   }
 
@@ -280,11 +282,12 @@ export class Following {
 
   /** The two logs have no record in common: empties this one, to go on at `logStart`, then calls `done`. */
   restart(logStart: Offset, done: () => void): void {
-    this.#cut(done, () => this.#discard(logStart, () => this.partition.start.resetLog(logStart)));
+    const cut = { offset: logStart, isLoss: logStart < this.partition.highWatermark };
+    this.#cut(done, () => this.#discard(cut, () => this.partition.start.resetLog(logStart)));
   }
 
   /** Runs `remove`, which deletes the records from `from` on, after the possibly committed ones are set aside. */
-  async #discard(from: Offset, remove: () => Promise<void>): Promise<"postponed" | undefined> {
+  async #discard({ offset: from, isLoss }: Cut, remove: () => Promise<void>): Promise<"postponed" | undefined> {
     const { topic, partition, log, highWatermark, row } = this.partition;
     const { logger, keeper } = this.#ports;
     const fields = { topic, partition, leaderEpoch: this.epoch, from, to: log.logEnd, highWatermark };
@@ -292,7 +295,7 @@ export class Following {
       const isWanted = (): boolean => this.#state === "cutting";
       if ((await keeper?.keep(this.partition, { from, isWanted })) === false || !isWanted()) return "postponed";
       logger.warn("truncating possibly committed records: the log diverges from the leader's log", fields);
-    } else if (from < highWatermark) {
+    } else if (isLoss) {
       logger.warn("truncating records below the high watermark: the log diverges from the leader's log", fields);
     } else if (from < log.logEnd) {
       logger.info("truncating uncommitted records: the log diverges from the leader's log", fields);

@@ -1,9 +1,11 @@
 import type { Offset } from "#base/ids.ts";
 import type { LogStore, StoredName, StoredPartition } from "../log-store.ts";
+import type { RecordKeeper } from "../follower/possibly-committed.ts";
 import { MemoryLog } from "./memory-log.ts";
 
 /** A data folder that outlives the processes that use it. */
 export interface TestStore extends LogStore {
+  readonly keeper?: RecordKeeper;
   /** The process died; with `logEnd`, what lies above it is lost, too. */
   crash(options: { logEnd?: number }): void;
   readonly removed: readonly string[];

@@ -255,6 +255,7 @@ export class TestCluster {
         cluster,
         controller: { send: (message) => this.#onSaid(id, message), hasFeature: () => !this.isControllerOlder },
         logs: this.stores.get(id) as TestStore,
+        keeper: this.stores.get(id)?.keeper,
         clusterId: () => "test",
         brokerEpoch: () => this.broker(id).epoch,
         logConfig: () => this.config,

@@ -125,6 +125,9 @@ export class MemoryDisk implements Disk {
       const folder = this.#folders.get(from)!;
       this.#folders.delete(from);
       this.#folders.set(to, folder);
+      // A directory keeps its synced entries under its new name.
+      const synced = this.#syncedFolders.get(from) ?? this.#pendingFolders.get(from);
+      if (synced !== undefined) this.#pendingFolders.set(to, new Map(synced));
       return;
     }
     const source = this.#locate(from);

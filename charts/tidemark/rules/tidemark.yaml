@@ -42,6 +42,17 @@ groups:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: acknowledged records may be lost'
           description: 'A replica that may lack acknowledged records became leader.'
           runbook_url: RUNBOOKS/tidemark-unclean-election.md
+      - alert: TidemarkRecordsSetAside
+        expr: |-
+          max by (namespace, tidemark_cluster, pod) (tidemark_set_aside_copies) > 0
+          or max by (namespace, tidemark_cluster, pod) (increase(tidemark_set_aside_failures_total[5m])) > 0
+        for: 0s
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.pod }}: has possibly committed records that a topic has lost'
+          description: 'Export the records before the retention of their topic deletes them, and then release them.'
+          runbook_url: RUNBOOKS/tidemark-records-set-aside.md
       - alert: TidemarkNoIntactCopy
         expr: |-
           max by (tidemark_namespace, tidemark_cluster) (tidemark_controller_partitions_without_intact_copy) > 0

@@ -92,6 +92,7 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
     mountId: registration.mountId,
     isDraining: known?.isDraining ?? false,
     ...(known?.node === undefined ? {} : { node: known.node }),
+    ...(known?.setAside === undefined ? {} : { setAside: known.setAside }),
     ...(registration.abilities === undefined ? {} : { abilities: registration.abilities }),
     ...(registration.heapLimitBytes === undefined ? {} : { heapLimitBytes: registration.heapLimitBytes }),
     ...(registration.objectStore === undefined ? {} : { objectStore: recordedStore(registration.objectStore) }),

@@ -269,6 +269,25 @@ describe("scaling", () => {
     expect(world.kubernetes.all("PersistentVolumeClaim")).toHaveLength(3);
   });
 
+  test("down waits until set-aside records are released, which one Event reports", async () => {
+    const world = new World();
+    await world.start();
+    const staying = [brokerWith(0), brokerWith(1)];
+    world.control.set({
+      brokers: [...staying, brokerWith(2, { isDraining: true, setAside: { copies: 1, sizeBytes: 70 } })],
+    });
+    world.edit({ replicas: 2 });
+    await world.pass(5000);
+    expect(world.condition("Progressing")).toMatchObject({ status: "False", reason: "ScaleDownRefused" });
+    expect(statefulSet(world)["spec"]).toMatchObject({ replicas: 3 });
+    expect(world.kubernetes.events.filter(({ reason }) => reason === "RecordsSetAside")).toMatchObject([
+      { type: "Warning", message: expect.stringContaining("broker 2") },
+    ]);
+    world.control.set({ brokers: [...staying, brokerWith(2, { isDraining: true })] });
+    await world.pass(5000);
+    expect(statefulSet(world)["spec"]).toMatchObject({ replicas: 2 });
+  });
+
   test("down below a topic's replication factor is refused, and nothing is drained", async () => {
     const world = new World();
     await world.start();

@@ -30,6 +30,7 @@ import { planHold } from "./plans/hold-plan.ts";
 import type { NodeRacks } from "./observation/node-racks.ts";
 import { type CertificatesObserved, ListenerCertificates } from "./certificates/listener-certificates.ts";
 import { recoveryRefusal } from "./status/recovery-request.ts";
+import { setAsideWarning } from "./status/set-aside-warning.ts";
 import { SecretWriter } from "./certificates/secret-writer.ts";
 import { replicasOf, updateRevisionOf } from "./plans/stateful-set-plan.ts";
 
@@ -134,6 +135,7 @@ export class ReconciledCluster {
     const { actions, facts } = planCluster(observed);
     const lacksCertificate = isControlled && !hasCertificate && !isPaused(cluster) && !unread.has("Secret");
     let hasFailed = (!isControlled && !isPreceded) || lacksCertificate;
+    this.#answer(cluster, "RecordsSetAside", setAsideWarning(observed.status?.brokers ?? []));
     if (!isPaused(cluster) && control !== null) {
       await this.#recoverIfAsked(observed, control);
       this.#answer(cluster, "ReplaceRefused", facts.replace.kind === "refused" ? facts.replace.message : null);

@@ -2,6 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import { heldBy, type MoveRequest } from "../../reassignment-requests.ts";
+import { setAsideWarning } from "../status/set-aside-warning.ts";
 
 export interface ScaleInput {
   /** Brokers that there are to be. */
@@ -46,12 +47,20 @@ export function planScale(input: ScaleInput): ScalePlan {
   return planLevelling(input, { status, requests });
 }
 
+const hasData = (status: ClusterOverview, broker: number): boolean =>
+  heldBy(status, broker) > 0 || status.brokers.some(({ id, setAside }) => id === broker && setAside !== undefined);
+
+function awaitedRelease({ brokers }: ClusterOverview, wanted: number): ConditionState | null {
+  const warning = setAsideWarning(brokers.filter(({ id }) => id >= wanted));
+  return warning === null ? null : condition("False", "ScaleDownRefused", `${warning} The scale-down then continues.`);
+}
+
 function planDown(
   { wanted, brokersPerNode, present, pods }: ScaleInput,
   { status, leaving, requests }: { status: ClusterOverview; leaving: readonly BrokerId[]; requests: MoveRequest[] },
 ): ScalePlan {
   // A broker that holds data must run to be emptied, even if it has no pod now: a Cluster made anew may ask for fewer.
-  const holders = leaving.filter((broker) => heldBy(status, broker) > 0);
+  const holders = leaving.filter((broker) => hasData(status, broker));
   const from = Math.max(present ?? 0, wanted, ...holders.map((broker) => broker + 1));
   const highest = Math.max(0, ...status.partitions.factors);
   // Replicas that have a node each keep one each.
@@ -79,13 +88,13 @@ function planDown(
   // Only whole steps from the top: what a StatefulSet gives up is always its highest ordinal.
   let replicas = from;
   const isMarked = (id: number): boolean => status.brokers.every((broker) => broker.id !== id || broker.isDraining);
-  while (replicas > wanted && heldBy(status, replicas - 1) === 0 && isMarked(replicas - 1)) replicas--;
+  while (replicas > wanted && !hasData(status, replicas - 1) && isMarked(replicas - 1)) replicas--;
   // The brokers of a node leave together.
   replicas = Math.min(from, Math.ceil(replicas / brokersPerNode) * brokersPerNode);
   const gone = leaving.filter(
     (id) =>
       id >= replicas &&
-      heldBy(status, id) === 0 &&
+      !hasData(status, id) &&
       isMarked(id) &&
       !pods.has(id) &&
       (status.brokers.find((broker) => broker.id === id)?.isFenced ?? false),
@@ -103,7 +112,8 @@ function planDown(
     requests,
     emptied: gone,
     isLevelling: false,
-    conditionState: condition("True", "ScalingDown", message),
+    conditionState:
+      (busy.length === 0 ? awaitedRelease(status, wanted) : null) ?? condition("True", "ScalingDown", message),
   };
 }
 

@@ -1,0 +1,68 @@
+import { TidemarkError } from "#base/errors.ts";
+import { offsetForLeaderEpoch } from "../../broker/wire/apis/23-offset-for-leader-epoch.ts";
+import { listSetAside } from "../../broker/wire/apis/32010-list-set-aside.ts";
+import { readSetAside } from "../../broker/wire/apis/32011-read-set-aside.ts";
+import { releaseSetAside } from "../../broker/wire/apis/32012-release-set-aside.ts";
+import type { Infer } from "../../broker/wire/schema.ts";
+import { batchesIn } from "../consumer/fetched-records.ts";
+import type { Broker, KafkaClient } from "../kafka-client.ts";
+import { EARLIEST } from "../topic-metadata.ts";
+import { byTopicAndNumber, type TopicPartition } from "../topic-partition.ts";
+import type { AdminClient } from "./admin-client.ts";
+
+export type SetAsideCopy = Infer<typeof listSetAside.response>["copies"][number] & { readonly broker: Broker };
+type Page = Infer<typeof readSetAside.response>;
+
+/** The copies of one topic, or of all, on the live brokers that support the request. */
+export async function setAsideCopies(client: AdminClient, topic: string | null): Promise<SetAsideCopy[]> {
+  const attempt = async (kafka: KafkaClient): Promise<SetAsideCopy[][]> => {
+    const lists = (await kafka.metadataOnce([])).brokers.map(async (broker) => {
+      const connection = await kafka.connection(broker);
+      if (!connection.supports(listSetAside)) return [];
+      return (await connection.send(listSetAside, { topic })).copies.map((copy) => ({ ...copy, broker }));
+    });
+    return await Promise.all(lists);
+  };
+  const copies = (await client.call((kafka) => kafka.withRetries(() => attempt(kafka)))).flat();
+  return copies.sort((a, b) => byTopicAndNumber(a, b) || a.from - b.from || a.broker.nodeId - b.broker.nodeId);
+}
+
+/** The intact batches of a copy, in order. */
+export async function* batchesOfCopy(
+  client: AdminClient,
+  { topic, id, broker }: SetAsideCopy,
+): AsyncGenerator<Uint8Array> {
+  let cursor: Page["next"] = null;
+  do {
+    const page: Page = await client.call((kafka) => kafka.request(readSetAside, { topic, id, cursor }, broker));
+    yield* batchesIn(page.records);
+    cursor = page.next;
+  } while (cursor !== null);
+}
+
+export async function releaseCopy(client: AdminClient, { topic, id, broker }: SetAsideCopy): Promise<void> {
+  await client.call((kafka) => kafka.request(releaseSetAside, { topic, id }, broker));
+}
+
+/** The offset below which the partition's leader has received the records of a leader epoch; 0 if it cannot tell. */
+export async function survivingEnd(
+  client: AdminClient,
+  { topic, partition }: TopicPartition,
+  leaderEpoch: number,
+): Promise<number> {
+  const { brokers, topics } = await client.cluster([topic]);
+  if (!topics.has(topic)) return 0;
+  const leader = brokers.get(topics.get(topic)?.[partition]?.leader ?? -1);
+  if (leader === undefined) {
+    throw new TidemarkError(
+      "REFUSED",
+      `${topic}-${partition} has no leader to compare with; retry, or use --include-present`,
+    );
+  }
+  const body = { topics: [{ topic, partitions: [{ partition, leaderEpoch }] }] };
+  const end = (await client.call((kafka) => kafka.request(offsetForLeaderEpoch, body, leader))).topics[0]
+    ?.partitions[0];
+  const [logStart = 0n] = (await client.offsetsAt([{ topic, partition }], EARLIEST)).values();
+  // The leader reports its log start as the end of any epoch that precedes its records.
+  return end?.leaderEpoch === leaderEpoch && end.endOffset > logStart ? end.endOffset : 0;
+}
