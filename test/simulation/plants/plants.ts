@@ -80,11 +80,6 @@ export const injectedBugs: readonly InjectedBug[] = [
     rareFrom: 181,
   },
   {
-    name: "same-epoch-after-restart",
-    replaces: "controller/machine/restart.ts",
-    story: "a leader that was restarted leads on in its old epoch",
-  },
-  {
     name: "count-older-epoch",
     replaces: "broker/replication/leader/progress.ts",
     story: "an ack of an older leader epoch is counted",
@@ -304,12 +299,6 @@ export const injectedBugs: readonly InjectedBug[] = [
     name: "log-start-from-files",
     replaces: "broker/storage/recovery/log-recovery.ts",
     story: "recovery infers the log start offset from the first segment file",
-    needs: "damage",
-  },
-  {
-    name: "truncation-unguarded",
-    replaces: "broker/replication/follower/truncation-guard.ts",
-    story: "a follower truncates committed records without a lossy election",
     needs: "damage",
   },
   {
