@@ -114,7 +114,11 @@ export class BrokerContext {
       config: this.#config,
       shareStore: this.shareStore,
     });
-    this.transactions = composeTransactions(parts, { deadlines: this.deadlines, producerIds: this.producerIds });
+    this.transactions = composeTransactions(parts, {
+      groups: this.groups,
+      deadlines: this.deadlines,
+      producerIds: this.producerIds,
+    });
     this.shareStates = composeShareStates(parts, { deadlines: this.deadlines });
     const store = parts.shareStore ?? this.shareStore;
     this.shareSessions = composeShareSessions(parts, { deadlines: this.deadlines, store });

@@ -5,7 +5,7 @@ import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
 import type { AppendResult, VerificationGuard } from "../replication/replica-answers.ts";
 import type { TransactionEnd } from "../wire/records/end-marker.ts";
 import { buildBatch } from "../wire/records/record-batch-builder.ts";
-import { type CoordinatorReplica, whenCommitted } from "./coordinator-replica.ts";
+import { COMMIT_MS_MAX, type CoordinatorReplica, whenCommitted } from "./coordinator-replica.ts";
 
 /** Concurrent writes share a batch up to this size. */
 const BATCH_BYTES_MAX = 512 * 1024;
@@ -92,6 +92,15 @@ export class CoordinatorLog {
     this.#clock.soon(() => {
       this.#isDue = false;
       this.#flush();
+    });
+  }
+
+  /** Like `append`, but succeeds only after all in-sync replicas have also synced the records. */
+  appendSynced(records: readonly StoredRecord[], done: (errorCode: number) => void): void {
+    this.append(records, (errorCode) => {
+      if (errorCode !== 0) return done(errorCode);
+      const last = plusRecords(this.#replica.highWatermark, -1);
+      this.#replica.whenSynced(last, { timeoutMs: COMMIT_MS_MAX }, (code) => done(clientError(code)));
     });
   }
 

@@ -81,6 +81,11 @@ export abstract class CoordinatorPartition<Ports extends CoordinatorPorts = Coor
     return this.#replica()?.mayBeShort ?? false;
   }
 
+  /** See Replica.lossyElectionAgeMs. */
+  protected get lossyElectionAgeMs(): number {
+    return this.#replica()?.lossyElectionAgeMs ?? Number.POSITIVE_INFINITY;
+  }
+
   protected get hasEnded(): boolean {
     return this.#hasEnded;
   }

@@ -15,13 +15,15 @@ export type CoordinatorReplica = Pick<
   | "appendEnd"
   | "whenReleased"
   | "whenCommitted"
+  | "whenSynced"
+  | "lossyElectionAgeMs"
   | "checkLeader"
   | "read"
   | "deleteRecords"
 > & { readonly log: Pick<Replica["log"], "logStart" | "logEnd"> };
 
 /** Kafka's offsets.commit.timeout.ms. */
-const COMMIT_MS_MAX = 5000;
+export const COMMIT_MS_MAX = 5000;
 const READ_BYTES = 1024 * 1024;
 /** Followers answer in less than a millisecond. A coordinator that was replaced soon sends its clients to the next. */
 const CHECK_MS_MAX = 1000;

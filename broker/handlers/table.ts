@@ -71,6 +71,8 @@ import { skipDamagedHandler } from "./cluster/32001-skip-damaged.ts";
 import { describeClusterEventsHandler } from "./cluster/32002-describe-cluster-events.ts";
 import { describeTopicDetailsHandler } from "./cluster/32003-describe-topic-details.ts";
 import { skipStoreCheckHandler } from "./cluster/32004-skip-store-check.ts";
+import { syncTxnPartitionsHandler } from "./transactions/32020-sync-txn-partitions.ts";
+import { findTxnOutcomesHandler } from "./transactions/32021-find-txn-outcomes.ts";
 import { backupRoundHandler } from "./cluster/32005-backup-round.ts";
 import { describeBackupHandler } from "./cluster/32006-describe-backup.ts";
 import { alterBackupHandler } from "./cluster/32007-alter-backup.ts";
@@ -163,7 +165,11 @@ const withoutVersions: readonly Handler[] = [
 export const handlers: readonly Handler[] = [...withoutVersions, apiVersionsHandler(withoutVersions)];
 
 /** The handlers of requests that only brokers send. ApiVersions does not list them. */
-export const interBrokerHandlers: readonly Handler[] = [backupRoundHandler];
+export const interBrokerHandlers: readonly Handler[] = [
+  backupRoundHandler,
+  syncTxnPartitionsHandler,
+  findTxnOutcomesHandler,
+];
 
 /** The answer, in version 0, to an ApiVersions request of a version that is not served. */
 export const versionRefusal = apiVersionsRefusal;

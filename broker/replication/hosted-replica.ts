@@ -31,6 +31,8 @@ export type HostedReplica = Pick<
   | "appendEnd"
   | "whenReleased"
   | "whenCommitted"
+  | "whenSynced"
+  | "lossyElectionAgeMs"
   | "whenWritten"
   | "checkLeader"
   | "read"

@@ -54,6 +54,7 @@ export class Replica
   readonly #syncedReport: SyncedReport;
   /** The leader epoch in which this replica has loaded its restore point. */
   #loadedEpoch = NO_EPOCH;
+  #lossyElectionAtMs: number | null = null;
   #isTicking = false;
   #isClosed = false;
   #unavailable: OffsetRanges = NO_ITEMS;
@@ -67,6 +68,11 @@ export class Replica
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /** The time since this process learned of a possibly lossy election; infinite if it has learned of none. */
+  get lossyElectionAgeMs(): number {
+    return this.host.clock.monotonic() - (this.#lossyElectionAtMs ?? Number.NEGATIVE_INFINITY);
   }
 
   /** Null if the broker has no object store. */
@@ -101,6 +107,11 @@ export class Replica
     const current = this.acceptedRow;
     if (this.#isClosed || !acceptsRow({ current, next: row })) return;
     this.acceptedRow = row;
+    // A partition with one replica keeps its `lossyEpoch`, so a restart alone must not count as a new loss.
+    const isOldLoss = current === null && row.replicas.length === 1 && row.lossyEpoch !== row.leaderEpoch;
+    if (row.lossyEpoch !== undefined && row.lossyEpoch !== current?.lossyEpoch && !isOldLoss) {
+      this.#lossyElectionAtMs = this.host.clock.monotonic();
+    }
     this.completeFromEpoch = completeFromAfterRow(this.completeFromEpoch, { me: this.host.me, current, next: row });
     this.scheduleTick();
     if (current !== null && row.leader === this.host.me) countIsrChange(this.traffic, current.isr, row.isr);

@@ -13,7 +13,7 @@ const SHARE_FETCH_KEY = 78;
  * ShareAcknowledge. Sessions and transactions time out when these wait.
  */
 const SMALL_RESPONSE_KEYS: ReadonlySet<number> = new Set([
-  0, 8, 10, 11, 12, 13, 14, 17, 18, 22, 24, 25, 26, 27, 28, 36, 68, 76, 79,
+  0, 8, 10, 11, 12, 13, 14, 17, 18, 22, 24, 25, 26, 27, 28, 36, 68, 76, 79, 32_020,
 ]);
 
 /** Whether the request may start while unsent responses fill their pool. */

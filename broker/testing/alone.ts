@@ -20,7 +20,7 @@ import { produce } from "../wire/apis/00-produce.ts";
 import { fetch } from "../wire/apis/01-fetch.ts";
 import { buildBatch } from "../wire/records/record-batch-builder.ts";
 import type { BatchOptions } from "../wire/records/record-batch-writer.ts";
-import { partitionRow, TestBroker } from "./test-broker.ts";
+import { partitionRow, TestBroker, type TopicSpec } from "./test-broker.ts";
 import type { TestClient } from "./test-client.ts";
 
 const NOWHERE: Network = {
@@ -37,6 +37,7 @@ interface AloneOptions {
   readonly servesShareGroups?: boolean;
   /** It coordinates consumer groups, too, in one partition. */
   readonly hasGroups?: boolean;
+  readonly otherTopics?: readonly Pick<TopicSpec, "name" | "id" | "config">[];
   readonly shareStore?: ShareStateStore;
 }
 
@@ -58,8 +59,9 @@ export class Alone {
     return this.#manager;
   }
 
-  async start(epoch: number): Promise<void> {
-    const { partitions = 1, hasGroups = false, ...options } = this.#options;
+  /** @param lossy  the topics whose election in this epoch is reported as possibly lossy. */
+  async start(epoch: number, lossy: readonly string[] = []): Promise<void> {
+    const { partitions = 1, hasGroups = false, otherTopics = [], ...options } = this.#options;
     const clock = new FakeClock();
     const random = { next: () => 0.5, id: () => "f".repeat(32) };
     const disk = this.#disk.mount();
@@ -93,12 +95,14 @@ export class Alone {
     const alone = { replicas: [1], row: { minIsr: 1 } };
     const topics = [{ name: "t", id: 1, partitions, ...alone }];
     if (hasGroups) topics.push({ name: OFFSETS_TOPIC, id: 100, partitions: 1, ...alone });
+    for (const topic of otherTopics) topics.push({ ...topic, partitions: 1, ...alone });
     for (const topic of topics) this.broker.addTopic(topic);
     const rows = topics.flatMap((topic) =>
       Array.from({ length: topic.partitions }, (_, partition) => ({
         ...partitionRow(topic, partition),
         leaderEpoch: epoch as LeaderEpoch,
         partitionEpoch: (epoch + 100) as never,
+        ...(lossy.includes(topic.name) ? { lossyEpoch: epoch as LeaderEpoch } : {}),
       })),
     );
     this.broker.apply({ partitions: rows });

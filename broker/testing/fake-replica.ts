@@ -99,6 +99,10 @@ export class FakeReplica implements HostedReplica {
   isHeld = false;
   /** What becomes of a check whether another broker led before. */
   leaderCheck = 0;
+  lossyElectionAgeMs = Number.POSITIVE_INFINITY;
+  /** The result of every wait for a sync. */
+  syncCode = 0;
+  syncedEnd = 0;
   mayBeShort = false;
   /** What leaders know of their followers. */
   followers: { broker: BrokerId; logEnd: Offset }[] = [];
@@ -193,6 +197,11 @@ export class FakeReplica implements HostedReplica {
   whenCommitted(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
     if (this.highWatermark > lastOffset) done(0);
     else this.#waiters.add(lastOffset, options, done);
+  }
+
+  whenSynced(lastOffset: Offset, _options: { timeoutMs: number }, done: (errorCode: number) => void): void {
+    if (this.syncCode === 0) this.syncedEnd = lastOffset + 1;
+    done(this.syncCode);
   }
 
   whenWritten(_lastOffset: Offset, _options: { timeoutMs: number }, done: (errorCode: number) => void): void {

@@ -12,7 +12,7 @@ import type {
 import type { Logger } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import type { Random } from "#base/random.ts";
-import { type Able, CONSUMER_GROUPS, SHARE_GROUPS, TRANSACTIONS } from "#contract/abilities.ts";
+import { type Able, CONSUMER_GROUPS, SHARE_GROUPS, SYNCED_TRANSACTIONS, TRANSACTIONS } from "#contract/abilities.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { BrokerRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { StateMemory } from "../client-state/state-memory.ts";
@@ -75,7 +75,7 @@ interface Abilities {
 
 function able({ servesTransactions, servesConsumerGroups, servesShareGroups }: Abilities): Able {
   const abilities = [
-    ...(servesTransactions === true ? [TRANSACTIONS] : []),
+    ...(servesTransactions === true ? [TRANSACTIONS, SYNCED_TRANSACTIONS] : []),
     ...(servesConsumerGroups === true ? [CONSUMER_GROUPS] : []),
     ...(servesShareGroups === true ? [SHARE_GROUPS] : []),
   ];

@@ -2,16 +2,16 @@ import { every, type Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { partitionOfKey } from "../coordination/key-hash.ts";
 import type { CoordinatorPorts } from "../coordination/coordinator-partition.ts";
-import { type CoordinatorTopic, LedPartitions } from "../coordination/led-partitions.ts";
+import { LedPartitions } from "../coordination/led-partitions.ts";
 import { type AddPartitionsToTxnResponse, addPartitionsToTxn } from "../wire/apis/24-add-partitions-to-txn.ts";
-import type { AskBroker } from "../wire/question.ts";
 import { byTopic } from "./by-topic.ts";
+import { type HangingPorts, HangingTransactions } from "./hanging-transactions.ts";
 import { IdExchange } from "./id-exchange.ts";
 import { MarkerSender } from "./marker-sender.ts";
-import type { Leader } from "./marker-state.ts";
 import type { TakePart } from "./participation.ts";
 import type { TopicPartition } from "./partition-set.ts";
 import { TransactionPartition, type TransactionPartitionPorts } from "./transaction-partition.ts";
+import { type SyncPorts, TransactionSync } from "./transaction-sync.ts";
 
 export interface TransactionLimits {
   /** How often open transactions are checked against their timeouts. */
@@ -25,11 +25,7 @@ export interface TransactionLimits {
   readonly idRestMs: number;
 }
 
-export interface TransactionParts extends CoordinatorPorts {
-  /** `__transaction_state`. */
-  readonly topic: CoordinatorTopic;
-  readonly ask: AskBroker;
-  leaderOf(at: TopicPartition): Leader;
+export interface TransactionParts extends CoordinatorPorts, SyncPorts, HangingPorts {
   /** An unused producer id, or null if none is available at the moment. Never rejects. */
   takeProducerId(): Promise<number | null>;
   limits(): TransactionLimits;
@@ -51,6 +47,7 @@ export class TransactionCoordinator {
   timedOutCount = 0;
   readonly #parts: TransactionParts;
   readonly #markers: MarkerSender;
+  readonly #hanging: HangingTransactions;
   readonly #exchange: IdExchange;
   readonly #led: LedPartitions<TransactionPartition>;
   #timers: readonly Timer[] = [];
@@ -58,15 +55,17 @@ export class TransactionCoordinator {
   constructor(parts: TransactionParts) {
     this.#parts = parts;
     this.#markers = new MarkerSender(parts);
+    this.#hanging = new HangingTransactions(parts);
     this.#exchange = new IdExchange(parts.memory);
     this.#led = new LedPartitions(parts.topic, (term) => new TransactionPartition(this.#ports(), term));
   }
 
-  /** Starts the periodic checks for timed-out transactions and expired ids. */
+  /** Starts the periodic checks for timed-out and hanging transactions, and for expired ids. */
   start(): void {
     const { clock, limits } = this.#parts;
     const { abortIntervalMs, expiryIntervalMs } = limits();
     const abort = every(clock, abortIntervalMs, () => {
+      void this.#hanging.check();
       const part = this.#exchange.takePartToExpire();
       for (const partition of this.partitions) {
         partition.abortOverdue();
@@ -83,6 +82,7 @@ export class TransactionCoordinator {
     for (const timer of this.#timers) timer.cancel();
     this.#led.end();
     this.#markers.stop();
+    this.#hanging.stop();
   }
 
   /** The partition of a transactional id, which may still be loading, or the error code for its client. */
@@ -118,6 +118,7 @@ export class TransactionCoordinator {
       rewriteBytesMin,
       exchange: this.#exchange,
       markers: this.#markers,
+      sync: new TransactionSync(this.#parts),
       takeProducerId: () => this.#parts.takeProducerId(),
       idsMax: () => this.#parts.limits().idsMax / this.partitions.length,
       onTimedOut: () => {

@@ -19,7 +19,7 @@ export interface MarkerPorts {
   leaderOf(at: TopicPartition): Leader;
 }
 
-/** `written`: every partition has its marker. `fenced`: there is a newer coordinator or producer epoch. */
+/** `written`: every partition has its marker. `fenced`: there is a newer coordinator. */
 export type MarkerOutcome = "written" | "fenced";
 
 /**
@@ -159,6 +159,7 @@ function requestOf(markers: readonly OwedMarker[]): WriteTxnMarkersRequest["mark
     topics: byTopic(owed).map(({ name, partitions: partitionIndexes }) => ({ name, partitionIndexes })),
     coordinatorEpoch: txnMarker.coordinatorEpoch,
     transactionVersion: txnMarker.version,
+    mustSync: txnMarker.mustSync ?? false,
   }));
 }
 

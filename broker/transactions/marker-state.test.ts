@@ -68,12 +68,12 @@ describe("markers", () => {
     expect(scene.state.answered(scene.take().batches[0]!, () => code).written).toEqual([only]);
   });
 
-  test.each([47, 52])("that got %s are for somebody newer: the others are dropped", (code) => {
+  test("that a newer coordinator has fenced are dropped with the others of their transaction", () => {
     const scene = new Scene();
     const only = txnMarker(7);
     scene.state.add(only, [at(0), at(1)]);
     const [toZero, toOne] = scene.take().batches;
-    expect(scene.state.answered(toZero!, () => code)).toEqual({ written: [], fenced: [only] });
+    expect(scene.state.answered(toZero!, () => 52)).toEqual({ written: [], fenced: [only] });
     expect(scene.state.answered(toOne!, () => 0)).toEqual({ written: [], fenced: [] });
   });
 

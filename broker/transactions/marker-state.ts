@@ -7,6 +7,8 @@ import type { TopicPartition } from "./partition-set.ts";
 export interface TxnMarker extends TransactionEnd {
   /** The version of the protocol in which the transaction has ended. */
   readonly version: number;
+  /** The marker counts as written only once it is synced. */
+  readonly mustSync?: boolean;
 }
 
 /** A marker that a partition does not have yet. */
@@ -32,7 +34,7 @@ export interface MarkerBatch {
 export interface Settled {
   /** Every partition has its marker. */
   readonly written: readonly TxnMarker[];
-  /** A partition has heard from a newer coordinator or producer: it is not for this coordinator to go on. */
+  /** A partition has heard from a newer coordinator: it is not for this coordinator to go on. */
   readonly fenced: readonly TxnMarker[];
 }
 
@@ -151,8 +153,9 @@ function outcomeOf(errorCode: number | null): "written" | "fenced" | "again" {
     // The partition cannot have transactions, so it has none of this one.
     case kafkaErrors.UNSUPPORTED_FOR_MESSAGE_FORMAT:
     case kafkaErrors.UNSUPPORTED_VERSION:
-      return "written";
+    // The partition has seen a later transaction, which this coordinator has lost. It will never accept this marker.
     case kafkaErrors.INVALID_PRODUCER_EPOCH:
+      return "written";
     case kafkaErrors.TRANSACTION_COORDINATOR_FENCED:
       return "fenced";
     default:

@@ -7,6 +7,7 @@ import type { IdExchange } from "./id-exchange.ts";
 import { TransactionalIdLimit } from "./id-limit-state.ts";
 import type { MarkerSender } from "./marker-sender.ts";
 import type { TxnMarker } from "./marker-state.ts";
+import type { SearchedState } from "./outcome-state.ts";
 import { partitionsIn, type TopicPartition } from "./partition-set.ts";
 import { StoredTransactions } from "./stored-transactions.ts";
 import { idBytes, partitionsBytes } from "./transaction-memory.ts";
@@ -22,10 +23,12 @@ import {
   type TransactionEvent,
   verified,
 } from "./transaction-state.ts";
+import type { TransactionSync } from "./transaction-sync.ts";
 
 export interface TransactionPartitionPorts extends CoordinatorPorts {
   readonly exchange: IdExchange;
   readonly markers: Pick<MarkerSender, "send" | "drop" | "partitionsOf">;
+  readonly sync: TransactionSync;
   /** An unused producer id, or null if none is available at the moment. Never rejects. */
   takeProducerId(): Promise<number | null>;
   /** How many transactional ids this partition may have. */
@@ -45,6 +48,8 @@ interface Request {
   readonly waitsUntilMs: number;
   readonly waitsForMarkers: boolean;
   readonly newProducerId: number | null;
+  /** For a commit: the state of the transaction whose records have been synced. */
+  readonly synced?: Transaction;
 }
 
 interface WaitingRequest {
@@ -57,8 +62,12 @@ interface Entry {
   transaction: Transaction | null;
   /** The change that is being written. A null `next` deletes the id. */
   write: { readonly next: Transaction | null } | null;
-  /** The last write failed. Its record may be in the log nevertheless. */
+  /** The last write failed, but may be in the log; or the previous coordinator may not have synced it. */
   isInDoubt: boolean;
+  /** See IdState.mayBeOutdated. */
+  mayBeOutdated: boolean;
+  /** The discarded states may have added partitions to the producer's current transaction. */
+  mayLackPartitions: boolean;
   /** The marker of a prepared transaction, until the partitions have it and the completion is committed. */
   txnMarker: TxnMarker | null;
   /** Null while no request waits. */
@@ -98,6 +107,8 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
   readonly #idLimit = new TransactionalIdLimit(() => this.ports.idsMax());
   /** Requests that arrived before the ids were loaded. */
   readonly #early = new Set<WaitingRequest>();
+  /** The ids whose records are being synced for a commit. */
+  readonly #syncing = new Set<Entry>();
   #unreadable: ReadonlySet<string> = new Set();
 
   /**
@@ -138,6 +149,15 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     for (const { transaction } of this.#entries.values()) if (transaction !== null) yield transaction;
   }
 
+  /** A transaction that is missing from `states` does not belong to this partition, or is lost. */
+  get knowsAllIds(): boolean {
+    return this.isLoaded && this.#unreadable.size === 0 && !this.mayLackRecords;
+  }
+
+  states(): Iterable<SearchedState> {
+    return this.#entries.values();
+  }
+
   *list(): Generator<ListedTransaction> {
     for (const [transactionalId, entry] of this.#entries) {
       const listed = this.#listed(transactionalId, entry);
@@ -151,19 +171,17 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     for (const [transactionalId, entry] of this.#entries) {
       const { transaction } = entry;
       if (transaction === null || isBusy(entry) || !isOverdue(transaction, nowMs)) continue;
-      this.#handle({
-        transactionalId,
-        event: { kind: "timeOut" },
-        waitsUntilMs: Number.NEGATIVE_INFINITY,
-        waitsForMarkers: false,
-        newProducerId: null,
-        reply: ({ errorCode }) => {
-          if (errorCode !== 0) return;
-          this.ports.onTimedOut();
-          this.ports.logger.info("transaction timed out; aborting it", { transactionalId });
-        },
+      this.#abort(transactionalId, ({ errorCode }) => {
+        if (errorCode !== 0) return;
+        this.ports.onTimedOut();
+        this.ports.logger.info("transaction timed out; aborting it", { transactionalId });
       });
     }
+  }
+
+  #abort(transactionalId: string, reply: Request["reply"]): void {
+    const noWait = { waitsUntilMs: Number.NEGATIVE_INFINITY, waitsForMarkers: false };
+    this.#handle({ transactionalId, event: { kind: "timeOut" }, newProducerId: null, reply, ...noWait });
   }
 
   /** Deletes the ids that have been unused for `expirationMs`. */
@@ -218,12 +236,18 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     if (entry === undefined && event.kind === "init" && !this.#admitsId(transactionalId)) {
       return reply(refusal(kafkaErrors.THROTTLING_QUOTA_EXCEEDED));
     }
-    const state = { transaction: entry?.transaction ?? null, isChanging: entry !== undefined && isBusy(entry) };
+    const state = {
+      transaction: entry?.transaction ?? null,
+      isChanging: entry !== undefined && isBusy(entry),
+      mayBeOutdated: entry?.mayBeOutdated ?? false,
+    };
     const decision = decide(state, event, { nowMs: this.ports.clock.now(), newProducerId });
     if (decision.kind === "takesProducerId") return void this.#withProducerId(request);
     const { answer } = decision;
     if (decision.kind === "change") {
       const { next } = decision;
+      const isUnsyncedCommit = next.status === "PrepareCommit" && request.synced !== state.transaction;
+      if (isUnsyncedCommit && this.ports.sync.isRequired(next)) return void this.#syncAndCommit(request, entry!);
       const growth = partitionsBytes(next) - (entry?.partitionsBytes ?? 0);
       // Producers retry after this error, and other transactions end meanwhile.
       if (!this.ports.memory.admitsToLimit(growth)) return reply(refusal(kafkaErrors.COORDINATOR_NOT_AVAILABLE));
@@ -242,6 +266,21 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
       next: entry.transaction,
       done: (errorCode) => this.#answer(request, errorCode === 0 ? answer : refusal(errorCode)),
     });
+  }
+
+  /** Once PrepareCommit is appended, it may reach the disk at any time. The records must be there first. */
+  async #syncAndCommit(request: Request, entry: Entry): Promise<void> {
+    const { transactionalId, reply } = request;
+    if (this.#syncing.has(entry)) return reply(refusal(kafkaErrors.CONCURRENT_TRANSACTIONS));
+    const transaction = entry.transaction!;
+    this.#syncing.add(entry);
+    const result = entry.mayLackPartitions ? "lossy" : await this.ports.sync.syncRecords(transaction);
+    this.#syncing.delete(entry);
+    const retry = (): void => reply(refusal(kafkaErrors.COORDINATOR_NOT_AVAILABLE));
+    if (result === "failed" || entry.transaction !== transaction) return retry();
+    if (result === "synced") return this.#handle({ ...request, synced: transaction });
+    this.ports.logger.warn("transaction may have lost records in a lossy election; aborting it", { transactionalId });
+    this.#abort(transactionalId, ({ errorCode }) => (errorCode === 0 ? this.#handle(request) : retry()));
   }
 
   #admitsId(transactionalId: string): boolean {
@@ -289,6 +328,8 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
       transaction,
       write: null,
       isInDoubt: false,
+      mayBeOutdated: false,
+      mayLackPartitions: false,
       txnMarker: null,
       waiting: null,
       partitionsBytes: 0,
@@ -315,16 +356,20 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     if (this.log === null || this.hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
     entry.write = { next };
     this.#countPartitions(entry, next);
-    this.log.append([transactionRecord(transactionalId, next)], (errorCode) => {
+    const onWritten = (errorCode: number): void => {
       if (this.hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
       entry.write = null;
       entry.isInDoubt = errorCode !== 0;
-      if (errorCode === 0) entry.transaction = next;
+      if (errorCode === 0) apply(entry, next);
       else this.#countPartitions(entry, entry.transaction);
       if (errorCode === 0 && next !== null && isPrepared(next)) this.#sendMarkers(transactionalId, entry, next);
       done(errorCode);
       this.#settle(transactionalId, entry);
-    });
+    };
+    const records = [transactionRecord(transactionalId, next)];
+    const { sync } = this.ports;
+    if (sync.isRequired(next) || sync.isRequired(entry.transaction)) this.log.appendSynced(records, onWritten);
+    else this.log.append(records, onWritten);
     this.rewriteIfDue();
   }
 
@@ -348,7 +393,15 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
   #sendMarkers(transactionalId: string, entry: Entry, transaction: Transaction): void {
     const { producerId, producerEpoch, status, version, partitions } = transaction;
     const isCommit = status === "PrepareCommit";
-    const txnMarker: TxnMarker = { producerId, producerEpoch, isCommit, coordinatorEpoch: this.epoch, version };
+    const mustSync = this.ports.sync.isRequired(transaction);
+    const txnMarker: TxnMarker = {
+      producerId,
+      producerEpoch,
+      isCommit,
+      coordinatorEpoch: this.epoch,
+      version,
+      mustSync,
+    };
     entry.txnMarker = txnMarker;
     if (partitions.size === 0) return this.#complete(transactionalId, entry);
     this.ports.markers.send(txnMarker, partitionsIn(partitions), (outcome) => {
@@ -358,6 +411,19 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
       this.ports.deadlines.after(FENCED_MS, () => {
         if (!this.hasEnded) this.#sendMarkers(transactionalId, entry, transaction);
       });
+    });
+  }
+
+  /** Continues a prepared transaction. No marker may be written before its outcome is synced, if it has to be. */
+  #resume(transactionalId: string, entry: Entry, transaction: Transaction): void {
+    if (this.hasEnded) return;
+    if (!entry.isInDoubt) return this.#sendMarkers(transactionalId, entry, transaction);
+    this.#write(transactionalId, entry, {
+      next: transaction,
+      done: (errorCode) => {
+        if (errorCode === 0) return;
+        this.ports.deadlines.after(WRITE_RETRY_MS, () => this.#resume(transactionalId, entry, transaction));
+      },
     });
   }
 
@@ -402,10 +468,17 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     this.#unreadable = stored.unreadable;
     for (const [transactionalId, transaction] of stored.transactions) this.#add(transactionalId, transaction);
     stored.transactions.clear();
-    // The previous coordinator may have died between the end of a transaction and its last marker.
+    const lossAtMs = this.ports.clock.now() - this.lossyElectionAgeMs;
     for (const [transactionalId, entry] of [...this.#entries]) {
       const { transaction } = entry;
-      if (transaction !== null && isPrepared(transaction)) this.#sendMarkers(transactionalId, entry, transaction);
+      if (transaction === null) continue;
+      const mustSync = this.ports.sync.isRequired(transaction);
+      entry.isInDoubt = mustSync;
+      // The state that follows a synced one is synced too, so it cannot have been lost.
+      entry.mayBeOutdated = !mustSync && transaction.updateMs <= lossAtMs;
+      entry.mayLackPartitions = entry.mayBeOutdated;
+      // The previous coordinator may have died between the end of a transaction and its last marker.
+      if (isPrepared(transaction)) this.#resume(transactionalId, entry, transaction);
     }
     for (const { request, deadline } of this.#early) {
       deadline.cancel();
@@ -413,6 +486,12 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     }
     this.#early.clear();
   }
+}
+
+function apply(entry: Entry, next: Transaction | null): void {
+  if (next?.producerId !== entry.transaction?.producerId) entry.mayBeOutdated = false;
+  if (next === null || next.status === "Empty" || isPrepared(next)) entry.mayLackPartitions = false;
+  entry.transaction = next;
 }
 
 const isBusy = ({ write, txnMarker }: Entry): boolean => write !== null || txnMarker !== null;

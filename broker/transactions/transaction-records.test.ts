@@ -89,3 +89,11 @@ test("what a later version wrote is told apart", () => {
     expect(readTransactionRecord(Buffer.from(other, "hex"), null)).toEqual({ kind: "unknown" });
   }
 });
+
+test("a stored state that fences other producer ids is read and written unchanged", () => {
+  const value = Buffer.from("000100000000000000070000000003e800000000000000000005ffffffffffffffff01914e0101", "hex");
+  const record = readTransactionRecord(transactionRecord("x", null).key, value);
+  const transaction = record.kind === "transaction" ? record.transaction : null;
+  expect(transaction).toMatchObject({ producerId: 7, fencesOtherIds: true });
+  expect(transactionRecord("x", transaction).value).toEqual(value);
+});

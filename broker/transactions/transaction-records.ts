@@ -2,7 +2,7 @@ import type { StoredRecord } from "../coordination/coordinator-log.ts";
 import { compileReader, compileWriter } from "../wire/codec.ts";
 import { isMalformed } from "../wire/malformed.ts";
 import { Reader } from "../wire/reader.ts";
-import { array, type Infer, int8, int16, int32, int64, string } from "../wire/schema.ts";
+import { array, boolean, type Infer, int8, int16, int32, int64, string } from "../wire/schema.ts";
 import { Writer } from "../wire/writer.ts";
 import type { PartitionSet } from "./partition-set.ts";
 import type { Transaction, TransactionStatus } from "./transaction-state.ts";
@@ -21,6 +21,7 @@ const NONE = -1;
  * from those that Kafka gives out.
  */
 const PREVIOUS_EPOCH_TAG = 10_000;
+const FENCES_OTHER_IDS_TAG = 10_001;
 
 const keyShape = { transactionalId: string };
 
@@ -37,6 +38,7 @@ const valueShape = {
   transactionStartTimestampMs: int64,
   clientTransactionVersion: int16.since(1).tagged(2).ignorable(),
   previousProducerEpoch: int16.since(1).default(NONE).tagged(PREVIOUS_EPOCH_TAG).ignorable(),
+  fencesOtherIds: boolean.since(1).default(false).tagged(FENCES_OTHER_IDS_TAG).ignorable(),
 };
 
 type Value = Infer<typeof valueShape>;
@@ -105,6 +107,7 @@ function transactionOf(value: Value): Transaction | null {
     startMs: value.transactionStartTimestampMs,
     updateMs: value.transactionLastUpdateTimestampMs,
     version: value.clientTransactionVersion,
+    ...(value.fencesOtherIds ? { fencesOtherIds: true } : {}),
   };
 }
 
@@ -123,6 +126,7 @@ const valueOf = (transaction: Transaction): Value => ({
   transactionStartTimestampMs: transaction.startMs,
   clientTransactionVersion: transaction.version,
   previousProducerEpoch: transaction.previousEpoch,
+  fencesOtherIds: transaction.fencesOtherIds ?? false,
 });
 
 function written(write: (writer: Writer, value: unknown) => void, version: number, value: unknown): Uint8Array {

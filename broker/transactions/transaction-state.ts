@@ -44,6 +44,8 @@ export interface Transaction extends Producer {
   readonly updateMs: number;
   /** The transaction version that the producer uses. With 2, every commit or abort bumps the epoch. */
   readonly version: number;
+  /** A producer was fenced with a new producer id instead of a new epoch, so other ids get PRODUCER_FENCED. */
+  readonly fencesOtherIds?: true;
 }
 
 /** A transactional id at one moment. */
@@ -56,6 +58,8 @@ export interface IdState {
    * producer's next request already uses.
    */
   readonly isChanging: boolean;
+  /** A lossy election may have discarded later states of this producer id. */
+  readonly mayBeOutdated?: boolean;
 }
 
 export type TransactionEvent =
@@ -68,7 +72,7 @@ export type TransactionEvent =
       readonly version: number;
     }
   | { readonly kind: "end"; readonly producer: Producer; readonly isCommit: boolean; readonly version: number }
-  /** The transaction has exceeded its producer's timeout. */
+  /** The transaction has exceeded its producer's timeout, or must be aborted as if it had. */
   | { readonly kind: "timeOut" }
   /** Every partition has its marker. */
   | { readonly kind: "complete" };
@@ -140,7 +144,11 @@ const isCurrent = (transaction: Transaction, { producerId, producerEpoch }: Prod
 
 const isExhausted = ({ producerEpoch }: Producer): boolean => producerEpoch >= EPOCH_MAX;
 
-function initialized({ transaction, isChanging }: IdState, event: EventOf<"init">, given: Given): Decision {
+function initialized(
+  { transaction, isChanging, mayBeOutdated }: IdState,
+  event: EventOf<"init">,
+  given: Given,
+): Decision {
   const { expected } = event;
   const { newProducerId } = given;
   if (isChanging) return respond(CONCURRENT_TRANSACTIONS);
@@ -164,11 +172,19 @@ function initialized({ transaction, isChanging }: IdState, event: EventOf<"init"
     return changed({ ...next, previousProducerId, previousEpoch });
   }
   const previousEpoch = expected === null ? NONE : transaction.producerEpoch;
-  if (!isExhausted(transaction)) {
+  // After a loss, partitions may have higher epochs of this producer id, and open transactions that must not continue.
+  const isUnusable = mayBeOutdated === true && expected === null;
+  if (!isExhausted(transaction) && !isUnusable) {
     return changed({ ...next, producerEpoch: transaction.producerEpoch + 1, previousEpoch });
   }
   if (newProducerId === null) return TAKES_ID;
-  return changed({ ...next, producerId: newProducerId, producerEpoch: 0, previousEpoch });
+  return changed({
+    ...next,
+    producerId: newProducerId,
+    producerEpoch: 0,
+    previousEpoch,
+    ...(isUnusable ? { fencesOtherIds: true } : {}),
+  });
 }
 
 const TAKES_ID: Decision = { kind: "takesProducerId" };
@@ -198,7 +214,9 @@ const UNUSED = { producerEpoch: 0, previousProducerId: NONE, previousEpoch: NONE
 
 /** The error for a request that is not from the current producer; 0 if it is. */
 function problemOf(transaction: Transaction | null, { producerId, producerEpoch }: Producer): number {
-  if (transaction === null || transaction.producerId !== producerId) return INVALID_PRODUCER_ID_MAPPING;
+  if (transaction === null || transaction.producerId !== producerId) {
+    return transaction?.fencesOtherIds ? PRODUCER_FENCED : INVALID_PRODUCER_ID_MAPPING;
+  }
   return transaction.producerEpoch === producerEpoch ? 0 : PRODUCER_FENCED;
 }
 
@@ -299,7 +317,7 @@ function endedWithNewEpoch({ transaction, isChanging }: IdState, event: EventOf<
  * Whether the request has the producer id and epoch from before the last commit or abort, and so may be a retry. Always
  * false after an EndTxn in version 1: that does not bump the epoch, so an older epoch belongs to a fenced producer.
  */
-function isBeforeLastEnd(transaction: Transaction, { producerId, producerEpoch }: Producer): boolean {
+export function isBeforeLastEnd(transaction: Transaction, { producerId, producerEpoch }: Producer): boolean {
   if (transaction.version < 2) return false;
   if (producerId === transaction.producerId) return producerEpoch + 1 === transaction.producerEpoch;
   return (

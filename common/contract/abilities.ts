@@ -16,6 +16,9 @@ export const COMPARES_LOGS = "compares-logs";
 /** A broker syncs its log before a reassignment removes other replicas (`CopyProgress.syncedEpoch`). */
 export const SYNCS_REASSIGNMENTS = "syncs-reassignments";
 
+/** A broker serves SyncTxnPartitions and FindTxnOutcomes (docs/adr/0052). */
+export const SYNCED_TRANSACTIONS = "synced-transactions";
+
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
 export const TIERED_STORAGE = "tiered-storage";
 
@@ -31,6 +34,7 @@ export const RESTORE_SOURCE = "restore-source";
  */
 export const ABILITIES: readonly string[] = [
   TRANSACTIONS,
+  SYNCED_TRANSACTIONS,
   CONSUMER_GROUPS,
   SHARE_GROUPS,
   RECORDS_INCARNATION,

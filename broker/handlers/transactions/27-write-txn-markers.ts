@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { NO_EPOCH, type PartitionIndex } from "#base/ids.ts";
+import { NO_EPOCH, type PartitionIndex, plusRecords } from "#base/ids.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import {
   type WriteTxnMarkersRequest,
@@ -32,10 +32,12 @@ type Marker = WriteTxnMarkersRequest["markers"][number];
 interface TxnMarker {
   readonly end: TransactionEnd;
   readonly transactionVersion: number;
+  readonly mustSync: boolean;
 }
 
 /** How long in-sync replicas may take, like Kafka's `request.timeout.ms`. */
 const COMMIT_MS_MAX = 30_000;
+const SYNC_MS_MAX = 5000;
 
 const txnMarkerOf = (marker: Marker): TxnMarker => ({
   end: {
@@ -45,6 +47,7 @@ const txnMarkerOf = (marker: Marker): TxnMarker => ({
     isCommit: marker.transactionResult,
   },
   transactionVersion: marker.transactionVersion,
+  mustSync: marker.mustSync,
 });
 
 async function write(
@@ -86,13 +89,19 @@ function writeOne(
 ): Promise<number> {
   const { topic, partitionIndex } = at;
   const { promise, resolve } = Promise.withResolvers<number>();
+  const done = (errorCode: number): void => {
+    if (errorCode !== 0 || !txnMarker.mustSync) return resolve(errorCode);
+    const replica = broker.replicas.getByName(topic, partitionIndex);
+    if (replica === undefined) resolve(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    else replica.whenSynced(plusRecords(replica.highWatermark, -1), { timeoutMs: SYNC_MS_MAX }, resolve);
+  };
   if (topic === OFFSETS_TOPIC) {
-    broker.groups.endTransaction(partitionIndex, txnMarker.end, txnMarker.transactionVersion, resolve);
+    broker.groups.endTransaction(partitionIndex, txnMarker.end, txnMarker.transactionVersion, done);
     return promise;
   }
   const found = findLeader(broker, topicByName(broker, topic), { partition: partitionIndex, leaderEpoch: NO_EPOCH });
   if (found.kind === "refused") resolve(found.errorCode);
-  else append(found.replica, broker.clock, { txnMarker, done: resolve });
+  else append(found.replica, broker.clock, { txnMarker, done });
   return promise;
 }
 

@@ -17,6 +17,8 @@ const request = {
     /** Leader epoch of the partition of `__transaction_state` that has the transaction. */
     coordinatorEpoch: int32,
     transactionVersion: int8.since(2).default(0).ignorable(),
+    /** Tidemark's own tag: the leader responds only after all in-sync replicas have synced the marker. */
+    mustSync: boolean.default(false).tagged(10_000),
   }),
 };
 

@@ -7,6 +7,6 @@ export class ProducerStates extends Original {
   override checkEnd(...[end, version]: Parameters<Original["checkEnd"]>) {
     const known = [...this.describe()].find(({ producerId }) => producerId === end.producerId);
     const isRepeated = version === 2 && known?.epoch === end.producerEpoch;
-    return isRepeated ? kafkaErrors.INVALID_PRODUCER_EPOCH : super.checkEnd(end, version);
+    return isRepeated ? kafkaErrors.TRANSACTION_COORDINATOR_FENCED : super.checkEnd(end, version);
   }
 }

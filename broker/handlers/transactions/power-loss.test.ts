@@ -1,0 +1,255 @@
+import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { offset, type PartitionIndex } from "#base/ids.ts";
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import type { Network } from "#ports/network.ts";
+import { Peers } from "../../peers/peers.ts";
+import type { Replica } from "../../replication/replica.ts";
+import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
+import { Alone } from "../../testing/alone.ts";
+import type { Producer } from "../../transactions/transaction-state.ts";
+import { produce } from "../../wire/apis/00-produce.ts";
+import { offsetFetch } from "../../wire/apis/09-offset-fetch.ts";
+import { initProducerId } from "../../wire/apis/22-init-producer-id.ts";
+import { endTxn } from "../../wire/apis/26-end-txn.ts";
+import { writeTxnMarkers } from "../../wire/apis/27-write-txn-markers.ts";
+import { txnOffsetCommit } from "../../wire/apis/28-txn-offset-commit.ts";
+import { syncTxnPartitions } from "../../wire/apis/32020-sync-txn-partitions.ts";
+import { findTxnOutcomes } from "../../wire/apis/32021-find-txn-outcomes.ts";
+import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+
+const [PLAIN, SYNCED] = ["t", "synced"];
+const TOPICS = [PLAIN, SYNCED, OFFSETS_TOPIC, TRANSACTIONS_TOPIC];
+const FIRST = 0 as PartitionIndex;
+const transactionalId = "x";
+const TIMEOUT_MS = 60_000;
+const TWO_ROUNDS_MS = 25_000;
+
+let disk: MemoryDisk;
+let alone: Alone;
+let epoch: number;
+/** The API keys of the broker's requests to itself. */
+let asked: number[];
+let droppedKey: number | null;
+let beforeOutcomes: () => Promise<unknown>;
+
+beforeEach(async () => {
+  disk = new MemoryDisk();
+  const otherTopics = [
+    { name: SYNCED, id: 2, config: { "flush.messages": "1" } },
+    { name: TRANSACTIONS_TOPIC, id: 3 },
+  ];
+  alone = new Alone(disk, { servesTransactions: true, hasGroups: true, otherTopics });
+  epoch = 0;
+  await start({ lossy: [], nowMs: 0 });
+});
+
+afterEach(() => expect(alone.broker.bugs).toEqual([]));
+
+async function start({ lossy, nowMs }: { lossy: readonly string[]; nowMs: number }): Promise<void> {
+  await alone.start(++epoch, lossy);
+  [asked, droppedKey, beforeOutcomes] = [[], null, async () => {}];
+  const { broker } = alone;
+  await broker.clock.advance(Math.max(0, nowMs - broker.clock.now()));
+  const peers = new Peers({} as Network, { broker: broker.context, onBug: (error) => broker.bugs.push(error) });
+  broker.admin = async () => ({ kind: "allocateProducerIds", first: epoch * 1000, count: 1000 });
+  broker.ask = async (to, question) => {
+    asked.push(question.api.key);
+    if (question.api.key === droppedKey) return { kind: "unsent" };
+    const response = await peers.ask(to, question);
+    if (question.api.key === findTxnOutcomes.key) await beforeOutcomes();
+    return response;
+  };
+  broker.context.transactions.refresh();
+  broker.context.transactions.start();
+  await pass(100);
+}
+
+async function losePower(lossy = TOPICS): Promise<void> {
+  disk.crash({ losesPageCache: true });
+  await start({ lossy, nowMs: alone.broker.clock.now() });
+}
+
+async function pass(ms: number): Promise<void> {
+  for (let step = 0; step < 50; step++) await alone.broker.clock.advance(ms / 50);
+}
+
+async function settled<T>(response: Promise<T>): Promise<T> {
+  await pass(100);
+  return response;
+}
+
+const replica = (topic: string): Replica => alone.manager.getByName(topic, 0)!;
+const sync = (...topics: string[]): Promise<unknown> => Promise.all(topics.map((topic) => replica(topic).log.sync()));
+
+const init = (): Promise<Producer> =>
+  settled(alone.client.request(initProducerId, 5, { transactionalId, transactionTimeoutMs: TIMEOUT_MS }));
+
+async function write({ producerId, producerEpoch }: Producer, name: string, baseSequence = 0): Promise<void> {
+  const options = { producer: { id: producerId, epoch: producerEpoch, baseSequence }, isTransactional: true };
+  const records = buildBatch([{ value: "v", timestamp: alone.broker.clock.now() + 50 }], options);
+  const topicData = [{ name, partitionData: [{ index: FIRST, records }] }];
+  const body = { transactionalId, acks: -1, timeoutMs: 1000, topicData };
+  const { responses } = await settled(alone.client.request(produce, 12, body));
+  expect(responses[0]!.partitionResponses[0]!.errorCode).toBe(0);
+}
+
+/** Writes one record to each topic, and stages offset 5. */
+async function begin(producer: Producer, ...names: string[]): Promise<Producer> {
+  for (const name of names) await write(producer, name);
+  const partitions = [{ partitionIndex: FIRST, committedOffset: offset(5), committedMetadata: "" }];
+  const body = { ...producer, transactionalId, groupId: "g", memberId: "", topics: [{ name: PLAIN, partitions }] };
+  await settled(alone.client.request(txnOffsetCommit, 5, body));
+  return producer;
+}
+
+const end = (producer: Producer, { committed = true, version = 5 } = {}): Promise<Producer & { errorCode: number }> =>
+  settled(alone.client.request(endTxn, version, { ...producer, transactionalId, committed }));
+
+async function stateIn(topic: string): Promise<string> {
+  const { log, lastStableOffset } = replica(topic);
+  if (log.logEnd === 0) return "empty";
+  if (lastStableOffset < log.logEnd) return "open";
+  return (await log.abortedBetween(offset(0), log.logEnd)).length > 0 ? "aborted" : "committed";
+}
+
+async function groupOffset(): Promise<number | "unstable"> {
+  const topics = [{ name: PLAIN, partitionIndexes: [FIRST] }];
+  const body = { groupId: "g", topics, groups: [], requireStable: true };
+  const found = (await settled(alone.client.request(offsetFetch, 7, body))).topics[0]!.partitions[0]!;
+  return found.errorCode === 0 ? found.committedOffset : "unstable";
+}
+
+describe("a transaction that includes a topic with flush.messages=1", () => {
+  test.each(["before", "after"])("stays committed when the power fails %s its markers", async (when) => {
+    const producer = await begin(await init(), PLAIN, SYNCED);
+    if (when === "before") droppedKey = writeTxnMarkers.key;
+    expect((await end(producer)).errorCode).toBe(0);
+    await losePower();
+    expect([await stateIn(PLAIN), await stateIn(SYNCED), await groupOffset()]).toEqual(["committed", "committed", 5]);
+  });
+
+  test("is not prepared until its records are synced", async () => {
+    const producer = await begin(await init(), PLAIN, SYNCED);
+    const { logEnd } = replica(TRANSACTIONS_TOPIC).log;
+    droppedKey = syncTxnPartitions.key;
+    expect((await end(producer)).errorCode).toBe(kafkaErrors.COORDINATOR_NOT_AVAILABLE);
+    expect(replica(TRANSACTIONS_TOPIC).log.logEnd).toBe(logEnd);
+    droppedKey = null;
+    expect((await end(producer)).errorCode).toBe(0);
+  });
+
+  test("gets no marker before its outcome is synced, also from the next coordinator", async () => {
+    const producer = await begin(await init(), SYNCED);
+    replica(TRANSACTIONS_TOPIC).log.sync = () => new Promise(() => {});
+    void end(producer);
+    await pass(100);
+    expect(asked).not.toContain(writeTxnMarkers.key);
+    disk.crash({ losesPageCache: false });
+    await alone.start(++epoch);
+    const { log } = replica(TRANSACTIONS_TOPIC);
+    const unsynced = new Set<number>();
+    alone.broker.ask = async () => {
+      unsynced.add(log.logEnd - log.syncedEnd);
+      return { kind: "unsent" };
+    };
+    alone.broker.context.transactions.refresh();
+    await pass(100);
+    expect([...unsynced]).toEqual([0]);
+  });
+
+  test.each(["before", "after"])("is aborted if it lost records %s it added that topic", async (when) => {
+    const producer = await init();
+    await sync(TRANSACTIONS_TOPIC);
+    await write(producer, PLAIN);
+    if (when === "before") await losePower([PLAIN, TRANSACTIONS_TOPIC]);
+    await write(producer, SYNCED);
+    await sync(SYNCED);
+    if (when === "after") await losePower([PLAIN, TRANSACTIONS_TOPIC]);
+    expect((await end(producer)).errorCode).toBe(kafkaErrors.INVALID_TXN_STATE);
+    expect(await stateIn(SYNCED)).toBe("aborted");
+  });
+
+  test("can commit after a power loss if all its topics are synced", async () => {
+    const producer = await init();
+    await write(producer, SYNCED);
+    await sync(SYNCED);
+    await losePower([TRANSACTIONS_TOPIC]);
+    expect([(await end(producer)).errorCode, await stateIn(SYNCED)]).toEqual([0, "committed"]);
+  });
+});
+
+describe("any other transaction", () => {
+  test("syncs nothing", async () => {
+    expect((await end(await begin(await init(), PLAIN))).errorCode).toBe(0);
+    expect(TOPICS.map((topic) => replica(topic).log.syncedEnd)).toEqual([0, 0, 0, 0]);
+    expect(asked).not.toContain(syncTxnPartitions.key);
+  });
+
+  test("stays open while its coordinator lists it", async () => {
+    await begin(await init(), PLAIN);
+    await pass(TWO_ROUNDS_MS);
+    expect(asked).toContain(findTxnOutcomes.key);
+    expect([await stateIn(PLAIN), await groupOffset()]).toEqual(["open", "unstable"]);
+  });
+
+  test("is aborted once every coordinator has responded that it has no state", async () => {
+    await begin(await init(), PLAIN);
+    await sync(PLAIN, OFFSETS_TOPIC);
+    await losePower();
+    droppedKey = findTxnOutcomes.key;
+    await pass(TWO_ROUNDS_MS);
+    expect(await stateIn(PLAIN)).toBe("open");
+    droppedKey = null;
+    await pass(TWO_ROUNDS_MS);
+    expect([await stateIn(PLAIN), await groupOffset()]).toEqual(["aborted", -1]);
+  });
+
+  test("is not ended by a response that is older than its last batch", async () => {
+    const producer = await begin(await init(), PLAIN);
+    await sync(PLAIN);
+    await losePower();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    beforeOutcomes = () => promise;
+    await pass(TWO_ROUNDS_MS);
+    await write(producer, PLAIN, 1);
+    resolve();
+    await pass(100);
+    expect(await stateIn(PLAIN)).toBe("open");
+  });
+
+  test.each([
+    { version: 5, committed: true, lossy: TOPICS, expected: ["committed", 5] },
+    { version: 5, committed: false, lossy: TOPICS, expected: ["aborted", -1] },
+    { version: 3, committed: true, lossy: [PLAIN, OFFSETS_TOPIC], expected: ["committed", 5] },
+    // The records may belong to a later transaction of the same epoch.
+    { version: 3, committed: true, lossy: TOPICS, expected: ["aborted", -1] },
+  ])("that lost its markers after EndTxn v$version becomes $expected", async ({ lossy, expected, ...options }) => {
+    const producer = await begin(await init(), PLAIN);
+    await sync(PLAIN, OFFSETS_TOPIC);
+    await end(producer, options);
+    await sync(TRANSACTIONS_TOPIC);
+    await losePower(lossy);
+    expect(await stateIn(PLAIN)).toBe("open");
+    await pass(TWO_ROUNDS_MS);
+    expect([await stateIn(PLAIN), await groupOffset()]).toEqual(expected);
+  });
+
+  test("ends, and its id stays usable, when the coordinator falls back by several epochs", async () => {
+    let producer = await begin(await init(), PLAIN);
+    await sync(TRANSACTIONS_TOPIC);
+    for (let count = 0; count < 4; count++) producer = await begin(await end(producer), PLAIN);
+    await sync(PLAIN);
+    await losePower();
+    await pass(TIMEOUT_MS + TWO_ROUNDS_MS);
+    expect(await stateIn(PLAIN)).toBe("aborted");
+    expect((await end(await begin(await init(), PLAIN))).errorCode).toBe(0);
+    expect((await end(producer)).errorCode).toBe(kafkaErrors.PRODUCER_FENCED);
+  });
+});
+
+test("clients are denied the requests between brokers", async () => {
+  const denied = { errorCode: kafkaErrors.CLUSTER_AUTHORIZATION_FAILED };
+  expect(await alone.client.request(syncTxnPartitions, 0, { transactionAgeMs: 0, topics: [] })).toMatchObject(denied);
+  expect(await alone.client.request(findTxnOutcomes, 0, { transactions: [] })).toMatchObject(denied);
+});

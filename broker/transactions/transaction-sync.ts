@@ -1,0 +1,64 @@
+import type { Clock } from "#base/clock.ts";
+import type { BrokerId } from "#base/ids.ts";
+import { syncTxnPartitions } from "../wire/apis/32020-sync-txn-partitions.ts";
+import type { AskBroker } from "../wire/question.ts";
+import { byTopic } from "./by-topic.ts";
+import type { Leader } from "./marker-state.ts";
+import { partitionsIn, type TopicPartition } from "./partition-set.ts";
+import type { Transaction } from "./transaction-state.ts";
+
+export interface SyncPorts {
+  readonly clock: Clock;
+  readonly ask: AskBroker;
+  leaderOf(at: TopicPartition): Leader;
+  /** The topic has `flush.messages=1`. */
+  isSyncedTopic(topic: string): boolean;
+  /** All in-sync replicas have synced every record that they acknowledged (`PartitionRow.synced`). */
+  isSyncedPartition(at: TopicPartition): boolean;
+  /** The broker has the ability SYNCED_TRANSACTIONS. */
+  isAble(broker: BrokerId): boolean;
+}
+
+/** `failed`: the commit can be retried. `lossy`: a partition may have lost records of the transaction. */
+export type SyncResult = "synced" | "failed" | "lossy";
+
+/** Longer than the time after which a leader responds with a timeout. */
+const RESPONSE_MS_MAX = 10_000;
+
+/** Decides which transactions must survive a power loss, and syncs their records and offsets (docs/adr/0052). */
+export class TransactionSync {
+  readonly #ports: SyncPorts;
+
+  constructor(ports: SyncPorts) {
+    this.#ports = ports;
+  }
+
+  isRequired(transaction: Transaction | null): boolean {
+    if (transaction === null) return false;
+    for (const topic of transaction.partitions.keys()) if (this.#ports.isSyncedTopic(topic)) return true;
+    return false;
+  }
+
+  /** Never rejects. Leaders of an older version are skipped. */
+  async syncRecords({ partitions, startMs }: Transaction): Promise<SyncResult> {
+    const ports = this.#ports;
+    const unsynced = partitionsIn(partitions).filter((at) => !ports.isSyncedPartition(at));
+    const byLeader = Map.groupBy(unsynced, (at) => ports.leaderOf(at));
+    const results = await Promise.all(
+      Array.from(byLeader, async ([leader, led]): Promise<SyncResult> => {
+        if (leader === "nobody") return "failed";
+        if (leader === "gone" || !ports.isAble(leader)) return "synced";
+        const asked = await ports.ask(leader, {
+          api: syncTxnPartitions,
+          version: 0,
+          body: { topics: byTopic(led), transactionAgeMs: Math.ceil(ports.clock.now() - startMs) },
+          timeoutMs: RESPONSE_MS_MAX,
+          lane: "transaction syncs",
+        });
+        if (asked.kind !== "answered" || asked.body.errorCode !== 0) return "failed";
+        return asked.body.mayLackRecords ? "lossy" : "synced";
+      }),
+    );
+    return results.find((result) => result !== "synced") ?? "synced";
+  }
+}

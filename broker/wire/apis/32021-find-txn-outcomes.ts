@@ -1,0 +1,38 @@
+import { defineApi } from "../api.ts";
+import type { Draft, Infer } from "../schema.ts";
+import { array, int8, int16, int32, int64, string } from "../schema.ts";
+
+/*
+ * FindTxnOutcomes: a leader asks a transaction coordinator about transactions that are open in the leader's partitions.
+ * Tidemark's own API, between brokers only (docs/adr/0052).
+ */
+
+const request = {
+  transactions: array({
+    topic: string,
+    partition: int32,
+    producerId: int64,
+    producerEpoch: int16,
+    lastTimestampMs: int64,
+  }),
+};
+
+const response = {
+  errorCode: int16,
+  /** The partitions of `__transaction_state` that the coordinator has searched. */
+  searchedPartitions: array(int32),
+  /** One `Outcome` (broker/transactions/outcome-state.ts) for each transaction of the request. */
+  outcomes: array(int8),
+};
+
+export type FindTxnOutcomesRequest = Infer<typeof request>;
+export type FindTxnOutcomesResponse = Draft<typeof response>;
+
+export const findTxnOutcomes = defineApi({
+  key: 32_021,
+  name: "FindTxnOutcomes",
+  versions: { min: 0, max: 0 },
+  flexibleFrom: 0,
+  request,
+  response,
+});
