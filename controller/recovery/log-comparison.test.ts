@@ -70,6 +70,22 @@ test("after a power loss, a replica outside the last ISR is awaited for the long
   expect([cluster.row().leader, cluster.controller.status().uncleanElections]).toEqual([1, 1]);
 });
 
+test("the wait for an eligible replica does not shorten the wait for a replica outside the last ISR", async () => {
+  const cluster = await afterOutage();
+  await restart(cluster, 1, { bootId: "boot-2" });
+  await cluster.pass(7000);
+  await restart(cluster, 2, { bootId: "boot-2" });
+  await cluster.pass(5000);
+  expect(waitOf(cluster)).toEqual(["OutOfSyncReplicaDown", [3]]);
+});
+
+test("the timeline names unclean.leader.election.enable if it ends a wait", async () => {
+  const cluster = await afterOutage({ "unclean.leader.election.enable": "true" });
+  await restart(cluster, 3, {});
+  await cluster.pass(300);
+  expect(cluster.broker(3).events.at(-1)?.cause).toBe("unclean-election");
+});
+
 test("a proven loss is awaited until unclean.recovery.timeout.ms", async () => {
   const cluster = await afterOutage({ "unclean.recovery.timeout.ms": "9000" });
   for (const id of [1, 2]) await restart(cluster, id, { bootId: "boot-2", missingEnd: 100 });

@@ -2,9 +2,10 @@ import type { BrokerId } from "#base/ids.ts";
 import type { EventCause } from "#contract/cluster-events.ts";
 import type { Registration } from "#contract/control.ts";
 import type { Event } from "../machine/events.ts";
+import { findingsOf } from "../machine/log-comparison/findings.ts";
 import { isReassigning } from "../machine/reassignment.ts";
 import { hasPageCache, isOlderCopy } from "../machine/restart.ts";
-import { hasLeader, type State, UNKNOWN_STORAGE } from "../machine/state.ts";
+import { hasLeader, partitionOf, type State, UNKNOWN_STORAGE } from "../machine/state.ts";
 import { isLossy, joinedIsr, leftIsr, type Revision } from "./partition-effects.ts";
 
 export interface Cause {
@@ -47,7 +48,7 @@ export function commonCause(state: State, event: Event): Cause | null {
     case "handOverAnswered":
       return handOverCause(event);
     case "logEndsReported":
-      return because(event.expired === null ? "log-comparison" : "log-comparison-timeout");
+      return comparisonCause(state, event);
     case "conflictChecked":
       return because("log-conflict", event.conflict.follower);
     case "damageReported":
@@ -77,6 +78,14 @@ export function commonCause(state: State, event: Event): Cause | null {
     default:
       return backupCause(event);
   }
+}
+
+function comparisonCause(state: State, { partition, expired }: Extract<Event, { kind: "logEndsReported" }>): Cause {
+  if (expired !== null) return because("log-comparison-timeout");
+  const row = partitionOf(state, partition);
+  // Before a wait expires, only `unclean.leader.election.enable` elects a leader without an awaited replica.
+  const isForced = row !== null && !hasLeader(row) && findingsOf(state, row, partition.ends).wait.brokers.length > 0;
+  return because(isForced ? "unclean-election" : "log-comparison");
 }
 
 function backupCause(event: Event): Cause | null {

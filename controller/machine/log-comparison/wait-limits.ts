@@ -26,8 +26,11 @@ export function hasWaitExpired({ row, wait }: Findings, ages: WaitAges, limits: 
       return false;
     case "UncleanShutdown":
       return isOver({ ageMs: oldestMs(row.elr), limitMs: limits.logComparisonTimeoutMs });
-    case "OutOfSyncReplicaDown":
-      return isRecoveryOver || isOver({ ageMs: oldestMs(row.lost), limitMs: limits.logComparisonLossTimeoutMs });
+    case "OutOfSyncReplicaDown": {
+      // A replica that may have lost records is a candidate only once the ELR is empty.
+      const ageMs = Math.min(oldestMs(row.lost), ages.lossMs);
+      return isRecoveryOver || isOver({ ageMs, limitMs: limits.logComparisonLossTimeoutMs });
+    }
     case "PossibleLoss":
     case "ProvenLoss":
       return isRecoveryOver;
