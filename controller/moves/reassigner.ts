@@ -6,8 +6,9 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
 import type { EventResult, Move } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
+import { canTakeOver } from "../machine/leader-moves.ts";
 import { awaitsTargetSync, isReassigning, isTargetInSync, originalOf, targetOf } from "../machine/reassignment.ts";
-import { partitionsWhere, isAvailable, partitionOf, type State, topicByName } from "../machine/state.ts";
+import { partitionsWhere, partitionOf, type State, topicByName } from "../machine/state.ts";
 import type { HandOvers } from "./hand-overs.ts";
 import { RestingPartitions } from "./resting-partitions.ts";
 
@@ -150,9 +151,7 @@ export class Reassigner {
   /** A move to the first of these brokers that is in sync and has a session; empty when there is none. */
   #moveTo(candidates: readonly BrokerId[], row: PartitionRow): Move[] {
     const state = this.#links.state();
-    const target = candidates.find(
-      (broker) => row.isr.includes(broker) && isAvailable(state, broker) && this.#links.hasSession(broker),
-    );
+    const target = candidates.find((broker) => canTakeOver(state, row, broker) && this.#links.hasSession(broker));
     if (target === undefined || !this.#links.hasSession(row.leader)) return [];
     const { topicId, partition, leader, leaderEpoch } = row;
     return [{ topicId, partition, leader, leaderEpoch, target }];

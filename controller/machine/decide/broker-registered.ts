@@ -101,16 +101,13 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
 
 function consequencesOf(state: State, known: BrokerRecord, registration: Registration): Change[] {
   const changes: Change[] = [];
-  const isAble = can(registration, COMPARES_LOGS);
-  const mustCompare = isAble && comparesLogs(state) && !hasStoppedCleanly(known, registration);
+  const mustCompare =
+    can(registration, COMPARES_LOGS) && comparesLogs(state) && !hasStoppedCleanly(known, registration);
   for (const { topic, row } of partitionsWhere(state, ({ replicas }) => replicas.includes(known.id))) {
     const damaged = damageAfterRestart(row, known, registration);
-    let base = damaged === row.damaged ? row : { ...row, damaged };
-    // After a rollback this broker may lead, and would never report a comparison.
-    if (!isAble && row.uncompared !== undefined) base = { ...base, uncompared: undefined };
+    const base = damaged === row.damaged ? row : { ...row, damaged };
     const next = rowAfterRestart({ row: base, known, registration, mustCompare }, circumstancesOf(state, topic));
-    if (next !== row)
-      changes.push({ kind: "partition", row: revised(row, { ...next, damaged, uncompared: next.uncompared }) });
+    if (next !== row) changes.push({ kind: "partition", row: revised(row, { ...next, damaged }) });
   }
   return changes;
 }

@@ -1,3 +1,4 @@
+import { can, COMPARES_LOGS } from "#contract/abilities.ts";
 import { isCoordinatorTopic, withFixedConfig } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
@@ -18,6 +19,7 @@ import { isAlive, type State, topicConfigOf } from "../state.ts";
  * - minIsr follows its setting.
  * - A reassignment that has nothing left to wait for is completed.
  * - `synced` is cleared where the brokers are no longer started with `flush.messages=1`.
+ * - `uncompared` and `missingEnd` are cleared where a rollback has made them obsolete.
  * - Coordinator topics have no retention by age or size, and no owner.
  */
 export function decideCircumstancesChanged(state: State): Decision {
@@ -36,7 +38,7 @@ export function decideCircumstancesChanged(state: State): Decision {
     for (const row of rows) {
       const synced = row.synced && mayBeSynced;
       const minIsr = minIsrOf(minInsyncReplicas, row);
-      if (synced === row.synced && minIsr === row.minIsr && isSteady(row, circumstances)) continue;
+      if (synced === row.synced && minIsr === row.minIsr && isSteady(state, row, circumstances)) continue;
       const next = fitted(state, { circumstances, minIsr, synced }, row);
       if (next !== row) changes.push({ kind: "partition", row: next });
     }
@@ -56,12 +58,17 @@ function repairedTopic(topic: TopicRow): TopicRow {
 }
 
 /** True for nearly every row, and much cheaper than finding out that `fitted` changes nothing. */
-function isSteady(row: PartitionRow, circumstances: Circumstances): boolean {
+function isSteady(state: State, row: PartitionRow, circumstances: Circumstances): boolean {
   if (isReassigning(row) || row.removed.length > 0 || listsFormerReplicas(row)) return false;
   if (needsComparison(row)) return !circumstances.isUncleanAllowed;
+  if (row.missingEnd !== undefined || mayStayUncompared(state, row)) return false;
   for (const broker of row.isr) if (!circumstances.isAlive(broker)) return false;
   return row.isr.includes(row.leader);
 }
+
+/** A broker of an older version may lead, and would never report a comparison. */
+const mayStayUncompared = (state: State, { uncompared, replicas }: PartitionRow): boolean =>
+  uncompared !== undefined && !replicas.every((id) => can(state.brokers.get(id) ?? {}, COMPARES_LOGS));
 
 function fitted(
   state: State,
@@ -72,10 +79,11 @@ function fitted(
   const sized = minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
   // A broker that has left the cluster can no longer confirm a deletion.
   const removed = row.removed.filter((broker) => state.brokers.has(broker));
-  const base = { ...sized, synced, removed };
+  const compared = mayStayUncompared(state, row) ? { uncompared: undefined } : {};
+  const base = { ...sized, synced, removed, ...compared };
   const isr = base.isr.filter((broker) => isAlive(state, broker));
   const isSettled = isr.length === base.isr.length && isr.includes(base.leader);
   const next = isSettled ? base : elect(base, settleMembership(base, { isr }), circumstances);
   // The partition epoch is bumped once, however many changes the step has.
-  return revised(row, completed(row, next, { state }));
+  return revised(row, { ...completed(row, next, { state }), ...compared });
 }
