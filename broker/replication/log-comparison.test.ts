@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { brokerId, leaderEpoch, offset } from "#base/ids.ts";
 import { TestCluster } from "./testing/test-cluster.ts";
 
@@ -45,4 +45,13 @@ test("a leader repeats a deletion that it has missed, but only in the leader epo
   expect(cluster.log(2).logStart).toBe(0);
   await cluster.elect(3, [1, 2, 3]);
   expect(cluster.log(3).logStart).toBe(2);
+});
+
+test.each([2, 3])("broker %i checkpoints at once that an election has discarded its missing records", async (id) => {
+  const replica = cluster.replica(id);
+  replica.missingEnd = offset(100);
+  const checkpoint = jest.spyOn(replica, "checkpoint");
+  await cluster.elect(2, [1, 2, 3]);
+  await cluster.clock.advance(100);
+  expect([replica.missingEnd, checkpoint.mock.calls.length]).toEqual([5, 1]);
 });

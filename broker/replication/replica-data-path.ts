@@ -347,8 +347,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void {
     const { log } = this;
     let hasChanged = this.reads.metLeader();
-    // A lossy election may have discarded the missing records.
-    if (this.missingEnd !== undefined && this.missingEnd > marks.highWatermark) this.missingEnd = marks.highWatermark;
+    this.lowerMissingEnd(marks.highWatermark);
     const highWatermark = marks.highWatermark < log.logEnd ? marks.highWatermark : log.logEnd;
     if (highWatermark > this.#highWatermark) {
       this.#highWatermark = highWatermark;
@@ -357,6 +356,14 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     }
     const logStart = marks.logStart < this.#highWatermark ? marks.logStart : this.#highWatermark;
     if (this.start.follow(logStart) || hasChanged) this.notify();
+  }
+
+  /** A lossy election may have discarded the missing records. After a crash, no election should wait for them again. */
+  protected lowerMissingEnd(end: Offset): void {
+    if (this.missingEnd === undefined || this.missingEnd <= end) return;
+    this.missingEnd = end;
+    // The periodic checkpoint retries a failed write, and reports it.
+    this.checkpoint().catch(() => undefined);
   }
 
   onAckable(): void {

@@ -202,7 +202,7 @@ export class Replica
     this.log.forgetEmptyEpochs();
     this.log.startEpoch(row.leaderEpoch);
     this.alignedEpoch = row.leaderEpoch;
-    this.missingEnd = undefined;
+    this.lowerMissingEnd(this.highWatermark);
     this.log.setTailBytesMax(LEADER_TAIL_BYTES);
     this.#syncedReport.forget();
     const leadership = new Leadership(this.host, this);
