@@ -239,6 +239,7 @@ export class Controller {
       reassignments: () => this.#active?.reassigner.list(null) ?? [],
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
       lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,
+      unreadable: (row) => this.#active?.comparison.unreadable(row) ?? [],
       backup: () => this.#active?.backupReports.status() ?? {},
     };
   }

@@ -12,7 +12,7 @@ import type {
 import type { TieringStatus } from "#contract/tiering.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { BackupStatuses } from "./backup/backup-status.ts";
-import { waitOf } from "./machine/offline-partitions.ts";
+import { waitsOf } from "./machine/offline-partitions.ts";
 import { allPartitions, brokerRowOf, hasLeader, type State } from "./machine/state.ts";
 import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
 
@@ -92,6 +92,7 @@ export interface Runtime extends Pick<ControllerStanding, "condition" | "reason"
   /** Milliseconds since a broker's last sign of life; null without a session. */
   readonly silenceMs: (broker: BrokerId) => number | null;
   readonly lacksOauthKeys: (broker: BrokerId) => boolean;
+  readonly unreadable: (row: PartitionRow) => readonly BrokerId[];
   readonly backup: () => BackupStatuses;
 }
 
@@ -119,6 +120,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
 }
 
 export function statusOf(state: State, at: Runtime): ControllerStatus {
+  const waitOf = waitsOf(state, at.unreadable);
   const leads = new Map<BrokerId, number>();
   const assigned = new Map<BrokerId, number>();
   const unconfirmed = new Map<BrokerId, number>();
@@ -130,7 +132,7 @@ export function statusOf(state: State, at: Runtime): ControllerStatus {
     for (const broker of row.replicas) count(assigned, broker);
     for (const broker of row.removed) count(unconfirmed, broker);
     if (hasLeader(row)) return row;
-    const { brokers, reason } = waitOf(state, row);
+    const { brokers, reason } = waitOf(row);
     return { ...row, waitingFor: brokers, waitReason: reason };
   });
   const standing = standingOf(state, at);

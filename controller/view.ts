@@ -5,7 +5,7 @@ import type { Quotas } from "#contract/quotas.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Security } from "#contract/security.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
-import { waitOf } from "./machine/offline-partitions.ts";
+import { waitsOf } from "./machine/offline-partitions.ts";
 import {
   clusterConfigOf,
   EMPTY_STORED_STATE,
@@ -48,7 +48,7 @@ export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
   topicNamed: (name) => topicByName(state, name),
   partitionsOf: (topicId) => state.partitions.get(topicId) ?? [],
   defaultPartitionCount: () => clusterConfigOf(state).numPartitions,
-  waitOf: (row) => waitOf(state, row),
+  waitOf: waitsOf(state, runtime.unreadable),
   reassignments: runtime.reassignments,
   tiering: () => tieringStatusOf(state),
   security: state.security,
@@ -64,6 +64,7 @@ export const emptyView = (condition: ControllerCondition): ControllerView =>
     uncleanElections: 0,
     reassignments: () => [],
     silenceMs: () => null,
+    unreadable: () => [],
     lacksOauthKeys: () => false,
     backup: () => ({}),
   });

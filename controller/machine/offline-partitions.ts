@@ -13,9 +13,21 @@ export const needsComparison = (row: PartitionRow): boolean =>
 export const comparesLogs = (state: State): boolean =>
   state.brokers.values().every((broker) => can(broker, COMPARES_LOGS));
 
-/** What an offline partition waits for. A failed replica has returned when its broker has reopened it. */
-export const waitOf = (state: State, row: PartitionRow): ElectionWait =>
-  electionWaitOf(row, { isPresent: (broker) => canReportEnd(state, row, broker), comparesLogs: comparesLogs(state) });
+/**
+ * What the offline partitions of `state` wait for. A failed replica has returned when its broker has reopened it.
+ * @param unreadable  the running brokers that cannot open the partition's log.
+ */
+export function waitsOf(
+  state: State,
+  unreadable: (row: PartitionRow) => readonly BrokerId[] = () => [],
+): (row: PartitionRow) => ElectionWait {
+  const compares = comparesLogs(state);
+  return (row) => {
+    const absent = unreadable(row);
+    const isPresent = (broker: BrokerId): boolean => canReportEnd(state, row, broker) && !absent.includes(broker);
+    return electionWaitOf(row, { isPresent, comparesLogs: compares });
+  };
+}
 
 export const canReportEnd = (state: State, row: PartitionRow, broker: BrokerId): boolean =>
   isAlive(state, broker) && !hasFailed(row, broker);

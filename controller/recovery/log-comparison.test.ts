@@ -58,7 +58,7 @@ test("a timeout of -1 never expires, and a log that cannot be opened counts as a
   await restart(cluster, 1, {});
   await restart(cluster, 2, { isUnreadable: true, logEnd: 0 });
   await cluster.pass(10_000);
-  expect(cluster.row().leader).toBe(-1);
+  expect(waitOf(cluster)).toEqual(["UncleanShutdown", [2]]);
 });
 
 test("after a power loss, a replica outside the last ISR is awaited for the longer timeout", async () => {

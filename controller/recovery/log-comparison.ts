@@ -75,6 +75,12 @@ export class LogComparison {
     return [...this.#open.values()].map(({ name, ends }) => ({ ...name, ends }));
   }
 
+  /** The brokers that have responded that they cannot open the log of an offline partition. */
+  unreadable(partition: PartitionName): BrokerId[] {
+    const ends = this.#open.get(partitionKey(partition))?.ends ?? [];
+    return ends.filter(({ isUnreadable }) => isUnreadable === true).map(({ broker }) => broker);
+  }
+
   /** Queries one replica for its log end, outside any comparison. Resolves to null if there is no response. */
   async askEnd(broker: BrokerId, partition: PartitionName): Promise<Offset | null> {
     const { promise, resolve } = Promise.withResolvers<Offset | null>();

@@ -38,6 +38,7 @@ function withProvenLosses(row: PartitionRow, ends: readonly ReplicaEnd[]): Parti
   if (ends.length === 0) return row;
   const committedEnd = ends.map((end) => committedEndOf(row, end)).reduce(higherOffset, row.missingEnd ?? FIRST_OFFSET);
   const short = ends.filter(({ logEnd }) => logEnd < committedEnd).map(({ broker }) => broker);
+  if (short.length === 0 && row.missingEnd === undefined) return row;
   const notWhole = short.filter((broker) => isUncompared(row, broker));
   const membership = settleMembership(row, { isr: row.isr, notWhole });
   // While the ELR is merely absent, the other replicas are not candidates, and their losses change nothing.

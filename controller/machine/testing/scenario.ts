@@ -24,7 +24,7 @@ import type { EventResult } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { checkInvariants } from "../invariants.ts";
 import { movesFromDamaged, preferredStanding } from "../leader-moves.ts";
-import { comparesLogs, waitOf } from "../offline-partitions.ts";
+import { comparesLogs, waitsOf } from "../offline-partitions.ts";
 import { allPartitions, EMPTY_STORED_STATE, partitionOf, type State, stateOf, topicByName } from "../state.ts";
 import { registrationOf } from "./registration.ts";
 
@@ -140,7 +140,7 @@ export class Scenario {
 
   #row(topic: TopicRow, row: PartitionRow): string {
     const leader = row.leader < 0 ? "none" : `${row.leader}`;
-    const { brokers, reason } = waitOf(this.#state, row);
+    const { brokers, reason } = waitsOf(this.#state)(row);
     const why = comparesLogs(this.#state) && brokers.length > 0 ? ` (${reason})` : "";
     const waiting = row.leader < 0 ? ` waits ${shown(brokers)}${why}` : "";
     return (
