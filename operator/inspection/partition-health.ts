@@ -17,6 +17,9 @@ export const isUnderReplicated = (row: PartitionRow): boolean => row.replicas.so
 const isOffline = (row: PartitionRow): boolean => row.leader < 0;
 const isUnderMinIsr = (row: PartitionRow): boolean => row.isr.length < row.minIsr;
 const isReassigning = (row: PartitionRow): boolean => row.adding.length > 0 || row.removing.length > 0;
+/** Every in-sync follower has crashed, and cannot lead until the leader has compared its log. */
+const lacksSuccessor = ({ isr, leader, uncompared }: PartitionRow): boolean =>
+  uncompared !== undefined && isr.length > 1 && isr.every((broker) => broker === leader || uncompared.includes(broker));
 
 /** Only these partitions show in any tally of `PartitionHealth`. */
 export const isUnsettled = (row: PartitionRow): boolean =>
@@ -24,6 +27,7 @@ export const isUnsettled = (row: PartitionRow): boolean =>
   row.isr.length < row.replicas.length ||
   isUnderMinIsr(row) ||
   isReassigning(row) ||
+  row.uncompared !== undefined ||
   row.damaged !== undefined ||
   row.awaitsStore === true ||
   row.awaitsRestore === true;
@@ -48,13 +52,14 @@ export function isOnlyRepairSource(row: PartitionRow, broker: BrokerId): boolean
  * whole: waiting would not help it.
  */
 export const isAtRisk = (row: PartitionRow): boolean =>
-  isOffline(row) || (row.isr.length <= row.minIsr && isUnderReplicated(row));
+  isOffline(row) || lacksSuccessor(row) || (row.isr.length <= row.minIsr && isUnderReplicated(row));
 
 /** With no more replicas than it needs, a partition never affords a loss: whole is the best that it will be. */
 export const dependsOn = (row: PartitionRow, broker: BrokerId): boolean =>
-  row.isr.length <= row.minIsr &&
-  row.isr.includes(broker) &&
-  (targetFactor(row) > row.minIsr || isUnderReplicated(row));
+  (broker === row.leader && lacksSuccessor(row)) ||
+  (row.isr.length <= row.minIsr &&
+    row.isr.includes(broker) &&
+    (targetFactor(row) > row.minIsr || isUnderReplicated(row)));
 
 /** The brokers that `pick` names for any of the rows, in ascending order. */
 export function brokersIn(
