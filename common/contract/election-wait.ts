@@ -48,8 +48,9 @@ export function electionWaitOf(row: PartitionRow, attendance: Attendance): Elect
   });
   const eligible = [...row.isr, ...row.elr];
   if (eligible.some((broker) => attendance.isPresent(broker))) {
-    // A member that may have lost records cannot confirm the candidate's log end.
-    return wait("UncleanShutdown", row.lost.length > 0 ? row.replicas : eligible);
+    // A member that may have lost records, or its whole disk, cannot confirm the candidate's log end.
+    const isUnconfirmed = row.lost.length > 0 || eligible.length < row.minIsr;
+    return wait("UncleanShutdown", isUnconfirmed ? row.replicas : eligible);
   }
   if (eligible.length > 0) return wait(row.missingEnd === undefined ? "EligibleReplicaDown" : "ProvenLoss", eligible);
   if (row.missingEnd !== undefined) return wait("ProvenLoss", row.replicas);

@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import type { Incarnation } from "#base/ids.ts";
+import type { Incarnation, StorageId } from "#base/ids.ts";
 import { ABILITIES } from "#contract/abilities.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 
@@ -51,6 +51,14 @@ test("the wait starts with the first candidate's response, and a crash loop does
   expect(waitOf(cluster)).toEqual(["UncleanShutdown", [2]]);
   await cluster.pass(1500);
   expect([cluster.row().leader, cluster.controller.status().uncleanElections]).toEqual([1, 1]);
+});
+
+test("a replica outside the last ISR is awaited if a member has returned with an empty disk", async () => {
+  const cluster = await afterOutage();
+  const replaced = { abilities: ABILITIES, incarnation: "2b" as Incarnation, storageId: "new" as StorageId };
+  await cluster.join(Object.assign(new FakeBroker(2, replaced), { logEnd: 0 }));
+  await restart(cluster, 1, {});
+  expect(waitOf(cluster)).toEqual(["UncleanShutdown", [3]]);
 });
 
 test("a timeout of -1 never expires, and a log that cannot be opened counts as absent", async () => {
