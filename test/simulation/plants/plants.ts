@@ -350,6 +350,12 @@ export const injectedBugs: readonly InjectedBug[] = [
     needs: "outages",
   },
   {
+    name: "transaction-not-synced",
+    replaces: "broker/transactions/transaction-sync.ts",
+    story: "a transaction on a topic with flush.messages=1 syncs neither its state nor its offsets",
+    needs: ["outages", "copiers"],
+  },
+  {
     name: "claim-omitted",
     replaces: "broker/tiering/upload/fencing.ts",
     story: "a new leader continues the newest manifest without a claim",
