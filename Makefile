@@ -97,7 +97,7 @@ histories: setup ## Check transactions for anomalies while processes are killed 
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/histories/main.ts $(MINUTES)
 
 .PHONY: chaos
-chaos: setup ## Run histories with damaged files and network partitions too (MINUTES=60, SEED=n, STORE=1; needs Go)
+chaos: setup ## Run histories with damage, network partitions and power loss (MINUTES=60, SEED=n, STORE=1; needs Go)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/main.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED) \
 		$(if $(STORE),--store)
 

@@ -6,13 +6,14 @@ import { Kafka, logLevel } from "kafkajs";
 import { freePorts } from "#adapters/free-port.ts";
 import type { Address } from "#ports/network.ts";
 import type { Islands } from "../../bench/systems/islands.ts";
-import { controllerStatus } from "../../cli/local/controller-client.ts";
+import { type ControllerStatus, controllerStatus } from "../../cli/local/controller-client.ts";
 import { Run, type CommandResult } from "../../cli/up/testing/site.ts";
 import { BROKERS } from "../conformance/cluster.ts";
 import { root } from "../conformance/program.ts";
 import type { HistoryCluster } from "../histories/workload.ts";
 import { type S3Server, STORE_ENV } from "../../bench/systems/s3-server.ts";
 import { Member } from "./member.ts";
+import { Machine } from "./power/machine.ts";
 
 /** Broker n runs in namespace n. */
 export const CONTROLLER_ISLAND = BROKERS.length;
@@ -37,6 +38,8 @@ export class ChaosCluster implements HistoryCluster {
   readonly options: ClusterOptions;
   readonly controller: Member;
   readonly brokers: readonly Member[];
+  /** Of the brokers. */
+  readonly machines: readonly Machine[];
   /** Where the brokers listen for clients. */
   readonly addresses: readonly Address[];
   readonly #token = randomBytes(32).toString("base64url");
@@ -53,6 +56,7 @@ export class ChaosCluster implements HistoryCluster {
     writeFileSync(path.join(options.directory, "token"), this.#token, { mode: 0o600 });
     const controller = httpOf(CONTROLLER_ISLAND);
     this.addresses = BROKERS.map((id) => ({ host: hostOf(id), port: ports[ISLANDS + id]! }));
+    this.machines = BROKERS.map((id) => new Machine(path.join(options.directory, `broker-${id}`)));
     this.controller = this.#member(CONTROLLER_ISLAND, { http: controller });
     const objectStore = options.store?.settings();
     this.brokers = BROKERS.map((id) =>
@@ -68,11 +72,12 @@ export class ChaosCluster implements HistoryCluster {
     const tokenFile = path.join(this.options.directory, "token");
     const optionsFile = `${directory}.json`;
     writeFileSync(optionsFile, JSON.stringify({ dataFolder: directory, clusterId: "", config, tokenFile, ...own }));
-    const nodeArgs = [path.join(root, program, "main.ts"), optionsFile];
+    const machine = this.machines[island];
+    const nodeArgs = [...(machine?.nodeArgs ?? []), path.join(root, program, "main.ts"), optionsFile];
     const [file, args] = islands?.command(island, process.execPath, nodeArgs) ?? [process.execPath, nodeArgs];
     return new Member({
       name,
-      command: { file, args, env: STORE_ENV },
+      command: { file, args, env: { ...STORE_ENV, ...machine?.env } },
       directory,
       logFile: `${directory}.log`,
       http: own.http,
@@ -99,10 +104,15 @@ export class ChaosCluster implements HistoryCluster {
     appendFileSync(path.join(this.options.directory, "faults.log"), `${new Date().toISOString()} ${event}\n`);
   }
 
+  /** Null while the controller does not respond. */
+  status(): Promise<ControllerStatus | null> {
+    const { host, port } = this.controller.options.http;
+    return controllerStatus({ url: `http://${host}:${port}`, token: this.#token });
+  }
+
   /** Null when every broker's current process is registered, and every replica is in sync and reports no damage. */
   async problem(): Promise<string | null> {
-    const { host, port } = this.controller.options.http;
-    const status = await controllerStatus({ url: `http://${host}:${port}`, token: this.#token });
+    const status = await this.status();
     if (status === null) return "the controller does not respond";
     for (const [id, broker] of this.brokers.entries()) {
       const row = status.brokers.find((one) => one.id === id);
@@ -135,10 +145,15 @@ export class ChaosCluster implements HistoryCluster {
     await producer.disconnect();
   }
 
+  /** Runs a `tidemark` command that must succeed, and returns its output. */
+  async cli(...args: string[]): Promise<string> {
+    const { code, out, err } = await new Run([...args, "--bootstrap", this.bootstrap]).told();
+    if (code !== 0) throw new Error(`tidemark ${args.join(" ")} failed: ${err.trim()}`);
+    return out;
+  }
+
   async records(topic: string): Promise<Records> {
-    const { code, out, err } = await new Run(["consume", topic, "--json", "--bootstrap", this.bootstrap]).told();
-    if (code !== 0) throw new Error(`${topic} cannot be read: ${err.trim()}`);
-    const lines = out.split("\n").slice(0, -1);
+    const lines = (await this.cli("consume", topic, "--json")).split("\n").slice(0, -1);
     return lines.map((line) => JSON.parse(line) as Records[number]);
   }
 }

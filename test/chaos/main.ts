@@ -1,7 +1,7 @@
 /*
  * node test/chaos/main.ts [--minutes N] [--seed N] [--store]
- * The clients and the checker of test/histories, while files are damaged, processes are killed and paused, and the
- * network is partitioned. With --store the topics are tiered, and the object store is stopped and paused too.
+ * The clients and the checker of test/histories, while files are damaged, processes are killed and paused, the
+ * network is partitioned, and brokers lose power. With --store the topics are tiered, and the object store fails too.
  * Exit code 1 on a failure; data and logs stay in .cache/chaos/ then.
  */
 import { spawnSync } from "node:child_process";

@@ -78,7 +78,7 @@ export class Member {
   restart(signal: StopSignal, whileDown: () => void | Promise<void> = () => {}): Promise<void> {
     return this.#enqueue(async () => {
       // SIGTERM kills a process that has not installed its handler yet.
-      if (signal === "SIGTERM") await this.#untilListening();
+      if (signal === "SIGTERM") await this.untilListening();
       await this.stop(signal);
       await whileDown();
       this.start();
@@ -98,7 +98,7 @@ export class Member {
     return incarnationAt(`http://${host}:${port}`, 1000);
   }
 
-  #untilListening(): Promise<void> {
+  untilListening(): Promise<void> {
     return until(`${this.options.name} responds`, async () => (await this.incarnation()) !== null);
   }
 

@@ -12,6 +12,7 @@ import type { ChaosCluster } from "./cluster.ts";
 import { Damage } from "./damage.ts";
 import { networkFaults, processFaults } from "./faults.ts";
 import type { Member } from "./member.ts";
+import { PowerLoss } from "./power/power-loss.ts";
 import { ResourceWatch } from "./resources.ts";
 import { storedReplicaFailures } from "./stored-replicas.ts";
 import { storeFaults, tieredTopicConfig, untilStartIsRemote, untilUploadsCatchUp } from "./tiering.ts";
@@ -20,6 +21,9 @@ import { storeFaults, tieredTopicConfig, untilStartIsRemote, untilUploadsCatchUp
 const LONG_MINUTES = 10;
 /** The first part of a long run, in which one broker and the controller are never restarted. */
 const SURVIVORS_SHARE = 0.7;
+/** The last part of a run, which has only power losses. */
+const POWER_LOSS_SHARE = 0.15;
+const CLEANUP_TOPICS = ["compacted", "retained"] as const;
 /** Added after each fault of a long run, because restarts cost more CPU time than the clients do. */
 const LONG_REST_MS = 8000;
 
@@ -67,10 +71,11 @@ export async function run(cluster: ChaosCluster, { plan, random, client }: RunOp
   const tiering = isTiered ? tieredTopicConfig(plan.segmentBytes) : {};
   const config = { "internal.segment.bytes": String(plan.segmentBytes), ...tiering };
   await makeTopic(cluster.addresses[0]!, { name: TOPIC, partitions: PARTITIONS, config });
-  const loads = [new CleanupLoad(cluster, "compacted"), new CleanupLoad(cluster, "retained")];
+  const loads = CLEANUP_TOPICS.map((topic) => new CleanupLoad(cluster, topic));
   for (const load of loads) await load.start(random, 10 + plan.pauseMs / 3);
 
   const damage = new Damage(cluster, plan.scrubIntervalMs);
+  const power = new PowerLoss(cluster, [TOPIC, ...CLEANUP_TOPICS]);
   const watch = new ResourceWatch(cluster.members, path.join(directory, "resources.csv"));
   const longLived = plan.isLong ? [random.pick(cluster.brokers), cluster.controller] : [];
   const network = islands === null ? {} : networkFaults(cluster, islands);
@@ -82,16 +87,17 @@ export async function run(cluster: ChaosCluster, { plan, random, client }: RunOp
       clientFaults(workers),
       ...(isTiered ? [storeFaults(cluster, store)] : []),
     ];
-    const phase = (survivors: readonly Member[], share: number): Promise<string[]> =>
-      strike(setsOf(survivors), {
+    const phase = (sets: readonly Faults[], share: number): Promise<string[]> =>
+      strike(sets, {
         random: random.split(`until ${share}`),
         endMs: startMs + share * plan.minutes * 60_000,
         settle: () => cluster.untilHealthy().then(() => sleep(plan.isLong ? LONG_REST_MS : 0)),
       });
-    const first = plan.isLong ? await phase(longLived, SURVIVORS_SHARE) : [];
-    const last = await phase([], 1);
+    const first = plan.isLong ? await phase(setsOf(longLived), SURVIVORS_SHARE) : [];
+    const second = await phase(setsOf([]), 1 - POWER_LOSS_SHARE);
+    const last = await phase([power.faults(workers)], 1);
     if (isTiered) await untilStartIsRemote(cluster);
-    return [...first, ...last];
+    return [...first, ...second, ...last];
   };
   const history = await record(cluster, { command: client, pauseMs: plan.pauseMs, rereads: true, strike: strikeAll });
   const resources = watch.finish(longLived);
@@ -108,6 +114,8 @@ export async function run(cluster: ChaosCluster, { plan, random, client }: RunOp
   ];
   print(`${damage.inflicted.length} bytes damaged: ${tally(damage.inflicted).join(", ")}`);
   if (damage.harmless.length > 0) print(`of these, harmless and not rewritten: ${tally(damage.harmless).join(", ")}`);
+  print(`${power.droppedSegmentBytes} unsynced bytes of segments dropped by power losses`);
+  if (power.droppedSegmentBytes === 0) failures.push("no unsynced record was dropped, so power loss was not tested");
   for (const line of [...resources.lines, ...cleanups.map(({ summary }) => summary)]) print(line);
   if (!judge(history)) failures.push("the history has anomalies, or proves nothing");
   if (failures.length > 0) writeFileSync(path.join(directory, "history.json"), JSON.stringify(history));

@@ -42,7 +42,7 @@ export const print = (line: string): void => void process.stdout.write(`${line}\
 export const tally = (names: readonly string[]): string[] =>
   Array.from(Map.groupBy(names, String), ([name, { length }]) => `${length} ${name}`);
 
-async function untilEachCommits(workers: readonly Worker[]): Promise<void> {
+export async function untilEachCommits(workers: readonly Worker[]): Promise<void> {
   const before = workers.map(({ commits }) => commits);
   await until("every client commits", () => workers.every(({ commits }, at) => commits > before[at]!));
 }
