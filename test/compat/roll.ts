@@ -10,6 +10,7 @@ import { IdleShareGroup } from "./idle-share-group.ts";
 import { refusalOfPodOptions } from "./pods.ts";
 import { NEWEST_RELEASE } from "./releases.ts";
 import { RollingCluster, until } from "./rolling-cluster.ts";
+import { finishTieredLoad, STORE_CONFIG, startTieredLoad, supportsStore } from "./tiered-load.ts";
 
 /*
  * `make compat-roll`: a cluster of released processes becomes one of today's, process by process, while idempotent
@@ -33,6 +34,8 @@ interface Order {
   readonly speaksTls?: boolean;
   /** Retention and compaction rewrite files after the steps with these indexes. */
   readonly churnsAfter?: readonly number[];
+  /** The cluster has a tiered topic and a backup, if the release supports them. */
+  readonly usesStore?: boolean;
 }
 
 const EVERYBODY: readonly Step[0][] = [0, 1, 2, "controller"];
@@ -53,6 +56,7 @@ const orders: Readonly<Record<string, Order>> = {
       ...today(1, 2, "controller"),
     ],
     churnsAfter: [3, 7, 11],
+    usesStore: true,
   },
   "brokers first, to TLS": { speaksTls: true, steps: today(0, 1, 2, "controller") },
   "controller first, to TLS, and a broker back on the way": {
@@ -185,11 +189,16 @@ async function expectNoWayBack(kafka: Kafka, cluster: RollingCluster, step: numb
   await cluster.replace(2, "today's");
 }
 
-async function roll(released: string, { steps: order, speaksTls = false, churnsAfter = [] }: Order): Promise<number> {
+async function roll(released: string, options: Order): Promise<number> {
+  const { steps: order, speaksTls = false, churnsAfter = [], usesStore = false } = options;
+  const hasStore = usesStore && supportsStore(released);
   const cluster = new RollingCluster(released, { speaksTls });
   const onExit = (): void => cluster.dispose();
   process.once("exit", onExit);
-  await cluster.start(churnsAfter.length > 0 ? CHURN_CONFIG : null);
+  await cluster.start(
+    { ...(hasStore ? STORE_CONFIG : {}), ...(churnsAfter.length > 0 ? CHURN_CONFIG : {}) },
+    { hasStore },
+  );
   const { bootstrap } = cluster;
   const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING, retry: { retries: 20 } });
   const admin = kafka.admin();
@@ -197,6 +206,7 @@ async function roll(released: string, { steps: order, speaksTls = false, churnsA
   for (const one of [admin, deleter]) await one.connect();
   await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: LANES.length, replicationFactor: 3 }] });
   await until("the topic is whole", () => cluster.isWhole());
+  const tiered = hasStore ? await startTieredLoad(admin, cluster) : null;
   const lanes = LANES.map((partition) => new Lane({ bootstrap, topic: TOPIC, partition }));
   for (const lane of lanes) await lane.start();
   await advanced(lanes);
@@ -234,6 +244,7 @@ async function roll(released: string, { steps: order, speaksTls = false, churnsA
     await until("the topic is whole", () => cluster.isWhole());
   }
   for (const lane of lanes) await lane.stop();
+  if (tiered !== null) await finishTieredLoad(tiered, cluster);
   for (const { partition, written } of lanes) {
     const lines = (await cluster.told("consume", TOPIC, "--partition", String(partition))).split("\n").slice(0, -1);
     check(`partition ${partition}`, lines, partition === 0 ? written.slice(order.length) : written);

@@ -54,9 +54,10 @@ export class RollingCluster {
   }
 
   /** The supervisor ends once all are up: it would start again what it had. Its processes go on. */
-  async start(config: Readonly<Record<string, string>> | null = null): Promise<void> {
+  async start(config: Readonly<Record<string, string>>, { hasStore = false } = {}): Promise<void> {
     const args = [this.#releasedProgram("cli/main.ts"), "up", "--data", this.folder, "--port", "0"];
-    if (config !== null) {
+    if (hasStore) args.push("--store", `${this.folder}.store`, "--backup", "--backup-interval", "1s");
+    if (Object.keys(config).length > 0) {
       const file = `${this.folder}.yaml`;
       const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "roll" } };
       writeFileSync(file, JSON.stringify({ ...cluster, spec: { replicas: 3, config } }));
@@ -207,6 +208,7 @@ export class RollingCluster {
       if (pid !== null && pid !== undefined && isAlive(pid)) process.kill(pid, "SIGKILL");
     }
     rmSync(`${this.folder}.yaml`, { force: true });
-    rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
+    for (const directory of [this.folder, `${this.folder}.store`])
+      rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
   }
 }
