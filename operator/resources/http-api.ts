@@ -32,7 +32,7 @@ export const httpSchema = closed(
     tls: Type.Optional(
       tlsSchema(
         "Serves the API over HTTPS. With {}, the Cluster's CA signs the certificate, as for listeners. If " +
-          "omitted, plaintext.",
+          "omitted, plaintext unless the API is Secure.",
       ),
     ),
     security: Type.Optional(

@@ -71,7 +71,7 @@ const listenerSchema = closed({
   tls: Type.Optional(
     tlsSchema(
       "Turns on TLS. With {}, the Cluster's own CA signs the certificate; clients find the CA certificate in the " +
-        "ConfigMap NAME-ca. If omitted, plaintext.",
+        "ConfigMap NAME-ca. If omitted, plaintext unless the listener is Secure.",
     ),
   ),
   authentication: Type.Optional(authenticationSchema),

@@ -88,7 +88,8 @@ export const authenticationSchema = closed(
     ),
   },
   {
-    description: "Client authentication by password, token or certificate. If omitted, clients are not authenticated.",
+    description:
+      "Client authentication by password, token or certificate. If omitted, none unless the listener is Secure.",
     ...rules({
       rule:
         "!has(self.mechanisms) || !self.mechanisms.exists(one, one == 'OAUTHBEARER') || has(self.oauth) || " +
@@ -129,5 +130,5 @@ export const authorizationSchema = closed(
       ),
     ),
   },
-  { description: "Turns on ACL authorization. If omitted, every client that can connect has full access." },
+  { description: "Turns on ACL authorization. If omitted, every client has full access unless the Cluster is Secure." },
 );

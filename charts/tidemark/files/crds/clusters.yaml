@@ -509,7 +509,7 @@ spec:
                       tls:
                         type: object
                         description: Turns on TLS. With {}, the Cluster's own CA signs the certificate; clients find the CA certificate in the
-                          ConfigMap NAME-ca. If omitted, plaintext.
+                          ConfigMap NAME-ca. If omitted, plaintext unless the listener is Secure.
                         x-kubernetes-preserve-unknown-fields: true
                         properties:
                           secretName:
@@ -569,7 +569,7 @@ spec:
                                   message: must be a host name or an IP address
                       authentication:
                         type: object
-                        description: Client authentication by password, token or certificate. If omitted, clients are not authenticated.
+                        description: Client authentication by password, token or certificate. If omitted, none unless the listener is Secure.
                         x-kubernetes-validations:
                           - rule: "!has(self.mechanisms) || !self.mechanisms.exists(one, one == 'OAUTHBEARER') || has(self.oauth) ||
                               has(self.serviceAccounts)"
@@ -835,7 +835,7 @@ spec:
                     tls:
                       type: object
                       description: Serves the API over HTTPS. With {}, the Cluster's CA signs the certificate, as for listeners. If omitted,
-                        plaintext.
+                        plaintext unless the API is Secure.
                       x-kubernetes-preserve-unknown-fields: true
                       properties:
                         secretName:
@@ -1239,7 +1239,7 @@ spec:
                                   message: must be greater than 0, such as 1Gi
                 authorization:
                   type: object
-                  description: Turns on ACL authorization. If omitted, every client that can connect has full access.
+                  description: Turns on ACL authorization. If omitted, every client has full access unless the Cluster is Secure.
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
                     mode:
