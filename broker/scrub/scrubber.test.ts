@@ -97,3 +97,17 @@ test.each([
   await clock.advance(HOUR_MS / 2);
   expect([disk.contentOf(path)!.length, log.damage.ranges, log.logEnd]).toEqual([sizeBytes, [], 30]);
 });
+
+test("a segment file that has grown is synced before it is reopened", async () => {
+  const fixture = new LogFixture();
+  const { clock, disk } = fixture;
+  const log = await fixture.open();
+  fixture.append(["x"]);
+  await clock.advance(1);
+  const segment = log.segments[0]!;
+  const written = log.repair.core.folder.shared.files.held(segment.path)!;
+  await (await disk.open(segment.path))!.write([Buffer.from("y")], segment.sizeBytes);
+  expect(written.isUnsynced).toBe(true);
+  await log.verifySegment(segment, {});
+  expect(written.isUnsynced).toBe(false);
+});

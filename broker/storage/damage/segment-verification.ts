@@ -119,9 +119,11 @@ class Verification {
     const fileBytes = await sizeAt(disk, path);
     // Read after the file's size, so that a concurrent append does not look like growth.
     const { sizeBytes, endOffset: offset } = this.#segment;
-    if (fileBytes > sizeBytes)
+    if (fileBytes > sizeBytes) {
       this.#growth = { start: { position: sizeBytes, offset }, end: { position: fileBytes, offset } };
-    if (!isClosed && (fileBytes < writtenBytes || fileBytes > sizeBytes)) await files.forget(path);
+      // It may be the same file, and a new descriptor need not report an earlier writeback error.
+      await files.syncAndPutAway(path);
+    } else if (!isClosed && fileBytes < writtenBytes) await files.forget(path);
     for (const file of this.#segment.indexFiles) {
       indexes.forget(file);
       await files.putAway(file.path);

@@ -146,6 +146,12 @@ export class OpenFiles {
     return true;
   }
 
+  /** Like `putAway`, but syncs the file if needed. A failure goes to `onFailure`. */
+  async syncAndPutAway(path: string): Promise<void> {
+    const entry = this.#open.get(path);
+    if (entry !== undefined && isIdle(entry)) await this.#retire(entry);
+  }
+
   /**
    * Closes the files that nobody has used since the last call. One at a time: clients' work on the disk comes first.
    */
