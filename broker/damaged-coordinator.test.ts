@@ -1,7 +1,9 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, offset, type PartitionIndex } from "#base/ids.ts";
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { CoordinatorScene } from "./testing/coordinator-scene.ts";
+import type { FakeReplica } from "./testing/fake-replica.ts";
 import { idOf } from "./testing/test-broker.ts";
 import { initializeShareGroupState } from "./wire/apis/83-initialize-share-group-state.ts";
 import { readShareGroupState } from "./wire/apis/84-read-share-group-state.ts";
@@ -42,4 +44,21 @@ test("the share coordinator serves nothing while its partition is damaged, and l
   disk.fails = false;
   await scene.pass(1100);
   expect(await read()).toMatchObject({ errorCode: 0, startOffset: 7 });
+});
+
+test.each([
+  ["has been checked", false, 1000],
+  ["cannot be checked", true, 7000],
+])("a coordinator waits until an inferred log start %s", async (_, awaitsStartCheck, ms) => {
+  const earlier = await CoordinatorScene.start(HEAP_BYTES);
+  await earlier.settled(earlier.commit("group"));
+  const disk = { fails: true };
+  const scene = await CoordinatorScene.start(HEAP_BYTES, earlier, disk);
+  const replica = scene.broker.context.replicas.getByName(OFFSETS_TOPIC, 0) as FakeReplica;
+  [disk.fails, replica.awaitsStartCheck] = [false, true];
+  await scene.pass(1100);
+  expect(await scene.settled(scene.commit("group"))).toBe(kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS);
+  replica.awaitsStartCheck = awaitsStartCheck;
+  await scene.pass(ms);
+  expect(await scene.settled(scene.commit("group"))).toBe(0);
 });

@@ -10,6 +10,7 @@ export type CoordinatorReplica = Pick<
   | "leaderEpoch"
   | "isReadyAsLeader"
   | "mayBeShort"
+  | "awaitsStartCheck"
   | "highWatermark"
   | "append"
   | "appendEnd"
@@ -84,5 +85,6 @@ export async function readCommitted(
     to.onProgress(Math.min(1, (at - logStart) / (replica.highWatermark - logStart)));
     await new Promise<void>((resolve) => to.clock.soon(resolve));
   }
+  if (replica.log.logStart < logStart) throw new Error("earlier records were restored during the load");
   return to.isWanted();
 }

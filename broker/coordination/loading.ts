@@ -7,6 +7,8 @@ import { type CoordinatorReplica, isReadyToRead } from "./coordinator-replica.ts
 
 const READY_LOOK_MS = 10;
 const READ_AGAIN_MS = 1000;
+/** The wait for the check of an inferred log start is bounded, because the other replicas may be down. */
+const START_CHECK_MS_MAX = 5000;
 /** How often a partition that did not fit checks whether memory has become free. */
 const ROOM_LOOK_MS = 1000;
 /**
@@ -60,12 +62,16 @@ export class LoadMeter {
 }
 
 /** Has a partition read as soon as its replica is ready for it, and again when that failed. */
-export function loadWhenReady(ports: LoadingPorts, of: Loading, lastError = ""): void {
+export function loadWhenReady(ports: LoadingPorts, of: Loading, { lastError = "", waitedMs = 0 } = {}): void {
   const { memory, deadlines } = ports;
   if (!of.isWanted()) return void memory.unloaded.delete(of);
   const replica = of.replica();
   if (replica === undefined || !isReadyToRead(replica, of.epoch)) {
     deadlines.after(READY_LOOK_MS, () => loadWhenReady(ports, of));
+    return;
+  }
+  if (replica.awaitsStartCheck && waitedMs < START_CHECK_MS_MAX) {
+    deadlines.after(READY_LOOK_MS, () => loadWhenReady(ports, of, { lastError, waitedMs: waitedMs + READY_LOOK_MS }));
     return;
   }
   // At a first attempt, other partitions are about to take most of the free memory.
@@ -87,7 +93,7 @@ export function loadWhenReady(ports: LoadingPorts, of: Loading, lastError = ""):
       const fields = { partition: of.index, error: String(error) };
       if (fields.error !== lastError)
         ports.logger.error(`cannot load ${of.what} from the coordinator partition; retrying`, fields);
-      deadlines.after(READ_AGAIN_MS, () => loadWhenReady(ports, of, fields.error));
+      deadlines.after(READ_AGAIN_MS, () => loadWhenReady(ports, of, { lastError: fields.error, waitedMs }));
     },
   );
 }

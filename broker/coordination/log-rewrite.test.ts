@@ -1,4 +1,4 @@
-import { expect, test } from "@jest/globals";
+import { expect, jest, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
@@ -30,4 +30,15 @@ test("a log that takes no records says once that it is not rewritten, and is tri
     await clock.advance(1);
   }
   expect([attempts, warnings]).toEqual([3, ["coordinator log rewrite failed"]]);
+});
+
+test("a log whose first records were restored after the load is not rewritten", () => {
+  const clock = new FakeClock();
+  const log = { logStart: 50, logEnd: 100 };
+  const replica = { leaderEpoch: 0, log, whenReleased: () => {} } as never;
+  const ports = { clock, logger: silent, bytesMin: () => 1, standing: jest.fn(() => []) };
+  const rewrite = new LogRewrite(ports, new CoordinatorLog(replica, clock, 0 as never), { replica, loadedBytes: 1000 });
+  log.logStart = 0;
+  rewrite.look();
+  expect(ports.standing).not.toHaveBeenCalled();
 });

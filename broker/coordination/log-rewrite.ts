@@ -50,6 +50,7 @@ export class LogRewrite {
   readonly #ports: RewritePorts;
   readonly #log: CoordinatorLog;
   readonly #replica: CoordinatorReplica;
+  readonly #loadedStart: Offset;
   /** Bytes of all records in the log. */
   #bytes: number;
   /** `appendedBytes` of the log when `#bytes` was counted. */
@@ -66,6 +67,7 @@ export class LogRewrite {
     this.#ports = ports;
     this.#log = log;
     this.#replica = of.replica;
+    this.#loadedStart = of.replica.log.logStart;
     this.#bytes = of.loadedBytes;
     this.#countedTo = log.appendedBytes;
   }
@@ -81,7 +83,9 @@ export class LogRewrite {
     this.#bytes += this.#log.appendedBytes - this.#countedTo;
     this.#countedTo = this.#log.appendedBytes;
     if (this.#isRunning || this.#isStopped || this.#nextLook !== null || !this.#isWorthwhile(this.#bytes)) return;
-    const { logEnd } = this.#replica.log;
+    const { logStart, logEnd } = this.#replica.log;
+    // Repair has restored records that this coordinator never loaded. They must stay for the next coordinator.
+    if (logStart < this.#loadedStart) return;
     const heldFrom = this.#ports.kept?.heldFrom() ?? logEnd;
     if (heldFrom < logEnd && !this.#isWorthwhile(this.#bytes * this.#shareBefore(heldFrom, logEnd))) {
       return this.#lookLater();

@@ -32,7 +32,6 @@ export function suppliedStart(replica: Replica, { to, isInSync }: { to: Offset; 
 export class StartChecks {
   readonly #clock: Clock;
   readonly #host: StartHost;
-  readonly #checked = new WeakSet<Replica>();
   #timer: Timer | null = null;
   #running: Promise<void> | null = null;
   #backoffMs = BACKOFF_MS_MIN;
@@ -58,7 +57,7 @@ export class StartChecks {
   #run(): void {
     if (this.#isStopped || this.#running !== null) return;
     this.#timer?.cancel();
-    const due = [...this.#host.replicas()].filter((one) => one.start.isInferred && !this.#checked.has(one));
+    const due = [...this.#host.replicas()].filter((one) => one.awaitsStartCheck);
     if (due.length === 0) return;
     this.#running = this.#checkAll(due).then(() => {
       this.#running = null;
@@ -70,7 +69,7 @@ export class StartChecks {
   async #checkAll(replicas: readonly Replica[]): Promise<void> {
     for (const replica of replicas) {
       try {
-        if (!this.#isStopped && replica.start.isInferred && (await this.#check(replica))) this.#checked.add(replica);
+        if (!this.#isStopped && replica.awaitsStartCheck) replica.start.isChecked = await this.#check(replica);
       } catch (error) {
         // A failed log has reported its error, and a broker that shuts down needs no result.
         if (!isTidemarkError(error)) this.#host.onBug(error);

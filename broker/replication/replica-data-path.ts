@@ -178,6 +178,11 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     return this.leadership?.mayBeShort ?? false;
   }
 
+  /** The log may have lost its first segments, and the other replicas have not answered that yet. */
+  get awaitsStartCheck(): boolean {
+    return !this.start.isChecked && this.start.isInferred;
+  }
+
   /** Kafka's error code for a request with this leader epoch, or 0. An epoch of −1 is not checked. */
   errorForEpoch(named: LeaderEpoch): number {
     if (named < 0) return 0;

@@ -38,6 +38,8 @@ function lowestStart(log: PartitionLog): Offset {
  * first segment, or read from a file without a checksum, hides records on this replica but deletes nothing anywhere.
  */
 export class ReplicaStart implements CheckpointedStart {
+  /** An inferred log start was compared with those of the other replicas (`StartChecks`). */
+  isChecked = false;
   readonly #replica: StartedReplica;
   readonly #saved: SavedStart;
   /** The log start that recovery found. */
