@@ -45,6 +45,9 @@ function parseVersions(text: string | undefined): { first: number; last: number 
   return { first: Number(first), last: Number(last ?? first) };
 }
 
+/** Tidemark's own tagged fields, which Kafka skips. Each is listed, so that any other additional field is reported. */
+const ownFields: ReadonlySet<string> = new Set(["WriteTxnMarkersRequest.markers.mustSync 10000"]);
+
 /** Ours, flattened for one version. */
 function viewOurs(shape: Shape, version: number, path = ""): FieldView[] {
   return Object.entries(shape).flatMap(([name, field]) => {
@@ -116,7 +119,9 @@ interface Tally {
 function compareShape(shape: Shape, kafka: KafkaMessage, versions: readonly number[], tally: Tally): void {
   const structs: Structs = new Map((kafka.commonStructs ?? []).map(({ name, fields }) => [name, fields]));
   for (const version of versions) {
-    const ours = viewOurs(shape, version).map((view) => JSON.stringify(view));
+    const ours = viewOurs(shape, version)
+      .filter(({ path, tag }) => !ownFields.has(`${kafka.name}${path} ${tag}`))
+      .map((view) => JSON.stringify(view));
     const theirs = viewKafka(kafka.fields, version, structs).map((view) => JSON.stringify(view));
     tally.versions++;
     tally.fields += theirs.length;
