@@ -10,6 +10,7 @@ export interface BrokersView {
 /** What the manager asks of the metadata besides. `MetadataImage` implements it. */
 export interface ClusterView extends BrokersView {
   topic(id: TopicId): TopicRow | undefined;
+  topicByName(name: string): TopicRow | undefined;
   partition(topic: TopicId, index: PartitionIndex): PartitionRow | undefined;
   isDeleted(topic: TopicId): boolean;
 }

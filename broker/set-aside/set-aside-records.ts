@@ -31,7 +31,7 @@ interface SetAsideHost {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly cluster: Omit<ClusterView, "broker">;
+  readonly cluster: Pick<ClusterView, "topic" | "partition" | "isDeleted">;
   /** Null while the metadata does not have the topic. */
   retentionOf(topicId: TopicId): Pick<LogConfig, "deletesOld" | "retentionMs"> | null;
   /** The controller must learn of it before a removal is confirmed, or a scale-down could delete this disk. */

@@ -4,7 +4,7 @@ import type { Logger } from "#base/logging.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
-import type { BrokersView, ControllerLink } from "../cluster-view.ts";
+import type { ClusterView, ControllerLink } from "../cluster-view.ts";
 import type { Deadlines } from "../deadlines.ts";
 
 /** The leader's end of one follower's channel. */
@@ -36,7 +36,7 @@ export interface LeaderPorts {
   readonly me: BrokerId;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly cluster: BrokersView;
+  readonly cluster: Pick<ClusterView, "broker" | "topicByName">;
   readonly controller: ControllerLink;
   readonly deadlines: Deadlines;
   /** The current value of `replica.lag.time.max.ms`. */

@@ -9,6 +9,7 @@ import {
 import { NO_ITEMS } from "#base/empty.ts";
 import type { IsrRefused } from "#contract/control.ts";
 import { isUncompared } from "#contract/election-wait.ts";
+import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import { type Alignment, alignmentOf } from "./alignment.ts";
@@ -111,6 +112,8 @@ export class Leadership {
 
   /** Whether a follower has synced enough to join the ISR (`SyncWaiters.promisedEnd`). If not, it is asked to. */
   hasSyncedPromised(broker: BrokerId): boolean {
+    // Only transactions wait for syncs, so without them no earlier leader has reported one.
+    if (this.#syncs === null && this.#ports.cluster.topicByName(TRANSACTIONS_TOPIC) === undefined) return true;
     const end = this.#syncs?.promisedEnd ?? this.epochStart;
     return this.requestSync(broker, end) >= end;
   }

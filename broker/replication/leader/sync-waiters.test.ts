@@ -3,12 +3,14 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, offset } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { FEATURES } from "#contract/features.ts";
+import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
 
 /** Broker 1 leads, and waits for the sync of one record. The fsync of broker `slow` returns at `finishSync`. */
 async function waiting({ slow, features = FEATURES }: { slow: number; features?: readonly string[] }) {
   const cluster = new TestCluster([1, 2, 3], { minIsr: 2 });
   cluster.streamFeatures = features;
+  cluster.otherTopics.add(TRANSACTIONS_TOPIC);
   await cluster.start();
   await cluster.clock.advance(50);
   const finishSync = cluster.log(slow).stallSync();
@@ -62,4 +64,16 @@ describe("a wait for a sync", () => {
     await settle();
     expect(cluster.proposals().map(({ isr }) => isr.length)).toEqual([3]);
   });
+});
+
+test("in a cluster without transactions, a follower joins the ISR without a sync", async () => {
+  const cluster = new TestCluster([1, 2, 3], { minIsr: 2 });
+  await cluster.start();
+  await cluster.clock.advance(50);
+  cluster.log(3).stallSync();
+  cluster.append(1, "a");
+  await cluster.clock.advance(50);
+  await cluster.elect(2, [1, 2]);
+  await cluster.clock.advance(1000);
+  expect(cluster.proposals().map(({ isr }) => isr.length)).toEqual([3]);
 });

@@ -23,6 +23,8 @@ const nothing: MetadataRows = { brokers: [], topics: [], partitions: [], deletio
 
 /** Several managers in one process, a network between them, and a controller played by the test. */
 export class TestCluster {
+  /** The names of topics that are in the metadata but have no replicas here. */
+  readonly otherTopics = new Set<string>();
   readonly clock = new FakeClock();
   readonly stores = new Map<number, TestStore>();
   readonly managers = new Map<number, ReplicaManager>();
@@ -245,6 +247,7 @@ export class TestCluster {
       partitions: (one) => (one === TOPIC && this.#hasTopic ? [this.row] : []),
       broker: (one) => this.#brokers.get(one),
       topic: (one) => (one === TOPIC && this.#hasTopic ? tiered() : undefined),
+      topicByName: (one) => (this.otherTopics.has(one) ? { ...topic, name: one } : undefined),
       partition: (one, index) => (one === TOPIC && index === 0 && this.#hasTopic ? this.row : undefined),
       isDeleted: (one) => this.#deletions.has(one),
     };
