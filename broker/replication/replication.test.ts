@@ -491,8 +491,16 @@ describe("a hosted partition", () => {
       type: "logEnds",
       query: 4,
       ends: [
-        { topicId, partition, lastEpoch: 1, logEnd: 1, highWatermark: 0, earlierEpochs: [{ epoch: -1, endOffset: 0 }] },
-        { topicId, partition: 7, lastEpoch: -1, logEnd: 0 },
+        {
+          topicId,
+          partition,
+          lastEpoch: 1,
+          logStart: 0,
+          logEnd: 1,
+          highWatermark: 0,
+          earlierEpochs: [{ epoch: -1, endOffset: 0 }],
+        },
+        { topicId, partition: 7, lastEpoch: -1, logEnd: 0, isUnreadable: true },
       ],
     });
   });
@@ -502,7 +510,7 @@ describe("a hosted partition", () => {
     ["the last in-sync replica is incomplete", { leader: -1, isr: [], lost: [1], incomplete: [1] }, false],
     ["the partition has a leader", { leader: 1, isr: [1] }, false],
     ["log comparison does not wait for it", { leader: -1, isr: [], lost: [1] }, true],
-  ])("reports a directory that cannot be opened as empty only if it is not needed: %s", async (_, row, isEmpty) => {
+  ])("reports an unreadable log, to an older controller as empty and only if unneeded: %s", async (_, row, isEmpty) => {
     cluster = new TestCluster([1, 2], { minIsr: 1 });
     const store = cluster.stores.get(2)!;
     const open = store.open.bind(store);
@@ -516,6 +524,8 @@ describe("a hosted partition", () => {
       cluster.manager(2).onDirective({ type: "queryLogEnds", query: 4, partitions: [{ topicId, partition }] });
       return cluster.said.at(-1)?.message;
     };
+    expect(ask()).toMatchObject({ ends: [{ isUnreadable: true }] });
+    cluster.isControllerOlder = true;
     expect(ask()).toMatchObject({ type: "logEnds", ends: isEmpty ? [{ logEnd: 0 }] : [] });
     store.open = open;
     await cluster.clock.advance(30_000);
