@@ -12,7 +12,7 @@ import { emptyForCopy, whenToCopyAgain } from "./follower/compacted-copy.ts";
 import { completeFromAfterRow } from "./completeness.ts";
 import { reportOf } from "./damage/damage-reports.ts";
 import { type FollowedPartition, Following } from "./follower/following.ts";
-import { SET_ASIDE_AGAIN_MS } from "./follower/possibly-committed.ts";
+import { mayBeCommitted, SET_ASIDE_AGAIN_MS } from "./follower/possibly-committed.ts";
 import { epochBefore } from "./leader-epochs.ts";
 import type { LedPartition } from "./leader/leader-ports.ts";
 import { Leadership } from "./leader/leadership.ts";
@@ -265,9 +265,12 @@ export class Replica
    */
   async adoptRemote(point: RestartPoint): Promise<boolean> {
     const { leaderEpoch } = this;
+    const isWanted = (): boolean => this.awaitsStore && this.leaderEpoch === leaderEpoch;
+    const keepFrom = async (from: Offset): Promise<boolean> =>
+      !mayBeCommitted(this, this.row, from) || (await this.host.keeper?.keep(this, { from, isWanted })) !== false;
     let isAdopted = false;
     await this.maintain(async () => {
-      if (this.awaitsStore && this.leaderEpoch === leaderEpoch) isAdopted = await adoptRemote(this, point);
+      if (isWanted()) isAdopted = await adoptRemote(this, point, keepFrom);
     });
     return isAdopted;
   }

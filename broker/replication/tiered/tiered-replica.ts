@@ -96,8 +96,12 @@ export async function restartAtPoint(replica: TieredReplica, point: RestartPoint
   await replica.lowerHighWatermark();
 }
 
-/** See Replica.adoptRemote. */
-export async function adoptRemote(replica: TieredReplica, point: RestartPoint): Promise<boolean> {
+/** See Replica.adoptRemote. `keepFrom` sets diverging records aside, and resolves to false if they must stay. */
+export async function adoptRemote(
+  replica: TieredReplica,
+  point: RestartPoint,
+  keepFrom: (offset: Offset) => Promise<boolean>,
+): Promise<boolean> {
   const { log, start } = replica;
   const { remote, offset } = point;
   const isFromThePast = remote.epochs.every(({ epoch }) => epoch < replica.leaderEpoch);
@@ -112,6 +116,7 @@ export async function adoptRemote(replica: TieredReplica, point: RestartPoint): 
   // DeleteRecords may be newer than the manifest.
   const logStart = lowerOffset(higherOffset(point.logStart, lowerOffset(start.confirmed, commonEnd)), offset);
   if (offset !== remote.endOffset || !isValidPoint({ ...point, logStart })) return false;
+  if (!(await keepFrom(commonEnd))) return false;
   replica.completeFromEpoch = NO_EPOCH;
   await restartAtPoint(replica, { ...point, logStart });
   start.advance(logStart);

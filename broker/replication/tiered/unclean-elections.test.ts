@@ -61,7 +61,7 @@ describe("a leader that awaits the store", () => {
     expect([await adopt(), world.bounds(3)]).toEqual([true, [0, 0, 4, 7]]);
   });
 
-  test("replaces a longer log that has other records than the manifest", async () => {
+  test("replaces a longer log that has other records than the manifest, once they are set aside", async () => {
     world = await new TieredCluster().start();
     await world.produce(2);
     for (const id of [2, 3]) world.cluster.separate(1, id);
@@ -71,6 +71,11 @@ describe("a leader that awaits the store", () => {
     await world.upload();
     await world.electUnclean(1);
     expect(agreedEnd(world.leader.log, world.point!.remote)).toBe(2);
+    await world.cluster.commit({ lossyEpoch: world.cluster.row.leaderEpoch });
+    const requested: number[] = [];
+    const keep = async (_: unknown, { from }: { from: number }) => requested.push(from) > 1;
+    Object.assign(world.cluster.manager(1), { keeper: { keep } });
+    expect([await adopt(), requested, world.leader.log.logEnd]).toEqual([false, [2], 17]);
     expect([await adopt(), world.bounds(1), world.leader.log.lastEpoch]).toEqual([true, [0, 10, 10, 10], 2]);
   });
 
