@@ -73,9 +73,12 @@ test.each([
   expect(restarted(world)).toBe(3);
 });
 
-test("a volume that may have the only intact copy is replaced only if the loss is accepted", async () => {
-  const world = await worldWith({ isr: [0, 1].map(brokerId), damaged: on([0, 1], { unavailable: ranges }) });
-  world.control.set({ brokers: [brokerWith(0), brokerWith(1), brokerWith(2, { isFenced: true })] });
+test.each([
+  ["the only intact copy", { damaged: on([0, 1], { unavailable: ranges }) }, {}],
+  ["set-aside records", {}, { setAside: { copies: 1, sizeBytes: 100 } }],
+])("a volume that may have %s is replaced only if the loss is accepted", async (_, row, broker) => {
+  const world = await worldWith({ isr: [0, 1].map(brokerId), ...row });
+  world.control.set({ brokers: [brokerWith(0), brokerWith(1), brokerWith(2, { isFenced: true, ...broker })] });
   const claim = (): unknown => world.kubernetes.see("PersistentVolumeClaim", "data-shop-broker-2")?.metadata.uid;
   const before = claim();
   world.edit({}, { "tidemark.dev/replace-broker": "2@disk-2" });

@@ -43,9 +43,9 @@ export function planReplace({ cluster, status, claims, pods, noted }: ReplaceInp
   if (!broker.isFenced) return refused(`broker ${digits} has a controller session, so its volume is not lost`);
   const last = broker.lastCopies;
   if (last.count > 0) return refused(`broker ${digits} may have the only complete replica of ${listNames(last)}`);
-  if (broker.lastIntactCopies.count > 0 && acceptsLoss === undefined) {
-    const copies = `broker ${digits} may have the only intact copy of records in ${listNames(broker.lastIntactCopies)}`;
-    return refused(`${copies}; if its volume is lost, set the value to "${requested},accept-loss"`);
+  const loss = acceptsLoss === undefined ? possibleLossOf(broker) : null;
+  if (loss !== null) {
+    return refused(`broker ${digits} ${loss}; if its volume is lost, set the value to "${requested},accept-loss"`);
   }
   const claim = claims.find(({ name }) => name === namesOf(cluster.metadata.name).claim(broker.id)) ?? null;
   const pod = pods.find((one) => one.broker === broker.id) ?? null;
@@ -55,6 +55,11 @@ export function planReplace({ cluster, status, claims, pods, noted }: ReplaceInp
   if (old === null) return { kind: "nothing" };
   const message = `Replacing volume ${storageId} of broker ${digits}; the broker restarts with an empty volume.`;
   return { kind: "replace", claim: old, pod: pod?.isTerminating === true ? null : pod, message };
+}
+
+function possibleLossOf({ lastIntactCopies, setAside }: ClusterOverview["brokers"][number]): string | null {
+  if (lastIntactCopies.count > 0) return `may have the only intact copy of records in ${listNames(lastIntactCopies)}`;
+  return setAside === undefined ? null : "has set-aside records";
 }
 
 const refused = (why: string): ReplacePlan => ({
