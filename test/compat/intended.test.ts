@@ -5,9 +5,11 @@ import { corrected } from "./intended.ts";
 
 const root = path.join(import.meta.dirname, "../..");
 
-test("every corrected result has a row in the changelog and a test file", () => {
+test("every corrected result has an entry in the changelog and a test file", () => {
   const changelog = readFileSync(path.join(root, "CHANGELOG.md"), "utf8");
-  const rows = [...changelog.matchAll(/^\| \*\*(.+?)\*\* \| .+ \| .+ \|$/gm)].map(([, title]) => title);
-  expect(rows).toEqual(corrected.map(({ title }) => title));
+  const changes = changelog.match(/^### Behaviour changes\n(- .*\n)+/gm)!.join("");
+  const withoutLinks = changes.replaceAll(/\[(.+?)\]\(.+?\)/g, "$1");
+  const titles = [...withoutLinks.matchAll(/^- \*\*(.+?)[.,;:]?\*\*/gm)].map(([, title]) => title);
+  expect(titles).toEqual(corrected.map(({ title }) => title));
   expect(corrected.filter((one) => !existsSync(path.join(root, one.test)))).toEqual([]);
 });

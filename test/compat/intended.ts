@@ -36,7 +36,7 @@ export const intended: readonly Intended[] = [
 
 /** A released behaviour that was a wrong result, and that `make compat` cannot see. */
 export interface Corrected {
-  /** Its row in CHANGELOG.md, which says what an affected user has to do. */
+  /** Its entry in CHANGELOG.md, which says what an affected user has to do. */
   readonly title: string;
   readonly reason: string;
   /** The test of the new behaviour. */
@@ -45,17 +45,52 @@ export interface Corrected {
 
 export const corrected: readonly Corrected[] = [
   {
-    title: "Restores delete nothing",
+    title: "A crashed replica leads only after its log was compared",
+    reason: "A replica that had lost its log end overwrote the intact copy.",
+    test: "controller/recovery/log-comparison.test.ts",
+  },
+  {
+    title: "After a power loss, elections also wait for replicas outside the last ISR",
+    reason: "An empty replica was elected, and the only synced copy was truncated.",
+    test: "controller/recovery/log-comparison.test.ts",
+  },
+  {
+    title: "An unclean election elects the best running replica",
+    reason: "It discarded records that a running replica had.",
+    test: "controller/machine/scenarios.test.ts",
+  },
+  {
+    title: "Brokers sync their logs within 30 s",
+    reason: "A power loss could take records of any age.",
+    test: "broker/storage/write/background-sync.test.ts",
+  },
+  {
+    title: "A transaction with a `flush.messages=1` topic syncs all its records, offsets and state",
+    reason: "A power loss tore committed transactions.",
+    test: "broker/handlers/transactions/power-loss.test.ts",
+  },
+  {
+    title: "A reassignment deletes a replica only after the remaining replicas have synced",
+    reason: "It could delete the only synced copy.",
+    test: "broker/replication/leader/target-sync.test.ts",
+  },
+  {
+    title: "Reads that miss the page cache verify CRCs",
+    reason: "Consumers could receive bytes that were damaged on disk.",
+    test: "broker/storage/read/log-reader.test.ts",
+  },
+  {
+    title: "Restores and metadata recovery delete no topics or users",
     reason: "The documented restore deleted every topic.",
     test: "operator/reconcilers/topic/topic-ownership.test.ts",
   },
   {
-    title: "Tenants adopt only their own topics",
+    title: "Tenants adopt only topics that they created",
     reason: "A tenant could change and delete any topic.",
     test: "operator/reconcilers/topic/topic-ownership.test.ts",
   },
   {
-    title: "Administrators' quotas take precedence",
+    title: "A tenant's User cannot override an administrator's quota",
     reason: "A tenant could lift its own limits, and act as another principal.",
     test: "operator/reconcilers/user/user-tenants.test.ts",
   },
@@ -70,17 +105,17 @@ export const corrected: readonly Corrected[] = [
     test: "common/adapters/folder-lock.test.ts",
   },
   {
-    title: "Security is removed only on request",
+    title: "Security and tenant limits are removed only on request",
     reason: "A rollback pruned these fields, and the next upgrade opened the Cluster.",
     test: "operator/reconcilers/cluster/plans/hold-plan.test.ts",
   },
   {
-    title: "Secured describes the running brokers",
+    title: "`Secured` describes the running brokers",
     reason: "They said Secure while plaintext clients read everything.",
     test: "operator/reconcilers/cluster/status/secured-condition.test.ts",
   },
   {
-    title: "ACLs that never match are rejected",
+    title: "`acls`, `quotas` and `users create` reject names that never match",
     reason: "A Deny ACL could silently deny nobody.",
     test: "cli/access/matchable.test.ts",
   },
@@ -90,27 +125,27 @@ export const corrected: readonly Corrected[] = [
     test: "common/contract/mapping-rule.test.ts",
   },
   {
-    title: "The HTTP API accepts what listeners accept",
+    title: "The HTTP API accepts only what a listener accepts",
     reason: "It bypassed the listeners' authentication settings.",
     test: "broker/http/api/caller-credentials.test.ts",
   },
   {
-    title: "Requests have limits",
+    title: "Requests and HTTP reads have limits",
     reason: "One request could stop or stall a broker.",
     test: "test/e2e/limits.test.ts",
   },
   {
-    title: "Client state has limits",
+    title: "Client state and partitions are limited by memory",
     reason: "Enough groups or producer ids killed a broker, and again at each restart.",
     test: "broker/client-state.test.ts",
   },
   {
-    title: "Client properties have Java's meaning",
+    title: "`--command-config` follows Java's syntax",
     reason: "Settings were ignored, and Java misread some passwords.",
     test: "common/contract/client-properties.test.ts",
   },
   {
-    title: "The CLI prints safe and correct output",
+    title: "The CLI escapes control characters in names",
     reason: "Names could control the terminal, and one batch could exhaust memory.",
     test: "cli/terminal/table.test.ts",
   },
@@ -120,7 +155,7 @@ export const corrected: readonly Corrected[] = [
     test: "cli/client/broker-access.test.ts",
   },
   {
-    title: "JWKS fetches use the proxy",
+    title: "JWKS fetches honour `HTTPS_PROXY`",
     reason: "Issuers behind a proxy could not be reached.",
     test: "common/adapters/jwks-fetch.test.ts",
   },
@@ -130,32 +165,32 @@ export const corrected: readonly Corrected[] = [
     test: "client/admin/partition-lag.test.ts",
   },
   {
-    title: "Rolls wait for clients' DNS caches",
+    title: "Each step of a roll or drain takes at least 35 s",
     reason: "Java producers stalled for up to 30 s on the old address of a restarted broker.",
     test: "operator/reconcilers/cluster/listeners/new-addresses.test.ts",
   },
   {
-    title: "The operator tolerates a busy node",
+    title: "The operator requests 250m CPU",
     reason: "The Lease flapped, and liveness probes restarted both operators.",
     test: "operator/adapters/kubernetes/lease-election.test.ts",
   },
   {
-    title: "A damaged `identity.json` does not change the cluster",
+    title: "`tidemark up` restores a changed `identity.json`",
     reason: "One flipped bit or an older copy changed the cluster's id or removed its security.",
     test: "cli/up/damaged-files.test.ts",
   },
   {
-    title: "The controller protects its files",
+    title: "A running controller rewrites replaced files",
     reason: "A controller went on writing to a deleted journal, and a damaged one could not be recovered.",
     test: "controller/store/file-store.test.ts",
   },
   {
-    title: "Followers keep records that their leader lost",
+    title: "A crashed leader yields to a follower with a longer log",
     reason: "A leader whose files had lost their end made healthy replicas truncate committed records.",
     test: "broker/replication/damage/log-conflicts.test.ts",
   },
   {
-    title: "startCluster follows its file",
+    title: "`startCluster()` starts its file's `spec.replicas` brokers",
     reason: "It overrode the file, whose Topics then failed.",
     test: "package/start-cluster.test.ts",
   },
