@@ -2,6 +2,8 @@ import { NO_EPOCH } from "#base/ids.ts";
 import { SourceCursor as Original } from "../../../broker/storage/repair/source-cursor.ts";
 import type { Source } from "../../../broker/storage/repair/supply.ts";
 
+export * from "../../../broker/storage/repair/source-cursor.ts";
+
 const EPOCH_LOW_BYTE = 15;
 
 /** A replica with other records at the damaged offsets is rare, so every source appears to be one. */
