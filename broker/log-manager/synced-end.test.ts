@@ -94,6 +94,19 @@ describe("the recorded synced end", () => {
     },
   );
 
+  test("keeps the records after zeros, which above it would be a lost write", async () => {
+    const { disk } = await withFiveSynced();
+    await putFile(
+      disk,
+      logName(offset(0)),
+      disk
+        .contentOf(SEGMENT)!
+        .slice()
+        .fill(0, BATCH_BYTES, 2 * BATCH_BYTES),
+    );
+    expect((await start(disk)).found).toEqual({ end: 5, damaged: [[1, 2]], isDamaged: false });
+  });
+
   test("reveals missing batches, and is lowered to the recovered log end", async () => {
     const { disk } = await withFiveSynced();
     await putFile(disk, logName(offset(0)), disk.contentOf(SEGMENT)!.slice(0, 3 * BATCH_BYTES));

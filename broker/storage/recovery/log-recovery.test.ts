@@ -143,9 +143,18 @@ describe("damage in the unflushed tail", () => {
     expect(stateOf(fixture)).toEqual({ end: 5, damaged: [[3, 4]], isIncomplete: false });
   });
 
-  test("ends the log after a power loss, and the rest is kept aside", async () => {
+  test("keeps the later records after a power loss if no lost write explains it", async () => {
     const fixture = await logOf(5);
     flip(fixture, 2, RECORD_BYTE);
+    fixture.disk.crash({ losesPageCache: false });
+    await fixture.open({ checkpoint: verified(0) });
+    expect(stateOf(fixture)).toEqual({ end: 5, damaged: [[2, 3]], isIncomplete: false });
+  });
+
+  test("ends the log after a power loss if it is zeros, and the rest is kept aside", async () => {
+    const fixture = await logOf(5);
+    const content = fixture.disk.contentOf(`${FOLDER}/${segment(0)}`)!.slice();
+    await putFile(fixture.disk, segment(0), content.fill(0, 2 * BATCH_BYTES, 3 * BATCH_BYTES));
     fixture.disk.crash({ losesPageCache: false });
     await fixture.open({ checkpoint: verified(0) });
     expect(stateOf(fixture)).toEqual({ end: 2, damaged: [], isIncomplete: true });

@@ -362,7 +362,8 @@ class LogRecovery {
     const confirms = ({ from, to }: OffsetRange): boolean =>
       ends.includes(to) || this.#storedDamaged.some((range) => range.to === from);
     const scan = await this.#scan({ from: evidence.knownEnd, evidence, canKeep, confirms }, this.#trusted);
-    const vote = voteOnEpochs(scan.stretches, evidence, { canKeep, wasDamaged });
+    const isKept = (range: OffsetRange): boolean => canKeep(range) || covers(scan.written, range);
+    const vote = voteOnEpochs(scan.stretches, evidence, { canKeep: isKept, wasDamaged });
     this.#epochs = vote.epochs;
     const cut = scan.stretches[vote.keptCount];
     const end = cut?.from ?? this.#active.endOffset;

@@ -23,6 +23,7 @@ import type { KnownProducers } from "../producers/producer-rebuild.ts";
 import { ProducerFeed, replayProducers } from "../producers/producer-replay.ts";
 import { noTimestamp, type Segment } from "../segment.ts";
 import type { EpochEvidence, Stretch } from "./epoch-vote.ts";
+import { mayBeLostWrite } from "./lost-write.ts";
 import { retryingReads } from "./retried-reads.ts";
 import { truncateFile } from "./segment-end.ts";
 
@@ -61,6 +62,8 @@ export interface ScanResult {
   readonly stretches: readonly PlacedStretch[];
   /** The damaged ranges that are not among the stretches. */
   readonly damaged: readonly OffsetRange[];
+  /** The gaps that were kept although `canKeep` rejects them, because no lost write explains them. */
+  readonly written: readonly OffsetRange[];
   readonly readBytes: number;
 }
 
@@ -86,6 +89,7 @@ class TailScan {
   readonly #options: ScanOptions;
   readonly #stretches: PlacedStretch[] = [];
   readonly #damaged: OffsetRange[] = [];
+  readonly #written: OffsetRange[] = [];
   #readBytes = 0;
 
   constructor(folder: LogFolder, segments: readonly Segment[], options: ScanOptions) {
@@ -111,7 +115,13 @@ class TailScan {
       feed.skipTo(endOffset);
       segment.seal();
     }
-    return { start: start.offset, stretches: this.#stretches, damaged: this.#damaged, readBytes: this.#readBytes };
+    return {
+      start: start.offset,
+      stretches: this.#stretches,
+      damaged: this.#damaged,
+      written: this.#written,
+      readBytes: this.#readBytes,
+    };
   }
 
   /** Rewinds a segment to its last index entry below `trusted`, or to its start. */
@@ -169,7 +179,7 @@ class TailScan {
         if (gap === null) return true;
         const range = { from: gap.start.offset, to: gap.end.offset };
         const hasEnd = endOffset !== null || (await this.#resumesAfter(file, gap));
-        const isKept = hasEnd && this.#options.canKeep(range);
+        const isKept = hasEnd && (this.#options.canKeep(range) || (await this.#noteIfWritten(file, gap)));
         const { position } = gap.start;
         if (isKept && range.to === range.from) surplusAt = position;
         else if (isKept && range.to <= knownEnd) this.#damaged.push(range);
@@ -183,6 +193,13 @@ class TailScan {
     segment.writtenBytes = segment.sizeBytes;
     segment.syncedBytes = Math.min(start.position, segment.sizeBytes);
     return isComplete;
+  }
+
+  /** The intact batches after damage may be the last copy of acknowledged records, even above the synced end. */
+  async #noteIfWritten(file: DiskFile, gap: Gap): Promise<boolean> {
+    if (gap.end.position >= file.sizeBytes || (await mayBeLostWrite(file, gap))) return false;
+    this.#written.push({ from: gap.start.offset, to: gap.end.offset });
+    return true;
   }
 
   /** Whether the last segment has a batch after the gap, and the offsets of that batch can be trusted. */

@@ -7,6 +7,8 @@ export function injectBug(name: string): InjectedBug {
   if (injected === undefined) {
     throw new Error(`no plant ${name}; there are ${injectedBugs.map((one) => one.name).join(", ")}`);
   }
-  replaceModule(injected.replaces, new URL(`./${injected.name}.ts`, import.meta.url));
+  for (const part of [injected, injected.also ?? []].flat()) {
+    replaceModule(part.replaces, new URL(`./${part.name}.ts`, import.meta.url));
+  }
   return injected;
 }

@@ -6,6 +6,8 @@ export interface InjectedBug {
   /** Also the name of the file beside this one. */
   readonly name: string;
   readonly replaces: string;
+  /** A second module that would mask the bug, and the name of its replacement. */
+  readonly also?: { readonly name: string; readonly replaces: string };
   /** What goes wrong with it, in a sentence. */
   readonly story: string;
   /** As for `--with`: seeds without these clients are skipped, and the other needs select the seeds' form. */
@@ -340,6 +342,7 @@ export const injectedBugs: readonly InjectedBug[] = [
   {
     name: "synced-end-ignored",
     replaces: "broker/storage/recovery/log-recovery.ts",
+    also: { name: "every-gap-unwritten", replaces: "broker/storage/recovery/lost-write.ts" },
     story: "recovery takes damage in the synced part of the active segment for a torn write",
     needs: "damage",
   },

@@ -1,0 +1,3 @@
+import type { mayBeLostWrite as original } from "../../../broker/storage/recovery/lost-write.ts";
+
+export const mayBeLostWrite: typeof original = async () => true;
