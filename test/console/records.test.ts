@@ -196,7 +196,8 @@ describe("in the browser", () => {
     const page = await browser.open(await site.console({ fetchBytesPerSecond: 1 }), {
       path: "topics/aging?start=oldest&q=k0",
     });
-    await expectText(page, /^Searching: .* of about .*, 1 found$/);
+    // A time slice may end within the first batch, before any size is known.
+    await expectText(page, /^Searching: (0 B|.* of about .*), up to .*, 1 found$/);
     await button(page, "Stop").click();
     await expectText(page, /^Searched \d+ records \(about \d+ %\), up to .*: 1 found$/);
     await button(page, "Search further").waitFor();
