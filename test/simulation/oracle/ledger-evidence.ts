@@ -34,9 +34,12 @@ function ownerOf(key: Uint8Array | null): string | null {
 /** The broker has truncated its log at `fromOffset`, or has removed the replica. Returns the deleted records. */
 export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): LedgerRecord[] {
   const deleted: LedgerRecord[] = [];
+  const damage = partition.damage.get(mirror.broker);
   const isRemoved = partition.mirrors.get(mirror.broker) !== mirror;
   const { start, ids, batches } = isRemoved ? mirror : mirror.before;
   for (const { baseOffset, count, leaderEpoch, isIntact } of batches) {
+    // A log ends at a lost write. The mirror reads past one only where it remembers the offsets from an earlier fault.
+    if (!isIntact && baseOffset >= fromOffset && damage?.wasRestored(baseOffset) === true) break;
     if (!isIntact) continue;
     for (let offset = Math.max(baseOffset, fromOffset); offset < baseOffset + count; offset++) {
       if (ids[offset - start] === GONE || (!isRemoved && mirror.epochAt(offset) === leaderEpoch)) continue;
