@@ -65,10 +65,7 @@ function firstDiscarded(facts: Facts, { partition, before, after }: RowChange, p
   if (before === null || after.leader < 0 || after.leaderEpoch === before.leaderEpoch) return null;
   const { leader, leaderEpoch } = after;
   // A member may be elected as lossy too: it has lost its page cache, and left the ISR in the same commit.
-  if ([...before.isr, ...before.elr].includes(leader) && after.lossyEpoch !== leaderEpoch) {
-    noteRestoredRecords(partition, leader);
-    return null;
-  }
+  if ([...before.isr, ...before.elr].includes(leader) && after.lossyEpoch !== leaderEpoch) return null;
   const elected = partition.mirrors.get(leader);
   endWhereRecovered(partition, { before, after });
   if (permit !== null) {
@@ -91,15 +88,6 @@ function firstDiscarded(facts: Facts, { partition, before, after }: RowChange, p
     facts.fail(1, `${partition.name} elected ${leader}, which compacted offset ${offset} and lost what took its place`);
   }
   return offset;
-}
-
-/** A replica that stayed eligible after an expired wait leads with the records that the election had discarded. */
-function noteRestoredRecords(partition: PartitionFacts, leader: number): void {
-  const { unclean } = partition;
-  if (unclean === null) return;
-  const last = partition.mirrors.get(leader)?.batches.findLast(({ leaderEpoch }) => leaderEpoch < unclean.epoch);
-  const from = last === undefined ? 0 : last.baseOffset + last.count;
-  if (from > unclean.from) partition.unclean = { ...unclean, broker: leader, from };
 }
 
 /** Notes the log ends for which a replica may be elected. A follower with a conflict has the record at `from`. */
