@@ -57,8 +57,8 @@ async function main(): Promise<void> {
   const isTiered = isBackedUp || needs.includes("tiering");
   const hasOutages = needs.includes("outages");
   const damage = needs.includes("damage") ? "dense" : injected === null && !isTiered && !hasOutages ? "some" : "none";
-  const form = { damage, isTiered, isBackedUp, hasOutages } as const;
-  const wanted = needs.filter((kind) => !["damage", "tiering", "backup", "outages"].includes(kind));
+  const form = { damage, isTiered, isBackedUp, hasOutages, hasDelayedAcks: needs.includes("delayed-acks") } as const;
+  const wanted = needs.filter((kind) => !["damage", "tiering", "backup", "outages", "delayed-acks"].includes(kind));
   const { clientsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
   const seeds = values.seed

@@ -6,11 +6,10 @@ import { inParallel, runChild } from "./pool.ts";
 /*
  * node test/simulation/plants.ts [NAME…]
  * Shows that the simulator can fail: each planted bug must break an invariant within 200 seeds of the very workload
- * that runs without plants; a rare one within 1,000. A process that merely dies of it does not count.
+ * that runs without plants. A process that merely dies of it does not count.
  */
 
 const SEEDS = 200;
-const RARE_SEEDS = 1000;
 /** The seed that found each bug when this program last ran. It is tried first, which mostly saves the search. */
 const FOUND_AT = new URL("./plants/found-at.json", import.meta.url);
 const foundAt = JSON.parse(readFileSync(FOUND_AT, "utf8")) as Record<string, number>;
@@ -29,9 +28,9 @@ async function search({ name, program }: InjectedBug, first: number, count: numb
 }
 
 export async function findInjectedBug(bug: InjectedBug): Promise<SearchResult> {
-  const { name, rareFrom } = bug;
+  const { name } = bug;
   const again = foundAt[name] === undefined ? null : await search(bug, foundAt[name], 1);
-  return { name, found: again ?? (await search(bug, rareFrom ?? 1, rareFrom === undefined ? SEEDS : RARE_SEEDS)) };
+  return { name, found: again ?? (await search(bug, 1, SEEDS)) };
 }
 
 async function main(names: readonly string[]): Promise<void> {

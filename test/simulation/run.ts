@@ -121,7 +121,12 @@ export class Run {
     const { copiers: plan } = this.#plan;
     const what = { client: this.#client, input: topic, plan };
     this.#copiers = new SimulatedCopiers(this.#cluster, what, random.split("copiers"));
-    this.#faults = new Faults(this.#cluster, this.#client, random.split("faults"));
+    this.#faults = new Faults(
+      this.#cluster,
+      this.#client,
+      random.split("faults"),
+      options.hasDelayedAcks ? "delayedAck" : undefined,
+    );
     this.#outages = options.hasOutages ? new Outages(this.#cluster, random.split("outages")) : null;
     this.#hasFaults = this.#outages === null || random.split("other faults").chance(0.5);
     const { damage, tiering, cluster } = this.#plan;

@@ -1,4 +1,4 @@
-import type { Facts } from "./facts.ts";
+import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant } from "./invariant.ts";
 
 /**
@@ -15,4 +15,12 @@ export function deletedStaysDeleted(facts: Facts): Invariant {
       facts.fail(1, `${name}: ${reader} is shown records at ${fetchOffset}; all below ${deletedTo} were deleted`);
     },
   };
+}
+
+/** A client was told that the records below `offset` are deleted, so some broker's files must already hide them. */
+export function confirmDeletion(facts: Facts, partition: PartitionFacts, offset: number): void {
+  partition.confirmedDeletedTo = Math.max(partition.confirmedDeletedTo, offset);
+  const isStored =
+    partition.storedLogStart >= offset || partition.mirrors.values().some(({ start }) => start >= offset);
+  if (!isStored) facts.fail(1, `${partition.name}: the deletion below ${offset} was confirmed before it was stored`);
 }

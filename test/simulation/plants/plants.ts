@@ -1,6 +1,6 @@
 import type { ClientKind } from "../plan.ts";
 
-type Need = ClientKind | "damage" | "tiering" | "backup" | "outages";
+type Need = ClientKind | "damage" | "tiering" | "backup" | "outages" | "delayed-acks";
 
 export interface InjectedBug {
   /** Also the name of the file beside this one. */
@@ -12,8 +12,6 @@ export interface InjectedBug {
   readonly story: string;
   /** As for `--with`: seeds without these clients are skipped, and the other needs select the seeds' form. */
   readonly needs?: Need | readonly Need[];
-  /** Of a bug that few seeds bring out: where the search begins, since it was found soon after. */
-  readonly rareFrom?: number;
   /** The simulation that is to find it, if not that of the whole cluster. */
   readonly program?: string;
 }
@@ -79,13 +77,12 @@ export const injectedBugs: readonly InjectedBug[] = [
     name: "deletion-told-in-memory",
     replaces: "broker/replication/saved-start.ts",
     story: "a replica says that it hides what was deleted before a restart would",
-    rareFrom: 181,
   },
   {
     name: "count-older-epoch",
     replaces: "broker/replication/leader/progress.ts",
     story: "an ack of an older leader epoch is counted",
-    rareFrom: 641,
+    needs: "delayed-acks",
   },
   {
     name: "producers-kept-over-truncation",
@@ -205,8 +202,7 @@ export const injectedBugs: readonly InjectedBug[] = [
     name: "repeated-marker-refused",
     replaces: "broker/storage/producers/producer-state.ts",
     story: "a leader refuses a marker that it has already, and the coordinator asks for ever",
-    needs: "copiers",
-    rareFrom: 301,
+    needs: ["outages", "copiers"],
   },
   {
     name: "epoch-bumped-twice",
