@@ -226,14 +226,12 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     groupShareMaxShareSessions: number("group.share.max.share.sessions"),
     groupShareMaxSize: number("group.share.max.size"),
     leaderReplicationThrottledRate: number("leader.replication.throttled.rate"),
-    logCleanerBackoffMs: number("log.cleaner.backoff.ms"),
+    ...cleanerValues(number),
     logSendfileEnable: boolean("log.sendfile.enable"),
     logVerifyAllReadsEnable: boolean("log.verify.all.reads.enable"),
     logUnsyncedAgeMsMax: number("log.unsynced.max.age.ms"),
     logScrubIntervalMs: number("log.scrub.interval.ms"),
     logScrubIoBytesPerSecondMax: number("log.scrub.io.max.bytes.per.second"),
-    logCleanerDedupeBufferBytes: number("log.cleaner.dedupe.buffer.size"),
-    logCleanerIoBytesPerSecondMax: number("log.cleaner.io.max.bytes.per.second"),
     logMinFreeBytes: number("log.min.free.bytes"),
     logRetentionCheckIntervalMs: number("log.retention.check.interval.ms"),
     maxConnectionCreationRate: number("max.connection.creation.rate"),
@@ -268,11 +266,29 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     transactionsTopicReplicationFactor: number("transaction.state.log.replication.factor"),
     transactionsTopicSegmentBytes: number("transaction.state.log.segment.bytes"),
     uncleanLeaderElectionEnable: boolean("unclean.leader.election.enable"),
-    uncleanRecoveryTimeoutMs: number("unclean.recovery.timeout.ms"),
-    logComparisonTimeoutMs: number("log.comparison.timeout.ms"),
-    logComparisonLossTimeoutMs: number("log.comparison.loss.timeout.ms"),
+    ...waitLimits(number),
   };
 }
+
+/** How long elections wait for absent replicas. */
+export type WaitLimits = Pick<
+  BrokerConfig,
+  "logComparisonTimeoutMs" | "logComparisonLossTimeoutMs" | "uncleanRecoveryTimeoutMs"
+>;
+
+const waitLimits = (number: (name: string) => number): WaitLimits => ({
+  uncleanRecoveryTimeoutMs: number("unclean.recovery.timeout.ms"),
+  logComparisonTimeoutMs: number("log.comparison.timeout.ms"),
+  logComparisonLossTimeoutMs: number("log.comparison.loss.timeout.ms"),
+});
+
+const cleanerValues = (
+  number: (name: string) => number,
+): Pick<BrokerConfig, keyof BrokerConfig & `logCleaner${string}`> => ({
+  logCleanerBackoffMs: number("log.cleaner.backoff.ms"),
+  logCleanerDedupeBufferBytes: number("log.cleaner.dedupe.buffer.size"),
+  logCleanerIoBytesPerSecondMax: number("log.cleaner.io.max.bytes.per.second"),
+});
 
 const tieringValues = (
   number: (name: string) => number,

@@ -1,5 +1,6 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { type BrokerId, type Offset, partitionKey } from "#base/ids.ts";
+import type { WaitLimits } from "#contract/config-values.ts";
 import type { LogEnds, PartitionName, QueryLogEnds } from "#contract/control.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -7,7 +8,7 @@ import type { Change } from "../machine/changes.ts";
 import { mayElect } from "../machine/decide/log-ends-reported.ts";
 import type { Event, PartitionEnds, ReplicaEnd } from "../machine/events.ts";
 import { findingsOf } from "../machine/log-comparison/findings.ts";
-import { hasWaitExpired, type WaitLimits } from "../machine/log-comparison/wait-limits.ts";
+import { hasWaitExpired } from "../machine/log-comparison/wait-limits.ts";
 import { canReportEnd, needsComparison } from "../machine/offline-partitions.ts";
 import { clusterConfigOf, hasLeader, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
 import type { SessionHolder } from "../sessions/session.ts";

@@ -1,11 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
-import type { BrokerConfig } from "#contract/config-values.ts";
+import type { WaitLimits } from "#contract/config-values.ts";
 import type { Findings } from "./findings.ts";
-
-export type WaitLimits = Pick<
-  BrokerConfig,
-  "logComparisonTimeoutMs" | "logComparisonLossTimeoutMs" | "uncleanRecoveryTimeoutMs"
->;
 
 export interface WaitAges {
   /** Since the broker first reported its log; −1 if it has not. */
