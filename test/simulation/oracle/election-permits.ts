@@ -14,6 +14,8 @@ interface Answer {
   readonly atMs: number;
   /** No power loss can have shortened the log. */
   readonly hasKeptWrites: boolean;
+  /** The log ends below its checkpointed high watermark. */
+  readonly isShort: boolean;
 }
 
 /** Decides from the settings and the simulator's own clock whether an election was permitted to lose records. */
@@ -26,11 +28,18 @@ export class ElectionPermits {
   }
 
   brokerSaid(broker: number, message: ToController): void {
-    for (const { topicId, partition: index } of message.type === "logEnds" ? message.ends : []) {
+    for (const { topicId, partition: index, logEnd, missingEnd = 0 } of message.type === "logEnds"
+      ? message.ends
+      : []) {
       const partition = this.#facts.partition(topicId, index);
       if (partition.row?.leader !== -1) continue;
       const hasKeptWrites = !partition.torn.has(broker) || this.#facts.syncsEveryRecord(topicId);
-      entryIn(this.#answers, partition, () => []).push({ broker, atMs: this.#facts.nowMs, hasKeptWrites });
+      entryIn(this.#answers, partition, () => []).push({
+        broker,
+        atMs: this.#facts.nowMs,
+        hasKeptWrites,
+        isShort: logEnd < missingEnd,
+      });
     }
   }
 
@@ -41,6 +50,9 @@ export class ElectionPermits {
     this.#answers.delete(partition);
     if (after.lossyEpoch !== after.leaderEpoch) return null;
     if (this.#facts.allowsUnclean(partition.topicId)) return "uncleanElection";
+    // No timeout of the simulated settings ends the wait after a proven loss.
+    const isShort = answers.findLast(({ broker }) => broker === after.leader)?.isShort === true;
+    if (isShort && [...before.elr, ...before.lost].includes(after.leader)) return null;
     return this.#hasWaitExpired(before, answers) ? "expiredWait" : null;
   }
 
