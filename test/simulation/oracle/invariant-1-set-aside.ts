@@ -12,7 +12,12 @@ export function checkSetAside(
   { mirror, deleted }: { mirror: ReplicaMirror; deleted: readonly LedgerRecord[] },
 ): void {
   if (partition.isDeleted || facts.isVolatile(partition.topicId)) return;
-  const lost = deleted.filter(({ offset, loss }) => loss !== null && !partition.isDeletedAt(offset));
+  // A later election may have restored the records before any client has read them again.
+  const leader =
+    partition.row?.leader === mirror.broker ? undefined : partition.mirrors.get(partition.row?.leader ?? -1);
+  const lost = deleted.filter(
+    ({ offset, id, loss }) => loss !== null && !partition.isDeletedAt(offset) && leader?.idAt(offset) !== id,
+  );
   if (lost.length === 0) return;
   const batches = [...batchesSetAside(mirror)];
   for (const { offset, leaderEpoch } of lost) {
