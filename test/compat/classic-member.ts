@@ -2,8 +2,8 @@ import type { SeekEntry } from "kafkajs";
 import type { Kafka } from "../e2e/kafkajs.ts";
 
 /**
- * Joins a classic group, commits offsets and leaves. These are the steps of kafkajs's `admin.setOffsets`, whose
- * consumer also sleeps twice for the default `maxWaitTimeInMs` of five seconds.
+ * Joins a classic group, commits offsets and leaves. kafkajs's `admin.setOffsets` commits by a seek, and returns after
+ * the first fetch even if that commit has failed.
  */
 export async function commitAsMember(
   kafka: Kafka,
@@ -17,12 +17,13 @@ export async function commitAsMember(
     await consumer.subscribe({ topic, fromBeginning: true });
     await consumer.describeGroup();
     await new Promise((resolve, reject) => {
-      consumer.on(consumer.events.FETCH, resolve);
+      consumer.on(consumer.events.COMMIT_OFFSETS, resolve);
       consumer.on(consumer.events.CRASH, ({ payload }) => reject(payload.error));
-      consumer.run({ eachBatchAutoResolve: false, eachBatch: async () => {} }).catch(reject);
+      consumer
+        .run({ autoCommit: false, eachBatchAutoResolve: false, eachBatch: async () => {} })
+        .then(() => consumer.commitOffsets(partitions.map((entry) => ({ topic, ...entry }))))
+        .catch(reject);
       consumer.pause([{ topic }]);
-      // The consumer commits the target of a seek before its first fetch.
-      for (const entry of partitions) consumer.seek({ topic, ...entry });
     });
   } finally {
     await consumer.disconnect();
