@@ -121,8 +121,12 @@ const again = (act: () => Promise<unknown>): Promise<void> =>
       await act();
       return true;
     } catch (error) {
-      const { name, retriable } = error as { name?: string; retriable?: boolean };
-      if (retriable === true || name === "KafkaJSNumberOfRetriesExceeded") return false;
+      const { name, retriable, cause } = error as {
+        name?: string;
+        retriable?: boolean;
+        cause?: { retriable?: boolean };
+      };
+      if ((cause?.retriable ?? false) || retriable === true || name === "KafkaJSNumberOfRetriesExceeded") return false;
       throw error;
     }
   });
