@@ -55,3 +55,15 @@ test.each([2, 3])("broker %i checkpoints at once that an election has discarded 
   await cluster.clock.advance(100);
   expect([replica.missingEnd, checkpoint.mock.calls.length]).toEqual([5, 1]);
 });
+
+test("a replica of an offline partition reports no log end while its writes are in progress", async () => {
+  cluster.log(3).isStalled = true;
+  cluster.produce(1, "f");
+  await cluster.clock.advance(100);
+  await cluster.elect(-1, []);
+  const reports = [2, 3].map((id) => {
+    cluster.manager(id).onDirective({ type: "queryLogEnds", query: 1, partitions: [cluster.row] });
+    return cluster.said.at(-1)?.message;
+  });
+  expect(reports).toMatchObject([{ ends: [{ logEnd: 6 }] }, { ends: [{ isUnreadable: true }] }]);
+});

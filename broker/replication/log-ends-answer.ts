@@ -1,4 +1,4 @@
-import { type BrokerId, FIRST_OFFSET, NO_EPOCH, type TopicId } from "#base/ids.ts";
+import { type BrokerId, FIRST_OFFSET, NO_BROKER, NO_EPOCH, type TopicId } from "#base/ids.ts";
 import type { LogEnds, QueryLogEnds } from "#contract/control.ts";
 import { awaitedReplicas } from "#contract/election-wait.ts";
 import { COMPARISON_FEATURE } from "#contract/features.ts";
@@ -17,15 +17,19 @@ interface AskedBroker {
 export function logEndsOf(broker: AskedBroker, query: QueryLogEnds): LogEnds {
   const ends = query.partitions.flatMap(({ topicId, partition }): LogEnds["ends"] => {
     const replica = broker.get(topicId, partition);
-    if (replica !== undefined && replica.damageReport.failure === undefined) {
+    const row = broker.cluster.partition(topicId, partition);
+    const isAskedAgain = broker.controller.hasFeature(COMPARISON_FEATURE);
+    // Writes in progress may be the last copy of committed records, and a reported log is not queried again.
+    const isWriting = replica !== undefined && replica.log.writtenEnd < replica.log.logEnd;
+    const isUnsettled = isAskedAgain && isWriting && row?.leader === NO_BROKER;
+    if (replica !== undefined && replica.damageReport.failure === undefined && !isUnsettled) {
       const { missingEnd, start } = replica;
       return [{ topicId, partition, ...logTailOf(replica), missingEnd, logStart: start.propagated }];
     }
     // A directory that cannot be opened may hold committed records, so it counts like a broker that is down.
     const empty = { topicId, partition, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET };
-    if (broker.controller.hasFeature(COMPARISON_FEATURE)) return [{ ...empty, isUnreadable: true }];
+    if (isAskedAgain) return [{ ...empty, isUnreadable: true }];
     // Without a response, an older controller neither elects a leader nor skips damaged offsets.
-    const row = broker.cluster.partition(topicId, partition);
     const isAwaited = row !== undefined && (row.leader < 0 ? awaitedReplicas(row) : row.replicas).includes(broker.me);
     return isAwaited ? [] : [empty];
   });

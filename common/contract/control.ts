@@ -158,7 +158,7 @@ export interface LogTail {
   readonly missingEnd?: Offset | undefined;
   /** The records below this offset are known to be deleted. Absent: 0. */
   readonly logStart?: Offset | undefined;
-  /** The broker cannot open the log, so the other fields mean nothing. */
+  /** The broker cannot open the log, or is still writing it, so the other fields mean nothing. */
   readonly isUnreadable?: boolean | undefined;
 }
 
