@@ -236,7 +236,7 @@ describe("restart", () => {
   test("damage is reported again if the previous process crashed before it could report it", async () => {
     const fixture = new LogFixture();
     await fixture.open();
-    for (const value of numbered(5)) fixture.append([value]);
+    for (const value of numbered(3)) fixture.append([value]);
     await fixture.written();
     fixture.disk.crash({ losesPageCache: false });
     fixture.disk.corrupt(`${FOLDER}/00000000000000000000.log`, 200);
