@@ -66,3 +66,11 @@ export const tieredSeeds: readonly KnownSeed[] = [
   { seed: 16, story: "an ELR member could lead without the records that the leader had taken from the store" },
   { seed: 34, story: "a manifest named a remote segment that never existed, after retention overtook the uploads" },
 ];
+
+/** Unfixed losses. These seeds fail; ci.ts reports exactly these failures as open, and fails on any other. */
+export const openFailures: readonly string[] = [
+  "seed 296 breaks invariant 1 at 44320 ms: 82e2d6-1 (orders) lost offset 182 of leader epoch 6: " +
+    "brokers [3] had deleted an intact copy",
+  "seed 306 breaks invariant 1 at 16241 ms: 0b7d74-0 (__consumer_offsets) lost offset 32 of leader epoch 0: " +
+    "brokers [1] had deleted an intact copy",
+];

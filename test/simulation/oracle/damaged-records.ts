@@ -5,8 +5,6 @@ interface DamagedRecord {
   readonly id: number;
   /** False while the replica's files hold the record. A power loss can undo a repair, so the record stays known. */
   isMissing: boolean;
-  /** The record has been intact since the last fault that hit it. */
-  wasRestored?: true;
 }
 
 /** Batches and the names of their records. */
@@ -76,11 +74,6 @@ export class DamagedRecords {
     return this.#records.get(offset)?.isMissing === true;
   }
 
-  /** If such a record is missing again, its write was lost: no injected fault has destroyed it. */
-  wasRestored(offset: number): boolean {
-    return this.#records.get(offset)?.wasRestored === true;
-  }
-
   /** The leader epoch of a missing record; undefined if the record is not missing. */
   epochOfMissing(offset: number): number | undefined {
     return this.isMissing(offset) ? this.#records.get(offset)?.batch.leaderEpoch : undefined;
@@ -121,7 +114,6 @@ export class DamagedRecords {
         if (record === undefined) continue;
         if (record.batch.leaderEpoch !== leaderEpoch) return this.#overwriteFrom(offset);
         record.isMissing = !isIntact;
-        if (isIntact) record.wasRestored = true;
       }
     }
   }

@@ -34,12 +34,9 @@ function ownerOf(key: Uint8Array | null): string | null {
 /** The broker has truncated its log at `fromOffset`, or has removed the replica. Returns the deleted records. */
 export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): LedgerRecord[] {
   const deleted: LedgerRecord[] = [];
-  const damage = partition.damage.get(mirror.broker);
   const isRemoved = partition.mirrors.get(mirror.broker) !== mirror;
   const { start, ids, batches } = isRemoved ? mirror : mirror.before;
   for (const { baseOffset, count, leaderEpoch, isIntact } of batches) {
-    // A log ends at a lost write. The mirror reads past one only where it remembers the offsets from an earlier fault.
-    if (!isIntact && baseOffset >= fromOffset && damage?.wasRestored(baseOffset) === true) break;
     if (!isIntact) continue;
     for (let offset = Math.max(baseOffset, fromOffset); offset < baseOffset + count; offset++) {
       if (ids[offset - start] === GONE || (!isRemoved && mirror.epochAt(offset) === leaderEpoch)) continue;
@@ -69,8 +66,7 @@ export function evidenceOf(
   const isCompacted = partition.isCompacted && partition.goneIn[offset] === leaderEpoch;
   return {
     atMs: facts.nowMs,
-    // A removed broker is not a replica. Its copy counts in `deletedBy` unless it is set aside.
-    heldBy: holdersOf(partition, record).filter((broker) => partition.row?.removed.includes(broker as never) !== true),
+    heldBy: holdersOf(partition, record),
     deletedBy: [...new Set(record.deletedBy)],
     permit,
     isObsolete: isCompacted || partition.isDeletedAt(offset),
