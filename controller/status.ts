@@ -1,6 +1,8 @@
 import type { BrokerId, StorageId } from "#base/ids.ts";
+import type { BalancingStatus } from "#contract/balancing.ts";
 import type { Reassignment } from "#contract/control.ts";
 import type { WaitReason } from "#contract/election-wait.ts";
+import type { HealingStatus } from "#contract/healing.ts";
 import type {
   BrokerConfigRow,
   BrokerRow,
@@ -47,6 +49,9 @@ export interface ControllerStanding extends BackupStatuses {
   readonly brokers: readonly RegisteredBroker[];
   /** Settings of running brokers: "" = of all. */
   readonly brokerConfigs: readonly BrokerConfigRow[];
+  /** Both are absent while the controller is not active. */
+  readonly healing?: HealingStatus;
+  readonly balancing?: BalancingStatus;
 }
 
 export interface ControllerStatus extends ControllerStanding {

@@ -1,0 +1,31 @@
+import type { BrokerId } from "#base/ids.ts";
+
+/** Why replicas of a broker that is down are not re-created. */
+export type HealingBlock =
+  /** `replica.reassign.after.ms` is -1. */
+  | "Disabled"
+  /** An earlier release created the cluster, and `replica.reassign.after.ms` is not set. */
+  | "NotOptedIn"
+  | "Paused"
+  | "RestoreInProgress"
+  | "TooManyBrokersDown"
+  | "NoLeader"
+  | "NoSpareBroker"
+  | "NoSpareNode"
+  | "NoDiskSpace"
+  | "PartitionLimit"
+  | "TopicExcluded"
+  | "ReassignmentInProgress";
+
+export interface HealingStatus {
+  /** The effective `replica.reassign.after.ms`; null while healing is off. */
+  readonly afterMs: number | null;
+  /** Brokers that went down, and whose replicas are not all in sync again. `remainingMs` is 0 after the wait. */
+  readonly brokers: readonly { readonly broker: BrokerId; readonly replicas: number; readonly remainingMs: number }[];
+  /** Partitions for which a new replica is being copied. */
+  readonly movingPartitions: number;
+  /** Partitions that are due, and wait only for other moves to finish. */
+  readonly queuedPartitions: number;
+  /** `message` says why, and what to do. */
+  readonly blocked: readonly { readonly reason: HealingBlock; readonly partitions: number; readonly message: string }[];
+}
