@@ -452,7 +452,7 @@ describe("planned moves", () => {
     ]);
     cluster.broker(1).say({ type: "shutdownWish" });
     await cluster.pass(200);
-    expect(cluster.row(0)).toMatchObject({ leader: 2, leaderEpoch: 1, isr: [2, 3] });
+    expect(cluster.row(0)).toMatchObject({ leader: 3, leaderEpoch: 1, isr: [2, 3] });
     expect(cluster.row(1)).toMatchObject({ leader: 2, leaderEpoch: 0, isr: [2, 3] });
     expect(cluster.broker(1).received.at(-1)).toEqual({ type: "shutdownReady" });
   });

@@ -7,10 +7,15 @@ import type { Circumstances } from "./partition-election.ts";
 import { isAlive, isLeaving, type State, topicLayers } from "./state.ts";
 
 /** What an election of a topic's partitions has to know; `dead` count as dead though the registry has them alive. */
-export function circumstancesOf(state: State, topic: TopicRow, dead: ReadonlySet<BrokerId> = new Set()): Circumstances {
+export function circumstancesOf(
+  state: State,
+  topic: TopicRow,
+  { dead, successor }: { dead?: ReadonlySet<BrokerId>; successor?: BrokerId | undefined } = {},
+): Circumstances {
   let isUncleanAllowed: boolean | null = null;
   return {
-    isAlive: (broker) => !dead.has(broker) && isAlive(state, broker),
+    successor,
+    isAlive: (broker) => dead?.has(broker) !== true && isAlive(state, broker),
     isLeaving: (broker) => isLeaving(state, broker),
     // Computed when asked: hardly any election gets that far.
     get isUncleanAllowed(): boolean {

@@ -5,7 +5,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { Move } from "./decision.ts";
 import { partitionsWhere, hasLeader, isAvailable, type State } from "./state.ts";
 
-const moveOf = (row: PartitionRow, target: BrokerId): Move => ({
+export const moveOf = (row: PartitionRow, target: BrokerId): Move => ({
   topicId: row.topicId,
   partition: row.partition,
   leader: row.leader,
@@ -28,17 +28,6 @@ export function movesFromDamaged(state: State, row: PartitionRow): Move[] {
   return successors(state, row)
     .filter((replica) => !isDamaged(row, replica))
     .map((replica) => moveOf(row, replica));
-}
-
-/** Where everything goes that a broker leads and somebody else in the ISR can lead. */
-export function movesAwayFrom(state: State, broker: BrokerId): Move[] {
-  const moves: Move[] = [];
-  for (const { row } of partitionsWhere(state, ({ leader }) => leader === broker)) {
-    const targets = successors(state, row);
-    const target = targets.find((replica) => !isDamaged(row, replica)) ?? targets[0];
-    if (target !== undefined) moves.push(moveOf(row, target));
-  }
-  return moves;
 }
 
 /** Whether a partition is led by the first replica of its assignment, or could be. */

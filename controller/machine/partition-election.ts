@@ -13,6 +13,8 @@ export interface Circumstances {
   isLeaving(broker: BrokerId): boolean;
   /** The topic has `unclean.leader.election.enable`, and the cluster does not compare the live replicas first. */
   readonly isUncleanAllowed: boolean;
+  /** Elected, if it can lead, instead of the first replica in assignment order. */
+  readonly successor?: BrokerId | undefined;
 }
 
 export const nextLeaderEpoch = (row: PartitionRow): LeaderEpoch => leaderEpoch(row.leaderEpoch + 1);
@@ -78,8 +80,8 @@ function tidied(row: PartitionRow): PartitionRow {
 }
 
 /**
- * Computes a partition's row from a new membership and the live brokers. The leader stays if it can. Otherwise the
- * first replica in assignment order that is alive and in the ISR leads. If the ISR is empty, an ELR member leads as the
+ * Computes a partition's row from a new membership and the live brokers. The leader stays if it can. Otherwise a
+ * live member of the ISR leads: the `successor`, or else the first one. If the ISR is empty, an ELR member leads as the
  * only in-sync replica. If there is none and unclean elections are allowed, any live replica leads. Otherwise the
  * partition is offline. In each group, intact replicas are preferred to damaged ones. Members that are `uncompared`
  * are skipped.
@@ -127,10 +129,11 @@ export function ledAlone(row: PartitionRow, leader: BrokerId): PartitionRow {
 function firstAlive(
   row: PartitionRow,
   members: readonly BrokerId[],
-  { isAlive, isLeaving }: Circumstances,
+  { isAlive, isLeaving, successor }: Circumstances,
 ): BrokerId | null {
   const alive = row.replicas.filter((broker) => members.includes(broker) && isAlive(broker) && !hasFailed(row, broker));
   const staying = alive.filter((broker) => !isLeaving(broker));
   const candidates = staying.length > 0 ? staying : alive;
+  if (successor !== undefined && candidates.includes(successor)) return successor;
   return candidates.find((broker) => !isDamaged(row, broker)) ?? candidates[0] ?? null;
 }

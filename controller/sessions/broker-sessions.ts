@@ -24,7 +24,7 @@ import type { Change } from "../machine/changes.ts";
 import type { EventResult } from "../machine/decision.ts";
 import { judgeKeptVersion } from "../machine/kept-version.ts";
 import { isOlderCopy } from "../machine/restart.ts";
-import { movesAwayFrom } from "../machine/leader-moves.ts";
+import { movesAwayFrom } from "../machine/successors.ts";
 import { type BrokerRecord, partitionsWhere } from "../machine/state.ts";
 import { isStoreRecorded } from "../machine/tiering/broker-store.ts";
 import type { HandOvers } from "../moves/hand-overs.ts";

@@ -275,7 +275,7 @@ test("a large failover is described after its delta has been sent, with its own 
   const fail = (): void => cluster.broker(1).say({ type: "storageFailed" });
   const failedAtMs = cluster.clock.now();
   expect(await eventsDuring(cluster, fail, 100)).toEqual([]);
-  expect(cluster.row().leader).toBe(2);
+  expect(cluster.row().leader).toBe(3);
   const lines = await eventsDuring(cluster, () => cluster.createTopic("v", [[2]]), 1000);
   expect(lines.map((line) => line.split(":")[0])).toEqual(["disk-failed(1)", "topic-created()"]);
   expect(cluster.broker(WITNESS).events.at(-2)?.atMs).toBe(failedAtMs);

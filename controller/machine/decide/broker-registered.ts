@@ -20,6 +20,7 @@ import {
   remainderOf,
 } from "../restart.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
+import { successorsOf } from "../successors.ts";
 import { recordedStore } from "../tiering/broker-store.ts";
 import { storeMismatch } from "../tiering/store-location.ts";
 import { isTooOldFor } from "../transactions.ts";
@@ -103,10 +104,12 @@ function consequencesOf(state: State, known: BrokerRecord, registration: Registr
   const changes: Change[] = [];
   const mustCompare =
     can(registration, COMPARES_LOGS) && comparesLogs(state) && !hasStoppedCleanly(known, registration);
+  const successors = known.isFenced ? null : successorsOf(state, new Set([known.id]));
   for (const { topic, row } of partitionsWhere(state, ({ replicas }) => replicas.includes(known.id))) {
     const damaged = damageAfterRestart(row, known, registration);
     const base = damaged === row.damaged ? row : { ...row, damaged };
-    const next = rowAfterRestart({ row: base, known, registration, mustCompare }, circumstancesOf(state, topic));
+    const circumstances = circumstancesOf(state, topic, { successor: successors?.get(row) });
+    const next = rowAfterRestart({ row: base, known, registration, mustCompare }, circumstances);
     if (next !== row) changes.push({ kind: "partition", row: revised(row, { ...next, damaged }) });
   }
   return changes;

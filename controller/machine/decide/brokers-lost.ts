@@ -6,6 +6,7 @@ import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { elect } from "../partition-election.ts";
 import { partitionsWhere, type State } from "../state.ts";
+import { successorsOf } from "../successors.ts";
 
 /** Removes dead brokers from every ISR, elects new leaders, and marks the brokers as fenced, all in one commit. */
 export function decideBrokersLost(state: State, event: Extract<Event, { kind: "brokersLost" }>): Decision {
@@ -17,9 +18,11 @@ export function decideBrokersLost(state: State, event: Extract<Event, { kind: "b
   if (dead.size === 0) return decided([]);
   const changes: Change[] = [];
   const isDead = (broker: BrokerId): boolean => dead.has(broker);
+  const successors = successorsOf(state, dead);
   for (const { topic, row } of partitionsWhere(state, ({ isr }) => isr.some(isDead))) {
     const isr = row.isr.filter((broker) => !dead.has(broker));
-    const next = elect(row, settleMembership(row, { isr }), circumstancesOf(state, topic, dead));
+    const circumstances = circumstancesOf(state, topic, { dead, successor: successors.get(row) });
+    const next = elect(row, settleMembership(row, { isr }), circumstances);
     changes.push({ kind: "partition", row: next });
   }
   for (const broker of dead) {

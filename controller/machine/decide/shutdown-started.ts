@@ -2,7 +2,7 @@ import { draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { movesAwayFrom } from "../leader-moves.ts";
+import { movesAwayFrom } from "../successors.ts";
 import type { State } from "../state.ts";
 
 /** A broker asks to stop. It gets no new leaderships, and those that it has are to move. */
