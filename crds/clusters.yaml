@@ -112,6 +112,42 @@ spec:
                   format: int32
                   minimum: 1
                   maximum: 100
+                balancing:
+                  type: object
+                  description: Balancing by load. Changing it restarts no broker.
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    enabled:
+                      type: boolean
+                      description: Continuously moves leaders and replicas to even out the brokers' load, including replicas that were
+                        assigned manually. Healing and scaling do not depend on this field.
+                    excludedTopics:
+                      type: array
+                      description: Topics whose replicas are not moved by balancing, healing or scaling up. Scaling down moves them.
+                      maxItems: 256
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        description: Name of a topic, or a prefix that ends in `*`.
+                        minLength: 1
+                        maxLength: 250
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-zA-Z0-9._-]*[a-zA-Z0-9._*-]$')
+                            message: must be a topic name, or a prefix that ends in *, such as logs-*
+                    minGainPercent:
+                      type: integer
+                      description: A plan runs only if it lowers the load of the busiest broker by at least this percentage.
+                      format: int32
+                      minimum: 1
+                      maximum: 100
+                    cooldown:
+                      type: string
+                      description: Minimum time between the end of one plan and the start of the next.
+                      minLength: 1
+                      maxLength: 5
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[1-9][0-9]{0,3}[smh]$')
+                          message: must be 1 to 9999 seconds, minutes or hours, such as 30s, 10m or 2h
                 storage:
                   type: object
                   description: Storage of the brokers' data.
@@ -146,6 +182,10 @@ spec:
                       type: boolean
                       description: Stores the data in the pod and deletes it with the pod, for tests. Immutable.
                       default: false
+                    replaceLostVolumes:
+                      type: boolean
+                      description: "Deletes the PVC of a broker whose local volume has matched no Node for replica.reassign.after.ms, so that
+                        the broker restarts empty on another node. Requires rbac.lostVolumes: true in the chart."
                     deletionPolicy:
                       type: string
                       description: "What happens to volumes and metadata when the Cluster is deleted. Retain: they are kept, and a Cluster of
@@ -3432,6 +3472,42 @@ spec:
                     topicsWithPausedRetention:
                       type: integer
                       description: Number of topics whose retention is paused; see the condition RetentionPaused.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                healing:
+                  type: object
+                  description: Progress of re-creating the replicas of brokers that are down. Absent while all counts are 0.
+                  properties:
+                    movingPartitions:
+                      type: integer
+                      description: Number of partitions for which a new replica is being copied.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    queuedPartitions:
+                      type: integer
+                      description: Number of partitions that wait for other moves to finish.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    blockedPartitions:
+                      type: integer
+                      description: Number of partitions that cannot be healed; the condition Healing says why.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                balancing:
+                  type: object
+                  description: Progress of continuous balancing. Absent unless spec.balancing.enabled is true.
+                  properties:
+                    state:
+                      type: string
+                      description: Measuring, Balanced, Moving, CoolingDown or Paused.
+                      maxLength: 32
+                    remainingPartitions:
+                      type: integer
+                      description: Number of partitions that the current plan is moving or has yet to move.
                       format: int32
                       minimum: 0
                       maximum: 2147483647

@@ -1,6 +1,7 @@
 import Type, { type Static } from "typebox";
 import type { BackupSettings } from "#contract/backup.ts";
 import { matching, type Rule } from "./cel.ts";
+import { millisecondsOf } from "./duration.ts";
 import { closed, dateTime, onKubernetes, wholeNumber } from "./fields.ts";
 
 const DEFAULT_WINDOW = "24h";
@@ -45,10 +46,6 @@ export const backupNeedsStore: Rule = {
   holds: ({ backup, objectStore }: { backup?: object; objectStore?: object }) =>
     backup === undefined || objectStore !== undefined,
 };
-
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-const millisecondsOf = (text: string): number => Number.parseInt(text) * UNIT_MS[text.replace(/^\d+/, "")]!;
 
 export function backupSettingsOf(spec: Static<typeof backupSchema>): BackupSettings {
   const { window = DEFAULT_WINDOW, interval = DEFAULT_INTERVAL } = spec;

@@ -1,8 +1,10 @@
 import Type from "typebox";
 import { backupStatusSchema } from "./backup.ts";
+import { balancingStatusSchema } from "./balancing.ts";
 import { conditionsSchema } from "./conditions.ts";
 import { securitySchema } from "./cluster-security.ts";
 import { closed, count, wholeNumber } from "./fields.ts";
+import { healingStatusSchema } from "./healing.ts";
 import { restoreStatusSchema } from "./restore.ts";
 
 const text = (maxLength: number, description: string) => Type.Optional(Type.String({ maxLength, description }));
@@ -51,6 +53,8 @@ export const clusterStatusSchema = closed(
     ),
     backup: Type.Optional(backupStatusSchema),
     restore: Type.Optional(restoreStatusSchema),
+    healing: Type.Optional(healingStatusSchema),
+    balancing: Type.Optional(balancingStatusSchema),
     topics: count("Number of topics."),
     partitions: count("Number of partitions."),
     underReplicatedPartitions: count("Number of under-replicated partitions."),

@@ -1,6 +1,7 @@
 import Type, { type Static } from "typebox";
 import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { backupNeedsStore, backupSchema } from "./backup.ts";
+import { balancingSchema } from "./balancing.ts";
 import { rules } from "./cel.ts";
 import { secretsAreEncrypted, securitySchema, requiresAuthenticatingListener } from "./cluster-security.ts";
 import { clusterStatusSchema } from "./cluster-status.ts";
@@ -131,6 +132,7 @@ const specSchema = closed(
           "of a partition are kept on different nodes. If omitted, brokers are spread over nodes where possible.",
       }),
     ),
+    balancing: Type.Optional(balancingSchema),
     storage: Type.Optional(storageSchema),
     objectStore: Type.Optional(objectStoreSchema),
     backup: Type.Optional(backupSchema),

@@ -30,6 +30,15 @@ export const storageSchema = closed(
         ...onKubernetes,
       }),
     ),
+    replaceLostVolumes: Type.Optional(
+      Type.Boolean({
+        "x-tidemark-default": false,
+        description:
+          "Deletes the PVC of a broker whose local volume has matched no Node for replica.reassign.after.ms, so " +
+          "that the broker restarts empty on another node. Requires rbac.lostVolumes: true in the chart.",
+        ...onKubernetes,
+      }),
+    ),
     deletionPolicy: Type.Optional(
       Type.Enum(["Retain", "Delete"], {
         type: "string",

@@ -59,8 +59,9 @@ const bucket = {
 export const wholeCluster: Value = {
   replicas: 100,
   security: "Secure",
-  storage: { size: "10Gi", storageClass: "fast", ephemeral: false, deletionPolicy: "Retain" },
+  storage: { replaceLostVolumes: true, size: "10Gi", storageClass: "fast", ephemeral: false, deletionPolicy: "Retain" },
   objectStore: bucket,
+  balancing: { enabled: true, excludedTopics: ["audit", "logs-*"], minGainPercent: 20, cooldown: "30m" },
   backup: { window: "7d", interval: "5s" },
   restore: { source: bucket, clusterId: "abc", name: "before-upgrade", allowPartial: false },
   listeners: [
@@ -176,6 +177,8 @@ export const wholeClusterStatus: Value = {
   listeners: [{ name: "a", bootstrap: "10.0.0.1:31000" }],
   console: { url: "https://a-console.default.svc:8443/" },
   storage: { volumes: 3, size: "10Gi" },
+  healing: { movingPartitions: 2, queuedPartitions: 5, blockedPartitions: 1 },
+  balancing: { state: "Moving", remainingPartitions: 4 },
   backup: { from: TIME, to: TIME, ageSeconds: 3, updatedAt: TIME },
   restore: {
     ...{ phase: "Loading", sourceClusterId: "abc", point: "a", pointTime: TIME, partial: false },
