@@ -1,5 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
 import { withoutRange } from "#base/offset-ranges.ts";
+import { isUncompared } from "#contract/election-wait.ts";
 import { rangesOnlyOn, unreadableRanges } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { mergedWaits } from "#contract/wait-advice.ts";
@@ -18,8 +19,8 @@ const isOffline = (row: PartitionRow): boolean => row.leader < 0;
 const isUnderMinIsr = (row: PartitionRow): boolean => row.isr.length < row.minIsr;
 const isReassigning = (row: PartitionRow): boolean => row.adding.length > 0 || row.removing.length > 0;
 /** Every in-sync follower has crashed, and cannot lead until the leader has compared its log. */
-const lacksSuccessor = ({ isr, leader, uncompared }: PartitionRow): boolean =>
-  uncompared !== undefined && isr.length > 1 && isr.every((broker) => broker === leader || uncompared.includes(broker));
+const lacksSuccessor = (row: PartitionRow): boolean =>
+  row.isr.length > 1 && row.isr.every((broker) => broker === row.leader || isUncompared(row, broker));
 
 /** Only these partitions show in any tally of `PartitionHealth`. */
 export const isUnsettled = (row: PartitionRow): boolean =>
