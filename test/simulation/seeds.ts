@@ -59,6 +59,7 @@ export const seeds: readonly KnownSeed[] = [
   { seed: 33493, isDense: true, story: "a repair whose fsync failed was trusted, because its range was not stored" },
   { seed: 34302, isDense: true, story: "the scrub closed a segment file unsynced during a write" },
   { seed: 32659, isDense: true, story: "a crash during a reset left an ELR member with a short log" },
+  { seed: 51021, isDense: true, story: "a skip deleted the intact batches between two damaged ones" },
 ];
 
 /** The same for seeds that run `--with tiering`. */

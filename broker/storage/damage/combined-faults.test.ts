@@ -26,6 +26,19 @@ test("batches of another partition in a misdirected page are damage, although th
   expect(one.log.damage.firstFrom(foreign[0]!.from)!.from).toBeLessThan(foreign[0]!.from);
 });
 
+test("the batches between a zeroed page and a damaged record in the next page are intact", async () => {
+  const one = await logOf("a");
+  const after = (await one.batches()).filter(({ position }) => position > PAGE_BYTES);
+  const file = (await one.disk.open(FIRST))!;
+  await file.write([new Uint8Array(PAGE_BYTES)], 0);
+  await file.write([new Uint8Array(1)], after[3]!.position + 100);
+  await one.scrub();
+  expect(one.log.damage.ranges).toEqual([
+    { from: 0, to: after[0]!.from },
+    { from: after[3]!.from, to: after[4]!.from },
+  ]);
+});
+
 test("a first segment that is lost before the log's first checkpoint is damage, not a log start", async () => {
   const one = await logOf("a", { segmentBytes: 4000 });
   const { endOffset } = one.log.segments[0]!;

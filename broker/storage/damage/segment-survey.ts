@@ -139,7 +139,8 @@ async function nextIntact(
 
 /**
  * Whether valid batches continue from `start` beyond its page, or to the end of the file. A misdirected write can fill
- * a page with valid batches of another partition, whose offsets and epochs may fit by chance.
+ * a page with valid batches of another partition, whose offsets and epochs may fit by chance. The batch that
+ * leaves the page decides, so further damage to records within the page does not hide the intact batches before it.
  */
 async function leavesPage(file: ReadableFile, start: Place, { sizeBytes }: Expected): Promise<boolean> {
   const pageEnd = start.position - (start.position % PAGE_BYTES) + PAGE_BYTES;
@@ -149,8 +150,9 @@ async function leavesPage(file: ReadableFile, start: Place, { sizeBytes }: Expec
     const batchBytes = header.length === BATCH_HEADER_BYTES ? sizeBytesOf(header, 0) : 0;
     if (batchBytes < BATCH_HEADER_BYTES || batchBytes > Math.min(BATCH_BYTES_MAX, sizeBytes - position)) return false;
     const batch = await readAt(file, position, batchBytes);
-    if (batch.length < batchBytes || baseOffsetOf(batch, 0) !== offset || !hasValidCrc(batch, 0)) return false;
+    if (batch.length < batchBytes || baseOffsetOf(batch, 0) !== offset) return false;
     position += batchBytes;
+    if ((position > pageEnd || position === sizeBytes) && !hasValidCrc(batch, 0)) return false;
     offset = plusRecords(lastOffsetOf(batch, 0), 1);
   }
   return true;
