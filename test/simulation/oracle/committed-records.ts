@@ -104,7 +104,14 @@ export function expectedFrom(partition: PartitionFacts, mirror: ReplicaMirror | 
     return mirror.files.length === 0 ? partition.goneTo : Math.min(mirror.start, partition.droppableTo);
   }
   const committedEnd = Math.max(partition.committed.length, partition.deletedBeforeLoss);
-  return mirror.start <= Math.min(partition.goneTo, committedEnd) ? mirror.start : 0;
+  const wasCommitted = mirror.start <= committedEnd || wasCommittedAt(partition, mirror.start - 1);
+  return wasCommitted && mirror.start <= partition.goneTo ? mirror.start : 0;
+}
+
+/** A replica that has missed a lossy election still applies retention to the committed records that it discarded. */
+function wasCommittedAt({ ledger }: PartitionFacts, offset: number): boolean {
+  const written = ledger.writtenAt(offset);
+  return written.length > 0 && written.every((record) => ledger.entries.has(record));
 }
 
 function lacks(facts: Facts, partition: PartitionFacts, { broker, offset }: { broker: number; offset: number }): void {
