@@ -81,6 +81,11 @@ export abstract class CoordinatorPartition<Ports extends CoordinatorPorts = Coor
     return this.#replica()?.mayBeShort ?? false;
   }
 
+  /** Nothing can be committed, and `whenNewest` fails while an eligible leader replica is down. */
+  get isUnderMinIsr(): boolean {
+    return this.#replica()?.isUnderMinIsr ?? false;
+  }
+
   /** See Replica.lossyElectionAgeMs. */
   protected get lossyElectionAgeMs(): number {
     return this.#replica()?.lossyElectionAgeMs ?? Number.POSITIVE_INFINITY;

@@ -10,6 +10,7 @@ export type CoordinatorReplica = Pick<
   | "leaderEpoch"
   | "isReadyAsLeader"
   | "mayBeShort"
+  | "isUnderMinIsr"
   | "awaitsStartCheck"
   | "highWatermark"
   | "append"

@@ -26,6 +26,7 @@ export type HostedReplica = Pick<
   | "leaderEpoch"
   | "isReadyAsLeader"
   | "mayBeShort"
+  | "isUnderMinIsr"
   | "awaitsStartCheck"
   | "errorForEpoch"
   | "append"

@@ -178,6 +178,10 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     return this.leadership?.mayBeShort ?? false;
   }
 
+  get isUnderMinIsr(): boolean {
+    return this.row.isr.length < this.row.minIsr;
+  }
+
   /** The log may have lost its first segments, and the other replicas have not answered that yet. */
   get awaitsStartCheck(): boolean {
     return !this.start.isChecked && this.start.isInferred;
@@ -226,8 +230,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   /** The result for an append that the leader must hold or reject; null if the leader may append. */
   #obstacle(acks: AppendOptions["acks"]): AppendResult | null {
     if (this.#hold.isClosed) return { kind: "held" };
-    const { isr, minIsr } = this.row;
-    return acks === -1 && isr.length < minIsr ? NOT_ENOUGH_REPLICAS : null;
+    return acks === -1 && this.isUnderMinIsr ? NOT_ENOUGH_REPLICAS : null;
   }
 
   #append(leadership: Leadership, batch: Uint8Array, nowMs: number): AppendResult {

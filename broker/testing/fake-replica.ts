@@ -104,6 +104,7 @@ export class FakeReplica implements HostedReplica {
   syncCode = 0;
   syncedEnd = 0;
   mayBeShort = false;
+  isUnderMinIsr = false;
   awaitsStartCheck = false;
   /** What leaders know of their followers. */
   followers: { broker: BrokerId; logEnd: Offset }[] = [];

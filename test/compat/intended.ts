@@ -80,6 +80,11 @@ export const corrected: readonly Corrected[] = [
     test: "broker/storage/read/log-reader.test.ts",
   },
   {
+    title: "A coordinator confirms its leadership before it returns a consumer's offsets",
+    reason: "A replaced coordinator returned outdated offsets, and records were processed twice.",
+    test: "broker/handlers/transactions/28-txn-offset-commit.test.ts",
+  },
+  {
     title: "Restores and metadata recovery delete no topics or users",
     reason: "The documented restore deleted every topic.",
     test: "operator/reconcilers/topic/topic-ownership.test.ts",

@@ -5,7 +5,7 @@ import type { CommittedOffset } from "../../groups/group-records.ts";
 import { type OffsetFetchRequest, type OffsetFetchResponse, offsetFetch } from "../../wire/apis/09-offset-fetch.ts";
 import { deduplicated, deduplicatedPartitions } from "../shared/deduplicate.ts";
 import type { BrokerContext } from "../../context/context.ts";
-import { findGroup, mayLackRecords, onceRead, replacedAmong } from "./group-calls.ts";
+import { findGroup, onceRead, replacedAmong } from "./group-calls.ts";
 import { type Call, handler } from "../handler.ts";
 import type { Purpose } from "../shared/leaders.ts";
 
@@ -18,10 +18,11 @@ import type { Purpose } from "../shared/leaders.ts";
  * From v7, a client that requires stable offsets gets UNSTABLE_OFFSET_COMMIT for a partition while a transactional
  * offset commit is pending. Other clients get the last committed offset.
  *
- * A coordinator that was replaced and does not know it yet may have stale offsets. A client that requires stable
- * offsets would then process records twice, so the broker first confirms with its followers that it still leads.
- * Without that confirmation, the client gets NOT_COORDINATOR and looks up the coordinator again. Every client waits
- * for it while a restarted coordinator may have lost the end of its log unnoticed.
+ * A coordinator that was replaced and does not know it yet may have stale offsets. A consumer would then process
+ * records twice, so the broker first confirms with its followers that it still leads. Without that confirmation, the
+ * client gets NOT_COORDINATOR and looks up the coordinator again. So that offsets stay readable during an outage, there
+ * is no check below min ISR or for a request for all offsets, unless the client requires stable offsets or a restarted
+ * coordinator may have lost the end of its log unnoticed.
  *
  * From v9, members of a group with the `consumer` protocol send their id and epoch, and get no offsets if these are
  * wrong.
@@ -57,12 +58,22 @@ const TOPIC_DENIED = kafkaErrors.TOPIC_AUTHORIZATION_FAILED;
 const NO_NAMES: ReadonlySet<string> = new Set();
 
 function fetch(request: OffsetFetchRequest, call: Call<OffsetFetchResponse>, broker: BrokerContext): void {
-  const mustCheck = request.requireStable || mayLackRecords(broker, groupsOf(request));
-  if (!mustCheck) return answer(request, { call, broker, replaced: NO_NAMES });
+  const checked = groupsToCheck(request, broker);
+  if (checked.length === 0) return answer(request, { call, broker, replaced: NO_NAMES });
   // The connection's next requests do not wait for this one.
-  replacedAmong(broker, groupsOf(request))
+  replacedAmong(broker, checked)
     .then((replaced) => answer(request, { call, broker, replaced }))
     .catch((error: unknown) => call.fail(error));
+}
+
+/** The groups whose offsets are returned only after a leader check. */
+function groupsToCheck(request: OffsetFetchRequest, broker: BrokerContext): string[] {
+  return (request.groups.length === 0 ? [request] : request.groups).flatMap(({ groupId, topics }) => {
+    const found = broker.groups.find(groupId);
+    if (found.kind === "refused") return [];
+    const { mayLackRecords, isUnderMinIsr } = found.partition;
+    return request.requireStable || mayLackRecords || (topics !== null && !isUnderMinIsr) ? [groupId] : [];
+  });
 }
 
 interface Asking {

@@ -21,13 +21,6 @@ export function findGroup(
   return broker.groups.find(groupId);
 }
 
-/** Whether the state of one of the groups may be outdated although this broker is its coordinator. */
-export const mayLackRecords = (broker: BrokerContext, groups: readonly string[]): boolean =>
-  groups.some((group) => {
-    const found = broker.groups.find(group);
-    return found.kind === "found" && found.partition.mayLackRecords;
-  });
-
 /** Those of the groups of which another broker is the coordinator, or may be, though this one has not heard of it. */
 export async function replacedAmong(broker: BrokerContext, groups: readonly string[]): Promise<ReadonlySet<string>> {
   const replaced = new Set<string>();

@@ -200,21 +200,27 @@ test("the end of a transaction is refused where no group is coordinated", async 
   expect(await scene.end(true)).toBe(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
 });
 
-test("a coordinator that may have been replaced tells no stable offsets, and tools what it knows", async () => {
+test.each([
+  ["rejects a consumer", { requireStable: false, isForAll: false, isUnderMinIsr: false }, false],
+  ["rejects a request for stable offsets", { requireStable: true, isForAll: true, isUnderMinIsr: true }, false],
+  ["serves a request for all offsets", { requireStable: false, isForAll: true, isUnderMinIsr: false }, true],
+  ["serves a consumer below min ISR", { requireStable: false, isForAll: false, isUnderMinIsr: true }, true],
+])("a coordinator that may have been replaced %s", async (_, { requireStable, isForAll, isUnderMinIsr }, isServed) => {
   const scene = new Scene();
   await scene.commit(1);
   scene.log.leaderCheck = kafkaErrors.REQUEST_TIMED_OUT;
-  const groups = [{ groupId: "g", topics: [{ name: "t", partitionIndexes: [0] }] }];
-  const fetch = (requireStable: boolean) =>
-    scene.client.request(offsetFetch, 9, { groupId: "", topics: [], groups, requireStable });
-  expect((await fetch(true)).groups).toMatchObject([{ errorCode: kafkaErrors.NOT_COORDINATOR, topics: [] }]);
-  expect(await scene.fetch(false)).toEqual([1, 0]);
+  scene.log.isUnderMinIsr = isUnderMinIsr;
+  const groups = [{ groupId: "g", topics: isForAll ? null : [{ name: "t", partitionIndexes: [0] }] }];
+  const response = await scene.client.request(offsetFetch, 9, { groupId: "", topics: [], groups, requireStable });
+  const served = { errorCode: 0, topics: [{ partitions: [{ committedOffset: 1 }] }] };
+  expect(response.groups).toMatchObject([isServed ? served : { errorCode: kafkaErrors.NOT_COORDINATOR, topics: [] }]);
 });
 
 test("a coordinator whose log may have lost its end returns offsets only after a leader check", async () => {
   const scene = new Scene();
   await scene.commit(1);
   scene.log.mayBeShort = true;
+  scene.log.isUnderMinIsr = true;
   scene.log.leaderCheck = kafkaErrors.REQUEST_TIMED_OUT;
   const groups = [{ groupId: "g", topics: [{ name: "t", partitionIndexes: [0] }] }];
   const response = await scene.client.request(offsetFetch, 9, {
