@@ -5,7 +5,6 @@ import { damagedOnAll, damageOf, isDamaged } from "#contract/partition-damage.ts
 import type { PartitionRow } from "#contract/rows.ts";
 import { settleMembership } from "./elr.ts";
 import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "./min-isr.ts";
-import { needsComparison } from "./offline-partitions.ts";
 import { nextLeaderEpoch, revised } from "./partition-election.ts";
 import { hasLeader, type State } from "./state.ts";
 
@@ -42,7 +41,7 @@ function withoutReplicas(row: PartitionRow, out: readonly BrokerId[]): Partition
 export type RetargetProblem =
   /** The leader would be removed immediately. It must transfer leadership first. */
   | "leaderWouldGo"
-  /** No replica that is known to have every record would be left. */
+  /** The partition is offline, so no remaining replica is known to have every record. */
   | "nobodyWouldBeLeft"
   /** A replica that would be removed immediately may have the only intact copy of some records. */
   | "repairPending";
@@ -62,7 +61,8 @@ export function retargeted(
   const original = originalOf(row);
   const dropped = row.adding.filter((broker) => !target.includes(broker));
   if (dropped.includes(row.leader)) return "leaderWouldGo";
-  if (dropped.length > 0 && !canSpare(row, dropped)) return "nobodyWouldBeLeft";
+  // An eligible replica may return without its unsynced records, and log comparison then needs every other copy.
+  if (dropped.length > 0 && !hasLeader(row)) return "nobodyWouldBeLeft";
   if (dropped.length > 0 && mayHoldOnlyCopy(row, dropped)) return "repairPending";
   const adding = target.filter((broker) => !original.includes(broker));
   const removing = original.filter((broker) => !target.includes(broker));
@@ -73,19 +73,12 @@ export function retargeted(
   return revised(row, completed(row, next, { state }));
 }
 
-/** Whether a replica that is known to have every committed record remains after `out` is removed. */
-function canSpare(row: PartitionRow, out: readonly BrokerId[]): boolean {
-  if (needsComparison(row)) return false;
-  const eligible = row.isr.length > 0 ? row.isr : row.elr;
-  return eligible.some((broker) => !out.includes(broker));
-}
-
 /**
  * Whether repair may still need replicas that were being added. A replica that is stuck behind a range which no replica
  * could supply is not needed, so its reassignment can be cancelled.
  */
 function mayHoldOnlyCopy(row: PartitionRow, out: readonly BrokerId[]): boolean {
-  const staying = (row.isr.length > 0 ? row.isr : row.elr).filter((broker) => !out.includes(broker));
+  const staying = row.isr.filter((broker) => !out.includes(broker));
   const unavailable = staying.flatMap((broker) => damageOf(row, broker).unavailable ?? []);
   const atRisk = damagedOnAll(row, staying);
   const isIntactMember = (broker: BrokerId): boolean =>

@@ -75,6 +75,11 @@ export const corrected: readonly Corrected[] = [
     test: "broker/replication/leader/target-sync.test.ts",
   },
   {
+    title: "A cancellation removes no replica of an offline partition",
+    reason: "The removed replica had the only copy of committed records.",
+    test: "controller/machine/scenarios.test.ts",
+  },
+  {
     title: "Reads that miss the page cache verify CRCs",
     reason: "Consumers could receive bytes that were damaged on disk.",
     test: "broker/storage/read/log-reader.test.ts",

@@ -28,6 +28,7 @@ export const seeds: readonly KnownSeed[] = [
   { seed: 1020, story: "a leader that had lost its log end won log comparison with uncommitted records" },
   { seed: 96, story: "recovery took an unreadable page for a lost write, and truncated the last copy after it" },
   { seed: 327, story: "log comparison used the log end of a replica that was still writing the last copy" },
+  { seed: 50147, story: "a cancellation removed the replica of an offline partition that had the last copy" },
   { seed: 13, isDense: true, story: "repair could never copy a segment that had an unreadable page" },
   { seed: 27, isDense: true, story: "a leader that had lost its log end rejected a producer's next sequence" },
   { seed: 131, isDense: true, story: "batches of another partition in a misdirected page passed for intact records" },

@@ -83,7 +83,7 @@ const refusals: Readonly<Record<RetargetProblem, Problem>> = {
   },
   nobodyWouldBeLeft: {
     errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT,
-    errorMessage: "This would remove all replicas known to have every record; wait until another one is in sync.",
+    errorMessage: "This would remove a replica of an offline partition. Retry when the partition has a leader.",
   },
 };
 
