@@ -4,6 +4,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { encodeLine } from "#base/json-lines.ts";
 import { type BackupOptions, NO_BACKUP_OPTIONS } from "#contract/backup-options.ts";
+import { DEFAULT_MOVE_OPTIONS, type MoveOptions } from "#contract/balancing.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import {
   type AdminRequest,
@@ -16,9 +17,9 @@ import {
 import { isNewer, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
 import type { Address, ByteStream, ExchangeServer } from "#ports/network.ts";
 import { answerAdmin } from "./admin-requests.ts";
-import { BackupReports } from "./backup/backup-reports.ts";
 import { Committer } from "./commits/committer.ts";
 import { DecisionQueue } from "./commits/decision-queue.ts";
+import { type Components, createComponents } from "./components.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
 import { rowsOf } from "./machine/apply.ts";
 import type { Change } from "./machine/changes.ts";
@@ -34,14 +35,8 @@ import {
   stateOf,
 } from "./machine/state.ts";
 import type { Step } from "./machine/step.ts";
-import { DamagedLeaders } from "./moves/damaged-leaders.ts";
-import { HandOvers } from "./moves/hand-overs.ts";
-import { PreferredLeaders } from "./moves/preferred-leaders.ts";
-import { Reassigner } from "./moves/reassigner.ts";
-import { LogComparison } from "./recovery/log-comparison.ts";
 import { Announcer } from "./sessions/announcer.ts";
-import { BrokerSessions } from "./sessions/broker-sessions.ts";
-import { FailureDetector, LOSS_REASONS, type LostBroker } from "./sessions/failure-detector.ts";
+import { LOSS_REASONS, type LostBroker } from "./sessions/failure-detector.ts";
 import { MetadataFeed } from "./sessions/metadata-feed.ts";
 import { parseAdminRequest } from "./sessions/parse-messages.ts";
 import {
@@ -52,7 +47,6 @@ import {
   statusOf,
 } from "./status.ts";
 import { type TakenOver, Takeover } from "./takeover.ts";
-import { EventFeed } from "./timeline/event-feed.ts";
 import { type ControllerView, viewOf } from "./view.ts";
 
 /** Why a controller stopped on its own: another took over, or `error`, after which the process must exit. */
@@ -67,6 +61,8 @@ export interface ControllerOptions {
   readonly config: ConfigMap;
   /** Default: no backup and no restore. */
   readonly backup?: BackupOptions | undefined;
+  /** Default: not paused, and no continuous balancing. */
+  readonly moves?: MoveOptions | undefined;
   /** An administrator has requested recovery: the store is missing or older than the metadata that brokers have. */
   readonly isRecovering?: boolean;
   /** A recovery waits for these brokers if the store lists none. */
@@ -86,7 +82,10 @@ export interface ControllerOptions {
    */
   readonly clientDnsCacheMs?: number | undefined;
   readonly onEnd: (end: ControllerEnd) => void;
-  /** Called after each commit with its rows, and with null when the controller becomes active or inactive. */
+  /**
+   * Called after each commit with its rows, with empty rows when only the status has changed, and with null when the
+   * controller becomes active or inactive.
+   */
   readonly onChange?: (rows: MetadataRows | null) => void;
   /** Wraps every administrative request. The host may respond instead of the controller. */
   readonly aroundAdmin?: (request: AdminRequest, decide: () => Promise<AdminResponse>) => Promise<AdminResponse>;
@@ -108,18 +107,7 @@ const WATCH_MS = 1000;
 /** Maximum number of partitions that one log line lists. */
 const NAMED_MAX = 20;
 
-/** The components that exist once the store has been claimed. */
-interface Active {
-  readonly queue: DecisionQueue;
-  readonly sessions: BrokerSessions;
-  readonly events: EventFeed;
-  readonly detector: FailureDetector;
-  readonly handOvers: HandOvers;
-  readonly comparison: LogComparison;
-  readonly preferredLeaders: PreferredLeaders;
-  readonly damagedLeaders: DamagedLeaders;
-  readonly reassigner: Reassigner;
-  readonly backupReports: BackupReports;
+interface Active extends Components {
   readonly timers: readonly Timer[];
 }
 
@@ -139,6 +127,7 @@ export class Controller {
   #claimDueAtMs = Number.NEGATIVE_INFINITY;
   #config: ConfigMap;
   #backup: BackupOptions;
+  #moves: MoveOptions;
   #blockedBy: MetadataProblem | null = null;
   /** Since when every process has used TLS; null while any process does not. */
   #tlsSinceMs: number | null = null;
@@ -150,6 +139,7 @@ export class Controller {
     this.#options = options;
     this.#config = options.config;
     this.#backup = options.backup ?? NO_BACKUP_OPTIONS;
+    this.#moves = options.moves ?? DEFAULT_MOVE_OPTIONS;
     const incarnation = ports.random.id();
     this.#committer = new Committer(ports, { writer: incarnation });
     this.#announcer = new Announcer(ports);
@@ -255,6 +245,10 @@ export class Controller {
     this.#active?.queue.configureBackup(options);
   }
 
+  configureMoves(options: MoveOptions): void {
+    this.#moves = options;
+  }
+
   /** An external source reports that this broker's process has exited. */
   suspect(broker: BrokerId): void {
     void this.#active?.detector.suspect(broker);
@@ -312,8 +306,7 @@ export class Controller {
   }
 
   #activate({ state, changes: index }: TakenOver): void {
-    const { clock, logger, network } = this.#ports;
-    const { brokerSessionTimeoutMs: sessionTimeoutMs } = clusterConfigOf(state);
+    const { clock } = this.#ports;
     const queue = new DecisionQueue(this.#committer, {
       clock,
       state,
@@ -323,59 +316,28 @@ export class Controller {
         onFatal: (error) => this.#fall({ kind: "failed", error }),
       },
     });
-    const detector = new FailureDetector(
-      { clock, logger, network },
-      { sessionTimeoutMs, onLost: (lost, cause) => this.#onLost(lost, cause) },
-    );
-    const submit: DecisionQueue["submit"] = (event, done) => queue.submit(event, done);
-    const handOvers = new HandOvers({ clock }, { submit, send: (broker, message) => sessions.send(broker, message) });
-    const comparison = new LogComparison(
-      { clock },
-      { submit, state: () => queue.state, send: (broker, message) => void sessions.send(broker, message) },
-    );
-    const { controllerEpoch } = state.version;
-    const events: EventFeed = new EventFeed(this.#ports, { controllerEpoch, receivers: () => sessions.registered() });
-    const backupReports = new BackupReports({ clock, logger }, queue);
-    const sessions = new BrokerSessions(
-      { clock, logger },
-      {
-        queue,
-        feed: new MetadataFeed({ clock }, { changes: index, writer: this.#committer.writer }),
-        events,
-        detector,
-        handOvers,
-        comparison,
-        backupReports,
-        sessionTimeoutMs,
-        hasClusterAddress: (broker) => this.#hasClusterAddress(broker),
-        admin: (request) => this.admin(request),
-        onCopyProgress: (broker, message) => reassigner.onProgress(broker, message),
-        onAhead: (reason, reported) => void this.#onAhead(reason, reported),
-      },
-    );
+    const components = createComponents(this.#ports, {
+      queue,
+      feed: new MetadataFeed({ clock }, { changes: index, writer: this.#committer.writer }),
+      clientDnsCacheMs: this.#options.clientDnsCacheMs ?? 0,
+      moveOptions: () => this.#moves,
+      hasClusterAddress: (broker) => this.#hasClusterAddress(broker),
+      admin: (request) => this.admin(request),
+      onLost: (lost, cause) => this.#onLost(lost, cause),
+      onAhead: (reason, reported) => void this.#onAhead(reason, reported),
+      onStatusChange: () => this.#options.onChange?.(rowsOf([])),
+    });
     const timers = [
       every(clock, HEARTBEAT_INTERVAL_MS, () => this.#heartbeat()),
       every(clock, WATCH_MS, () => void this.#watch()),
     ];
-    const hasSession = (broker: BrokerId): boolean => sessions.holder(broker) !== null;
-    const links = { handOvers, state: () => queue.state, hasSession };
-    const { clientDnsCacheMs = 0 } = this.#options;
-    const preferredLeaders = new PreferredLeaders({ clock, logger }, { ...links, clientDnsCacheMs });
-    const reassigner = new Reassigner({ clock, logger }, { ...links, submit });
-    const silenceMs = (broker: BrokerId): number | null => detector.silenceMs(broker);
-    const damagedLeaders = new DamagedLeaders({ clock, logger }, { ...links, submit, silenceMs });
-    const movers = { handOvers, preferredLeaders, damagedLeaders, reassigner };
-    this.#begin({ queue, sessions, events, detector, comparison, backupReports, timers, ...movers }, state);
+    this.#begin({ ...components, timers }, state);
   }
 
   #begin(active: Active, state: State): void {
     const { queue, detector } = active;
     this.#active = active;
-    detector.start();
-    active.comparison.start();
-    active.preferredLeaders.start();
-    active.damagedLeaders.start();
-    active.reassigner.start();
+    for (const task of active.tasks) task.start();
     const { controllerEpoch: epoch } = state.version;
     this.#ports.logger.info("took over as controller", { clusterId: state.clusterId, controllerEpoch: epoch });
     const registered = [...state.brokers.values()].filter(({ isFenced }) => !isFenced);
@@ -424,10 +386,7 @@ export class Controller {
         active.sessions.end(change.broker.id, "its session was closed");
       }
     }
-    active.comparison.onCommitted(changes);
-    active.reassigner.onCommitted(changes);
-    active.damagedLeaders.onCommitted(changes);
-    active.preferredLeaders.onCommitted(changes, { before, after: state });
+    for (const task of active.tasks) task.onCommitted?.(changes, commit);
     this.#options.onChange?.(delta.rows);
     active.events.onCommitted(before, steps);
   }
@@ -562,11 +521,7 @@ export class Controller {
     this.#active = null;
     if (active === null) return;
     for (const timer of active.timers) timer.cancel();
-    active.detector.stop();
-    active.comparison.stop();
-    active.preferredLeaders.stop();
-    active.damagedLeaders.stop();
-    active.reassigner.stop();
+    for (const task of active.tasks) task.stop();
     active.handOvers.stop();
     active.queue.close();
     active.sessions.stop();

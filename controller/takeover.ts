@@ -9,7 +9,7 @@ import { apply } from "./machine/apply.ts";
 import { cancelledPurges } from "./machine/backup/abandoned-backup.ts";
 import { backupAtTakeover } from "./machine/backup/backup-row.ts";
 import type { Change } from "./machine/changes.ts";
-import { withEnd } from "./machine/history.ts";
+import { type History, withEnd } from "./machine/history.ts";
 import { CONTROLLER_EPOCHS_AHEAD, recoveredChanges } from "./machine/recovered-metadata.ts";
 import { type Host, type State, stateOf } from "./machine/state.ts";
 import { generationsAtTakeover } from "./machine/tiering/generations.ts";
@@ -124,8 +124,9 @@ export class Takeover {
     ];
     const epoch = nextEpoch(usedEpochOf(loaded), recovery);
     const recovered = recovery === null ? [] : recoveredChanges(before, { kept: recovery.kept?.rows ?? null, epoch });
+    const past: History = isNewCluster(loaded, recovery) ? { ...before.history, healsByDefault: true } : before.history;
     // Versions that brokers received before a recovery are unrelated to this store.
-    const history = recovery === null ? withEnd(before.history, loaded.version) : { floor: epoch, ends: [] };
+    const history = recovery === null ? withEnd(past, loaded.version) : { ...past, floor: epoch, ends: [] };
     const version: MetadataVersion = { controllerEpoch: epoch, sequence: 0 };
     const continued = apply({ ...before, host: this.#host() }, [...naming, ...recovered], version);
     const generations = generationsAtTakeover(continued, { isRecovery: recovery !== null });
@@ -150,8 +151,7 @@ export class Takeover {
 
   /** A restore starts in the commit that creates the store, or never: only then the cluster certainly has no data. */
   #restoreChanges(loaded: Loaded, recovery: Recovery | null): Change[] {
-    const isNew = loaded.state.clusterId === "" && loaded.state.topics.length === 0 && !recovery?.kept;
-    return isNew && this.#options.backup().restore !== null
+    return isNewCluster(loaded, recovery) && this.#options.backup().restore !== null
       ? [{ kind: "restore", row: { phase: "awaitingBrokers" } }]
       : [];
   }
@@ -167,6 +167,9 @@ export class Takeover {
     );
   }
 }
+
+const isNewCluster = ({ state }: Loaded, recovery: Recovery | null): boolean =>
+  state.clusterId === "" && state.topics.length === 0 && !recovery?.kept;
 
 /** Higher than every epoch in the store, and after a recovery far higher than the epochs that brokers received. */
 const nextEpoch = (stored: number, recovery: Recovery | null): ControllerEpoch =>

@@ -1792,6 +1792,10 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    replica.reassign.after.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
                     share.coordinator.snapshot.update.records.per.snapshot:
                       x-kubernetes-int-or-string: true
                       maxLength: 20

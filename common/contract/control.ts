@@ -15,6 +15,7 @@ import type { Able } from "./abilities.ts";
 import type { DiskShortage, Endpoint, MetadataRows, MetadataVersion, ProcessAddress, TopicOwner } from "./rows.ts";
 import type { AclFilter, AclRow } from "./acls.ts";
 import type { BackupReport, BackupRequest, BackupResponse } from "./backup-control.ts";
+import type { MoveCause } from "./balancing.ts";
 import type { ClusterEventMessage } from "./cluster-events.ts";
 import type { DamageReport, SkipDamaged } from "./damage.ts";
 import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
@@ -532,6 +533,8 @@ export interface Reassignment {
   readonly removing: readonly BrokerId[];
   /** Bytes that the new replicas still lack; null until a leader has reported them. */
   readonly missingBytes: number | null;
+  /** Absent: an administrator started the reassignment. */
+  readonly cause?: MoveCause;
 }
 
 export type AdminResponse =

@@ -1,5 +1,13 @@
 import type { BrokerId } from "#base/ids.ts";
 
+export const REASSIGN_AFTER_KEY = "replica.reassign.after.ms";
+
+/** A replica that `broker` holds in place of a broker that was down. It moves back when that broker has returned. */
+export interface Substitute {
+  readonly broker: BrokerId;
+  readonly replaces: BrokerId;
+}
+
 /** Why replicas of a broker that is down are not re-created. */
 export type HealingBlock =
   /** `replica.reassign.after.ms` is -1. */
@@ -26,6 +34,8 @@ export interface HealingStatus {
   readonly movingPartitions: number;
   /** Partitions that are due, and wait only for other moves to finish. */
   readonly queuedPartitions: number;
+  /** Brokers whose replicas were re-created elsewhere, and move back once the broker is up. Absent: none. */
+  readonly returning?: readonly { readonly broker: BrokerId; readonly replicas: number }[];
   /** `message` says why, and what to do. */
   readonly blocked: readonly { readonly reason: HealingBlock; readonly partitions: number; readonly message: string }[];
 }

@@ -114,6 +114,8 @@ export const partitionFaults = {
   uncompared: optional(brokerIds),
   missingEnd: optional(whole(0)),
   missedDeletion: optional(object({ leaderEpoch: whole(0), logStart: whole(0) })),
+  moveCause: optional(text),
+  substitutes: optional(list(object({ broker: whole(0), replaces: whole(0) }))),
   awaitsSync: mark,
   awaitsStore: mark,
   awaitsRestore: mark,

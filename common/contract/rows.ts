@@ -12,6 +12,8 @@ import type {
 } from "../base/ids.ts";
 import type { Able } from "./abilities.ts";
 import type { BackupRow, TopicRestore } from "./backup.ts";
+import type { MoveCause } from "./balancing.ts";
+import type { Substitute } from "./healing.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
 import type { RestoreRow } from "./restore.ts";
 import type { GroupConfigRow } from "./group-settings.ts";
@@ -30,6 +32,10 @@ export interface PartitionRow {
   readonly replicas: readonly BrokerId[];
   readonly adding: readonly BrokerId[];
   readonly removing: readonly BrokerId[];
+  /** Why the controller started the running reassignment. Absent: an administrator did, or none is running. */
+  readonly moveCause?: MoveCause | undefined;
+  /** Absent: none. An administrator's reassignment clears the list. */
+  readonly substitutes?: readonly Substitute[] | undefined;
   /**
    * Brokers that are no replicas any more, and have not confirmed that they have deleted the data. A broker deletes a
    * replica's data only when a row names it here.

@@ -51,6 +51,7 @@ const ASKED: ReadonlySet<Event["kind"]> = new Set([
   "reassignmentRequested",
   "drainRequested",
   "copiesCalled",
+  "movesPlanned",
   "replicationFactorRequested",
   "brokerRemovalRequested",
   "racksSetRequested",

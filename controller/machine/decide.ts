@@ -19,6 +19,7 @@ import { decideHandOverAnswered } from "./decide/hand-over-answered.ts";
 import { decideIsrProposed } from "./decide/isr-proposed.ts";
 import { decideLogEndsReported } from "./decide/log-ends-reported.ts";
 import { decideManagedUserRemovalRequested } from "./decide/managed-user-removal-requested.ts";
+import { decideMovesPlanned } from "./decide/moves-planned.ts";
 import { decidePartitionsCreateRequested } from "./decide/partitions-create-requested.ts";
 import { decideProducerIdsRequested } from "./decide/producer-ids-requested.ts";
 import { decideQuotasAlterRequested } from "./decide/quotas-alter-requested.ts";
@@ -86,6 +87,8 @@ function decideEvent(state: State, event: Event): Decision {
       return decideShutdownPrepared(state, event);
     case "replicaRemoved":
       return decideReplicaRemoved(state, event);
+    case "movesPlanned":
+      return decideMovesPlanned(state, event);
     case "copiesCalled":
       return decideCopiesCalled(state, event);
     case "topicRemoved":

@@ -1,6 +1,7 @@
 import type { BrokerEpoch, BrokerId, LeaderEpoch } from "#base/ids.ts";
 import type { AdminResponse, PartitionName, Refused } from "#contract/control.ts";
 import type { Change } from "./changes.ts";
+import type { PlannedMove } from "./planned-moves.ts";
 
 /** A leadership that another broker takes over as planned, without losing a record. */
 export interface Move extends PartitionName {
@@ -19,6 +20,7 @@ export type EventResult =
   /** The follower that reported a log conflict may truncate its log. */
   | { readonly kind: "truncate" }
   | { readonly kind: "moves"; readonly moves: readonly Move[] }
+  | { readonly kind: "movesStarted"; readonly started: readonly PlannedMove[] }
   /** Reassignments that were begun, and partitions that still have to be. */
   | { readonly kind: "copies"; readonly begun: number; readonly remaining: number }
   | { readonly kind: "admin"; readonly response: AdminResponse }

@@ -10,6 +10,7 @@ import type { CopiedHistory } from "./backup/restore-end.ts";
 import type { WaitReason } from "#contract/election-wait.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Move } from "./decision.ts";
+import type { PlannedMove } from "./planned-moves.ts";
 
 type Admin<Kind extends AdminRequest["kind"]> = Extract<AdminRequest, { kind: Kind }>;
 
@@ -132,6 +133,7 @@ export type Event =
     }
   | { readonly kind: "reassignmentRequested"; readonly request: Admin<"alterReassignments"> }
   | { readonly kind: "drainRequested"; readonly request: Admin<"drainBroker"> }
+  | { readonly kind: "movesPlanned"; readonly moves: readonly PlannedMove[] }
   /** There is room for more copies: brokers that are drained, and new ones if `isRebalancing`, get their next share. */
   | { readonly kind: "copiesCalled"; readonly countMax: number; readonly isRebalancing: boolean }
   | {

@@ -6,6 +6,8 @@ export interface History {
   /** Versions of lower epochs than this are not judged any more. */
   readonly floor: ControllerEpoch;
   readonly ends: readonly MetadataVersion[];
+  /** Version 0.3.0 or later created the store. A controller of an earlier version drops this marker. */
+  readonly healsByDefault?: true;
 }
 
 /** Takeovers that are remembered. */
@@ -15,7 +17,7 @@ const ENDS_MAX = 1000;
 export function withEnd(history: History, last: MetadataVersion): History {
   const ends = [...history.ends, last].slice(-ENDS_MAX);
   const isCut = ends.length <= history.ends.length;
-  return { floor: isCut ? ends[0]!.controllerEpoch : history.floor, ends };
+  return { ...history, floor: isCut ? ends[0]!.controllerEpoch : history.floor, ends };
 }
 
 /**

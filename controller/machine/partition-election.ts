@@ -21,7 +21,7 @@ export const nextLeaderEpoch = (row: PartitionRow): LeaderEpoch => leaderEpoch(r
 
 /** The changed row with its next partition epoch, or the same object when nothing differs. */
 export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "partitionEpoch">>): PartitionRow {
-  const next = tidied(withCurrentComparison({ ...row, ...changed }));
+  const next = tidied(withCurrentMove(withCurrentComparison({ ...row, ...changed })));
   const isSame =
     next.leader === row.leader &&
     next.leaderEpoch === row.leaderEpoch &&
@@ -31,6 +31,8 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     next.lossyEpoch === row.lossyEpoch &&
     next.missingEnd === row.missingEnd &&
     next.missedDeletion === row.missedDeletion &&
+    next.moveCause === row.moveCause &&
+    next.substitutes?.length === row.substitutes?.length &&
     next.awaitsSync === row.awaitsSync &&
     next.awaitsStore === row.awaitsStore &&
     next.awaitsRestore === row.awaitsRestore &&
@@ -44,6 +46,19 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     isSameList(next.uncompared ?? NO_BROKERS, row.uncompared ?? NO_BROKERS) &&
     isSameList(next.incomplete ?? NO_BROKERS, row.incomplete ?? NO_BROKERS);
   return isSame ? row : compactRow({ ...next, partitionEpoch: partitionEpoch(row.partitionEpoch + 1) });
+}
+
+/** Omits the fields of automatic moves that do not apply to the row's assignment. */
+function withCurrentMove(row: PartitionRow): PartitionRow {
+  if (!("moveCause" in row || "substitutes" in row)) return row;
+  const { moveCause, substitutes: listed = [], ...rest } = row;
+  const isTarget = (broker: BrokerId): boolean => row.replicas.includes(broker) && !row.removing.includes(broker);
+  const substitutes = listed.filter(({ broker, replaces }) => isTarget(broker) && !isTarget(replaces));
+  return {
+    ...rest,
+    ...(moveCause === undefined || row.adding.length + row.removing.length === 0 ? {} : { moveCause }),
+    ...(substitutes.length === 0 ? {} : { substitutes }),
+  };
 }
 
 /** Omits the fields of log comparison that do not apply to the row's leader and members. */

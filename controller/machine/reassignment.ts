@@ -57,6 +57,7 @@ export function retargeted(
   row: PartitionRow,
   target: readonly BrokerId[],
   state: State,
+  { moveCause, substitutes }: Pick<PartitionRow, "moveCause" | "substitutes"> = {},
 ): PartitionRow | RetargetProblem {
   const original = originalOf(row);
   const dropped = row.adding.filter((broker) => !target.includes(broker));
@@ -68,7 +69,7 @@ export function retargeted(
   const removing = original.filter((broker) => !target.includes(broker));
   const base = withoutReplicas(row, dropped);
   const removed = base.removed.filter((broker) => !target.includes(broker));
-  const aimed = { ...base, replicas: [...target, ...removing], adding, removing, removed };
+  const aimed = { ...base, replicas: [...target, ...removing], adding, removing, removed, moveCause, substitutes };
   const next = sized(inOrder(row, aimed), state);
   return revised(row, completed(row, next, { state }));
 }

@@ -100,7 +100,9 @@ export class Reassigner {
       const topic = state.topics.get(name.topicId);
       if (row === null || topic === undefined || !isReassigning(row)) return [];
       const { topicId, partition, replicas, adding, removing } = row;
-      return [{ topic: topic.name, topicId, partition, replicas, adding, removing, missingBytes: this.#missing(row) }];
+      const missingBytes = this.#missing(row);
+      const cause = row.moveCause === undefined ? {} : { cause: row.moveCause };
+      return [{ topic: topic.name, topicId, partition, replicas, adding, removing, missingBytes, ...cause }];
     });
   }
 

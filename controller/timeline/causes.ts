@@ -1,9 +1,12 @@
+import { assert } from "#base/assert.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { EventCause } from "#contract/cluster-events.ts";
 import type { Registration } from "#contract/control.ts";
+import { isSameList } from "#contract/packed-partitions.ts";
 import type { Event } from "../machine/events.ts";
 import { findingsOf } from "../machine/log-comparison/findings.ts";
-import { isReassigning } from "../machine/reassignment.ts";
+import { arrivingOf, departingOf, isDraining, type PlannedMove } from "../machine/planned-moves.ts";
+import { isReassigning, targetOf } from "../machine/reassignment.ts";
 import { hasPageCache, isOlderCopy } from "../machine/restart.ts";
 import { hasLeader, partitionOf, type State, UNKNOWN_STORAGE } from "../machine/state.ts";
 import { isLossy, joinedIsr, leftIsr, type Revision } from "./partition-effects.ts";
@@ -133,6 +136,7 @@ export function revisionCause(state: State, event: Event, revision: Revision): C
     if (left.length > 0) return because("follower-lagging", ...left);
     return because("follower-caught-up", ...joinedIsr(revision));
   }
+  if (event.kind === "movesPlanned") return moveCause(state, event.moves, revision);
   if (event.kind === "copiesCalled") {
     const drained = before.replicas.filter(
       (id) => state.brokers.get(id)?.isDraining === true && (after.removing.includes(id) || after.removed.includes(id)),
@@ -142,6 +146,30 @@ export function revisionCause(state: State, event: Event, revision: Revision): C
   if (isLossy(revision)) return because("unclean-election");
   if (!hasLeader(before) && hasLeader(after)) return because("replica-available", after.leader);
   return because(isReassigning(before) && !isReassigning(after) ? "reassignment" : "reconciliation");
+}
+
+function moveCause(state: State, moves: readonly PlannedMove[], { before, after }: Revision): Cause {
+  const move = moves.find(
+    ({ partition: { topicId, partition }, target }) =>
+      partition === after.partition && topicId === after.topicId && isSameList(target, targetOf(after)),
+  );
+  assert(move !== undefined, "a row that planned moves have changed has the target of one of them");
+  const departing = departingOf(move);
+  const returned = arrivingOf(move).filter((id) => before.substitutes?.some(({ replaces }) => replaces === id));
+  const isCorrection = departing.length > 0 && departing.every((id) => before.adding.includes(id));
+  if (isCorrection && returned.some((id) => before.isr.includes(id))) return because("healing-cancelled", ...returned);
+  if (isCorrection && !departing.some((id) => isDraining(state, id))) return because("move-target-down", ...departing);
+  switch (move.cause) {
+    case "healing":
+    case "drain":
+      return because(move.cause, ...departing);
+    case "rebalance":
+      return returned.length > 0 ? because("replicas-returned", ...returned) : because("rebalance");
+    case "load":
+      return because("load-balancing");
+    case "diskUsage":
+      return because("disk-balancing", ...departing);
+  }
 }
 
 function registrationCause(state: State, registration: Registration): Cause | null {

@@ -51,6 +51,15 @@ export const replicationKeys: ConfigKeyDrafts = {
     least: 1,
     doc: "How long a follower may lag behind its leader before it is removed from the ISR.",
   },
+  "replica.reassign.after.ms": {
+    type: "long",
+    defaultValue: "600000",
+    least: -1,
+    update: "clusterWide",
+    doc:
+      "How long a broker may be down before the controller re-creates its replicas on other brokers. -1: never. " +
+      "In a cluster created before version 0.3.0, this applies only once the key is set.",
+  },
   "unclean.recovery.timeout.ms": {
     type: "long",
     defaultValue: "-1",

@@ -1,4 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
@@ -17,9 +18,12 @@ export function decideBrokerRemovalRequested(
   const problem = problemOf(state, event.request);
   if (problem !== null) return decided([], { kind: "admin", response: { kind: "removeBroker", ...problem } });
   const changes: Change[] = [];
-  for (const { row } of partitionsWhere(state, ({ removed }) => removed.includes(broker))) {
+  const listsBroker = ({ removed, substitutes }: PartitionRow): boolean =>
+    removed.includes(broker) || substitutes?.some(({ replaces }) => replaces === broker) === true;
+  for (const { row } of partitionsWhere(state, listsBroker)) {
+    const substitutes = row.substitutes?.filter(({ replaces }) => replaces !== broker);
     const removed = row.removed.filter((one) => one !== broker);
-    changes.push({ kind: "partition", row: revised(row, { removed }) });
+    changes.push({ kind: "partition", row: revised(row, { removed, substitutes }) });
   }
   for (const row of state.deletions.values()) {
     if (!row.waitingFor.includes(broker)) continue;

@@ -443,6 +443,8 @@ function answered(answer: EventResult): string[] {
       return ["the follower truncates"];
     case "moves":
       return answer.moves.map((move) => `move partition ${move.partition} from ${move.leader} to ${move.target}`);
+    case "movesStarted":
+      return [`${answer.started.length} started`];
     case "copies":
       return [`${answer.begun} begun, ${answer.remaining} remain`];
     case "notStored":

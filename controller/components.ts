@@ -1,0 +1,85 @@
+import type { BrokerId } from "#base/ids.ts";
+import type { MoveOptions } from "#contract/balancing.ts";
+import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { MetadataVersion } from "#contract/rows.ts";
+import { BackupReports } from "./backup/backup-reports.ts";
+import type { DecisionQueue } from "./commits/decision-queue.ts";
+import type { ControllerPorts } from "./controller-ports.ts";
+import type { Change } from "./machine/changes.ts";
+import type { LossCause } from "./machine/events.ts";
+import { type BrokerRecord, clusterConfigOf, type State } from "./machine/state.ts";
+import { DamagedLeaders } from "./moves/damaged-leaders.ts";
+import { HandOvers } from "./moves/hand-overs.ts";
+import { PreferredLeaders } from "./moves/preferred-leaders.ts";
+import { Reassigner } from "./moves/reassigner.ts";
+import { LogComparison } from "./recovery/log-comparison.ts";
+import { BrokerSessions } from "./sessions/broker-sessions.ts";
+import { FailureDetector, type LostBroker } from "./sessions/failure-detector.ts";
+import type { MetadataFeed } from "./sessions/metadata-feed.ts";
+import { EventFeed } from "./timeline/event-feed.ts";
+
+/** Runs for as long as the controller is active. */
+interface Task {
+  start(): void;
+  stop(): void;
+  onCommitted?(changes: readonly Change[], commit: { before: State; after: State }): void;
+}
+
+/** The components that exist once the store has been claimed. */
+export interface Components {
+  readonly queue: DecisionQueue;
+  readonly sessions: BrokerSessions;
+  readonly events: EventFeed;
+  readonly detector: FailureDetector;
+  readonly handOvers: HandOvers;
+  readonly comparison: LogComparison;
+  readonly reassigner: Reassigner;
+  readonly backupReports: BackupReports;
+  readonly tasks: readonly Task[];
+}
+
+/** What the components need from their controller. */
+export interface ComponentHost {
+  readonly queue: DecisionQueue;
+  readonly feed: MetadataFeed;
+  readonly clientDnsCacheMs: number;
+  readonly moveOptions: () => MoveOptions;
+  readonly hasClusterAddress: (broker: BrokerRecord) => boolean;
+  readonly admin: (request: AdminRequest) => Promise<AdminResponse>;
+  readonly onLost: (lost: readonly LostBroker[], cause: LossCause) => void;
+  readonly onAhead: (reason: string, reported: MetadataVersion) => void;
+  /** The controller's status has changed without a commit. */
+  readonly onStatusChange: () => void;
+}
+
+export function createComponents(ports: ControllerPorts, host: ComponentHost): Components {
+  const { queue, feed, clientDnsCacheMs, hasClusterAddress, admin, onLost, onAhead } = host;
+  const state = (): State => queue.state;
+  const submit: DecisionQueue["submit"] = (event, done) => queue.submit(event, done);
+  const send: BrokerSessions["send"] = (broker, message) => sessions.send(broker, message);
+  const { brokerSessionTimeoutMs: sessionTimeoutMs } = clusterConfigOf(queue.state);
+  const detector = new FailureDetector(ports, { sessionTimeoutMs, onLost });
+  const handOvers = new HandOvers(ports, { submit, send });
+  const comparison = new LogComparison(ports, { submit, state, send });
+  const { controllerEpoch } = queue.state.version;
+  const events: EventFeed = new EventFeed(ports, { controllerEpoch, receivers: () => sessions.registered() });
+  const backupReports = new BackupReports(ports, queue);
+  const shared = { queue, events, detector, handOvers, comparison, backupReports };
+  const sessions: BrokerSessions = new BrokerSessions(ports, {
+    ...shared,
+    feed,
+    sessionTimeoutMs,
+    hasClusterAddress,
+    admin,
+    onAhead,
+    onCopyProgress: (broker, message) => reassigner.onProgress(broker, message),
+  });
+  const hasSession = (broker: BrokerId): boolean => sessions.holder(broker) !== null;
+  const silenceMs = (broker: BrokerId): number | null => detector.silenceMs(broker);
+  const links = { handOvers, state, submit, hasSession };
+  const preferredLeaders = new PreferredLeaders(ports, { ...links, clientDnsCacheMs });
+  const reassigner = new Reassigner(ports, links);
+  const damagedLeaders = new DamagedLeaders(ports, { ...links, silenceMs });
+  const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner];
+  return { ...shared, sessions, reassigner, tasks };
+}
