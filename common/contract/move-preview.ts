@@ -1,0 +1,50 @@
+import type { BalancingStatus } from "./balancing.ts";
+import type { HealingStatus } from "./healing.ts";
+
+export interface MoveSelection {
+  /** The topics that may move. Null: all topics that are not excluded from balancing. */
+  readonly topics: readonly string[] | null;
+  /** The brokers that may hold replicas of those topics. Null: all brokers. */
+  readonly brokers: readonly number[] | null;
+  /** Brokers that must hold no replica of those topics afterwards. */
+  readonly removedBrokers: readonly number[];
+}
+
+/** What a broker holds under an assignment. Null: the load is not reported. */
+export interface BrokerShare {
+  readonly replicas: number;
+  /** Partitions of which it is the preferred leader. */
+  readonly leaders: number;
+  readonly sizeBytes: number | null;
+  /** In and out, replication included. */
+  readonly bytesPerSecond: number | null;
+}
+
+export interface PreviewedMove {
+  readonly topic: string;
+  readonly partition: number;
+  readonly from: readonly number[];
+  readonly to: readonly number[];
+  /** Null: the partition's size is not reported. */
+  readonly copyBytes: number | null;
+}
+
+/** A plan that the controller has computed, but does not execute. */
+export interface MovePreview {
+  readonly moves: readonly PreviewedMove[];
+  readonly copyBytes: number | null;
+  readonly brokers: readonly { readonly broker: number; readonly before: BrokerShare; readonly after: BrokerShare }[];
+}
+
+export interface MoveStatuses {
+  readonly healing: HealingStatus | null;
+  readonly balancing: BalancingStatus | null;
+}
+
+export type BalancingRequest =
+  | { readonly kind: "describeBalancing" }
+  | ({ readonly kind: "planReassignments" } & MoveSelection);
+
+export type BalancingResponse =
+  | ({ readonly kind: "describeBalancing" } & MoveStatuses)
+  | ({ readonly kind: "planReassignments" } & MovePreview);
