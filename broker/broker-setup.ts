@@ -30,6 +30,8 @@ export interface BrokerPorts {
   readonly newCompactor?: () => Compactor;
   /** Called around large requests, so that the process can collect garbage early. */
   readonly relieveMemory?: () => void;
+  /** The total time for which the event loop has been busy. If omitted, the broker reports a utilization of 0. */
+  readonly eventLoopBusyMs?: () => number;
   /** For tokens. Left out: only keys that stand in the settings themselves are known. */
   readonly readKeys?: ReadKeys;
   /** If omitted, the broker has no tiered storage. The broker closes the store when it stops. */

@@ -296,6 +296,7 @@ export class Broker {
     folder.adopt(clusterId).catch((error: unknown) => this.#fail(error));
     this.#isServing = true;
     replicas.onSession();
+    this.#running.load.onSession();
     this.#running.repair.onSession();
     this.#running.scrubber.refresh();
     this.#running.tiering?.onSession();
@@ -308,6 +309,7 @@ export class Broker {
 
   #onDirective(directive: Directive): void {
     if (directive.type === "shutdownReady") this.#departure?.onReady();
+    else if (directive.type === "queryLoad") this.#running?.load.report();
     else if (directive.type === "skipDamaged") this.#running?.repair.onSkip(directive);
     else this.#running?.replicas.onDirective(directive);
   }

@@ -28,6 +28,7 @@ import { addGroupMetrics } from "./http/group-metrics.ts";
 import { addReplicaMetrics } from "./http/replica-metrics.ts";
 import { addStableOffsetMetrics } from "./http/stable-offset-metrics.ts";
 import { addTransactionMetrics } from "./http/transaction-metrics.ts";
+import { LoadReporter } from "./load/load-reporter.ts";
 import { earlierLogConfigs, logConfigOf } from "./log-manager/log-config-of.ts";
 import { LogFolders } from "./log-manager/log-folders.ts";
 import { Peers } from "./peers/peers.ts";
@@ -98,6 +99,7 @@ export class RunningBroker {
   readonly server: KafkaServer;
   readonly peers: Peers;
   readonly lag: GroupLagWatch;
+  readonly load: LoadReporter;
   readonly scrubber: Scrubber;
   /** Null without an object store. */
   readonly tiering: TieringService | null;
@@ -201,6 +203,7 @@ export class RunningBroker {
     this.lag = new GroupLagWatch(this.context);
     addGroupMetrics(metrics, () => this.lag.lags);
     addTransactionMetrics(metrics, this.context.transactions);
+    this.load = this.#newLoadReporter();
     this.#cleaner = this.#logCleaner();
     addCleanerMetrics(metrics, this.#cleaner.figures, ...(this.tiering === null ? [] : [this.tiering.cleanerFigures]));
     this.scrubber = this.#newScrubber();
@@ -382,6 +385,16 @@ export class RunningBroker {
     });
     addSetAsideMetrics(this.#base.metrics, setAside);
     return setAside;
+  }
+
+  #newLoadReporter(): LoadReporter {
+    const { ports, session } = this.#base;
+    return new LoadReporter(ports.clock, {
+      replicas: () => this.replicas.replicas(),
+      space: () => this.context.space.latest,
+      busyMs: () => ports.eventLoopBusyMs?.() ?? 0,
+      send: (report) => session.send(report),
+    });
   }
 
   #newScrubber(): Scrubber {

@@ -39,6 +39,7 @@ import { EVENTS_FEATURE, NO_FEATURES, PIECES_FEATURE, TIERING_FEATURE } from "#c
 import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
+import type { QueryLoad } from "#contract/load.ts";
 import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
 import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-image.ts";
 import { parseRedirect, parseToBroker } from "./parse.ts";
@@ -49,6 +50,7 @@ import { hasBackupRows, responseIfUnsupported } from "./request-support.ts";
 export type Directive =
   | IsrRefused
   | QueryLogEnds
+  | QueryLoad
   | HandOver
   | HandOverVoid
   | ShutdownReady

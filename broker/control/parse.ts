@@ -103,6 +103,7 @@ const messages: Readonly<Record<ToBroker["type"], Check>> = {
   }),
   queryLogEnds: object({ query: whole(0), partitions: list(object(partitionName)) }),
   queryMetadata: object({}),
+  queryLoad: object({}),
   handOver: object({ ...partitionName, leaderEpoch: whole(-1), target: whole(0), attempt: whole(0) }),
   handOverVoid: object({ ...partitionName, attempt: whole(0) }),
   shutdownReady: object({}),

@@ -37,6 +37,7 @@ import { METADATA_FILES } from "../control/metadata-file.ts";
 import type { HttpApi } from "../http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
+import { eventLoopBusyMs } from "#adapters/event-loop.ts";
 import type { RestoreOptions } from "./store-options.ts";
 
 /** How long a shutdown waits for HTTP API requests in flight. */
@@ -98,13 +99,14 @@ export interface ServePorts {
 /** The dependencies of the broker's background work: compaction, garbage collection, tiering and restore. */
 const backgroundPorts = async (
   options: ServeOptions,
-): Promise<Pick<BrokerPorts, "newCompactor" | "relieveMemory" | "objectStore" | "restore">> => ({
+): Promise<Pick<BrokerPorts, "newCompactor" | "relieveMemory" | "eventLoopBusyMs" | "objectStore" | "restore">> => ({
   ...(options.objectStore === null ? {} : { objectStore: await openObjectStore(options.objectStore) }),
   ...(options.restore === null
     ? {}
     : { restore: { store: await openObjectStore(options.restore.source), target: options.restore.target } }),
   newCompactor: () => new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
   relieveMemory: collectUnderPressure(),
+  eventLoopBusyMs,
 });
 
 function openDataDirectory({ dataFolder, config }: ServeOptions, { onShortage }: ProcessFiles): Promise<OwnedFolder> {

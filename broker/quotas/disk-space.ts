@@ -64,6 +64,7 @@ export class DiskSpace {
   readonly #quotas: ClientQuotas;
   readonly #options: DiskSpaceOptions;
   #shortage: DiskShortage | null = null;
+  #latest: Space | null = null;
   #timer: Timer | null = null;
   #isStopped = false;
 
@@ -77,6 +78,11 @@ export class DiskSpace {
   /** Of this broker's own disk; null: there is enough space. */
   get shortage(): DiskShortage | null {
     return this.#shortage;
+  }
+
+  /** The result of the last check; null if the file system does not report its size. */
+  get latest(): Space | null {
+    return this.#latest;
   }
 
   /** No broker has too little space. */
@@ -108,6 +114,8 @@ export class DiskSpace {
   async start(): Promise<void> {
     const space = await this.#options.look().catch(() => null);
     if (this.#isStopped) return;
+    // Elastic file systems report a size of 0 or of 8 EiB.
+    this.#latest = space !== null && space.sizeBytes > 0 && Number.isSafeInteger(space.sizeBytes) ? space : null;
     const leastBytes = space === null ? 0 : this.#leastBytes(space);
     const marginBytes = Math.min(MARGIN_BYTES, MARGIN_SHARE * (space?.sizeBytes ?? 0));
     const shortBelow = leastBytes * ENDING_SHARE + marginBytes;

@@ -66,6 +66,9 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   completeFromEpoch = NO_EPOCH;
   /** See `LogTail.missingEnd`. */
   missingEnd: Offset | undefined;
+  /** Bytes appended since the replica was opened: as the leader, and as an in-sync follower. */
+  producedBytes = 0;
+  replicatedBytes = 0;
   protected acceptedRow: PartitionRow | null = null;
   protected currentRole: Role = { kind: "opening" };
   protected currentConfig: LogConfig;
@@ -118,6 +121,11 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   /** The restore point is not yet on every replica that may be elected (docs/adr/0049). */
   get awaitsRestore(): boolean {
     return this.acceptedRow?.awaitsRestore === true;
+  }
+
+  /** Bytes sent to consumers since the replica was opened. */
+  get consumedBytes(): number {
+    return this.reads.consumedBytes;
   }
 
   get highWatermark(): Offset {
@@ -242,6 +250,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     leadership.pushRecords();
     if (log.unwrittenBytes > UNWRITTEN_BYTES_MAX) this.#hold.close("unwritten");
     const { baseOffset, lastOffset, logAppendTimeMs } = appended;
+    this.producedBytes += batch.length;
     this.traffic.bytesIn += batch.length;
     this.traffic.recordsIn += lastOffset - baseOffset + 1;
     return { kind: "appended", baseOffset, lastOffset, logAppendTimeMs, logStart: log.logStart };

@@ -38,6 +38,7 @@ const copied = (chunks: readonly Uint8Array[]): Uint8Array[] => chunks.map((chun
 
 /** Reads of one replica. A read that started before a role change or a truncation returns no records. */
 export class ReplicaReads {
+  consumedBytes = 0;
   readonly #replica: ReadReplica;
   readonly #traffic: TopicTraffic;
   /** As a follower: the leader has confirmed that this log is a prefix of its own, in this leader epoch. */
@@ -179,14 +180,19 @@ export class ReplicaReads {
 
   #records(chunks: readonly Uint8Array[], aborted: readonly AbortedTransaction[] = NONE): ReadResult {
     const { highWatermark, lastStableOffset, log } = this.#replica;
-    for (const chunk of chunks) this.#traffic.bytesOut += chunk.length;
+    for (const chunk of chunks) this.#count(chunk.length);
     return { kind: "records", chunks, aborted, highWatermark, lastStableOffset, logStart: log.logStart };
+  }
+
+  #count(bytes: number): void {
+    this.#traffic.bytesOut += bytes;
+    this.consumedBytes += bytes;
   }
 
   #range(range: FileRange): ReadResult {
     const { highWatermark, lastStableOffset, log } = this.#replica;
     const { logStart } = log;
-    this.#traffic.bytesOut += range.length;
+    this.#count(range.length);
     return { kind: "records", chunks: [], range, aborted: NONE, highWatermark, lastStableOffset, logStart };
   }
 

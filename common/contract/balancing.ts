@@ -49,8 +49,8 @@ export interface BrokerLoad {
   readonly broker: BrokerId;
   /** The local size of all its replicas. */
   readonly sizeBytes: number;
-  /** Null if the file system does not report its size. */
-  readonly disk: { readonly totalBytes: number; readonly usedBytes: number } | null;
+  /** Null if the file system does not report its size. Brokers that share a file system have the same `id`. */
+  readonly disk: { readonly id?: string; readonly totalBytes: number; readonly usedBytes: number } | null;
   /** From producers and, as a follower, from leaders. */
   readonly bytesInPerSecond: number;
   /** To consumers and followers. */

@@ -19,6 +19,7 @@ import type { MoveCause } from "./balancing.ts";
 import type { ClusterEventMessage } from "./cluster-events.ts";
 import type { DamageReport, SkipDamaged } from "./damage.ts";
 import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
+import type { LoadReport, QueryLoad } from "./load.ts";
 import type { ManagedUser } from "./managed-user.ts";
 import type { QuotaChange } from "./quotas.ts";
 import type { BrokerStore, TieringReport } from "./tiering.ts";
@@ -254,6 +255,7 @@ export type ToController =
   | TopicRemoved
   | ReplicaRemoved
   | CopyProgress
+  | LoadReport
   | SyncedReport
   | ShutdownWish
   | StorageFailed
@@ -383,6 +385,7 @@ export type ToBroker =
   | IsrRefused
   | QueryLogEnds
   | QueryMetadata
+  | QueryLoad
   | HandOver
   | HandOverVoid
   | ShutdownReady

@@ -18,6 +18,8 @@ export const TIERING_FEATURE = "tiering";
 export const SYNC_FEATURE = "sync";
 /** Of a controller: it reads `IsrProposal.compared` and `LogTail.isUnreadable`, and clears `awaitsSync`. */
 export const COMPARISON_FEATURE = "comparison";
+/** Of a broker: it responds to `queryLoad`. Of a controller: it responds to a `BalancingRequest`. */
+export const LOAD_FEATURE = "load";
 
 /**
  * The kinds of messages and frames that this process understands beyond those of the first release. A process of the
@@ -36,6 +38,7 @@ export const FEATURES: readonly string[] = [
   TIERING_FEATURE,
   SYNC_FEATURE,
   COMPARISON_FEATURE,
+  LOAD_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

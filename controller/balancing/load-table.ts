@@ -3,16 +3,20 @@ import type { BrokerId, TopicId } from "#base/ids.ts";
 import type { BalancingOptions, BrokerLoad } from "#contract/balancing.ts";
 import type { PartitionName } from "#contract/control.ts";
 import type { BrokerSample, LoadReport, Loads, PartitionLoad } from "#contract/load.ts";
-import type { State } from "../machine/state.ts";
+import type { BrokerRecord, State } from "../machine/state.ts";
 
 const WINDOW_MS_MIN = 2000;
 const WINDOW_MS_MAX = 300_000;
 /** Rates are exponential moving averages. With this many time constants, the window has 86 % of the weight. */
 const TIME_CONSTANTS_PER_WINDOW = 2;
 
-/** The time over which rates are averaged. It is shorter than the cool-down, so that a plan sees the last one's effect. */
+/** The time over which rates are averaged. It fits into the cool-down, so a plan sees the last plan's effect. */
 export const windowMsOf = ({ cooldownMs }: BalancingOptions): number =>
   Math.min(WINDOW_MS_MAX, Math.max(WINDOW_MS_MIN, cooldownMs / 2));
+
+/** Outside Linux, every process has its own boot id. Brokers on a loopback address share a machine there too. */
+const diskIdOf = ({ bootId, device, http }: BrokerRecord): string =>
+  `${["127.0.0.1", "::1", "localhost"].includes(http.host) ? "localhost" : bootId}/${device}`;
 
 /** Moving averages in bytes per second, which started at zero. */
 interface Averages {
@@ -74,7 +78,7 @@ export class LoadTable implements Loads {
     if (entry === undefined || record === undefined || record.isFenced) return null;
     const { sizeBytes, disk } = entry.sample;
     const scale = entry.weight === 0 ? 0 : 1 / entry.weight;
-    const id = `${record.bootId}/${record.device}`;
+    const id = diskIdOf(record);
     return {
       broker,
       sizeBytes,

@@ -19,6 +19,7 @@ import type { BrokerStore } from "#contract/tiering.ts";
 import { isSameSummary, type SetAsideSummary } from "#contract/set-aside.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { BackupReports } from "../backup/backup-reports.ts";
+import type { LoadQueries } from "../balancing/load-queries.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
 import type { Change } from "../machine/changes.ts";
 import type { EventResult } from "../machine/decision.ts";
@@ -43,6 +44,7 @@ export interface BrokerSessionsOptions {
   readonly handOvers: HandOvers;
   readonly comparison: LogComparison;
   readonly backupReports: BackupReports;
+  readonly loadQueries: LoadQueries;
   readonly sessionTimeoutMs: number;
   /** Whether a process of this cluster can be where the registry says. */
   hasClusterAddress(broker: BrokerRecord): boolean;
@@ -160,6 +162,7 @@ export class BrokerSessions {
     this.#sessions.delete(holder.broker);
     session.holder = null;
     this.#options.handOvers.onSessionLost(holder.broker);
+    this.#options.loadQueries.onSessionLost(holder.broker);
   }
 
   #onMessage(session: Session, message: ToController): void {
@@ -201,6 +204,8 @@ export class BrokerSessions {
       }
       case "copyProgress":
         return this.#options.onCopyProgress(broker, message);
+      case "loadReport":
+        return this.#options.loadQueries.onReport(broker, message);
       case "synced": {
         const { topicId, partition, leaderEpoch, partitionEpoch, synced } = message;
         const name = { topicId, partition };
@@ -325,6 +330,7 @@ export class BrokerSessions {
     comparison.onRegistered(broker);
     if (!session.reportsDamage) this.#forgetDamage(holder);
     this.#options.events.welcome(session);
+    this.#options.loadQueries.onRegistered(broker, session);
   }
 
   /** A broker that was rolled back to an older version would never withdraw its reports. */

@@ -151,6 +151,10 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
 
 const partitionsInEpoch = object({ partitions: list(object({ ...partitionName, leaderEpoch: whole(0) })) });
 
+const amounts = list(whole(0));
+/** A later version may append numbers. */
+const partitionSample: Check = (value) => amounts(value) && (value as number[]).length >= 5;
+
 const admin: Check = (value) => {
   if (!isObject(value) || typeof value["kind"] !== "string" || !Object.hasOwn(adminRequests, value["kind"]))
     return false;
@@ -230,6 +234,19 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
         leaderEpoch: whole(-1),
         missing: list(object({ broker: whole(0), bytes: whole(0) })),
         syncedEpoch: optional(whole(0)),
+      }),
+    ),
+  }),
+  loadReport: object({
+    periodMs: whole(0),
+    topics: list(object({ topicId, partitions: list(partitionSample) })),
+    broker: optional(
+      object({
+        sizeBytes: whole(0),
+        disk: nullable(object({ totalBytes: whole(1), usedBytes: whole(0) })),
+        bytesIn: whole(0),
+        bytesOut: whole(0),
+        busyMs: whole(0),
       }),
     ),
   }),

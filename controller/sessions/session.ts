@@ -2,7 +2,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import type { BrokerEpoch, BrokerId, Incarnation } from "#base/ids.ts";
 import { encodeLine, LineDecoder } from "#base/json-lines.ts";
 import { CONTROL_LINE_BYTES_MAX, type Registration, type ToBroker, type ToController } from "#contract/control.ts";
-import { DAMAGE_FEATURE, EVENTS_FEATURE, PIECES_FEATURE } from "#contract/features.ts";
+import { DAMAGE_FEATURE, EVENTS_FEATURE, LOAD_FEATURE, PIECES_FEATURE } from "#contract/features.ts";
 import { PieceJoiner } from "#contract/row-pieces.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { parseToController } from "./parse-messages.ts";
@@ -72,6 +72,10 @@ export class Session {
 
   get readsEvents(): boolean {
     return this.#stream.features.has(EVENTS_FEATURE);
+  }
+
+  get reportsLoad(): boolean {
+    return this.#stream.features.has(LOAD_FEATURE);
   }
 
   get reportsDamage(): boolean {

@@ -17,11 +17,12 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
-import { FEATURES } from "#contract/features.ts";
+import { FEATURES, LOAD_FEATURE } from "#contract/features.ts";
 import { PieceJoiner } from "#contract/row-pieces.ts";
 import type { MetadataVersion, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network, ProbeResult } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
+import type { LoadReport } from "#contract/load.ts";
 import { Controller, type ControllerEnd, type ControllerOptions } from "../controller.ts";
 import { registrationOf } from "../machine/testing/registration.ts";
 import { MemoryMetadata, MemoryStore, type StoreFaults } from "./memory-store.ts";
@@ -50,6 +51,8 @@ export class FakeBroker {
   kept: KeptMetadata | null = null;
   announced = 0;
   features = FEATURES;
+  /** Its response to load queries. Null: its version reports no load. */
+  load: (() => LoadReport) | null = null;
   /** Its answer about every log, with records of leader epoch 0. Null: it does not answer. */
   logEnd: number | null = null;
   #isRegistered = false;
@@ -76,7 +79,8 @@ export class FakeBroker {
 
   #accept(): ByteStream {
     const [near, far] = streamPair();
-    Object.assign(far, { features: new Set(this.features) });
+    const features = this.features.filter((feature) => feature !== LOAD_FEATURE || this.load !== null);
+    Object.assign(far, { features: new Set(features) });
     const decoder = new LineDecoder(1e9);
     const joiner = new PieceJoiner();
     near.onData = (chunk) => {
@@ -133,6 +137,7 @@ export class FakeBroker {
   }
 
   #onMessage(message: ToBroker): void {
+    if (message.type === "queryLoad" && this.load !== null) return this.say(this.load());
     if (message.type === "clusterEvent") this.events.push(message.event);
     else this.received.push(message);
     if (message.type === "registered") this.#isRegistered = true;

@@ -12,7 +12,7 @@ import { LOG_DIR } from "./log-dir.ts";
  * DescribeLogDirs: 1–5, at the broker that has the replicas.
  *
  * Behaviour: a broker has one data folder, which it calls "data" whatever its path is. The answer has the size of each
- * replica on this broker, but not the size of the disk.
+ * replica on this broker, and the total and usable bytes of the disk.
  */
 
 type Topics = DescribeLogDirsResponse["results"][number]["topics"];
@@ -29,7 +29,9 @@ function describe(request: DescribeLogDirsRequest, broker: BrokerContext): Descr
     const hosted = partitions.flatMap((partition) => sizeOf(broker, name, partition));
     if (hosted.length > 0) topics.push({ name, partitions: hosted });
   }
-  return { throttleTimeMs: 0, errorCode: 0, results: [{ errorCode: 0, logDir: LOG_DIR, topics }] };
+  const space = broker.space.latest;
+  const disk = { totalBytes: space?.sizeBytes ?? -1, usableBytes: space?.freeBytes ?? -1 };
+  return { throttleTimeMs: 0, errorCode: 0, results: [{ errorCode: 0, logDir: LOG_DIR, topics, ...disk }] };
 }
 
 function sizeOf(broker: BrokerContext, topic: string, partition: number): Topics[number]["partitions"][number][] {

@@ -47,6 +47,7 @@ export interface FollowedPartition extends TieredReplica {
   /** See ComparedReplica. */
   alignedEpoch: LeaderEpoch;
   readonly producerLimit: ProducerGate;
+  replicatedBytes: number;
   /** The leader says what is committed, and where its log begins. */
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void;
   /** Runs `work`, which cuts the log, and then `done`, after everything that is under way. Until then nobody reads. */
@@ -213,6 +214,8 @@ export class Following {
   #append(batches: Uint8Array): "appended" | "corrupt" | "gap" {
     const { log, topic, partition } = this.partition;
     const producers = log.producers.size;
+    // What a replica copies in order to catch up is not load that a plan could balance.
+    if (this.partition.row.isr.includes(this.#ports.me)) this.partition.replicatedBytes += batches.length;
     const result = log.appendAsFollower(batches);
     this.partition.producerLimit.count(log.producers.size - producers);
     if (result.kind === "corrupt") {

@@ -130,6 +130,13 @@ const TO_CONTROLLER: Readonly<Record<ToController["type"], readonly object[]>> =
   topicRemoved: [{ topicId }],
   replicaRemoved: [{ ...partition, leaderEpoch: 2 }],
   copyProgress: [{ partitions: [{ ...partition, leaderEpoch: 2, missing: [{ broker: 1, bytes: 100 }] }] }],
+  loadReport: [
+    {
+      periodMs: 5000,
+      topics: [{ topicId, partitions: [[0, 100, 50, 10, 20]] }],
+      broker: { sizeBytes: 100, disk: { totalBytes: 1000, usedBytes: 200 }, bytesIn: 10, bytesOut: 40, busyMs: 3 },
+    },
+  ],
   synced: [{ ...epochs, synced: true }],
   shutdownWish: [{}],
   storageFailed: [{}],
@@ -169,6 +176,7 @@ const TO_BROKER: Readonly<Record<ToBroker["type"], readonly object[]>> = {
   isrRefused: [{ ...epochs, attempt: 1, reason: "stale" }],
   queryLogEnds: [{ query: 1, partitions: [partition] }],
   queryMetadata: [{}],
+  queryLoad: [{}],
   handOver: [handOver],
   handOverVoid: [{ ...partition, attempt: 1 }],
   shutdownReady: [{}],
