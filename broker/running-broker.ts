@@ -28,7 +28,7 @@ import { addGroupMetrics } from "./http/group-metrics.ts";
 import { addReplicaMetrics } from "./http/replica-metrics.ts";
 import { addStableOffsetMetrics } from "./http/stable-offset-metrics.ts";
 import { addTransactionMetrics } from "./http/transaction-metrics.ts";
-import { LoadReporter } from "./load/load-reporter.ts";
+import { clientBytesOf, LoadReporter } from "./load/load-reporter.ts";
 import { earlierLogConfigs, logConfigOf } from "./log-manager/log-config-of.ts";
 import { LogFolders } from "./log-manager/log-folders.ts";
 import { Peers } from "./peers/peers.ts";
@@ -314,6 +314,7 @@ export class RunningBroker {
         copyRates: {
           ofLeader: () => config.ofBroker().leaderReplicationThrottledRate,
           ofFollower: (broker) => followerThrottledRate(config.layersOf(String(broker))),
+          clientBytes: () => clientBytesOf(this.replicas.replicas()),
         },
         followersServeReads: () => config.ofBroker().replicaSelector === "rackAware",
         retentionCheckMs: logRetentionCheckIntervalMs,

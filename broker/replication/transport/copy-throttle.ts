@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { CopyBudget } from "./copy-budget.ts";
+import { CopyPacer } from "./copy-pacer.ts";
 
 /** The part of the metadata that says which replica replicates from which broker. */
 export interface CopiesView {
@@ -16,6 +17,8 @@ export interface CopyRates {
   ofLeader(): number;
   /** The rate at which all leaders together may send to one broker. */
   ofFollower(follower: BrokerId): number;
+  /** See `CopyPacer`. If omitted, automatic moves are not paced. */
+  clientBytes?(): number;
 }
 
 /** A partition in which a follower is catching up. */
@@ -35,6 +38,7 @@ const LOOK_MS = 500;
  * while no topic lists any, all replicas are throttled. The leader enforces both rates.
  */
 export class CopyThrottle {
+  readonly pacer: CopyPacer;
   readonly #clock: Clock;
   readonly #me: BrokerId;
   readonly #view: CopiesView;
@@ -49,6 +53,13 @@ export class CopyThrottle {
     this.#view = of.view;
     this.#rates = rates;
     this.#sent = new CopyBudget(of.clock, () => rates.ofLeader());
+    this.pacer = new CopyPacer(of.clock, () => rates.clientBytes?.() ?? 0);
+  }
+
+  /** Whether the pacer limits this copy: the controller has started the move, and no configured rate applies. */
+  isPaced(row: CopiedPartition & Pick<PartitionRow, "adding" | "moveCause">, follower: BrokerId): boolean {
+    if (row.moveCause === undefined || !row.adding.includes(follower)) return false;
+    return this.#budgets(row, follower).length === 0 && this.pacer.hasClients;
   }
 
   /** 0 if the next frame may be sent to this follower. Otherwise the milliseconds until the next attempt. */

@@ -4,6 +4,7 @@ import type { PushTarget } from "../leader/leader-ports.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { Replica } from "../replica.ts";
 import type { OpenFrame } from "./frames.ts";
+import type { PacedCopy } from "./copy-pacer.ts";
 
 /** The stream that carries a channel; see LinkToFollower. */
 interface ChannelLink {
@@ -42,6 +43,8 @@ export class Channel implements PushTarget {
   syncedEnd = FIRST_OFFSET;
   isSyncing = false;
   unackedBytes = 0;
+  /** Null unless the channel is the paced copy of an automatic move. */
+  paced: PacedCopy | null = null;
   unacked: Pushed[] = [];
   firstUnacked = 0;
 

@@ -9,6 +9,7 @@ import { baseOffsetOf } from "../../wire/records/record-batch.ts";
 import type { Alignment } from "../leader/alignment.ts";
 import { offsetAfter } from "../batch-walk.ts";
 import { Channel } from "./leader-channel.ts";
+import { PACED_FRAME_BYTES, PacedCopy } from "./copy-pacer.ts";
 import type { CopyThrottle } from "./copy-throttle.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
 import {
@@ -287,6 +288,7 @@ export class LinkToFollower {
     const channel = this.#channels.get(frame.handle);
     if (channel === undefined) return;
     this.#release(channel, frame.logEnd);
+    if (channel.paced !== null) this.#host.copyThrottle.pacer.onAck(channel.paced, frame.logEnd);
     const { leaderEpoch, brokerEpoch } = channel.frame;
     const { lastEpoch, logEnd, isSynced } = frame;
     // The ack is passed on even if the channel's leader epoch has ended: only `countsLogEnd` validates acks.
@@ -412,8 +414,13 @@ export class LinkToFollower {
 
   /** A follower that is far behind is throttled. A follower that is in sync, or about to be, never is. */
   #mustWait(channel: Channel): boolean {
-    if (!this.#isCatchingUp(channel)) return false;
-    const waitMs = this.#host.copyThrottle.waitMs(channel.replica, this.follower);
+    const { copyThrottle } = this.#host;
+    const { replica } = channel;
+    const isCatchingUp = this.#isCatchingUp(channel);
+    const isPaced = isCatchingUp && copyThrottle.isPaced(replica.row, this.follower);
+    channel.paced = isPaced ? (channel.paced ?? new PacedCopy(replica)) : null;
+    if (!isCatchingUp) return false;
+    const waitMs = channel.paced === null ? copyThrottle.waitMs(replica, this.follower) : copyThrottle.pacer.waitMs(channel.paced);
     if (waitMs === 0) return false;
     this.#budgetTimer ??= this.#host.clock.after(waitMs, () => {
       this.#budgetTimer = null;
@@ -432,7 +439,7 @@ export class LinkToFollower {
     this.#diskReads++;
     try {
       // The follower would reject a damaged batch, but this broker has to notice it too.
-      const limits = { endOffset: log.logEnd, maxBytes: DISK_READ_BYTES, verify: true };
+      const limits = { endOffset: log.logEnd, maxBytes: diskReadBytesOf(channel), verify: true };
       const chunks = await log.read(channel.pushedEnd, limits);
       channel.isReading = false;
       channel.hasReadFailed = false;
@@ -482,6 +489,7 @@ export class LinkToFollower {
     this.#write(encodeDataHeader({ handle, highWatermark, logStart: start.propagated }, bytes));
     for (const chunk of chunks) writeAndRelease(this.#stream, chunk);
     channel.pushedEnd = offsetAfter(last);
+    if (channel.paced !== null) this.#host.copyThrottle.pacer.onSent(channel.paced, { bytes, end: channel.pushedEnd });
     channel.sentMark = highWatermark;
     channel.unacked.push({ end: channel.pushedEnd, bytes });
     channel.unackedBytes += bytes;
@@ -536,6 +544,10 @@ export class LinkToFollower {
     this.#onClosed(this);
   }
 }
+
+/** A paced copy that cannot keep up with its producers in small frames uses large frames. */
+const diskReadBytesOf = ({ paced }: Channel): number =>
+  paced === null || paced.creditBytes >= DISK_READ_BYTES ? DISK_READ_BYTES : PACED_FRAME_BYTES;
 
 function answerOf(channel: Channel, alignment: Alignment, features: ReadonlySet<string>): OpenedFrame {
   const { handle } = channel.frame;
