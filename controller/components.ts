@@ -3,6 +3,8 @@ import type { MoveOptions } from "#contract/balancing.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { BackupReports } from "./backup/backup-reports.ts";
+import { LoadQueries } from "./balancing/load-queries.ts";
+import { LoadTable, windowMsOf } from "./balancing/load-table.ts";
 import type { DecisionQueue } from "./commits/decision-queue.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
 import type { Change } from "./machine/changes.ts";
@@ -35,6 +37,8 @@ export interface Components {
   readonly comparison: LogComparison;
   readonly reassigner: Reassigner;
   readonly backupReports: BackupReports;
+  readonly loads: LoadTable;
+  readonly loadQueries: LoadQueries;
   readonly tasks: readonly Task[];
 }
 
@@ -64,7 +68,10 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const { controllerEpoch } = queue.state.version;
   const events: EventFeed = new EventFeed(ports, { controllerEpoch, receivers: () => sessions.registered() });
   const backupReports = new BackupReports(ports, queue);
-  const shared = { queue, events, detector, handOvers, comparison, backupReports };
+  const windowMs = (): number => windowMsOf(host.moveOptions().balancing);
+  const loads = new LoadTable(ports.clock, { state, windowMs });
+  const loadQueries = new LoadQueries(ports.clock, loads, { state, windowMs, send });
+  const shared = { queue, events, detector, handOvers, comparison, backupReports, loadQueries };
   const sessions: BrokerSessions = new BrokerSessions(ports, {
     ...shared,
     feed,
@@ -81,5 +88,5 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const reassigner = new Reassigner(ports, links);
   const damagedLeaders = new DamagedLeaders(ports, { ...links, silenceMs });
   const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner];
-  return { ...shared, sessions, reassigner, tasks };
+  return { ...shared, loads, sessions, reassigner, tasks };
 }

@@ -414,6 +414,7 @@ export class Controller {
     const { version } = active.queue.state;
     active.sessions.broadcast(encodeLine({ type: "controllerHeartbeat", version }));
     active.events.flush();
+    active.loadQueries.tick();
   }
 
   /** Checks the claim on the store periodically: a paused predecessor must notice a takeover even when it is idle. */

@@ -114,6 +114,8 @@ export class LoadReporter {
     reported.replicatedBytes = replica.replicatedBytes;
     reported.sizeBytes = isLeading ? sizeBytes : -1;
     reported.copyBytes = copyBytes;
-    return bytesIn > 0 || (isLeading && hasChanged) ? [replica.partition, sizeBytes, copyBytes, bytesIn, bytesOut] : null;
+    return bytesIn > 0 || (isLeading && hasChanged)
+      ? [replica.partition, sizeBytes, copyBytes, bytesIn, bytesOut]
+      : null;
   }
 }

@@ -35,7 +35,7 @@ import { mayBeCommitted, type RecordKeeper, SET_ASIDE_AGAIN_MS } from "./possibl
 import { type Cut, truncationPoint } from "./truncation.ts";
 import { type GuardPorts, TruncationGuard } from "./truncation-guard.ts";
 
-type FollowerPorts = GuardPorts & TierPorts & { readonly keeper: RecordKeeper | undefined };
+type FollowerPorts = GuardPorts & TierPorts & { readonly me: BrokerId; readonly keeper: RecordKeeper | undefined };
 
 /** The partition that is followed, as its following sees and changes it. */
 export interface FollowedPartition extends TieredReplica {

@@ -420,7 +420,8 @@ export class LinkToFollower {
     const isPaced = isCatchingUp && copyThrottle.isPaced(replica.row, this.follower);
     channel.paced = isPaced ? (channel.paced ?? new PacedCopy(replica)) : null;
     if (!isCatchingUp) return false;
-    const waitMs = channel.paced === null ? copyThrottle.waitMs(replica, this.follower) : copyThrottle.pacer.waitMs(channel.paced);
+    const waitMs =
+      channel.paced === null ? copyThrottle.waitMs(replica, this.follower) : copyThrottle.pacer.waitMs(channel.paced);
     if (waitMs === 0) return false;
     this.#budgetTimer ??= this.#host.clock.after(waitMs, () => {
       this.#budgetTimer = null;
