@@ -5,7 +5,7 @@ export interface Location {
 }
 
 /** One replica on the same node is worse than any number of them in the same rack. */
-const SAME_NODE = 1 << 15;
+export const SAME_NODE = 1 << 15;
 
 /** How much of a partition would fail together with a replica at `location`; 0 when none of the `others` would. */
 export function crowding(location: Location, others: readonly Location[]): number {

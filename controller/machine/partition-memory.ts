@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
-import type { State } from "./state.ts";
+import type { BrokerRecord, State } from "./state.ts";
 
 const MEBIBYTE = 2 ** 20;
 /** Heap of a replica that is written to: 6 kB measured, and over 1 kB more with the longest topic name. */
@@ -40,12 +40,28 @@ export class PartitionMemory {
   }
 }
 
+/** What a request adds to the cluster. */
+export type Growth = { readonly partitions: number; readonly topics: number };
+
+const metadataBytesOf = (state: State, { partitions, topics }: Growth): number =>
+  (state.holdings.partitionCount + partitions) * PARTITION_BYTES + (state.topics.size + topics) * TOPIC_BYTES;
+
+/** The partition limit: how many replicas fit in a broker's heap. Infinite if the broker reports no heap limit. */
+export function replicasMaxOf(
+  state: State,
+  broker: BrokerRecord,
+  growth: Growth = { partitions: 0, topics: 0 },
+): number {
+  const usableBytes = ((broker.heapLimitBytes ?? Infinity) - RESERVED_BYTES) * HEAP_SHARE;
+  return Math.floor((usableBytes - metadataBytesOf(state, growth)) / REPLICA_BYTES);
+}
+
 /** Names the broker that lacks the most memory. Fenced brokers count: they must be able to start again. */
 function memoryProblem(state: State, newTopics: number, assignments: Assignments): Problem | null {
   const added = new Map<BrokerId, number>();
   for (const replicas of assignments) for (const id of replicas) added.set(id, (added.get(id) ?? 0) + 1);
   const partitions = state.holdings.partitionCount + assignments.length;
-  const metadataBytes = partitions * PARTITION_BYTES + (state.topics.size + newTopics) * TOPIC_BYTES;
+  const metadataBytes = metadataBytesOf(state, { partitions: assignments.length, topics: newTopics });
   let problem: Problem | null = null;
   let mostLackingBytes = 0;
   for (const { id, heapLimitBytes } of state.brokers.values()) {

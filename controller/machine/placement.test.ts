@@ -34,7 +34,7 @@ describe("placement", () => {
     const scenario = clusterOf(["a", "b", "c"]);
     scenario.run("create t on=0,1/0,1/0,1");
     const placed = place(scenario.state, { partitionCount: 3, replicationFactor: 1, start: 0 });
-    expect(placed.flat()).toEqual([2, 1, 2]);
+    expect(placed.flat()).toEqual([2, 1, 0]);
   });
 
   test("a broker that is away is the last choice", () => {

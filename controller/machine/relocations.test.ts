@@ -65,8 +65,7 @@ describe("rebalancing brokers", () => {
     const { state } = scenarioOf(
       ...["register 1 rack=a", "register 2 rack=b", "create t on=1,2/1,2/1,2", "register 3 rack=b"],
     );
-    for (const { target } of rebalancePlan(state).relocations) expect(target).toEqual([1, 3]);
-    expect(rebalancePlan(state).relocations.length).toBe(1);
+    expect(rebalancePlan(state).relocations.map(({ target }) => target.join())).toEqual(["2,1", "3,1"]);
   });
 });
 
@@ -92,9 +91,9 @@ describe("several brokers on each node", () => {
     expect(targetsOf(...inOneRack, "racks 3=a/x", "create t on=1,2,3")).toEqual([[1, 5, 4]]);
   });
 
-  test("replicas in one rack are separated too, but only if nodes are known", () => {
+  test("replicas in one rack are separated too, whether or not nodes are known", () => {
     expect(targetsOf(...inOneRack, "racks 5=b/z 6=b/z", "create t on=1,3")).toEqual([[1, 5]]);
-    expect(targetsOf(...inOneRack, "racks 1=a 2=a 3=a 4=a 5=b 6=b", "create t on=1,3")).toEqual([]);
+    expect(targetsOf(...inOneRack, "racks 1=a 2=a 3=a 4=a 5=b 6=b", "create t on=1,3")).toEqual([[1, 5]]);
   });
 
   test("nothing moves while no other node has a live broker", () => {

@@ -249,7 +249,7 @@ test("a large cluster plans its rebalance once per tick, however often it is req
   await cluster.start(3);
   await cluster.createTopic(
     "t",
-    Array.from({ length: 10_001 }, () => [1, 2]),
+    Array.from({ length: 10_001 }, (_, index) => (index % 2 === 0 ? [1, 2] : [2, 1])),
   );
   const first = await cluster.admin({ kind: "rebalance" });
   const moving = () => cluster.controller.view().reassignments();

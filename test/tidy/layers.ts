@@ -23,6 +23,7 @@ const common: readonly Layer[] = [
   { path: base, may: [], hint: "code that depends on Kafka or disks belongs in a higher layer" },
   { path: ports, may: [base], hint: "a port uses only types of common/base" },
   { path: contract, may: [base], hint: "define messages between components in common/contract itself" },
+  { path: "common/planner", may: [base, contract], hint: "the planner is pure: add the value to its model" },
   { path: adapters, may: [base, ports, contract], hint: "an adapter implements a port of common/ports" },
 ];
 
@@ -232,7 +233,7 @@ const broker: readonly Layer[] = [
 const controller: readonly Layer[] = [
   {
     path: "controller/machine",
-    may: [base, contract],
+    may: [base, contract, "common/planner"],
     hint: "the machine is pure: take the value as an event's field",
   },
   {
@@ -348,7 +349,7 @@ const cli: readonly Layer[] = [
   { path: "cli/set-aside", may: commands, hint: commandHint },
   { path: "cli/transactions", may: commands, hint: commandHint },
   { path: "cli/access", may: commands, hint: commandHint },
-  { path: "cli/reassign", may: commands, hint: commandHint },
+  { path: "cli/reassign", may: [...commands, "common/planner"], hint: commandHint },
   {
     path: "cli",
     may: ["common", "broker/wire/apis", "client"],
@@ -459,5 +460,6 @@ export const layers: readonly Layer[] = [
 export const isPure = (path: string): boolean =>
   !path.endsWith(".test.ts") &&
   (path.startsWith("controller/machine/") ||
+    path.startsWith("common/planner/") ||
     path.startsWith("operator/specs/") ||
     (path.startsWith("broker/") && /(^|\/)([\w-]+-state|progress|high-watermark)\.ts$/.test(path)));

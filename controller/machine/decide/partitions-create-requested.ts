@@ -100,7 +100,7 @@ function replicasOf(
       const errorMessage = `The topic has replication factor ${replicationFactor}, but ${there}.`;
       return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage };
     }
-    return place(state, { partitionCount: added, replicationFactor, start });
+    return place(state, { partitionCount: added, replicationFactor, start }, topic);
   }
   const refuse = (errorMessage: string): Problem => ({
     errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT,
