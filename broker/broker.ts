@@ -298,6 +298,7 @@ export class Broker {
     replicas.onSession();
     this.#running.load.onSession();
     this.#running.repair.onSession();
+    this.#running.setAside.pending.start();
     this.#running.scrubber.refresh();
     this.#running.tiering?.onSession();
     this.#running.backup?.onSession();

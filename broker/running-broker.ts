@@ -129,13 +129,13 @@ export class RunningBroker {
     const newBackup = hasStore ? (base.ports.newBackup ?? (await importBackup())) : null;
     const earlierRows = earlier && { ...earlier, partitions };
     const broker = new RunningBroker(base, folder, { earlierRows, newTiering, newBackup });
+    await broker.setAside.load();
     const damaged = await undisturbed(disk, () => broker.replicas.recover());
     folder.noteIncomplete([...damaged, ...broker.#missingPartitions()]);
     broker.damaged = folder.unreported;
     // The stored configuration is lost, so any topic may have `flush.messages=1`: sync every log.
     if (base.metadata.wasDamaged) for (const { log } of broker.replicas.replicas()) await log.flush();
     await broker.authentication?.issuers.load();
-    await broker.setAside.load();
     await folder.begin(base.incarnation);
     return broker;
   }
@@ -377,7 +377,9 @@ export class RunningBroker {
     const { disk, clock, logger } = ports;
     const setAside = new SetAsideRecords({
       ...{ disk, clock, logger, onBug },
+      me: this.#base.setup.brokerId,
       cluster: image,
+      replicaOf: (topicId, partition) => this.replicas.get(topicId, partition),
       retentionOf: (topicId) => {
         const topic = image.topic(topicId);
         return topic === undefined ? null : logConfigOf(this.#config, topic);

@@ -43,7 +43,7 @@ export interface LogFoldersPorts {
   readonly fileRoom?: FileRoom;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly setAside?: Pick<SetAsideRecords, "keepRemoved">;
+  readonly setAside?: Pick<SetAsideRecords, "keepRemoved" | "pending">;
 }
 
 type Opening = Pick<OpenOptions, "config" | "isCleanStart" | "hasPageCache" | "hasFailed" | "isIdKnown" | "summary">;
@@ -220,7 +220,7 @@ export class LogFolders implements LogStore {
     const known = this.#folder.checkpointOf(folder);
     const stored = (known?.topicId ?? topicId) === topicId ? known : null;
     const checkpoint = stored && checkpointForRecovery(stored);
-    const { disk, clock, logger } = this.#ports;
+    const { disk, clock, logger, setAside } = this.#ports;
     const shared = this.#shared;
     const { log, recovery } = await PartitionLog.open({
       disk,
@@ -232,6 +232,7 @@ export class LogFolders implements LogStore {
       checkpoint,
       isNewerThanCheckpoint: known === null && !this.#folder.hasLostCheckpoints,
       isOfThisVersion: !this.#folder.hasOlderVersionRun,
+      keepStranded: setAside && ((batches) => setAside.pending.keep(name, batches)),
       shared,
     });
     this.#folder.noteOpened(folder, { isOpen: true });

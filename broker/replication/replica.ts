@@ -107,6 +107,7 @@ export class Replica
     const current = this.acceptedRow;
     if (this.#isClosed || !acceptsRow({ current, next: row })) return;
     this.acceptedRow = row;
+    if (row.lossyEpoch !== undefined) this.host.keeper?.pending.noteRow(row);
     // A partition with one replica keeps its `lossyEpoch`, so a restart alone must not count as a new loss.
     const isOldLoss = current === null && row.replicas.length === 1 && row.lossyEpoch !== row.leaderEpoch;
     if (row.lossyEpoch !== undefined && row.lossyEpoch !== current?.lossyEpoch && !isOldLoss) {

@@ -4,6 +4,7 @@ import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { Disk, DiskFile } from "#ports/disk.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { baseOffsetOf, lastOffsetOf } from "../wire/records/record-batch.ts";
+import { type CopyName, directoryOf, temporaryOf } from "./copy-name.ts";
 
 /** A copy leaves this much space to the other partitions, or 1 % of a smaller disk. */
 const RESERVE_BYTES = 64 * 1024 * 1024;
@@ -26,6 +27,13 @@ export async function forEachSegment(disk: Disk, directory: string, use: (file: 
       await file?.close();
     }
   }
+}
+
+/** A crash leaves no part of the copy. An administrator may have deleted the directory. */
+export async function deleteCopy(disk: Disk, copy: CopyName): Promise<void> {
+  if ((await disk.list("")).includes(directoryOf(copy))) await disk.rename(directoryOf(copy), temporaryOf(copy));
+  await disk.syncFolder("");
+  await disk.remove(temporaryOf(copy));
 }
 
 interface CopyRequest {

@@ -16,10 +16,11 @@ export interface CopyName {
   readonly lastEpoch: LeaderEpoch;
   /** Unix time at which the records were set aside. */
   readonly atMs: number;
-  readonly reason: "truncated" | "removed";
+  /** `pending`: not reported, because the partition may still have the records. */
+  readonly reason: "truncated" | "removed" | "pending";
 }
 
-const NAME = /^set-aside\.([^.]+)\.(\d+)\.(\d+)\.(-1|\d+)\.(-1|\d+)\.(-1|\d+)\.(\d+)\.(truncated|removed)$/;
+const NAME = /^set-aside\.([^.]+)\.(\d+)\.(\d+)\.(-1|\d+)\.(-1|\d+)\.(-1|\d+)\.(\d+)\.(truncated|removed|pending)$/;
 
 /** It does not end in `-<number>`, so no version takes it for a partition. */
 export const directoryOf = ({ topicId, partition, from, to, epochBefore, lastEpoch, atMs, reason }: CopyName): string =>

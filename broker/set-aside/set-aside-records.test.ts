@@ -19,6 +19,8 @@ const keeperOn = (disk: Disk, clock: FakeClock): SetAsideRecords =>
     disk,
     clock,
     logger: silent,
+    me: 1 as BrokerId,
+    replicaOf: () => undefined,
     cluster: { topic: () => undefined, partition: () => cluster.row, isDeleted: () => false },
     retentionOf: () => cluster.config,
     onFirstCopy: () => undefined,

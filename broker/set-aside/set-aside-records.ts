@@ -1,20 +1,19 @@
-import type { Clock, Timer } from "#base/clock.ts";
+import type { Timer } from "#base/clock.ts";
 import { crc32c } from "#base/crc32c.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, NO_EPOCH, NO_OFFSET, type Offset, type TopicId } from "#base/ids.ts";
-import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
-import type { Disk } from "#ports/disk.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
 import { isLate, type RecordKeeper } from "../replication/follower/possibly-committed.ts";
 import { epochBefore } from "../replication/leader-epochs.ts";
 import type { ComparedReplica, StoredName } from "../replication/log-store.ts";
 import { folderOf } from "../storage/directory/data-folder.ts";
 import type { LogConfig } from "../storage/log-config.ts";
-import { copyLogEnd, forEachSegment, segmentsIn } from "./copy-files.ts";
+import { copyLogEnd, deleteCopy, forEachSegment, segmentsIn } from "./copy-files.ts";
 import { type CopyName, directoryOf, parseDirectory, temporaryOf } from "./copy-name.ts";
 import { type Cursor, type Page, readPage } from "./copy-reader.ts";
+import { PendingCopies, type PendingHost } from "./pending-copies.ts";
 
 const EXPIRY_CHECK_MS = 10_000;
 /** Each copy holds a few MiB of memory while it is written. */
@@ -27,16 +26,12 @@ export interface Copy extends CopyName {
   readonly sizeBytes: number;
 }
 
-interface SetAsideHost {
-  readonly disk: Disk;
-  readonly clock: Clock;
-  readonly logger: Logger;
+interface SetAsideHost extends PendingHost {
   readonly cluster: Pick<ClusterView, "topic" | "partition" | "isDeleted">;
   /** Null while the metadata does not have the topic. */
   retentionOf(topicId: TopicId): Pick<LogConfig, "deletesOld" | "retentionMs"> | null;
   /** The controller must learn of it before a removal is confirmed, or a scale-down could delete this disk. */
   onFirstCopy(): void;
-  onBug(error: unknown): void;
 }
 
 type KeepRequest = Parameters<RecordKeeper["keep"]>[1];
@@ -45,6 +40,7 @@ type KeepRequest = Parameters<RecordKeeper["keep"]>[1];
 export class SetAsideRecords implements RecordKeeper {
   /** Attempts to set records aside that a disk error ended. */
   failureCount = 0;
+  readonly pending: PendingCopies;
   readonly #host: SetAsideHost;
   /** By directory. */
   readonly #copies = new Map<string, Copy>();
@@ -58,19 +54,22 @@ export class SetAsideRecords implements RecordKeeper {
 
   constructor(host: SetAsideHost) {
     this.#host = host;
+    this.pending = new PendingCopies(host, (name) => this.#announce(name));
   }
 
-  /** Finds the copies that earlier processes left. */
+  /** Finds the copies that earlier processes left. To be called before the logs are recovered. */
   async load(): Promise<void> {
     for (const directory of await this.#host.disk.list("")) {
       const name = parseDirectory(directory);
-      if (name !== null) await this.#add(name);
+      if (name?.reason === "pending") this.pending.adopt(name);
+      else if (name !== null) await this.#add(name);
     }
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
+    await this.pending.stop();
     await this.#turns.pass(async () => undefined);
   }
 
@@ -143,6 +142,7 @@ export class SetAsideRecords implements RecordKeeper {
   async keepRemoved(replica: StoredName | ComparedReplica, rename: (to: string) => Promise<void>): Promise<boolean> {
     const { disk, cluster } = this.#host;
     const row = cluster.partition(replica.topicId, replica.partition);
+    if (row?.removed.includes(this.#host.me) === true) await this.pending.settleRemoved(row);
     if (row?.lossyEpoch === undefined || cluster.isDeleted(replica.topicId)) return false;
     if ("log" in replica && !isLate(replica, row)) return false;
     const range = "log" in replica ? rangeOf(replica, FIRST_OFFSET) : UNKNOWN_RANGE;
@@ -164,6 +164,7 @@ export class SetAsideRecords implements RecordKeeper {
   }
 
   async deleteTopic(topicId: TopicId): Promise<void> {
+    await this.pending.deleteTopic(topicId);
     const copies = this.copies.filter((copy) => copy.topicId === topicId);
     for (const copy of copies) this.#obsolete.add(copy);
     await this.#deleteDue(copies);
@@ -181,10 +182,7 @@ export class SetAsideRecords implements RecordKeeper {
     const { disk, logger } = this.#host;
     return this.#turns.pass(async () => {
       if (!this.#copies.has(directoryOf(copy))) return;
-      // A crash must not leave a part of a copy. An administrator may have deleted the directory.
-      if ((await disk.list("")).includes(directoryOf(copy))) await disk.rename(directoryOf(copy), temporaryOf(copy));
-      await disk.syncFolder("");
-      await disk.remove(temporaryOf(copy));
+      await deleteCopy(disk, copy);
       this.#copies.delete(directoryOf(copy));
       logger.info("deleted set-aside records", { ...this.#fieldsOf(copy), why });
     });
@@ -240,10 +238,14 @@ function rangeOf({ log }: ComparedReplica, offset: Offset): typeof UNKNOWN_RANGE
   return { from, to: log.logEnd, epochBefore: epochBefore(log, from), lastEpoch: log.lastEpoch };
 }
 
-/** Two logs that have the same leader epoch at an offset have the same records up to that offset. */
+/**
+ * Two logs that have the same leader epoch at an offset have the same records up to that offset. A copy that recovery
+ * made may have gaps, and has no `epochBefore`.
+ */
 const contains = (copy: CopyName, part: CopyName): boolean =>
   copy.topicId === part.topicId &&
   copy.partition === part.partition &&
   copy.lastEpoch === part.lastEpoch &&
   copy.to === part.to &&
+  (copy.epochBefore !== NO_EPOCH || (part.epochBefore === NO_EPOCH && copy.from === part.from)) &&
   copy.from <= part.from;

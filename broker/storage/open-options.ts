@@ -5,6 +5,7 @@ import type { Disk } from "#ports/disk.ts";
 import type { LogConfig } from "./log-config.ts";
 import type { Checkpoint } from "./recovery/log-recovery.ts";
 import type { LogSummary } from "./recovery/log-summary.ts";
+import type { KeepStranded } from "./recovery/stranded-batches.ts";
 import type { SharedStorage } from "./shared-storage.ts";
 
 /** What a partition's log is opened with. */
@@ -30,6 +31,8 @@ export interface OpenOptions {
   readonly isNewerThanCheckpoint?: boolean;
   /** No older version has used the data directory since its last checkpoint. Omitted: false. */
   readonly isOfThisVersion?: boolean;
+  /** Omitted: only the quarantine keeps the intact batches that recovery truncates. */
+  readonly keepStranded?: KeepStranded | undefined;
   /** What the last clean stop left of this log, whose folder is unchanged since: then no file is read. */
   readonly summary?: LogSummary | undefined;
   /** Bounds shared by all logs of a broker; a private one when left out. */

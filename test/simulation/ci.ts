@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { inParallel, runChild } from "./pool.ts";
 import { findInjectedBug } from "./plants.ts";
 import { injectedBugs } from "./plants/plants.ts";
-import { openFailures, seeds, tieredSeeds } from "./seeds.ts";
+import { seeds, tieredSeeds } from "./seeds.ts";
 import { jobsOf, Tally } from "./tally.ts";
 
 /*
@@ -50,11 +50,8 @@ async function main(): Promise<void> {
     if (found === null) tally.problems.push(`planted bug ${name} was not found`);
     else process.stdout.write(`planted ${name}: ${found}\n`);
   }
-  for (const problem of tally.problems) {
-    const isOpen = openFailures.includes(problem);
-    process.stdout.write(`${isOpen ? "OPEN FAILURE" : "FAILED"} ${problem}\n`);
-    if (!isOpen) process.exitCode = 1;
-  }
+  for (const problem of tally.problems) process.stdout.write(`FAILED ${problem}\n`);
+  if (tally.problems.length > 0) process.exitCode = 1;
 }
 
 await main();

@@ -29,6 +29,7 @@ export const seeds: readonly KnownSeed[] = [
   { seed: 96, story: "recovery took an unreadable page for a lost write, and truncated the last copy after it" },
   { seed: 327, story: "log comparison used the log end of a replica that was still writing the last copy" },
   { seed: 50147, story: "a cancellation removed the replica of an offline partition that had the last copy" },
+  { seed: 306, story: "recovery truncated at a lost write, and deleted the last copy of the batch after it" },
   { seed: 13, isDense: true, story: "repair could never copy a segment that had an unreadable page" },
   { seed: 27, isDense: true, story: "a leader that had lost its log end rejected a producer's next sequence" },
   { seed: 131, isDense: true, story: "batches of another partition in a misdirected page passed for intact records" },
@@ -67,12 +68,4 @@ export const seeds: readonly KnownSeed[] = [
 export const tieredSeeds: readonly KnownSeed[] = [
   { seed: 16, story: "an ELR member could lead without the records that the leader had taken from the store" },
   { seed: 34, story: "a manifest named a remote segment that never existed, after retention overtook the uploads" },
-];
-
-/** Unfixed losses. These seeds fail; ci.ts reports exactly these failures as open, and fails on any other. */
-export const openFailures: readonly string[] = [
-  "seed 296 breaks invariant 1 at 44320 ms: 82e2d6-1 (orders) lost offset 182 of leader epoch 6: " +
-    "brokers [3] had deleted an intact copy",
-  "seed 306 breaks invariant 1 at 16241 ms: 0b7d74-0 (__consumer_offsets) lost offset 32 of leader epoch 0: " +
-    "brokers [1] had deleted an intact copy",
 ];

@@ -9,6 +9,8 @@ export const SET_ASIDE_AGAIN_MS = 5000;
 export interface RecordKeeper {
   /** Durably copies the records from `from` on. False if that failed or is no longer wanted: the log must stay. */
   keep(replica: ComparedReplica, request: { from: Offset; isWanted(): boolean }): Promise<boolean>;
+  /** Must see every `lossyEpoch`, which the controller may clear at once. */
+  readonly pending: { noteRow(row: PartitionRow): void };
   deleteTopic(topicId: TopicId): Promise<void>;
 }
 

@@ -190,7 +190,7 @@ async function resumesAt(
     : null;
 }
 
-async function readAt(file: ReadableFile, position: number, sizeBytes: number): Promise<Uint8Array> {
+export async function readAt(file: ReadableFile, position: number, sizeBytes: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(sizeBytes);
   return bytes.subarray(0, await file.read(bytes, position));
 }

@@ -38,6 +38,7 @@ import { type Cut, readSuperseded } from "./log-marks.ts";
 import { finishReset } from "./log-reset.ts";
 import { gapsAtEnd, truncateFile } from "./segment-end.ts";
 import { epochEvidence, epochsWithin, readStoredEpochs, type StoredEpochs } from "./stored-epochs.ts";
+import { type KeepStranded, type LogEnd, strandedBatches } from "./stranded-batches.ts";
 import { rewriteTail } from "./tail-rewrite.ts";
 import { firstScanned, type ScanOptions, type ScanResult, scanTail } from "./tail-scan.ts";
 import { readTiers, removeTiers, writeTiersUnlessFull } from "../remote/tiers-file.ts";
@@ -78,6 +79,7 @@ export interface RecoveryOptions {
   readonly hasFailed?: boolean;
   readonly isNewerThanCheckpoint?: boolean;
   readonly isOfThisVersion?: boolean;
+  readonly keepStranded?: KeepStranded | undefined;
 }
 
 /** What recovery found and did. */
@@ -372,6 +374,7 @@ class LogRecovery {
     const isEndDamaged = end < this.#trusted && this.#isEndKnown(evidence, end);
     // After a crash, more records may have followed the recovery point.
     if (vote.isDoubtful || (isEndDamaged ? !this.#isClean : cut !== undefined)) await this.#noteIncomplete();
+    if (cut !== undefined) await this.#keepStranded(cut);
     const last = cut?.segment ?? this.#active;
     await this.#removeAfter(last);
     if (isEndDamaged) await this.#keepDamagedEnd(last, end);
@@ -391,7 +394,13 @@ class LogRecovery {
     const [lost] = again.stretches;
     if (lost === undefined) return;
     await this.#noteIncomplete();
+    await this.#keepStranded(lost);
     this.#cutBytes += await truncateFile(this.#folder, lost.segment, lost.position);
+  }
+
+  /** An intact batch after the end of the log may be the last copy of committed records. */
+  async #keepStranded(end: LogEnd): Promise<void> {
+    await this.#options.keepStranded?.(strandedBatches(this.#folder, this.#segments, end));
   }
 
   async #scan(

@@ -4,6 +4,7 @@ import { expectedFrom } from "./committed-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { checkNoDroppedPages, notRepaired } from "./invariant-10-damage.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
+import { hasPendingCopy } from "./stranded-copies.ts";
 
 const alive = (facts: Facts): PartitionFacts[] =>
   [...facts.partitions.values()].filter((partition) => !partition.isDeleted && partition.row !== null);
@@ -28,6 +29,8 @@ export function notHealed(
     if (facts.isVolatile(partition.topicId)) continue;
     const left = [...partition.mirrors.keys()].find((id) => partition.row?.replicas.every((one) => one !== id));
     if (left !== undefined) return `${partition.name} was removed from broker ${left}, which still has its data`;
+    const pending = partition.mirrors.values().find(({ folder }) => hasPendingCopy(folder.parent));
+    if (pending !== undefined) return `broker ${pending.broker} has neither released nor reported a pending copy`;
     const ends = (partition.row?.replicas ?? []).map((broker) => partition.mirrors.get(broker)?.end ?? 0);
     if (new Set(ends).size > 1) return `${partition.name} ends at ${ends.join(", ")} on its replicas`;
     const end = ends[0] ?? 0;

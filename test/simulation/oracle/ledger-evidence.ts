@@ -41,7 +41,7 @@ export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, f
     for (let offset = Math.max(baseOffset, fromOffset); offset < baseOffset + count; offset++) {
       if (ids[offset - start] === GONE || (!isRemoved && mirror.epochAt(offset) === leaderEpoch)) continue;
       const record = partition.ledger.find({ offset, leaderEpoch });
-      if (record !== undefined) deleted.push(record);
+      if (record !== undefined && record.strandedOn?.has(mirror.broker) !== true) deleted.push(record);
     }
   }
   for (const { deletedBy } of deleted) deletedBy.push(mirror.broker);
@@ -68,6 +68,7 @@ export function evidenceOf(
     atMs: facts.nowMs,
     heldBy: holdersOf(partition, record),
     deletedBy: [...new Set(record.deletedBy)],
+    isStranded: (record.strandedOn?.size ?? 0) > 0,
     permit,
     isObsolete: isCompacted || partition.isDeletedAt(offset),
     isDestroyed: partition.destroyed.has(offset),

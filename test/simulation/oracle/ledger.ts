@@ -4,7 +4,14 @@ import { entryIn } from "./entry-in.ts";
 export type Permit = "uncleanElection" | "expiredWait";
 
 /** Why a committed record is missing. `unexcused` fails the run. */
-export const lossCauses = ["powerLoss", "allCopiesDamaged", "uncleanElection", "expiredWait", "unexcused"] as const;
+export const lossCauses = [
+  "powerLoss",
+  "afterGap",
+  "allCopiesDamaged",
+  "uncleanElection",
+  "expiredWait",
+  "unexcused",
+] as const;
 export type LossCause = (typeof lossCauses)[number];
 export type LostRecords = Record<LossCause, number>;
 
@@ -21,6 +28,8 @@ export interface Evidence {
   readonly heldBy: readonly number[];
   /** The brokers that had deleted an intact copy. */
   readonly deletedBy: readonly number[];
+  /** A disk had an intact copy after a gap in its log. StrandedCopies checks that the broker keeps and reports it. */
+  readonly isStranded: boolean;
   /** Null unless the election was reported as lossy, and was permitted. */
   readonly permit: Permit | null;
   /** Retention, deletion or compaction had already removed the record from some replica. */
@@ -35,8 +44,10 @@ export interface Evidence {
 export function causeOf(evidence: Evidence): LossCause | null {
   if (evidence.isObsolete) return null;
   if (evidence.heldBy.length + evidence.deletedBy.length > 0) return evidence.permit ?? "unexcused";
+  if (evidence.isStranded && evidence.permit !== null) return evidence.permit;
   if (evidence.isDestroyed) return "allCopiesDamaged";
-  return evidence.hadPowerLoss && !evidence.mustBeSynced ? "powerLoss" : "unexcused";
+  if (!evidence.hadPowerLoss || evidence.mustBeSynced) return "unexcused";
+  return evidence.isStranded ? "afterGap" : "powerLoss";
 }
 
 /** A record that a leader has written. */
@@ -51,6 +62,8 @@ export interface LedgerRecord {
   readonly owner: string | null;
   /** The brokers that have truncated or removed an intact copy. */
   readonly deletedBy: number[];
+  /** The brokers that have an intact copy outside their log: see StrandedCopies. */
+  strandedOn?: Set<number>;
   /** Null unless the record was committed, and has left the log. */
   loss: Evidence | null;
 }

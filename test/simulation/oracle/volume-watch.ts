@@ -7,6 +7,7 @@ import type { DamagedRecords } from "./damaged-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { FileMirror } from "./file-mirror.ts";
 import { type GoneRecord, isLog, isSwap, ReplicaMirror } from "./replica-mirror.ts";
+import { StrandedCopies } from "./stranded-copies.ts";
 
 export interface VolumeEvents {
   grew(mirror: ReplicaMirror, fromOffset: number): void;
@@ -41,6 +42,7 @@ export class VolumeWatch implements VolumeListener {
   readonly #broker: number;
   readonly #volume: Volume;
   readonly #events: VolumeEvents;
+  readonly #stranded: StrandedCopies;
   readonly #mirrors = new Map<FolderNode, ReplicaMirror>();
   /** A directory belongs to its topic even after a fault has destroyed its `partition.metadata`. */
   readonly #topicIds = new WeakMap<FolderNode, string>();
@@ -50,6 +52,7 @@ export class VolumeWatch implements VolumeListener {
     this.#broker = what.broker;
     this.#volume = what.volume;
     this.#events = events;
+    this.#stranded = new StrandedCopies(facts, what.broker);
   }
 
   written(file: FileNode, position: number, _length: number): void {
@@ -95,9 +98,11 @@ export class VolumeWatch implements VolumeListener {
     for (const old of before.values()) {
       if (![...this.#mirrors.keys()].includes(old.folder)) this.#events.changed(old, old.start, true);
     }
+    this.#stranded.reread(this.#volume.root, this.#mirrors.values());
   }
 
   #rootNameChanged(root: FolderNode, name: string): void {
+    if (name.startsWith("set-aside.")) this.#stranded.check(root, this.#mirrors.values());
     const node = root.entries.get(name);
     if (node instanceof FolderNode) {
       const known = this.#mirrors.get(node);
@@ -119,6 +124,7 @@ export class VolumeWatch implements VolumeListener {
   #drop(mirror: ReplicaMirror): void {
     this.#mirrors.delete(mirror.folder);
     this.#forget(mirror);
+    this.#stranded.check(this.#volume.root, this.#mirrors.values());
     this.#events.changed(mirror, mirror.start, false);
   }
 
@@ -161,6 +167,7 @@ export class VolumeWatch implements VolumeListener {
     const [startBefore, endBefore] = [mirror.start, mirror.end];
     const [first] = mirror.files;
     const { same, gone } = mirror.rebuild();
+    this.#stranded.check(this.#volume.root, this.#mirrors.values());
     if (first !== undefined && mirror.files[0]?.start !== first.start) this.#noteDeleted(mirror, first.end);
     if (mirror.start > startBefore && same === endBefore) this.#facts.counters.retired++;
     if (mirror.start > startBefore) this.#events.startRose(mirror, first);

@@ -343,6 +343,12 @@ export const injectedBugs: readonly InjectedBug[] = [
     needs: "damage",
   },
   {
+    name: "stranded-batches-deleted",
+    replaces: "broker/storage/recovery/stranded-batches.ts",
+    story: "recovery deletes the intact batches after a lost write",
+    needs: "outages",
+  },
+  {
     name: "flush-messages-ignored",
     replaces: "common/contract/config-values.ts",
     story: "flush.messages=1 has no effect",

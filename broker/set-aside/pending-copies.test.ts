@@ -1,0 +1,145 @@
+import { expect, test } from "@jest/globals";
+import { TidemarkError } from "#base/errors.ts";
+import { brokerId, leaderEpoch, offset, partitionIndex } from "#base/ids.ts";
+import { silent } from "#base/logging.ts";
+import { FakeClock } from "#base/testing/fake-clock.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { LogFolders } from "../log-manager/log-folders.ts";
+import { DataFolder } from "../storage/directory/data-folder.ts";
+import { logName } from "../storage/files/file-names.ts";
+import { defaultLogConfig } from "../storage/log-config.ts";
+import type { PartitionLog } from "../storage/partition-log.ts";
+import { putFile } from "../storage/testing/file-damage.ts";
+import { batchOf, FOLDER, seededRandom, TOPIC_ID, valuesOf } from "../storage/testing/log-fixture.ts";
+import { MemoryDisk } from "../storage/testing/memory-disk.ts";
+import type { Cursor } from "./copy-reader.ts";
+import { SetAsideRecords } from "./set-aside-records.ts";
+
+const NAME = { topic: "orders", topicId: TOPIC_ID, partition: partitionIndex(0) };
+const SEGMENT = `${FOLDER}/${logName(offset(0))}`;
+const BATCH_BYTES = batchOf(["a"]).length;
+const [ME, EPOCH] = [brokerId(1), leaderEpoch(2)];
+const IN_SYNC = { ...NAME, leaderEpoch: EPOCH, replicas: [ME], isr: [ME], removed: [] };
+
+/** Starts a broker's storage after a power loss. */
+async function start(disk: MemoryDisk) {
+  disk.crash({ losesPageCache: true });
+  const clock = new FakeClock();
+  const ports = { disk: disk.mount(), clock, logger: silent, random: seededRandom(1) };
+  let row: PartitionRow | undefined;
+  let log: PartitionLog | undefined;
+  const setAside = new SetAsideRecords({
+    ...ports,
+    me: ME,
+    cluster: { topic: () => undefined, partition: () => row, isDeleted: () => false },
+    replicaOf: () => log && { log, alignedEpoch: EPOCH, isClosed: false, damageReport: { ...NAME, ranges: [] } },
+    retentionOf: () => null,
+    onFirstCopy: () => undefined,
+    onBug: (error) => expect(error).toBeUndefined(),
+  });
+  const folder = await DataFolder.open({ ...ports, clusterId: "c1", brokerId: ME });
+  const logs = new LogFolders({ ...ports, setAside }, folder);
+  await setAside.load();
+  log = (await logs.recover(() => defaultLogConfig))[0]?.log;
+  await folder.begin();
+  return {
+    logs,
+    logEnd: log?.logEnd,
+    append: async (values: Iterable<string>, epoch = leaderEpoch(0)) => {
+      log ??= (await logs.open(NAME, defaultLogConfig)).log;
+      for (const value of values) log.appendAsLeader(batchOf([value]), { leaderEpoch: epoch, nowMs: 0 });
+      while (log.writtenEnd < log.logEnd) await clock.advance(0);
+      return log;
+    },
+    publish: async (changed: Partial<PartitionRow> = {}) => {
+      row = { ...IN_SYNC, ...changed } as PartitionRow;
+      setAside.pending.start();
+      for (let step = 0; step < 10; step++) await clock.advance(200);
+    },
+    copies: async () => ({
+      pending: (await disk.list("")).filter((name) => name.endsWith(".pending")).length,
+      reported: await reportedValues(setAside),
+    }),
+  };
+}
+
+async function reportedValues(setAside: SetAsideRecords): Promise<string> {
+  let values = "";
+  for (const copy of setAside.copies) {
+    let cursor: Cursor | null = null;
+    do {
+      const page = await setAside.read(copy, cursor);
+      values += valuesOf([page!.records]).join("");
+      cursor = page!.next;
+    } while (cursor !== null);
+  }
+  return values;
+}
+
+/** The first batch is synced. The second and the fourth never reached the disk. */
+async function withLostWrites(last = "f"): Promise<MemoryDisk> {
+  const disk = new MemoryDisk();
+  const { append } = await start(disk);
+  await (await append("a")).flush();
+  await append([..."bcde", last]);
+  const content = disk.contentOf(SEGMENT)!.slice();
+  for (const at of [1, 3]) content.fill(0, at * BATCH_BYTES, (at + 1) * BATCH_BYTES);
+  await putFile(disk, logName(offset(0)), content);
+  return disk;
+}
+
+test("the batches after a lost write are reported once the replica is in sync after a lossy election", async () => {
+  const large = "f".repeat(1_100_000);
+  const { logEnd, append, publish, copies } = await start(await withLostWrites(large));
+  await publish({ isr: [], lossyEpoch: EPOCH });
+  expect([logEnd, await copies()]).toEqual([1, { pending: 1, reported: "" }]);
+  await append("uvwxyz", EPOCH);
+  await publish();
+  expect(await copies()).toEqual({ pending: 0, reported: `ce${large}` });
+});
+
+test("they are released once the log has them again, and is synced", async () => {
+  const disk = await withLostWrites();
+  const { append, publish, copies } = await start(disk);
+  await append("bcdef");
+  await publish({ lossyEpoch: EPOCH });
+  expect(await copies()).toEqual({ pending: 0, reported: "" });
+  expect((await start(disk)).logEnd).toBe(6);
+});
+
+test("they are released as uncommitted if every election was clean", async () => {
+  const { publish, copies } = await start(await withLostWrites());
+  await publish();
+  expect(await copies()).toEqual({ pending: 0, reported: "" });
+});
+
+test("they survive another power loss, which may hide a lossy election", async () => {
+  const disk = await withLostWrites();
+  await start(disk);
+  const { publish, copies } = await start(disk);
+  await publish();
+  expect(await copies()).toEqual({ pending: 0, reported: "cef" });
+});
+
+test.each([
+  [undefined, ""],
+  [EPOCH, "acef"],
+])("a replica that is removed with the lossy epoch %s reports %j", async (lossyEpoch, values) => {
+  const { logs, publish, copies } = await start(await withLostWrites());
+  await publish({ replicas: [], isr: [], removed: [ME], lossyEpoch });
+  await logs.remove(NAME);
+  const { pending, reported } = await copies();
+  expect([pending, [...reported].sort().join("")]).toEqual([0, values]);
+});
+
+test("without space for the copy, the broker starts and leaves the segment as it is", async () => {
+  const disk = await withLostWrites();
+  disk.onStep = (step) => {
+    if (step.startsWith("write set-aside.")) throw new TidemarkError("DISK_FULL", "no space");
+  };
+  const { logEnd, logs, copies } = await start(disk);
+  expect([logEnd, disk.contentOf(SEGMENT)!.length]).toEqual([undefined, 6 * BATCH_BYTES]);
+  disk.onStep = () => undefined;
+  expect((await logs.open(NAME, defaultLogConfig)).log.logEnd).toBe(1);
+  expect((await copies()).pending).toBe(1);
+});

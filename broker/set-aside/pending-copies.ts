@@ -1,0 +1,215 @@
+import type { Clock, Timer } from "#base/clock.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { type BrokerId, NO_EPOCH, type PartitionIndex, partitionKey, type TopicId } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { overlaps } from "#base/offset-ranges.ts";
+import { Semaphore } from "#base/semaphore.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { Disk } from "#ports/disk.ts";
+import type { ClusterView } from "../replication/cluster-view.ts";
+import type { StoredName } from "../replication/log-store.ts";
+import type { Replica } from "../replication/replica.ts";
+import type { PartitionLog } from "../storage/partition-log.ts";
+import { batchPositions, lastOffsetOf, leaderEpochOf } from "../wire/records/record-batch.ts";
+import { deleteCopy, forEachSegment } from "./copy-files.ts";
+import { type CopyName, directoryOf } from "./copy-name.ts";
+import { type Cursor, readPage } from "./copy-reader.ts";
+import { writePending } from "./pending-files.ts";
+
+const CHECK_MS = 1000;
+
+export interface PendingHost {
+  readonly me: BrokerId;
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly cluster: Pick<ClusterView, "partition" | "isDeleted">;
+  replicaOf(
+    topicId: TopicId,
+    partition: PartitionIndex,
+  ): Pick<Replica, "log" | "alignedEpoch" | "damageReport" | "isClosed"> | undefined;
+  onBug(error: unknown): void;
+}
+
+interface PendingCopy extends CopyName {
+  /**
+   * The latest `lossyEpoch` since the copy was made. The controller clears the row's field once all replicas are in
+   * sync, so this is infinite for a copy of an earlier process.
+   */
+  lossyEpoch: number;
+}
+
+type Verdict = "wait" | "release" | "report";
+
+/**
+ * The intact batches that recovery has truncated, until the replica is in sync and knows whether the partition has lost
+ * them (docs/adr/0053). Idle without any.
+ */
+export class PendingCopies {
+  readonly #host: PendingHost;
+  readonly #announce: (name: CopyName) => Promise<void>;
+  /** By partition key. */
+  readonly #copies = new Map<string, Set<PendingCopy>>();
+  readonly #turns = new Semaphore(1);
+  #lastAtMs = -1;
+  #timer: Timer | null = null;
+  #state: "starting" | "running" | "stopped" = "starting";
+
+  /** @param announce  takes over a copy whose records may be lost */
+  constructor(host: PendingHost, announce: (name: CopyName) => Promise<void>) {
+    this.#host = host;
+    this.#announce = announce;
+  }
+
+  /** Adds a copy that an earlier process left. */
+  adopt(name: CopyName): void {
+    this.#add({ ...name, lossyEpoch: Number.POSITIVE_INFINITY });
+  }
+
+  /** See KeepStranded. */
+  async keep({ topic, topicId, partition }: StoredName, batches: AsyncIterable<Uint8Array>): Promise<void> {
+    const { disk, clock, logger } = this.#host;
+    // The time makes the names of two copies with the same offsets unique.
+    const newOrigin = () => ({ topicId, partition, atMs: Math.max(Math.floor(clock.now()), this.#lastAtMs + 1) });
+    try {
+      for await (const name of writePending(disk, batches, newOrigin)) {
+        this.#add({ ...name, lossyEpoch: NO_EPOCH });
+        const fields = { topic, partition, from: name.from, to: name.to };
+        logger.info("copied the intact batches after a gap before truncating the log", fields);
+      }
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      // DISK_FULL would stop the broker, whose other partitions may free space.
+      const why = `cannot set aside possibly committed records: ${error.message}`;
+      throw new TidemarkError("DISK_FAILED", why, { cause: error });
+    }
+  }
+
+  noteRow({ topicId, partition, lossyEpoch = NO_EPOCH }: PartitionRow): void {
+    for (const copy of this.#copies.get(partitionKey({ topicId, partition })) ?? []) {
+      copy.lossyEpoch = Math.max(copy.lossyEpoch, lossyEpoch);
+    }
+  }
+
+  /** To be called once the broker has the metadata. */
+  start(): void {
+    if (this.#state === "starting") this.#state = "running";
+    this.#schedule();
+  }
+
+  async stop(): Promise<void> {
+    this.#state = "stopped";
+    this.#timer?.cancel();
+    await this.#turns.pass(async () => undefined);
+  }
+
+  /** The controller keeps `lossyEpoch` until this broker confirms the removal of its replica. */
+  async settleRemoved(row: PartitionRow): Promise<void> {
+    this.noteRow(row);
+    for (const copy of this.#copies.get(partitionKey(row)) ?? []) {
+      await this.#settle(copy, async () => (copy.lossyEpoch === NO_EPOCH ? "release" : "report"));
+    }
+  }
+
+  async deleteTopic(topicId: TopicId): Promise<void> {
+    for (const copy of this.#all) if (copy.topicId === topicId) await this.#settle(copy, async () => "release");
+  }
+
+  get #all(): PendingCopy[] {
+    return [...this.#copies.values()].flatMap((copies) => [...copies]);
+  }
+
+  #add(copy: PendingCopy): void {
+    const key = partitionKey(copy);
+    this.#copies.set(key, (this.#copies.get(key) ?? new Set<PendingCopy>()).add(copy));
+    this.#lastAtMs = Math.max(this.#lastAtMs, copy.atMs);
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#state !== "running" || this.#copies.size === 0) return;
+    this.#timer ??= this.#host.clock.after(CHECK_MS, () => void this.#checkAll().catch(this.#host.onBug));
+  }
+
+  async #checkAll(): Promise<void> {
+    for (const copy of this.#all) await this.#settle(copy, () => this.#judge(copy));
+    this.#timer = null;
+    this.#schedule();
+  }
+
+  /** After a disk error the copy stays pending. */
+  #settle(copy: PendingCopy, judge: () => Promise<Verdict>): Promise<void> {
+    const { disk, logger, cluster } = this.#host;
+    const key = partitionKey(copy);
+    return this.#turns.pass(async () => {
+      const copies = this.#copies.get(key);
+      if (this.#state === "stopped" || copies?.has(copy) !== true) return;
+      try {
+        const verdict = cluster.isDeleted(copy.topicId) ? "release" : await judge();
+        if (verdict === "wait") return;
+        await (verdict === "release" ? deleteCopy(disk, copy) : this.#report(copy));
+        copies.delete(copy);
+        if (copies.size === 0) this.#copies.delete(key);
+      } catch (error) {
+        if (!isTidemarkError(error)) throw error;
+        logger.warn("cannot access set-aside records", { folder: directoryOf(copy), why: error.message });
+      }
+    });
+  }
+
+  async #report({ lossyEpoch: _, ...copy }: PendingCopy): Promise<void> {
+    const { disk, clock } = this.#host;
+    if (!(await disk.list("")).includes(directoryOf(copy))) return;
+    // Retention counts from the time at which an administrator can know of the copy.
+    this.#lastAtMs = Math.max(Math.floor(clock.now()), this.#lastAtMs + 1);
+    const name: CopyName = { ...copy, atMs: this.#lastAtMs, reason: "truncated" };
+    await disk.rename(directoryOf(copy), directoryOf(name));
+    await this.#announce(name);
+    await disk.syncFolder("");
+  }
+
+  async #judge(copy: PendingCopy): Promise<Verdict> {
+    const { me, cluster } = this.#host;
+    const row = cluster.partition(copy.topicId, copy.partition);
+    if (row === undefined || ![...row.replicas, ...row.removed].includes(me)) return "report";
+    this.noteRow(row);
+    const replica = this.#host.replicaOf(copy.topicId, copy.partition);
+    if (replica === undefined) return "wait";
+    if (replica.damageReport.unavailable?.some((range) => overlaps(range, copy)) === true) return "report";
+    const { log } = replica;
+    const hasAllCommitted = (): boolean =>
+      cluster.partition(copy.topicId, copy.partition) === row &&
+      row.isr.includes(me) &&
+      replica.alignedEpoch === row.leaderEpoch &&
+      !(replica.isClosed || log.hasFailed || log.damage.ranges.some((range) => overlaps(range, copy)));
+    if (!hasAllCommitted()) return "wait";
+    // The copy may be the only synced one.
+    await log.flush();
+    const epochEnd = Math.min(copy.lossyEpoch, row.leaderEpoch);
+    const isLost = epochEnd > 0 && (await lacksAny(this.#host.disk, log, { copy, epochEnd }));
+    if (!hasAllCommitted()) return "wait";
+    return isLost ? "report" : "release";
+  }
+}
+
+/** Whether the log may lack a batch of the copy that is not deleted, and whose leader epoch is below `epochEnd`. */
+async function lacksAny(
+  disk: Disk,
+  log: PartitionLog,
+  { copy, epochEnd }: { copy: CopyName; epochEnd: number },
+): Promise<boolean> {
+  let unreadBytes = 0;
+  await forEachSegment(disk, directoryOf(copy), (file) => (unreadBytes += file.sizeBytes));
+  let cursor: Cursor | null = null;
+  do {
+    const page = await readPage(disk, directoryOf(copy), cursor);
+    if (page === null) return true;
+    for (const at of batchPositions(page.records)) {
+      const [last, epoch] = [lastOffsetOf(page.records, at), leaderEpochOf(page.records, at)];
+      if (epoch < epochEnd && last >= log.logStart && (last >= log.logEnd || log.epochAt(last) !== epoch)) return true;
+    }
+    unreadBytes -= page.records.length;
+    cursor = page.next;
+  } while (cursor !== null);
+  return unreadBytes > 0;
+}

@@ -1,0 +1,78 @@
+import { assert } from "#base/assert.ts";
+import { NO_EPOCH, plusRecords } from "#base/ids.ts";
+import type { Disk } from "#ports/disk.ts";
+import { baseOffsetOf, lastOffsetOf, leaderEpochOf } from "../wire/records/record-batch.ts";
+import { segmentName } from "./copy-files.ts";
+import { type CopyName, directoryOf, temporaryOf } from "./copy-name.ts";
+
+const WRITE_BYTES = 1024 * 1024;
+
+type Origin = Pick<CopyName, "topicId" | "partition" | "atMs">;
+
+/** Batches, with one batch of lookahead. */
+interface Source {
+  head: Uint8Array | undefined;
+  readonly rest: AsyncIterator<Uint8Array, undefined>;
+}
+
+/**
+ * Writes batches to pending copies, and yields each copy once it is durable. The offsets in a copy ascend, so a batch
+ * that damage has put out of order starts another copy.
+ * @throws TidemarkError for a disk error
+ */
+export async function* writePending(
+  disk: Disk,
+  batches: AsyncIterable<Uint8Array>,
+  newOrigin: () => Origin,
+): AsyncGenerator<CopyName> {
+  const rest = batches[Symbol.asyncIterator]();
+  try {
+    const source: Source = { head: (await rest.next()).value, rest };
+    while (source.head !== undefined) yield await writeCopy(disk, source, newOrigin());
+  } finally {
+    await rest.return?.();
+  }
+}
+
+async function writeCopy(disk: Disk, source: Source, origin: Origin): Promise<CopyName> {
+  const from = baseOffsetOf(source.head!, 0);
+  let name: CopyName = { ...origin, from, to: from, epochBefore: NO_EPOCH, lastEpoch: NO_EPOCH, reason: "pending" };
+  const directory = temporaryOf(name);
+  try {
+    await disk.makeFolder(directory);
+    while (source.head !== undefined && baseOffsetOf(source.head, 0) >= name.to) {
+      const last = await writeSegment(disk, directory, source);
+      name = { ...name, to: plusRecords(lastOffsetOf(last, 0), 1), lastEpoch: leaderEpochOf(last, 0) };
+    }
+    await disk.syncFolder(directory);
+    await disk.rename(directory, directoryOf(name));
+    await disk.syncFolder("");
+    return name;
+  } finally {
+    await disk.remove(directory);
+  }
+}
+
+/** Writes and syncs the batches up to the next gap. Resolves to the last batch. */
+async function writeSegment(disk: Disk, directory: string, source: Source): Promise<Uint8Array> {
+  const file = await disk.open(`${directory}/${segmentName(baseOffsetOf(source.head!, 0))}`, { create: true });
+  assert(file !== null, "a created file exists");
+  try {
+    const buffered: Uint8Array[] = [];
+    for (let endBytes = 0; ; ) {
+      const batch = source.head!;
+      buffered.push(batch);
+      endBytes += batch.length;
+      source.head = (await source.rest.next()).value;
+      const isLast = source.head === undefined || baseOffsetOf(source.head, 0) !== lastOffsetOf(batch, 0) + 1;
+      if (isLast || endBytes - file.sizeBytes >= WRITE_BYTES) {
+        await file.write([Buffer.concat(buffered.splice(0))], file.sizeBytes);
+      }
+      if (!isLast) continue;
+      await file.sync();
+      return batch;
+    }
+  } finally {
+    await file.close();
+  }
+}
