@@ -1,9 +1,12 @@
+import { forceElections } from "./forced-elections.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
 import type { BrokerSlot } from "./world/hosts.ts";
 import type { SeededRandom } from "./world/random.ts";
 
 /** A late broker returns before or after the short waits of plan.ts have expired. */
 const LATE_MS = [700, 1800, 4000];
+/** Share of the seeds in which an administrator does not wait for the late broker. */
+const FORCED_SHARE = 0.25;
 
 /**
  * Takes all brokers down, and brings one of them back late. Independent faults rarely line up like this, although
@@ -12,11 +15,15 @@ const LATE_MS = [700, 1800, 4000];
 export class Outages {
   readonly #cluster: SimulatedCluster;
   readonly #random: SeededRandom;
+  /** Null: no election is forced. */
+  readonly #forcing: SeededRandom | null;
   #isOver = false;
 
   constructor(cluster: SimulatedCluster, random: SeededRandom) {
     this.#cluster = cluster;
     this.#random = random;
+    const forcing = random.split("forced elections");
+    this.#forcing = forcing.chance(FORCED_SHARE) ? forcing : null;
   }
 
   start(): void {
@@ -59,6 +66,8 @@ export class Outages {
       cluster.crashBroker(slot);
       this.#later(random.between(50, 400), () => this.#bringBack(slot));
     }
+    const forcing = this.#forcing;
+    if (forcing !== null) this.#later(forcing.between(100, 2000), () => forceElections(cluster, forcing));
     this.#later(random.pick(LATE_MS), () => {
       late.isHeldDown = false;
       this.#bringBack(late);

@@ -6,7 +6,11 @@ import type { RowChange } from "./invariant.ts";
 import type { Permit } from "./ledger.ts";
 
 /** The documented defaults. The oracle does not take them from the product. */
-const DEFAULT_WAITS_MS = { "log.comparison.timeout.ms": 30_000, "log.comparison.loss.timeout.ms": 300_000 };
+const DEFAULT_WAITS_MS = {
+  "log.comparison.timeout.ms": 30_000,
+  "log.comparison.loss.timeout.ms": 300_000,
+  "unclean.recovery.timeout.ms": -1,
+};
 
 /** A replica has reported its log end while the partition had no leader. */
 interface Answer {
@@ -22,6 +26,8 @@ interface Answer {
 export class ElectionPermits {
   readonly #facts: Facts;
   readonly #answers = new Map<PartitionFacts, Answer[]>();
+  /** Since when an offline partition has had no eligible replica, or a proven loss. */
+  readonly #lossSinceMs = new Map<PartitionFacts, number>();
 
   constructor(facts: Facts) {
     this.#facts = facts;
@@ -45,24 +51,33 @@ export class ElectionPermits {
 
   /** Must be called for every row. Null unless the row reports a lossy election, and that election was permitted. */
   rowCommitted({ partition, before, after }: RowChange): Permit | null {
+    const hasLoss = after.leader < 0 && (partition.members.length === 0 || after.missingEnd !== undefined);
+    if (hasLoss) entryIn(this.#lossSinceMs, partition, () => this.#facts.nowMs);
     if (before === null || after.leader < 0 || after.leaderEpoch === before.leaderEpoch) return null;
     const answers = this.#answers.get(partition) ?? [];
+    const lossSinceMs = this.#lossSinceMs.get(partition) ?? Number.POSITIVE_INFINITY;
     this.#answers.delete(partition);
+    this.#lossSinceMs.delete(partition);
     if (after.lossyEpoch !== after.leaderEpoch) return null;
     if (this.#facts.allowsUnclean(partition.topicId)) return "uncleanElection";
-    // No timeout of the simulated settings ends the wait after a proven loss.
+    if (partition.electionRequests.size > 0) return "forcedElection";
+    if (this.#hasPassed("unclean.recovery.timeout.ms", lossSinceMs)) return "expiredWait";
+    // No other timeout ends the wait after a proven loss.
     const isShort = answers.findLast(({ broker }) => broker === after.leader)?.isShort === true;
     if (isShort && [...before.elr, ...before.lost].includes(after.leader)) return null;
     return this.#hasWaitExpired(before, answers) ? "expiredWait" : null;
   }
 
+  #hasPassed(key: keyof typeof DEFAULT_WAITS_MS, sinceMs: number): boolean {
+    const waitMs = Number(this.#facts.config[key] ?? DEFAULT_WAITS_MS[key]);
+    return waitMs >= 0 && this.#facts.nowMs - sinceMs >= waitMs;
+  }
+
   #hasWaitExpired({ isr, elr, lost }: PartitionRow, answers: readonly Answer[]): boolean {
     const members: readonly number[] = [...isr, ...elr, ...lost];
     const candidates = answers.filter(({ broker }) => members.includes(broker));
-    const hasWaited = (key: keyof typeof DEFAULT_WAITS_MS): boolean => {
-      const waitMs = Number(this.#facts.config[key] ?? DEFAULT_WAITS_MS[key]);
-      return waitMs >= 0 && candidates.some(({ atMs }) => this.#facts.nowMs - atMs >= waitMs);
-    };
+    const hasWaited = (key: keyof typeof DEFAULT_WAITS_MS): boolean =>
+      candidates.some(({ atMs }) => this.#hasPassed(key, atMs));
     if (candidates.some(({ hasKeptWrites }) => hasKeptWrites) && hasWaited("log.comparison.timeout.ms")) return true;
     // After a possible loss, only the wait for the replicas outside the last ISR is bounded.
     const haveAllAnswered = members.every((member) => candidates.some(({ broker }) => broker === member));

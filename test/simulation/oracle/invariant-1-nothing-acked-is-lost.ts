@@ -69,7 +69,7 @@ function firstDiscarded(facts: Facts, { partition, before, after }: RowChange, p
   const elected = partition.mirrors.get(leader);
   endWhereRecovered(partition, { before, after });
   if (permit !== null) {
-    facts.counters[permit === "expiredWait" ? "expiredWaits" : "uncleanElections"]++;
+    facts.counters[`${permit}s`]++;
     partition.ledger.permits.push({ leaderEpoch, permit });
   }
   // The elected log is authoritative, also where it restores records that an earlier election had discarded.

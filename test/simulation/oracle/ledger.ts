@@ -1,7 +1,7 @@
 import { entryIn } from "./entry-in.ts";
 
 /** What permits an election to lose records of which a replica has a copy. */
-export type Permit = "uncleanElection" | "expiredWait";
+export type Permit = "uncleanElection" | "forcedElection" | "expiredWait";
 
 /** Why a committed record is missing. `unexcused` fails the run. */
 export const lossCauses = [
@@ -9,6 +9,7 @@ export const lossCauses = [
   "afterGap",
   "allCopiesDamaged",
   "uncleanElection",
+  "forcedElection",
   "expiredWait",
   "unexcused",
 ] as const;
