@@ -57,6 +57,9 @@ export interface RunResult {
   readonly misbehaviours: readonly string[];
 }
 
+const polledTopicsOf = ({ workload, hasSharers, backup }: RunPlan): TopicPlan[] =>
+  workload.topics.filter(({ isOutput }) => isOutput || hasSharers || backup !== null);
+
 /** One seed: a cluster, its clients, its faults, and the oracle that watches them. */
 export class Run {
   readonly #seed: number;
@@ -99,7 +102,7 @@ export class Run {
     const network = new SimulatedNetwork(scheduler, random.split("network"));
     const world = { scheduler, network, oracle: this.#oracle, random: random.split("cluster") };
     this.#cluster = new SimulatedCluster(world, this.#plan.cluster);
-    this.#coordinatorCommits = new CoordinatorCommits(this.#facts, this.#cluster.brokers, this.#plan.copiers?.output);
+    this.#coordinatorCommits = new CoordinatorCommits(this.#facts, this.#cluster.brokers, polledTopicsOf(this.#plan));
     const { trace } = options;
     if (trace !== null) {
       const say = (text: string): void => trace(`${(scheduler.nowUs / 1000).toFixed(3).padStart(10)} ${text}`);

@@ -4,7 +4,7 @@ import { describeShareGroupOffsets } from "../../broker/wire/apis/90-describe-sh
 import type { SimulatedConsumer } from "./clients/consumer.ts";
 import { Routes } from "./clients/routes.ts";
 import { ShareMember } from "./clients/share-member.ts";
-import { SharedRecords } from "./oracle/invariant-16-shared-records.ts";
+import { type Leadership, SharedRecords } from "./oracle/invariant-16-shared-records.ts";
 import type { SimulatedClient, TopicPlan } from "./workload.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
 import type { SeededRandom } from "./world/random.ts";
@@ -37,10 +37,16 @@ export class SimulatedSharers {
     this.#random = random;
     const { oracle } = cluster;
     const misbehaved = (text: string): void => oracle.misbehaved(text);
-    const leadershipOf = (partition: number): string | null => this.#leadershipOf(partition);
+    const leadershipOf = (partition: number): Leadership | null => this.#leadershipOf(partition);
     const isStaleLeader = (partition: number, broker: number): boolean => this.#isStaleLeader(partition, broker);
     const topic = what.topic.name;
-    this.#records = new SharedRecords(oracle.facts, { topic, misbehaved, leadershipOf, isStaleLeader });
+    this.#records = new SharedRecords(oracle.facts, {
+      group: SHARE_GROUP,
+      topic,
+      misbehaved,
+      leadershipOf,
+      isStaleLeader,
+    });
   }
 
   #isStaleLeader(partition: number, broker: number): boolean {
@@ -51,10 +57,11 @@ export class SimulatedSharers {
     return replica.leaderEpoch < (oracle.facts.partition(topic.topicId, partition).row?.leaderEpoch ?? -1);
   }
 
-  #leadershipOf(partition: number): string | null {
+  #leadershipOf(partition: number): Leadership | null {
     const leaders = this.#cluster.brokers.flatMap(({ life }) => {
       const replica = life?.broker.gateway?.broker.replicas.getByName(this.#topic.name, partition);
-      return replica?.role === "leader" ? [`${life?.broker.incarnation} ${replica.leaderEpoch}`] : [];
+      if (replica?.role !== "leader") return [];
+      return [{ name: `${life?.broker.incarnation} ${replica.leaderEpoch}`, leaderEpoch: replica.leaderEpoch }];
     });
     return leaders.length === 1 ? leaders[0]! : null;
   }
@@ -86,7 +93,7 @@ export class SimulatedSharers {
     for (let index = 0; index < (topic?.partitionCount ?? 0); index++) {
       const { name, leaderEnd } = facts.partition(topic?.topicId ?? "", index);
       const start = this.#starts.get(index) ?? -1;
-      if (start >= leaderEnd || this.#records.isExcused(index)) continue;
+      if (start >= leaderEnd) continue;
       return `the share group is through with ${name} up to ${start} of ${leaderEnd}`;
     }
     return null;

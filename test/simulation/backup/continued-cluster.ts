@@ -29,7 +29,7 @@ export function appendRecords(driven: DrivenCluster, restored: readonly Restored
         routes.forget(place);
         return null;
       });
-      return extended(log, await new LogReader(client, { ...log, isCommitted: log.isTrusted }).read());
+      return extended(log, await new LogReader(client, log).read());
     };
     return Promise.all(logs.map(append));
   });

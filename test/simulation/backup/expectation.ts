@@ -1,9 +1,8 @@
-import { isInternalTopic, SHARES_TOPIC } from "#contract/internal-topics.ts";
+import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { PartitionBackup, RestorePoint } from "../../../broker/backup/format/restore-point.ts";
 import { entryIn } from "../oracle/entry-in.ts";
-import type { PartitionFacts } from "../oracle/facts.ts";
 import { type ExpectedLog, nameOfLog, outcomesOf } from "../oracle/invariant-23-restored-records.ts";
-import type { SourceTransaction } from "../oracle/invariant-24-restored-transactions.ts";
+import type { SourceTransaction, SourceTransactions } from "../oracle/invariant-24-restored-transactions.ts";
 import type { Oracle } from "../oracle/oracle.ts";
 import type { SourceLogs } from "../oracle/source-logs.ts";
 import { SKEW_MS_MAX, WALL_START_MS } from "../world/process.ts";
@@ -29,13 +28,12 @@ export interface SourceHistory {
 }
 
 /** What a restore of one point must yield. */
-export interface Expectation {
+export interface Expectation extends SourceTransactions {
   readonly logs: readonly ExpectedLog[];
-  readonly transactions: ReadonlyMap<string, SourceTransaction>;
   /** Whatever was confirmed before this time is in the restore point. */
   readonly coveredMs: number;
   readonly storedMs: number;
-  /** The point is complete, and no coordinator had lost its log, so the partitions agree with each other. */
+  /** The point is complete, so the partitions agree with each other. */
   readonly isConsistent: boolean;
 }
 
@@ -45,22 +43,18 @@ export const coveredMsOf = ({ timeMs }: RestorePoint): number => timeMs - WALL_S
 /** The entries name only leader epochs and offsets. The records are those that the simulator saw the leaders commit. */
 export function expectationOf(source: SourceHistory, { point, storedMs }: StoredPoint): Expectation {
   const { facts } = source.oracle;
-  const isIntact = (partition: PartitionFacts): boolean => source.logs.of(partition).lossyFromMs > storedMs;
-  const isCoordinator = (name: string): boolean => isInternalTopic(name) && name !== SHARES_TOPIC;
-  const areCoordinatorsIntact = facts.partitions
-    .values()
-    .every((partition) => !isCoordinator(facts.nameOf(partition.topicId)) || isIntact(partition));
+  const excused = source.oracle.transactions.excusedAt(storedMs);
   const logs = point.partitions.map((entry): ExpectedLog => {
     const { topicId, partition, leaderEpoch, logStart, endOffset } = entry;
     const [known, topic] = [facts.partition(topicId, partition), facts.nameOf(topicId)];
     const committed = source.logs.of(known).terms.get(leaderEpoch)?.records ?? [];
     const records = committed.slice(logStart, endOffset).filter((record) => record !== undefined);
-    const isTrusted = areCoordinatorsIntact && isIntact(known);
-    const kind = { isCompacted: known.isCompacted, isInternal: isInternalTopic(topic), isTrusted };
+    const doubtfulKeys = new Set(records.filter((one) => excused.has(one.transaction ?? "")).map(({ key }) => key));
+    const kind = { isCompacted: known.isCompacted, isInternal: isInternalTopic(topic), doubtfulKeys };
     return { topic, partition, logStart, endOffset, records, outcomes: outcomesOf(records), ...kind };
   });
-  const isConsistent = areCoordinatorsIntact && point.outdated.length === 0;
-  return { logs, transactions: transactionsOf(source), coveredMs: coveredMsOf(point), storedMs, isConsistent };
+  const isConsistent = point.outdated.length === 0;
+  return { logs, transactions: transactionsOf(source), excused, coveredMs: coveredMsOf(point), storedMs, isConsistent };
 }
 
 function transactionsOf({ oracle: { facts, transactions }, logs }: SourceHistory): Map<string, SourceTransaction> {
@@ -86,7 +80,8 @@ function transactionsOf({ oracle: { facts, transactions }, logs }: SourceHistory
 /** Null if the entry has all that was committed before the point's time, and nothing that its leader had not. */
 export function entryProblem(source: SourceHistory, { point, storedMs }: StoredPoint, entry: PartitionBackup) {
   const { topicId, partition, leaderEpoch, logStart, endOffset } = entry;
-  const log = source.logs.of(source.oracle.facts.partition(topicId, partition));
+  const known = source.oracle.facts.partition(topicId, partition);
+  const log = source.logs.of(known);
   const term = log.terms.get(leaderEpoch);
   const highWatermark = term?.highWatermarks.findLast(({ atMs }) => atMs <= storedMs)?.offset ?? -1;
   if (term === undefined || endOffset > highWatermark) {
@@ -97,6 +92,7 @@ export function entryProblem(source: SourceHistory, { point, storedMs }: StoredP
   if (logStart > deletedEnd)
     return `starts at ${logStart}, but no leader had deleted the records from ${deletedEnd} on`;
   const isOutdated = point.outdated.some((one) => one.topicId === topicId && one.partition === partition);
-  const committedEnd = isOutdated || log.lossyFromMs <= storedMs ? 0 : log.committedEndAt(coveredMsOf(point));
+  const elections = known.lossyElections.filter(({ atMs }) => atMs <= storedMs);
+  const committedEnd = isOutdated ? 0 : log.committedEndAt(coveredMsOf(point), elections);
   return endOffset < committedEnd ? `ends at ${endOffset}, but ${committedEnd} was committed before its time` : null;
 }

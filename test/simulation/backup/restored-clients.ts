@@ -7,7 +7,7 @@ import { Routes } from "../clients/routes.ts";
 import { stableOffsets } from "../clients/stable-offsets.ts";
 import type { RestoredTransactions } from "../oracle/invariant-24-restored-transactions.ts";
 import { SHARE_GROUP } from "../sharers.ts";
-import { type Expectation, READERS_GROUP, type SourceHistory } from "./expectation.ts";
+import { type Expectation, READERS_GROUP, type ReaderCommit, type SourceHistory } from "./expectation.ts";
 import { type DrivenCluster, RestoreViolation } from "./driven-cluster.ts";
 import { retried } from "./restored-reads.ts";
 
@@ -30,7 +30,7 @@ interface GroupOffset {
 export function checkOffsets(restore: RestoreCase, transactions: RestoredTransactions): number {
   const { source, expectation } = restore;
   if (!expectation.isConsistent) return 0;
-  const inputs = expectation.logs.filter(({ topic, isTrusted }) => topic === source.input && isTrusted);
+  const inputs = expectation.logs.filter(({ topic }) => topic === source.input);
   const moves = [...expectation.transactions.values()].flatMap((transaction) => transaction.moves);
   const copiers = new Set(moves.map(({ group }) => group));
   const partitions = inputs.map(({ partition }) => partition);
@@ -41,16 +41,26 @@ export function checkOffsets(restore: RestoreCase, transactions: RestoredTransac
     const endOffset = inputs.find((log) => log.partition === partition)?.endOffset ?? Infinity;
     let problem = copiers.has(group) ? transactions.offsetProblem(one) : null;
     if (group === READERS_GROUP && partition === 0) problem = readerProblem(restore, offset);
-    if (offset > endOffset)
+    if (offset > endOffset && !followsLostRecord(restore, one))
       problem = `group ${group} continues at ${offset} in partition ${partition}, which ends at ${endOffset}`;
     if (problem !== null) throw new RestoreViolation(RESTORED_OFFSETS, problem);
   }
   return offsets.filter(({ offset }) => offset >= 0).length;
 }
 
+/** A group stays ahead of a partition that has lost records which the group had consumed. */
+function followsLostRecord({ source, expectation }: RestoreCase, { partition, offset }: GroupOffset): boolean {
+  return source.oracle.facts.losses
+    .filter((loss) => loss.topic === source.input && loss.partition === partition && loss.atMs <= expectation.storedMs)
+    .some(({ records }) => records.some((record) => record.offset === offset - 1));
+}
+
 /** The offset is that of the last commit that was confirmed before the point's time, or of one that may follow it. */
 function readerProblem({ source, expectation }: RestoreCase, offset: number): string | null {
-  const last = source.commits.findLast(({ confirmedMs }) => confirmedMs < expectation.coveredMs);
+  const lost = source.oracle.facts.lostRecordsOf({ topic: OFFSETS_TOPIC, owner: READERS_GROUP }, expectation.storedMs);
+  const isLost = ({ sentMs, confirmedMs }: ReaderCommit): boolean =>
+    lost.some(({ writtenAtMs }) => Math.floor(sentMs) <= writtenAtMs && writtenAtMs <= Math.ceil(confirmedMs));
+  const last = source.commits.findLast((commit) => commit.confirmedMs < expectation.coveredMs && !isLost(commit));
   const candidates = source.commits.filter(
     ({ sentMs, confirmedMs }) => sentMs <= expectation.storedMs && confirmedMs >= (last?.confirmedMs ?? 0),
   );

@@ -49,7 +49,7 @@ export function readAndCompare(
       const { expected, broker } = one;
       const slot = restored.cluster.brokers[broker ?? -1];
       const replica = slot && { broker: slot.id, rack: slot.machine.name };
-      const reader = new LogReader(client, { ...expected, replica, isCommitted: expected.isTrusted });
+      const reader = new LogReader(client, { ...expected, replica });
       unfinished.set(reader, nameOf(one));
       const read = await reader.read();
       unfinished.delete(reader);

@@ -53,7 +53,7 @@ export class Restores {
     if (restored.point?.pointId !== stored.point.id) {
       throw new RestoreViolation(RESTORED_RECORDS, `the restore point ${restored.point?.pointId} was restored instead`);
     }
-    const transactions = new RestoredTransactions(expectation.transactions, logs);
+    const transactions = new RestoredTransactions(expectation, logs);
     const problem = expectation.isConsistent ? transactions.problem(expectation.coveredMs) : null;
     if (problem !== null) throw new RestoreViolation(RESTORED_TRANSACTIONS, problem);
     counters.restoredOffsets += checkOffsets({ restored, source, expectation }, transactions);

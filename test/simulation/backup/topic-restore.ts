@@ -37,7 +37,7 @@ export function restoreTopic(
   }
   const restored = readAndCompare(driven, logs, "leaders");
   const renamed = restored.map(({ expected, read }) => ({ expected: { ...expected, topic }, read }));
-  const transactions = new RestoredTransactions(expectation.transactions, renamed);
+  const transactions = new RestoredTransactions(expectation, renamed);
   const problem = expectation.isConsistent ? transactions.problem(expectation.coveredMs) : null;
   if (problem !== null) throw new RestoreViolation(RESTORED_TRANSACTIONS, problem);
   driven.until(() => {

@@ -23,6 +23,7 @@ export interface Reading {
 
 /** One of a reader that asks for what is committed. */
 export interface CommittedReading extends Reading {
+  readonly sentAtMs: number;
   readonly lastStableOffset: number;
   readonly logStart: number;
   readonly aborted: readonly AbortedTransaction[];
@@ -179,7 +180,13 @@ export class SimulatedConsumer {
       const { observer, isCommitted } = this.#options;
       const { lastStableOffset, logStartOffset: logStart, abortedTransactions } = answer;
       this.position = isCommitted
-        ? observer.readCommitted({ ...reading, lastStableOffset, logStart, aborted: abortedTransactions ?? [] })
+        ? observer.readCommitted({
+            ...reading,
+            sentAtMs,
+            lastStableOffset,
+            logStart,
+            aborted: abortedTransactions ?? [],
+          })
         : observer.read(reading);
       if (!isCorrupt) return this.#continue();
       observer.corrupt({ ...reading, sentAtMs });

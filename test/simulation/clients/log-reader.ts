@@ -25,8 +25,6 @@ export interface ReadLog {
 export interface LogToRead {
   readonly topic: string;
   readonly partition: number;
-  /** Reads with `read_committed`, and so waits until no transaction is open. */
-  readonly isCommitted: boolean;
   /** If omitted, the leader. A follower serves only consumers in its rack. */
   readonly replica?: { readonly broker: number; readonly rack: string } | undefined;
 }
@@ -35,7 +33,7 @@ const RETRY_MS = 100;
 const LATEST = -1;
 const EARLIEST = -2;
 
-/** Reads a partition from its log start to its high watermark, through any faults. */
+/** Reads a whole partition with `read_committed`, through any faults. It waits until no transaction is open. */
 export class LogReader {
   /** Why the reader has not finished. */
   state = "has not started";
@@ -87,10 +85,10 @@ export class LogReader {
   }
 
   async #fetch(connection: KafkaConnection): Promise<"progress" | "end" | null> {
-    const { topic, partition, isCommitted } = this.#log;
+    const { topic, partition } = this.#log;
     const fetchOffset = this.#position;
     const partitions = [{ partition, fetchOffset, partitionMaxBytes: this.#client.random.pick([8000, 1 << 20]) }];
-    const body = { maxWaitMs: 100, minBytes: 1, isolationLevel: isCommitted ? 1 : 0, forgottenTopicsData: [] };
+    const body = { maxWaitMs: 100, minBytes: 1, isolationLevel: 1, forgottenTopicsData: [] };
     const rackId = this.#log.replica?.rack ?? "";
     const response = await connection.ask(fetch, 12, { ...body, rackId, topics: [{ topic, partitions }] } as never);
     const answer = response?.responses[0]?.partitions[0];

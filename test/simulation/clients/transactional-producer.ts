@@ -60,7 +60,7 @@ export interface TransactionalObserver {
   acked(ack: Ack): void;
   said(text: () => string): void;
   /** A coordinator or leader refused something. */
-  refused(transactionalId: string, request: TransactionRequest, errorCode: number): void;
+  refused(client: IdHolder, request: TransactionRequest, errorCode: number): void;
   /** The epochs that may have been used up without anybody being told. */
   usedEpochs(client: IdHolder, count: number): void;
   toldEpoch(client: IdHolder, session: { producerId: number; epoch: number }): void;
@@ -299,14 +299,14 @@ export class TransactionalProducer {
     ask: (connection: KafkaConnection) => Promise<number | null>,
   ): Promise<Outcome> {
     const { process, random } = this.#client;
-    const { observer, transactionalId } = this.#options;
+    const { observer } = this.#options;
     const untilMs = request === "Produce" ? process.clock.monotonic() + DELIVERY_MS : Number.POSITIVE_INFINITY;
     for (;;) {
       const connection = await this.#routes.to(place);
       const errorCode = connection === null ? null : await ask(connection);
       observer.said(() => `${process.name} ${request}: ${connection === null ? "nobody to ask" : errorCode}`);
       if (errorCode === null) this.#isUnsure ||= connection !== null;
-      else if (errorCode !== 0) observer.refused(transactionalId, request, errorCode);
+      else if (errorCode !== 0) observer.refused(this.holder, request, errorCode);
       const reaction = errorCode === null ? "elsewhere" : reactionTo(request, errorCode);
       const isOver = reaction === "done" || reaction === "abort" || reaction === "over";
       const isLate = process.clock.monotonic() > untilMs;

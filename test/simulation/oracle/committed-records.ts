@@ -145,7 +145,6 @@ export function discard(
   { offset, permit }: { offset: number; permit: Permit | null },
 ): void {
   const records = partition.ledger.latest.splice(offset).filter((record) => record !== undefined);
-  partition.emptiedCount++;
   for (const mirror of partition.mirrors.values()) {
     partition.deletedBeforeLoss = Math.max(partition.deletedBeforeLoss, expectedFrom(partition, mirror));
   }
@@ -166,5 +165,10 @@ function lose(
 ): void {
   partition.lostFrom = Math.min(partition.lostFrom, offset);
   for (const record of records) record.loss = evidenceOf(facts, partition, { record, permit });
-  facts.losses.push({ topic: facts.nameOf(partition.topicId), records, atMs: facts.nowMs });
+  facts.losses.push({
+    topic: facts.nameOf(partition.topicId),
+    partition: partition.partition,
+    records,
+    atMs: facts.nowMs,
+  });
 }

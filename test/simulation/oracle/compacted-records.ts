@@ -1,5 +1,6 @@
 import { SKEW_MS_MAX, WALL_START_MS } from "../world/process.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import { lossyElectionsAfter } from "./lossy-elections.ts";
 import { standingOf } from "./outcomes.ts";
 import { GONE, type KeyedRecord } from "./record-names.ts";
 import type { MirroredBatch } from "./mirrored-batch.ts";
@@ -115,7 +116,7 @@ export function checkGone(facts: Facts, partition: PartitionFacts, what: { mirro
     return;
   }
   const next = nextOfKey(facts, partition, { mirror, key, offset });
-  if (next !== undefined && next < committedEnd(facts, partition)) {
+  if (next !== undefined && wasCommitted(facts, partition, { offset: next, leaderEpoch: mirror.epochAt(next) ?? -1 })) {
     partition.supersededBy.set(place, next);
     return;
   }
@@ -164,13 +165,19 @@ function* destroyedEnd(partition: PartitionFacts, { broker, end }: ReplicaMirror
   }
 }
 
-/** What lies below was on all who must have it; what was lost, or given up, says nothing of that any more. */
-function committedEnd(facts: Facts, partition: PartitionFacts): number {
-  if (partition.hasLost || partition.unclean !== null) return Number.POSITIVE_INFINITY;
+/** A committed record is on all members, unless a lossy election has discarded it, or the leader awaits the store. */
+function wasCommitted(
+  facts: Facts,
+  partition: PartitionFacts,
+  record: { offset: number; leaderEpoch: number },
+): boolean {
+  const { offset, leaderEpoch } = record;
+  const isDiscarded = lossyElectionsAfter(partition, leaderEpoch).some(({ keptTo }) => keptTo <= offset);
+  if ((partition.hasLost || partition.unclean !== null) && (isDiscarded || offset < partition.adoptableTo)) return true;
   const members = partition.members.filter((id) => !facts.unsettled.has(id) && !partition.torn.has(id));
   const endOf = (id: number): number =>
     Math.max(partition.mirrors.get(id)?.end ?? 0, partition.damage.get(id)?.end ?? 0);
-  return Math.min(...members.map(endOf));
+  return offset < Math.min(...members.map(endOf));
 }
 
 /** Null when a tombstone could go: a compaction had set it a time, `delete.retention.ms` ahead, and that has come. */

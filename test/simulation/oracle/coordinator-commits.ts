@@ -11,7 +11,8 @@ const TOPICS: readonly string[] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARES_TOP
 /**
  * Tells the oracle which records of the internal topics are committed. No response names their offsets, and no consumer
  * reads them before the end of a run. So this class acts as a consumer that reads at every leader without delay. It
- * also reads the output of transactions, because no response names the offset of a marker.
+ * also reads the given topics: no response names the offset of a marker, and share group members and the clients of a
+ * backup do not report the records that they read.
  */
 export class CoordinatorCommits {
   readonly #facts: Facts;
@@ -19,9 +20,13 @@ export class CoordinatorCommits {
   readonly #positions = new WeakMap<HostedReplica, { readonly leaderEpoch: number; readonly offset: number }>();
   readonly #partitions = TOPICS.map((topic) => ({ topic, index: 0 }));
 
-  constructor(facts: Facts, brokers: readonly BrokerSlot[], output?: { name: string; partitionCount: number }) {
-    for (let index = 0; output !== undefined && index < output.partitionCount; index++) {
-      this.#partitions.push({ topic: output.name, index });
+  constructor(
+    facts: Facts,
+    brokers: readonly BrokerSlot[],
+    topics: readonly { name: string; partitionCount: number }[],
+  ) {
+    for (const { name, partitionCount } of topics) {
+      for (let index = 0; index < partitionCount; index++) this.#partitions.push({ topic: name, index });
     }
     this.#facts = facts;
     this.#brokers = brokers;

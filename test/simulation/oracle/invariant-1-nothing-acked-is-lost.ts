@@ -5,8 +5,10 @@ import { checkGone } from "./compacted-records.ts";
 import { ElectionPermits } from "./election-permits.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
+import { knowsDeletions } from "./invariant-1-deleted-stays-deleted.ts";
 import type { Permit } from "./ledger.ts";
 import { holdersOf } from "./ledger-evidence.ts";
+import { noteLossyElection } from "./lossy-elections.ts";
 import { GONE } from "./record-names.ts";
 import { noteRecoveryTruncation } from "./recovery-truncations.ts";
 import type { GoneRecord, ReplicaMirror } from "./replica-mirror.ts";
@@ -35,10 +37,11 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
     rowCommitted(change) {
       const { partition } = change;
       const permit = permits.rowCommitted(change);
-      const offset = firstDiscarded(facts, change, permit);
-      if (offset !== null) {
-        discard(facts, partition, { offset, permit });
-        tellExcused?.(partition, offset);
+      if (isLossyElection(change)) {
+        const offset = firstDiscarded(facts, change, permit);
+        if (offset !== null) discard(facts, partition, { offset, permit });
+        noteLossyElection(partition, { atMs: facts.nowMs, knowsDeletions: knowsDeletions(facts, change) });
+        if (offset !== null) tellExcused?.(partition, offset);
       }
       // A replica that has left the ISR and the ELR must have the committed records again before it returns.
       for (const [broker, { overwritten }] of partition.damage) {
@@ -60,12 +63,18 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
   };
 }
 
-/** Follows an election. Returns the first committed offset that it discards; null if there is none. */
-function firstDiscarded(facts: Facts, { partition, before, after }: RowChange, permit: Permit | null): number | null {
-  if (before === null || after.leader < 0 || after.leaderEpoch === before.leaderEpoch) return null;
-  const { leader, leaderEpoch } = after;
+type Election = RowChange & { readonly before: PartitionRow };
+
+function isLossyElection(change: RowChange): change is Election {
+  const { before, after } = change;
+  if (before === null || after.leader < 0 || after.leaderEpoch === before.leaderEpoch) return false;
   // A member may be elected as lossy too: it has lost its page cache, and left the ISR in the same commit.
-  if ([...before.isr, ...before.elr].includes(leader) && after.lossyEpoch !== leaderEpoch) return null;
+  return ![...before.isr, ...before.elr].includes(after.leader) || after.lossyEpoch === after.leaderEpoch;
+}
+
+/** Follows a lossy election. Returns the first committed offset that it discards; null if there is none. */
+function firstDiscarded(facts: Facts, { partition, before, after }: Election, permit: Permit | null): number | null {
+  const { leader, leaderEpoch } = after;
   const elected = partition.mirrors.get(leader);
   endWhereRecovered(partition, { before, after });
   if (permit !== null) {

@@ -37,7 +37,8 @@ export function stableOffsetAsSeen(facts: Facts) {
     }
     const mirror = partition.mirrors.get(broker);
     // A replica that has cut its log, or lost power, since it answered shows nothing of what it knew.
-    if (mirror === undefined || mirror.end < highWatermark || partition.hasLost || partition.torn.has(broker)) return;
+    if (mirror === undefined || mirror.end < highWatermark || partition.torn.has(broker)) return;
+    if (partition.hasLost && (partition.truncatedAtMs.get(broker) ?? -1) >= reading.sentAtMs) return;
     for (const [producerId, firstOffset] of openTransactions(mirror, highWatermark)) {
       // Its first records may have been deleted.
       if (Math.max(firstOffset, logStart) >= lastStableOffset) continue;

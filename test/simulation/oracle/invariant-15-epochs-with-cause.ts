@@ -44,7 +44,7 @@ export class EpochsWithCause {
       this.#facts.fail(15, `transactional id ${transactionalId} has ${what}`);
     }
     const last = this.#told.get(name);
-    if (last?.producerId === producerId && epoch < last.epoch && !this.#hasLostState(transactionalId)) {
+    if (last?.producerId === producerId && epoch < last.epoch && !this.#hasLostState(transactionalId, last)) {
       this.#facts.fail(15, `${name} is told epoch ${epoch} of producer ${producerId} after epoch ${last.epoch}`);
     }
     if (last !== undefined && last.producerId !== producerId) this.#facts.counters.epochOverflows++;
@@ -56,13 +56,16 @@ export class EpochsWithCause {
     session.epoch = Math.max(known, epoch);
   }
 
-  toldUnknown(transactionalId: string, request: string): void {
-    if (this.#session(transactionalId).isWorn || this.#hasLostState(transactionalId)) return;
+  toldUnknown({ transactionalId, name }: IdHolder, request: string): void {
+    const producerId = this.#told.get(name)?.producerId ?? -1;
+    if (this.#session(transactionalId).isWorn || this.#hasLostState(transactionalId, { producerId, epoch: 0 })) return;
     this.#facts.fail(15, `${request} of transactional id ${transactionalId} is told that its producer is unknown`);
   }
 
-  #hasLostState(transactionalId: string): boolean {
-    return this.#facts.lossesOf({ topic: TRANSACTIONS_TOPIC, owner: transactionalId }).length > 0;
+  /** Whether a state of this producer id was lost, with this epoch or a later one. */
+  #hasLostState(transactionalId: string, { producerId, epoch }: { producerId: number; epoch: number }): boolean {
+    const lost = this.#facts.lostRecordsOf({ topic: TRANSACTIONS_TOPIC, owner: transactionalId });
+    return lost.some((state) => state.producerId === producerId && state.producerEpoch >= epoch);
   }
 
   #session(transactionalId: string): Session {

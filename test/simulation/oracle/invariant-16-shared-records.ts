@@ -1,18 +1,26 @@
-import { SHARES_TOPIC } from "#contract/internal-topics.ts";
 import type { ShareObserver, ShareRange } from "../clients/share-member.ts";
 import type { Facts } from "./facts.ts";
 import { OneHolder } from "./invariant-17-one-holder.ts";
+import { ShareExcuses } from "./share-excuses.ts";
 
 interface Ended {
   readonly by: string;
   readonly place: number;
+  /** How often the offset was accepted or rejected. */
+  readonly count: number;
+}
+
+export interface Leadership {
+  readonly name: string;
+  readonly leaderEpoch: number;
 }
 
 interface SharedTopic {
+  readonly group: string;
   readonly topic: string;
   readonly misbehaved: (what: string) => void;
   /** Names the one broker that takes itself for the partition's leader, and its epoch. Null: none does, or several. */
-  readonly leadershipOf: (partition: number) => string | null;
+  readonly leadershipOf: (partition: number) => Leadership | null;
   /** Whether a broker still acts as the partition's leader although the controller has started a later leader epoch. */
   readonly isStaleLeader: (partition: number, broker: number) => boolean;
 }
@@ -24,17 +32,18 @@ interface SharedTopic {
  */
 export class SharedRecords implements ShareObserver {
   readonly #facts: Facts;
-  readonly #topic: string;
+  readonly #excuses: ShareExcuses;
   readonly #misbehaved: (what: string) => void;
   readonly #leadershipOf: SharedTopic["leadershipOf"];
   readonly #isStaleLeader: SharedTopic["isStaleLeader"];
   readonly #holders: OneHolder;
   /** By partition and offset: who ended it, and how many had ended before. */
   readonly #ended = new Map<number, Map<number, Ended>>();
+  #endedCount = 0;
 
   constructor(facts: Facts, of: SharedTopic) {
     this.#facts = facts;
-    this.#topic = of.topic;
+    this.#excuses = new ShareExcuses(facts, of);
     this.#misbehaved = of.misbehaved;
     this.#leadershipOf = of.leadershipOf;
     this.#isStaleLeader = of.isStaleLeader;
@@ -47,24 +56,25 @@ export class SharedRecords implements ShareObserver {
 
   acquiring(partition: number, broker: number): ReturnType<ShareObserver["acquiring"]> {
     const [askedMs, leadership] = [this.#facts.nowMs, this.#leadershipOf(partition)];
-    const countBefore = this.#endedOf(partition).size;
+    const countBefore = this.#endedCount;
     const isStale = this.#isStaleLeader(partition, broker);
     return (member, ranges) => {
       for (const offset of ranges.flatMap(offsetsIn)) {
         this.#facts.counters.sharedRecords++;
-        const { by, place = countBefore } = this.#endedOf(partition).get(offset) ?? {};
-        if (place >= countBefore || this.isExcused(partition)) continue;
+        const { by, place = countBefore, count = 0 } = this.#endedOf(partition).get(offset) ?? {};
+        if (place >= countBefore || count <= this.#excuses.lossCount({ partition, offset })) continue;
         if (isStale) {
           this.#facts.counters.staleDeliveries++;
           continue;
         }
         this.#facts.fail(16, `${member} is given offset ${offset} of partition ${partition}, which ${by} had ended`);
       }
-      if (ranges.length === 0 || leadership === null || leadership !== this.#leadershipOf(partition)) return () => {};
-      const grant = { member, partition, ranges, askedMs, toldMs: this.#facts.nowMs, leadership };
+      if (ranges.length === 0 || leadership === null || leadership.name !== this.#leadershipOf(partition)?.name)
+        return () => {};
+      const grant = { member, partition, ranges, askedMs, toldMs: this.#facts.nowMs, leadership: leadership.name };
       this.#holders.granted(grant);
       return (untilMs) => {
-        if (!this.isExcused(partition)) this.#holders.held(grant, untilMs);
+        if (!this.#excuses.mayDropLocks({ partition, ...leadership })) this.#holders.held(grant, untilMs);
       };
     };
   }
@@ -72,11 +82,11 @@ export class SharedRecords implements ShareObserver {
   ended(partition: number, member: string, range: ShareRange): void {
     const ended = this.#endedOf(partition);
     for (const offset of offsetsIn(range)) {
-      const by = ended.get(offset)?.by;
-      if (by !== undefined && !this.isExcused(partition)) {
+      const { by, count = 0 } = ended.get(offset) ?? {};
+      if (count > 0 && count > this.#excuses.lossCount({ partition, offset })) {
         this.#facts.fail(16, `${member} has ended offset ${offset} of partition ${partition}, and so had ${by}`);
       }
-      ended.set(offset, { by: member, place: ended.size });
+      ended.set(offset, { by: member, place: this.#endedCount++, count: count + 1 });
     }
   }
 
@@ -86,18 +96,6 @@ export class SharedRecords implements ShareObserver {
     const fresh = new Map<number, Ended>();
     this.#ended.set(partition, fresh);
     return fresh;
-  }
-
-  /** Records, or what was known of them, may be lost: then others may stand at their offsets. */
-  isExcused(index: number): boolean {
-    for (const { name, topicId, partitionCount } of this.#facts.topics.values()) {
-      const indexes = name === this.#topic ? [index] : name === SHARES_TOPIC ? [...Array(partitionCount).keys()] : [];
-      for (const one of indexes) {
-        const { emptiedCount, hasLost, unclean } = this.#facts.partition(topicId, one);
-        if (emptiedCount > 0 || hasLost || unclean !== null) return true;
-      }
-    }
-    return false;
   }
 }
 

@@ -1,6 +1,7 @@
 import { commit } from "./committed-records.ts";
 import type { Facts } from "./facts.ts";
 import type { Invariant } from "./invariant.ts";
+import { mayBeLost } from "./lossy-elections.ts";
 import { GONE } from "./record-names.ts";
 
 /**
@@ -45,11 +46,13 @@ export function oneRecordAnOffset(facts: Facts): Invariant {
     },
     highWatermarkKept(partition, broker, highWatermark) {
       const mirror = partition.mirrors.get(broker);
-      if (mirror === undefined || partition.hasLost || partition.torn.has(broker)) return;
+      if (mirror === undefined || partition.torn.has(broker)) return;
       for (let offset = mirror.start; offset < Math.min(highWatermark, mirror.end); offset++) {
         const known = partition.committed[offset];
         const held = mirror.idAt(offset);
         if (known === undefined || known === held || held === GONE) continue;
+        // A late replica keeps lost records until it follows the new leader.
+        if (mayBeLost(partition, { offset, leaderEpoch: mirror.epochAt(offset) ?? -1 })) continue;
         const what = `another record at offset ${offset}, below its high watermark ${highWatermark}`;
         return facts.fail(2, `${partition.name}: broker ${broker} has ${what}`);
       }

@@ -1,5 +1,6 @@
 import { commit } from "./committed-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import { lossyElectionsAfter } from "./lossy-elections.ts";
 import { openTransactions } from "./open-transactions.ts";
 import { GONE } from "./record-names.ts";
 import type { MirroredManifest } from "./remote-records.ts";
@@ -41,10 +42,12 @@ export function commitManifest(facts: Facts, partition: PartitionFacts, { batche
 /** `broker` has uploaded the manifest. A transaction may span its end, but the broker must have the marker. */
 export function checkStable(facts: Facts, partition: PartitionFacts, at: { broker: number; end: number }): void {
   const mirror = partition.mirrors.get(at.broker);
-  if (mirror === undefined || partition.hasLost || partition.unclean !== null || partition.emptiedCount > 0) return;
+  if (mirror === undefined) return;
   if (partition.row?.leader !== at.broker || partition.torn.has(at.broker) || partition.damage.has(at.broker)) return;
   for (const [producerId, firstOffset] of openTransactions(mirror, mirror.end)) {
     if (firstOffset >= at.end || firstOffset < partition.goneTo) continue;
+    // The marker may have been lost after the upload.
+    if (lossyElectionsAfter(partition, mirror.epochAt(firstOffset) ?? -1).length > 0) continue;
     const what = `has records up to ${at.end}; producer ${producerId} has a transaction open since ${firstOffset}`;
     facts.fail(21, `${partition.name}: the store ${what}`);
   }

@@ -14,8 +14,8 @@ export interface ExpectedLog {
   readonly isCompacted: boolean;
   /** A coordinator appends to the log, and deletes its older records. */
   readonly isInternal: boolean;
-  /** Neither the partition nor a coordinator has lost committed records, so transactions have all their markers. */
-  readonly isTrusted: boolean;
+  /** The keys of transactions that have lost a record. Compaction may have seen another outcome. */
+  readonly doubtfulKeys: ReadonlySet<string | null>;
 }
 
 export const nameOfLog = ({ topic, partition }: { topic: string; partition: number }): string =>
@@ -62,27 +62,25 @@ function recordProblem(expected: ExpectedLog, read: ReadLog, record: LoggedRecor
     return `has a record of leader epoch ${found.leaderEpoch} instead of ${record.leaderEpoch}`;
   }
   if (found.content !== record.content || found.producerId !== record.producerId) return "has another record";
-  const isCommitted = expected.isTrusted ? expected.outcomes.get(record.offset) : undefined;
+  const isCommitted = expected.outcomes.get(record.offset);
   if (isCommitted === undefined || isCommitted === found.isVisible) return null;
   return isCommitted ? "hides a committed record" : "shows an aborted record";
 }
 
 /** A consumer that reads the whole partition ends with the same value for each key. */
-function compactionProblem({ records, outcomes, isTrusted }: ExpectedLog, read: ReadLog): string | null {
+function compactionProblem({ records, outcomes, doubtfulKeys }: ExpectedLog, read: ReadLog): string | null {
   const [last, lastRead] = [new Map<string | null, LoggedRecord>(), new Map<string | null, LoggedRecord>()];
-  const doubtful = new Set<string | null>();
   for (const record of records) {
     if (record.isCommitMarker !== null) continue;
     const found = read.records.get(record.offset);
-    if (record.isTransactional && !isTrusted) doubtful.add(record.key);
     const isOpen = record.isTransactional && !outcomes.has(record.offset);
-    if (isOpen && isTrusted && found?.isVisible !== true) continue;
+    if (isOpen && found?.isVisible !== true) continue;
     if (!record.isTransactional || outcomes.get(record.offset) !== false) last.set(record.key, record);
     if (found?.isVisible === true) lastRead.set(record.key, record);
   }
   for (const [key, record] of last) {
     const found = lastRead.get(key);
-    if (doubtful.has(key) || found === record || (record.isTombstone && found?.isTombstone !== false)) continue;
+    if (doubtfulKeys.has(key) || found === record || (record.isTombstone && found?.isTombstone !== false)) continue;
     const what = found === undefined ? "no record" : `the older record at ${found.offset}`;
     return `has ${what} of key ${key}, whose last ${record.isTombstone ? "tombstone" : "value"} is at ${record.offset}`;
   }

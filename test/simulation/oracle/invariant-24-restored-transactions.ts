@@ -1,3 +1,4 @@
+import type { Move } from "../clients/copier.ts";
 import type { ReadLog } from "../clients/log-reader.ts";
 import { type ExpectedLog, nameOfLog } from "./invariant-23-restored-records.ts";
 import type { LoggedRecord } from "./logged-record.ts";
@@ -9,6 +10,13 @@ export const RESTORED_TRANSACTIONS = 24;
 export interface SourceTransaction extends AskedTransaction {
   /** By the name of the log: all its records, also those after any restore point. */
   readonly records: Map<string, LoggedRecord[]>;
+}
+
+/** By name. */
+export interface SourceTransactions {
+  readonly transactions: ReadonlyMap<string, SourceTransaction>;
+  /** The moves of the transactions that had lost a record before the restore point was stored. */
+  readonly excused: ReadonlyMap<string, readonly Move[]>;
 }
 
 export interface RestoredLog {
@@ -23,10 +31,16 @@ export class RestoredTransactions {
   /** By name: where a record is aborted or missing. */
   readonly #hidden = new Map<string, string>();
   readonly #source: ReadonlyMap<string, SourceTransaction>;
+  readonly #excused: SourceTransactions["excused"];
 
-  constructor(source: ReadonlyMap<string, SourceTransaction>, logs: readonly RestoredLog[]) {
-    this.#source = source;
-    for (const log of logs) if (log.expected.isTrusted && !log.expected.isInternal) this.#note(log);
+  constructor({ transactions, excused }: SourceTransactions, logs: readonly RestoredLog[]) {
+    this.#source = transactions;
+    this.#excused = excused;
+    for (const log of logs) if (!log.expected.isInternal) this.#note(log);
+    for (const name of excused.keys()) {
+      this.#shown.delete(name);
+      this.#hidden.delete(name);
+    }
   }
 
   #note({ expected, read }: RestoredLog): void {
@@ -69,11 +83,15 @@ export class RestoredTransactions {
 
   /** A group's offset is that of its last visible transaction, so that each input is consumed once. */
   offsetProblem({ group, partition, offset }: { group: string; partition: number; offset: number }): string | null {
+    const isOwn = (move: Move): boolean => move.group === group && move.partition === partition;
+    if (this.#excused.values().some((moves) => moves.some((move) => isOwn(move) && move.to === offset))) return null;
     const steps = [...this.#source].flatMap(([name, { moves }]) =>
-      moves.filter((move) => move.group === group && move.partition === partition).map(({ to }) => ({ name, to })),
+      moves.filter(isOwn).map((move) => ({ name, ...move })),
     );
+    // A copier returns to the log start if its input has lost the records before its position.
+    const rewind = steps.findLastIndex(({ name, from, to }) => to < from && !this.#hidden.has(name));
     const what = `group ${group} continues at ${offset} in partition ${partition}`;
-    const ahead = steps.find(({ name, to }) => to > offset && this.#shown.has(name));
+    const ahead = steps.slice(Math.max(0, rewind)).find(({ name, to }) => to > offset && this.#shown.has(name));
     if (ahead !== undefined) return `${what}, but the visible transaction ${ahead.name} has consumed up to ${ahead.to}`;
     if (offset < 0 || steps.some(({ name, to }) => to === offset && !this.#hidden.has(name))) return null;
     return `${what}, but no visible transaction has committed that offset`;

@@ -1,5 +1,6 @@
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant } from "./invariant.ts";
+import { mayHaveSequenceGap } from "./lossy-elections.ts";
 import type { MirroredBatch } from "./mirrored-batch.ts";
 
 interface Progress {
@@ -49,15 +50,14 @@ export function orderOfProducers(facts: Facts): Invariant {
     state.leaderEpoch = batch.leaderEpoch;
     // Markers and staged offsets have none.
     if (batch.producerId < 0 || batch.baseSequence < 0) return;
-    // Where nothing of a producer is left, any sequence is taken: that is so only after a loss, or by retention.
-    const first = partition.hasLost || state.hasJumped ? batch.baseSequence : 0;
     const session = `${batch.producerId}/${batch.producerEpoch}`;
     const known = state.next.get(session);
-    // What a loss left of it, retention may have deleted since.
-    const isForgotten = known === undefined || (partition.hasLost && known.endOffset <= logStartOf(partition));
-    const isRetired = known !== undefined && isCopiedWithout(partition, known.endOffset);
-    const expected = isRetired ? batch.baseSequence : isForgotten ? first : known.sequence;
-    if (batch.baseSequence !== expected && !facts.isVolatile(partition.topicId)) {
+    // A leader accepts any sequence from a producer of which retention or a loss has left nothing.
+    const isRetired = known === undefined ? state.hasJumped : isCopiedWithout(partition, known.endOffset);
+    const isLost = (): boolean =>
+      (known?.endOffset ?? 0) <= logStartOf(partition) && mayHaveSequenceGap(partition, batch);
+    const expected = known?.sequence ?? 0;
+    if (batch.baseSequence !== expected && !isRetired && !facts.isVolatile(partition.topicId) && !isLost()) {
       const what = `sequence ${batch.baseSequence} where ${expected} must come, offset ${batch.baseOffset}`;
       facts.fail(5, `${partition.name}: producer ${batch.producerId} has ${what}`);
     }
@@ -87,7 +87,12 @@ export function orderOfProducers(facts: Facts): Invariant {
   return {
     read(partition, _reading, batches) {
       const state = progressOf(partition);
-      for (const batch of batches) followAll(partition, state, batch);
+      for (const batch of batches) {
+        // A delayed response may have lost records. The batches that replace them are checked instead.
+        const record = partition.ledger.find({ offset: batch.baseOffset, leaderEpoch: batch.leaderEpoch });
+        if (record !== undefined && record.loss !== null) return;
+        followAll(partition, state, batch);
+      }
     },
     excused(partition, fromOffset) {
       const before = progress.get(partition);

@@ -2,6 +2,7 @@ import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import { recordsOf } from "../../../broker/wire/records/record-batch-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Evidence, LedgerRecord, Permit } from "./ledger.ts";
+import { meaningOfBatch, meaningOfCoordinatorRecord } from "./record-meaning.ts";
 import { GONE } from "./record-names.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 
@@ -10,25 +11,19 @@ import type { ReplicaMirror } from "./replica-mirror.ts";
 /** Notes the records from `fromOffset` on that no replica has written before. */
 export function noteWrites(facts: Facts, mirror: ReplicaMirror, fromOffset: number): void {
   const { ledger } = facts.partition(mirror.topicId, mirror.partition);
-  const hasOwners = isCoordinatorTopic(facts.nameOf(mirror.topicId));
+  const topic = facts.nameOf(mirror.topicId);
+  const hasOwners = isCoordinatorTopic(topic);
   for (const batch of mirror.batches.slice(mirror.batchIndexOf(fromOffset))) {
     const { baseOffset, leaderEpoch } = batch;
     if (ledger.find({ offset: baseOffset, leaderEpoch }) !== undefined) continue;
     const segment = hasOwners && !batch.isControl ? mirror.files.findLast(({ start }) => start <= baseOffset) : null;
-    const owners = segment ? Array.from(recordsOf(segment.file.content, batch.at), ({ key }) => ownerOf(key)) : [];
-    const producerId = batch.isTransactional ? batch.producerId : -1;
+    const records = segment ? recordsOf(segment.file.content, batch.at) : [];
+    const meanings = Array.from(records, (record) => meaningOfCoordinatorRecord(topic, batch, record));
     for (const [place, id] of mirror.idsOf(batch).entries()) {
-      const [offset, owner] = [baseOffset + place, owners[place] ?? null];
-      ledger.write({ offset, leaderEpoch, id, writtenAtMs: facts.nowMs, producerId, owner, deletedBy: [], loss: null });
+      const [offset, meaning] = [baseOffset + place, meanings[place] ?? meaningOfBatch(batch)];
+      ledger.write({ offset, leaderEpoch, id, writtenAtMs: facts.nowMs, deletedBy: [], loss: null, ...meaning });
     }
   }
-}
-
-/** A coordinator's key starts with an int16 version and a string, which is the group or the transactional id. */
-function ownerOf(key: Uint8Array | null): string | null {
-  if (key === null || key.length < 4) return null;
-  const bytes = Buffer.from(key);
-  return bytes.toString("utf8", 4, 4 + bytes.readInt16BE(2));
 }
 
 /** The broker has truncated its log at `fromOffset`, or has removed the replica. Returns the deleted records. */

@@ -1,3 +1,4 @@
+import type { RecordMeaning } from "./record-meaning.ts";
 import { entryIn } from "./entry-in.ts";
 
 /** What permits an election to lose records of which a replica has a copy. */
@@ -52,15 +53,11 @@ export function causeOf(evidence: Evidence): LossCause | null {
 }
 
 /** A record that a leader has written. */
-export interface LedgerRecord {
+export interface LedgerRecord extends RecordMeaning {
   readonly offset: number;
   readonly leaderEpoch: number;
   readonly id: number;
   readonly writtenAtMs: number;
-  /** −1 unless the record is part of a transaction, or its marker. */
-  readonly producerId: number;
-  /** In a coordinator's log: the group or transactional id that the key names. Otherwise null. */
-  readonly owner: string | null;
   /** The brokers that have truncated or removed an intact copy. */
   readonly deletedBy: number[];
   /** The brokers that have an intact copy outside their log: see StrandedCopies. */
@@ -85,6 +82,11 @@ export class Ledger {
 
   writtenAt(offset: number): readonly LedgerRecord[] {
     return this.#written.get(offset) ?? [];
+  }
+
+  /** Committed or not. */
+  *written(): Generator<LedgerRecord> {
+    for (const records of this.#written.values()) yield* records;
   }
 
   find(place: { offset: number; leaderEpoch: number | undefined }): LedgerRecord | undefined {

@@ -4,6 +4,7 @@ import type { Owner } from "../world/scheduler.ts";
 import { entryIn } from "./entry-in.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { type LoggedRecord, loggedRecordsOf } from "./logged-record.ts";
+import type { LossyElection } from "./lossy-elections.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 
 /** The committed log of one leader. */
@@ -22,13 +23,14 @@ export class SourceLog {
   /** By leader epoch and offset: every record that was ever on a disk. */
   readonly written = new Map<number, LoggedRecord[]>();
   readonly terms = new Map<number, Term>();
-  /** From then on the partition may have lost committed records. */
-  lossyFromMs = Number.POSITIVE_INFINITY;
 
-  /** The highest high watermark that any leader had at that time. */
-  committedEndAt(timeMs: number): number {
-    const ends = this.terms.values().map((term) => term.highWatermarks.findLast(({ atMs }) => atMs <= timeMs));
-    return Math.max(0, ...ends.map((end) => end?.offset ?? 0));
+  /** The highest high watermark that any leader had at that time, without the records that `elections` have lost. */
+  committedEndAt(timeMs: number, elections: readonly LossyElection[]): number {
+    const ends = this.terms.values().map(({ highWatermarks, leaderEpoch }) => {
+      const kept = elections.filter((one) => one.leaderEpoch > leaderEpoch).map(({ keptTo }) => keptTo);
+      return Math.min(highWatermarks.findLast(({ atMs }) => atMs <= timeMs)?.offset ?? 0, ...kept);
+    });
+    return Math.max(0, ...ends);
   }
 
   /** When a high watermark first passed the offset; infinite if none did. */
@@ -79,9 +81,6 @@ export class SourceLogs {
     for (const partition of this.#facts.partitions.values()) {
       const replica = replicas.get(partition.topicId as never, partition.partition);
       if (replica?.isReadyAsLeader === true) this.#read(this.of(partition), replica);
-      if (!partition.hasLost && partition.unclean === null && partition.emptiedCount === 0) continue;
-      const log = this.of(partition);
-      log.lossyFromMs = Math.min(log.lossyFromMs, this.#facts.nowMs);
     }
   }
 

@@ -1,5 +1,6 @@
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import { confirmedLogStart } from "./invariant-1-deleted-stays-deleted.ts";
 import { checkLogStart } from "./invariant-19-local-log-start.ts";
 import type { MirroredManifest } from "./remote-records.ts";
 import type { TieringOracle } from "./tiering.ts";
@@ -33,9 +34,6 @@ function notUploaded(facts: Facts, partition: PartitionFacts): string | null {
   if (remote === null || leader === undefined) return null;
   const config = facts.topics.get(topicId)?.config ?? {};
   const expires = Number(config["local.retention.ms"] ?? -1) >= 0;
-  // An open transaction may be left after a loss.
-  const openAt = leader.batches.findLast(({ isTransactional }) => isTransactional) !== undefined;
-  if (openAt && (partition.hasLost || partition.unclean !== null || partition.emptiedCount > 0)) return null;
   const dueEnd = expires ? leader.end : (leader.files.at(-1)?.start ?? 0);
   if (remote.end < dueEnd && dueEnd > partition.storedLogStart)
     return `${name} is uploaded to ${remote.end} of ${dueEnd}`;
@@ -43,7 +41,7 @@ function notUploaded(facts: Facts, partition: PartitionFacts): string | null {
     if (start < end) return `${name} keeps the expired offsets ${start} to ${end} on broker ${broker}`;
   }
   const first = remote.newest?.manifest.segments[0];
-  const logStart = partition.hasLost || partition.unclean !== null ? 0 : partition.confirmedDeletedTo;
+  const logStart = confirmedLogStart(partition);
   if (first === undefined || first.endOffset > logStart) return null;
   return `${name} is deleted below ${logStart}, but the store keeps offsets ${first.baseOffset} to ${first.endOffset}`;
 }

@@ -13,6 +13,7 @@ import type { Invariant, ReadBatch, RowChange } from "./invariant.ts";
 import { checkDropped, checkRemoteState } from "./invariant-19-local-log-start.ts";
 import { checkNeededObjects } from "./invariant-20-needed-objects.ts";
 import { checkContinues, checkManifest, checkStable, commitManifest } from "./invariant-21-remote-records.ts";
+import { noteLossyElection } from "./lossy-elections.ts";
 import { type MirroredManifest, RemoteRecords } from "./remote-records.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 import { StoreMirror } from "./store-mirror.ts";
@@ -227,6 +228,7 @@ export class TieringOracle implements Invariant {
     if (lacking.length === 0) return;
     const permit = partition.ledger.permitAfter(this.#servedEpochs.get(partition) ?? -1);
     discard(facts, partition, { offset: Math.min(...lacking), permit });
+    noteLossyElection(partition, { atMs: facts.nowMs, knowsDeletions: false });
     this.#tellExcused?.(partition, Math.min(...lacking));
   }
 }

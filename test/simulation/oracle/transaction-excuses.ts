@@ -1,16 +1,15 @@
-import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import type { Move } from "../clients/copier.ts";
 import type { Ack } from "../clients/producer.ts";
 import type { IdHolder } from "../clients/transactional-producer.ts";
-import type { Facts } from "./facts.ts";
+import type { Facts, Loss } from "./facts.ts";
 import { causeOf, type LedgerRecord } from "./ledger.ts";
+import type { ProducerSession } from "./record-meaning.ts";
 
-/** The time in which records, markers, offsets and state of one transaction can be written. */
-interface Span {
+interface Transaction extends ProducerSession {
   readonly name: string;
-  readonly client: IdHolder;
+  readonly client: string;
+  readonly moves: readonly Move[];
   readonly startMs: number;
-  /** The first ack of a later transaction of the same id, which shows that this transaction is complete. */
-  endMs: number;
   /** It has written to a topic with `flush.messages=1`. */
   isSynced: boolean;
 }
@@ -18,53 +17,76 @@ interface Span {
 /** Finds the transactions that have lost a record of the ledger. A power loss never excuses a synced transaction. */
 export class TransactionExcuses {
   readonly #facts: Facts;
-  readonly #spans: Span[] = [];
-  /** By producer id. */
-  readonly #transactionalIds = new Map<number, string>();
-  readonly #excused = new Set<string>();
+  readonly #transactions: Transaction[] = [];
+  /** By client. */
+  readonly #sessions = new Map<string, ProducerSession>();
+  /** By name: the time of the transaction's first loss. */
+  readonly #excusedAtMs = new Map<string, number>();
   #seenLosses = 0;
 
   constructor(facts: Facts) {
     this.#facts = facts;
   }
 
-  toldProducerId({ transactionalId }: IdHolder, producerId: number): void {
-    this.#transactionalIds.set(producerId, transactionalId);
+  toldSession({ name }: IdHolder, session: ProducerSession): void {
+    this.#sessions.set(name, session);
   }
 
-  began(name: string, client: IdHolder): void {
-    this.#spans.push({ name, client, startMs: this.#facts.nowMs, endMs: Number.POSITIVE_INFINITY, isSynced: false });
+  began(name: string, { name: client }: IdHolder, moves: readonly Move[]): void {
+    const session = this.#sessions.get(client) as ProducerSession;
+    this.#transactions.push({ ...session, name, client, moves, startMs: this.#facts.nowMs, isSynced: false });
   }
 
   acked({ topicId, batch }: Ack): void {
-    const place = this.#spans.findLastIndex(({ client }) => client.name === batch.producer);
-    const span = this.#spans[place] as Span;
-    if (!span.isSynced && this.#facts.syncsEveryRecord(topicId)) {
-      span.isSynced = true;
-      this.#facts.counters.syncedTransactions++;
-    }
-    for (const earlier of this.#spans.slice(0, place)) {
-      if (earlier.client.transactionalId !== span.client.transactionalId) continue;
-      earlier.endMs = Math.min(earlier.endMs, this.#facts.nowMs);
-    }
+    const transaction = this.#transactions.findLast(({ client }) => client === batch.producer) as Transaction;
+    if (transaction.isSynced || !this.#facts.syncsEveryRecord(topicId)) return;
+    transaction.isSynced = true;
+    this.#facts.counters.syncedTransactions++;
   }
 
   has(name: string): boolean {
-    const { losses, counters } = this.#facts;
-    for (const { topic, records } of losses.slice(this.#seenLosses)) {
-      for (const record of records) this.#excuse(topic, record);
-      counters.excusedTransactions = this.#excused.size;
-    }
-    this.#seenLosses = losses.length;
-    return this.#excused.has(name);
+    const { losses } = this.#facts;
+    while (this.#seenLosses < losses.length) this.#excuse(losses[this.#seenLosses++] as Loss);
+    return this.#excusedAtMs.has(name);
   }
 
-  #excuse(topic: string, { owner, producerId, writtenAtMs, loss }: LedgerRecord): void {
-    const transactionalId = topic === TRANSACTIONS_TOPIC ? owner : this.#transactionalIds.get(producerId);
-    const isPowerLoss = loss !== null && causeOf(loss) === "powerLoss";
-    for (const { name, client, startMs, endMs, isSynced } of this.#spans) {
-      if (client.transactionalId !== transactionalId || writtenAtMs < startMs || writtenAtMs > endMs) continue;
-      if (!(isSynced && isPowerLoss)) this.#excused.add(name);
+  /** By name: the moves of the transactions that were excused by that time. */
+  at(timeMs: number): Map<string, readonly Move[]> {
+    const excused = this.#transactions.filter(({ name }) => this.has(name) && this.#excusedAtMs.get(name)! <= timeMs);
+    return new Map(excused.map(({ name, moves }) => [name, moves]));
+  }
+
+  #excuse({ records, atMs }: Loss): void {
+    let ongoing: LedgerRecord[] | undefined;
+    for (const record of records) {
+      if (record.phase === null) continue;
+      const isPowerLoss = record.loss !== null && causeOf(record.loss) === "powerLoss";
+      const witness = record.phase === "ongoing" ? record : lastBefore(record, (ongoing ??= this.#ongoingRecords()));
+      for (const { name, isSynced } of witness === undefined ? [] : this.#writersOf(witness)) {
+        if (!(isSynced && isPowerLoss) && !this.#excusedAtMs.has(name)) this.#excusedAtMs.set(name, atMs);
+      }
     }
+    this.#facts.counters.excusedTransactions = this.#excusedAtMs.size;
+  }
+
+  /** Oldest first. */
+  #ongoingRecords(): LedgerRecord[] {
+    const entries = this.#facts.partitions.values().flatMap(({ ledger }) => ledger.entries);
+    return [...entries.filter(({ phase }) => phase === "ongoing")].sort((a, b) => a.writtenAtMs - b.writtenAtMs);
+  }
+
+  /** One transaction, unless a coordinator that had lost its state gave the same epoch to two clients. */
+  #writersOf({ producerId, producerEpoch, writtenAtMs }: LedgerRecord): Iterable<Transaction> {
+    const begun = this.#transactions.filter(
+      (one) => one.producerId === producerId && one.producerEpoch === producerEpoch && one.startMs <= writtenAtMs,
+    );
+    return new Map(begun.map((one) => [one.client, one])).values();
   }
 }
+
+/**
+ * A coordinator completes a transaction before it accepts the next one. So a trailing record belongs to the producer's
+ * last ongoing transaction. A record of the same millisecond may already be of the next transaction.
+ */
+const lastBefore = (trailing: LedgerRecord, ongoing: readonly LedgerRecord[]): LedgerRecord | undefined =>
+  ongoing.findLast((one) => one.producerId === trailing.producerId && one.writtenAtMs < trailing.writtenAtMs);

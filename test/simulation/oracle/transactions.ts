@@ -69,14 +69,14 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
     this.#parts.said(text);
   }
 
-  refused(transactionalId: string, request: TransactionRequest, errorCode: number): void {
+  refused(client: IdHolder, request: TransactionRequest, errorCode: number): void {
     const { counters } = this.#facts;
     if (errorCode === kafkaErrors.PRODUCER_FENCED || errorCode === kafkaErrors.INVALID_PRODUCER_EPOCH) {
       counters.fencedRequests++;
     }
-    if (errorCode === kafkaErrors.INVALID_PRODUCER_ID_MAPPING) this.#fifteen.toldUnknown(transactionalId, request);
+    if (errorCode === kafkaErrors.INVALID_PRODUCER_ID_MAPPING) this.#fifteen.toldUnknown(client, request);
     if (!neverTold.has(errorCode)) return;
-    this.#parts.misbehaved(`${transactionalId}: ${request} was answered ${kafkaErrorName(errorCode)}`);
+    this.#parts.misbehaved(`${client.transactionalId}: ${request} was answered ${kafkaErrorName(errorCode)}`);
   }
 
   usedEpochs(client: IdHolder, count: number): void {
@@ -84,12 +84,12 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
   }
 
   toldEpoch(client: IdHolder, session: { producerId: number; epoch: number }): void {
-    this.#transactions.excuses.toldProducerId(client, session.producerId);
+    this.#transactions.excuses.toldSession(client, { producerId: session.producerId, producerEpoch: session.epoch });
     this.#fifteen.toldEpoch(client, session);
   }
 
   began(transaction: string, client: IdHolder, moves: readonly Move[]): void {
-    this.#transactions.excuses.began(transaction, client);
+    this.#transactions.excuses.began(transaction, client, moves);
     this.#eleven.began(transaction, moves);
   }
 
@@ -116,9 +116,8 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
     const isUndone = this.#eleven.watchLosses(group, 0);
     return (offset) => {
       if (Math.max(0, offset) >= passed || isUndone()) return;
-      // A group goes back when its input has lost records.
       const input = [...this.#facts.topics.values()].find(({ name }) => name === topic);
-      if (input === undefined || this.#mayHaveShrunk(input.topicId)) return;
+      if (input === undefined || this.#mayHaveRewound(group, this.#facts.partition(input.topicId, 0))) return;
       this.#facts.fail(9, `group ${group} is told to go on at ${offset}, after ${passed} was committed`);
     };
   }
@@ -141,10 +140,18 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
     this.#six(partition, reading);
   }
 
-  /** The ledger does not know which input a copier has read. */
-  #mayHaveShrunk(topicId: string): boolean {
-    const { unclean, emptiedCount } = this.#facts.partition(topicId, 0);
-    return unclean !== null || emptiedCount > 0;
+  /** A copier returns to the log start if its input has lost the records before its position. */
+  #mayHaveRewound(group: string, { partition, lossyElections }: PartitionFacts): boolean {
+    return this.asked
+      .values()
+      .flatMap(({ moves }) => moves)
+      .filter((move) => move.group === group && move.partition === partition && move.to < move.from)
+      .some(({ from }) => lossyElections.some(({ keptTo }) => keptTo < from));
+  }
+
+  /** By name: the moves of the transactions that had lost a record by that time. */
+  excusedAt(timeMs: number): Map<string, readonly Move[]> {
+    return this.#transactions.excuses.at(timeMs);
   }
 
   /** Which transaction is still open, once nobody writes any more; null when none is. */
