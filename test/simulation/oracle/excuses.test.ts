@@ -1,0 +1,110 @@
+import { expect, test } from "@jest/globals";
+import { SHARES_TOPIC } from "#contract/internal-topics.ts";
+import type { PartitionRow, TopicRow } from "#contract/rows.ts";
+import { discard } from "./committed-records.ts";
+import { ElectionPermits } from "./election-permits.ts";
+import { Facts } from "./facts.ts";
+import { confirmedLogStart } from "./invariant-1-deleted-stays-deleted.ts";
+import type { Permit } from "./ledger.ts";
+import { mayHaveSequenceGap, noteLossyElection } from "./lossy-elections.ts";
+import type { RecordMeaning } from "./record-meaning.ts";
+import { ShareExcuses } from "./share-excuses.ts";
+import { TransactionExcuses } from "./transaction-excuses.ts";
+
+const SESSION = { producerId: 7, producerEpoch: 0 };
+const rowWith = (fields: object): PartitionRow => ({ isr: [], elr: [], lost: [0, 1], ...fields }) as never;
+
+/** Each topic has one partition, and its name is its id. */
+class History {
+  nowMs = 0;
+  readonly facts = new Facts(() => this.nowMs, { "unclean.recovery.timeout.ms": "500" });
+
+  commit(topic: string, meaning: Partial<RecordMeaning>): void {
+    this.facts.topics.set(topic, { topicId: topic, name: topic, config: {} } as TopicRow);
+    const { ledger, committed } = this.facts.partition(topic, 0);
+    const place = { offset: committed.length, leaderEpoch: 0, id: this.nowMs, writtenAtMs: this.nowMs++ };
+    const record = {
+      ...place,
+      ...SESSION,
+      owner: null,
+      phase: null,
+      share: null,
+      deletedBy: [],
+      loss: null,
+      ...meaning,
+    };
+    ledger.write(record);
+    ledger.commit(record);
+    committed.push(record.id);
+  }
+
+  lose(topic: string, offset: number): void {
+    const partition = this.facts.partition(topic, 0);
+    partition.row = rowWith({ leader: 0, leaderEpoch: 1 });
+    discard(this.facts, partition, { offset, permit: null });
+    partition.mirrors.set(0, { end: offset } as never);
+    noteLossyElection(partition, { atMs: this.nowMs, knowsDeletions: true });
+  }
+}
+
+test.each([
+  ["marker", "first"],
+  ["output", "second"],
+])("a lost %s excuses only the %s of two overlapping transactions", (topic, name) => {
+  const history = new History();
+  const excuses = new TransactionExcuses(history.facts);
+  const client = { transactionalId: "id", name: "copier" };
+  excuses.toldSession(client, SESSION);
+  excuses.began("first", client, []);
+  history.commit("state", { phase: "ongoing" });
+  excuses.began("second", client, []);
+  history.commit("marker", { phase: "trailing" });
+  history.commit("output", { phase: "ongoing" });
+  history.lose(topic, 0);
+  expect([...excuses.at(history.nowMs).keys()]).toEqual([name]);
+  expect(excuses.at(history.nowMs - 1).size).toBe(0);
+});
+
+test("lost share state excuses only the offsets that it had acknowledged", () => {
+  const history = new History();
+  for (const startOffset of [10, 20]) {
+    const share = { partition: 0, leaderEpoch: 0, stateEpoch: null, startOffset, endOffset: startOffset };
+    history.commit(SHARES_TOPIC, { owner: "g", share });
+  }
+  history.lose(SHARES_TOPIC, 1);
+  const excuses = new ShareExcuses(history.facts, { group: "g", topic: "orders" });
+  expect([9, 10, 19, 20].map((offset) => excuses.lossCount({ partition: 0, offset }))).toEqual([0, 1, 1, 0]);
+  expect(excuses.lossCount({ partition: 1, offset: 10 })).toBe(0);
+});
+
+test("a loss leaves other producers, surviving deletions and later deletions checked", () => {
+  const history = new History();
+  for (const producerId of [1, 2]) history.commit("orders", { producerId });
+  const partition = history.facts.partition("orders", 0);
+  partition.confirmedDeletions.push({ offset: 2, leaderEpoch: 0 });
+  history.lose("orders", 1);
+  expect([1, 2].filter((producerId) => mayHaveSequenceGap(partition, { ...SESSION, producerId }))).toEqual([2]);
+  expect(confirmedLogStart(partition)).toBe(1);
+  partition.confirmedDeletions.push({ offset: 5, leaderEpoch: 1 });
+  expect(confirmedLogStart(partition)).toBe(5);
+});
+
+test.each<[string, Permit | null, { atMs?: number; elr?: number[]; isForced?: true; lossyEpoch?: number }]>([
+  ["precedes the recovery timeout", null, { atMs: 499 }],
+  ["follows the recovery timeout", "expiredWait", { atMs: 500 }],
+  ["passes over an eligible replica after the recovery timeout", null, { atMs: 500, elr: [2] }],
+  ["is forced", "forcedElection", { isForced: true }],
+  ["is forced, but not reported as lossy", null, { isForced: true, lossyEpoch: 0 }],
+])("an election that %s has the permit %s", (_, permit, { atMs = 0, elr = [], isForced, lossyEpoch = 2 }) => {
+  const history = new History();
+  const [permits, partition] = [new ElectionPermits(history.facts), history.facts.partition("orders", 0)];
+  const commit = (after: PartitionRow): Permit | null => {
+    const before = partition.row;
+    partition.row = after;
+    return permits.rowCommitted({ partition, before, after, controllerEpoch: 1 });
+  };
+  commit(rowWith({ leader: -1, leaderEpoch: 1, elr }));
+  history.nowMs = atMs;
+  if (isForced) partition.electionRequests.add({});
+  expect(commit(rowWith({ leader: 0, leaderEpoch: 2, lossyEpoch }))).toBe(permit);
+});
