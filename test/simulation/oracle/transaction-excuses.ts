@@ -60,7 +60,8 @@ export class TransactionExcuses {
     let ongoing: LedgerRecord[] | undefined;
     for (const record of records) {
       if (record.phase === null) continue;
-      const isPowerLoss = record.loss !== null && causeOf(record.loss) === "powerLoss";
+      const cause = record.loss && causeOf(record.loss);
+      const isPowerLoss = cause === "powerLoss" || cause === "afterGap";
       const witness = record.phase === "ongoing" ? record : lastBefore(record, (ongoing ??= this.#ongoingRecords()));
       for (const { name, isSynced } of witness === undefined ? [] : this.#writersOf(witness)) {
         if (!(isSynced && isPowerLoss) && !this.#excusedAtMs.has(name)) this.#excusedAtMs.set(name, atMs);
