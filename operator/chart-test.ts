@@ -21,6 +21,8 @@ export interface ChartTestOptions {
   readonly timeoutMs: number;
   /** Where clients find the brokers. */
   readonly bootstrap: string;
+  /** For the broker's pod. */
+  readonly imagePullSecrets?: readonly { readonly name: string }[];
   readonly say: (line: string) => void;
 }
 
@@ -49,12 +51,13 @@ const groupOf: Readonly<Record<string, string>> = {
 
 const pause = (delayMs: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, delayMs));
 
-const cluster = (namespace: string) => ({
+const cluster = ({ namespace, imagePullSecrets = [] }: ChartTestOptions) => ({
   apiVersion: "tidemark.dev/v1alpha1",
   kind: "Cluster",
   metadata: { name: NAME, namespace },
   spec: {
     replicas: 1,
+    ...(imagePullSecrets.length > 0 && { imagePullSecrets }),
     // Whatever the installation's choice is: the test's client has no password.
     security: "Open",
     storage: { ephemeral: true, deletionPolicy: "Delete" },
@@ -80,7 +83,7 @@ class ChartTest {
 
   async run(): Promise<void> {
     try {
-      await this.#create("clusters", cluster(this.#options.namespace));
+      await this.#create("clusters", cluster(this.#options));
       await this.#create("topics", topic(this.#options.namespace));
       await this.#isReady("clusters");
       await this.#isReady("topics");
@@ -200,6 +203,7 @@ async function main(): Promise<void> {
       namespace,
       timeoutMs: Number(env["TEST_TIMEOUT_SECONDS"] ?? "180") * 1000,
       bootstrap: `${NAME}-bootstrap.${namespace}.svc:9092`,
+      imagePullSecrets: JSON.parse(env["TEST_PULL_SECRETS"] ?? "[]"),
       say,
     });
   } catch (error) {

@@ -88,6 +88,8 @@ spec:
               value: {{ $namespace | quote }}
             - name: TEST_TIMEOUT_SECONDS
               value: {{ .Values.test.timeoutSeconds | quote }}
+            - name: TEST_PULL_SECRETS
+              value: {{ .Values.image.pullSecrets | default list | toJson | quote }}
             - name: NODE_EXTRA_CA_CERTS
               value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
           resources:
