@@ -44,7 +44,7 @@ export const balancingSchema = closed(
         maxLength: 5,
         "x-tidemark-default": `${DEFAULT_BALANCING.cooldownMs / 60_000}m`,
         description: "Minimum time between the end of one plan and the start of the next.",
-        ...matching("^[1-9][0-9]{0,3}[smh]$", "be 1 to 9999 seconds, minutes or hours, such as 30s, 10m or 2h"),
+        ...matching("^[1-9][0-9]{0,3}[smhd]$", "be 1 to 9999 seconds, minutes, hours or days, such as 30s, 10m or 2h"),
       }),
     ),
   },

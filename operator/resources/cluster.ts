@@ -16,6 +16,7 @@ import {
   namespaceName,
   onKubernetes,
 } from "./fields.ts";
+import { healingDelayIsValid } from "./healing.ts";
 import { httpPortIsFree, httpSchema } from "./http-api.ts";
 import { configSchema, numberIn, numberOf } from "./kafka-config.ts";
 import { annotationsSchema, labelKey, labelsSchema } from "./label-fields.ts";
@@ -191,6 +192,7 @@ const specSchema = closed(
       { ...requiresAuthenticatingListener },
       { ...secretsAreEncrypted },
       backupNeedsStore,
+      healingDelayIsValid,
       ...restoreIsImmutable,
       {
         rule: `${numberIn("self.config", DEFAULT_FACTOR, "0")} <= self.replicas`,

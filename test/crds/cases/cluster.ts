@@ -1,5 +1,6 @@
 import { type CreateCase, cluster } from "../case.ts";
 import { backupCases } from "./backup.ts";
+import { balancingCases } from "./balancing.ts";
 import { consoleCases } from "./console.ts";
 import { objectStoreCases } from "./object-store.ts";
 
@@ -470,5 +471,6 @@ export const clusterCases: readonly CreateCase[] = [
   ...consoleCases,
   ...objectStoreCases,
   ...backupCases,
+  ...balancingCases,
   create("a field misspelt", { replica: 3 }, { refused: 'unknown field "spec.replica"' }),
 ];

@@ -90,6 +90,9 @@ spec:
                     text; set plainWithoutTls: true to allow PLAIN without TLS"
                 - rule: "!has(self.backup) || has(self.objectStore)"
                   message: must have an objectStore if it has backup; add objectStore, or remove backup
+                - rule: "!has(self.config) || !has(self.config.replica__dot__reassign__dot__after__dot__ms) ||
+                    string(self.config.replica__dot__reassign__dot__after__dot__ms).matches('^(-1|[+]?[0-9]{1,18})$')"
+                  message: must have a config replica.reassign.after.ms of 0 or more milliseconds, or -1 to turn healing off
                 - rule: "!has(self.restore) || has(oldSelf.restore)"
                   message: must not add restore after the Cluster was created; create a new Cluster, or restore one topic with `tidemark
                     backup restore-topic`
@@ -148,8 +151,8 @@ spec:
                       minLength: 1
                       maxLength: 5
                       x-kubernetes-validations:
-                        - rule: self.matches(r'^[1-9][0-9]{0,3}[smh]$')
-                          message: must be 1 to 9999 seconds, minutes or hours, such as 30s, 10m or 2h
+                        - rule: self.matches(r'^[1-9][0-9]{0,3}[smhd]$')
+                          message: must be 1 to 9999 seconds, minutes, hours or days, such as 30s, 10m or 2h
                 storage:
                   type: object
                   description: Storage of the brokers' data.
