@@ -1,5 +1,6 @@
 # Nine brokers on three nodes of four cores, in three zones: one broker uses about one core.
-# Needs `rbac.nodes: true` in the chart's values, and a StorageClass `fast`. docs/how-to/sizing.md explains the numbers.
+# Needs `rbac.nodes: true` and `rbac.lostVolumes: true` in the chart's values, and a StorageClass `fast`.
+# docs/how-to/sizing.md explains the numbers.
 # Clients must use TLS and authenticate: see docs/how-to/security.md.
 apiVersion: tidemark.dev/v1alpha1
 kind: Cluster
@@ -21,6 +22,8 @@ spec:
   storage:
     size: 500Gi
     storageClass: fast
+    # Ten minutes after a Node with local volumes is deleted, its brokers restart empty on a new node, one at a time.
+    replaceLostVolumes: true
   # No CPU limit: a broker serves no requests while it is throttled.
   resources:
     requests:

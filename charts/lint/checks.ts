@@ -19,6 +19,7 @@ export interface Check {
 const namespaced = ["watchNamespaces={one,two}"];
 const everything = [
   "rbac.nodes=true",
+  "rbac.lostVolumes=true",
   "rbac.serviceAccountKeys=true",
   "rbac.aggregate=true",
   "monitoring.podMonitor.enabled=true",
@@ -190,6 +191,15 @@ const rbacChecks: readonly Check[] = [
       ...verbsOn(objects, "nodes").map((verb) => `nodes: ${verb} by default`),
       ...missing(["get"], verbsOn(render(["rbac.nodes=true"]), "nodes"), "nodes"),
       ...missing(["get"], verbsOn(render(["rbac.nodes=true", ...namespaced]), "nodes"), "nodes, with Roles"),
+    ],
+  },
+  {
+    promise: "PersistentVolumes are read only with rbac.lostVolumes, which grants no write",
+    values: ["rbac.lostVolumes=true", ...namespaced],
+    breaks: ({ objects, render }) => [
+      ...verbsOn(render([]), "persistentvolumes").map((verb) => `persistentvolumes: ${verb} by default`),
+      ...missing(["get"], verbsOn(objects, "persistentvolumes"), "persistentvolumes"),
+      ...missing(["get", "list"], verbsOn(objects, "nodes"), "nodes"),
     ],
   },
   {

@@ -7,7 +7,7 @@ image:
   digest: ""
   # IfNotPresent, Always or Never.
   pullPolicy: IfNotPresent
-  # Secrets for pulling the operator's image: [{name: …}].
+  # Secrets for pulling the image of the operator and of `helm test`: [{name: …}].
   pullSecrets: []
 
 # Broker image of Clusters without spec.image. Defaults to the operator's image. Changing it rolls those Clusters, one
@@ -52,6 +52,9 @@ rbac:
   create: true
   # Allow the operator to read nodes (get). Required by spec.rack, unless pods carry their node's label.
   nodes: false
+  # Allow the operator to read nodes (get, list) and PersistentVolumes (get). Required by
+  # spec.storage.replaceLostVolumes.
+  lostVolumes: false
   # Allow the operator to read the public keys of service account tokens. Required by a listener with serviceAccounts,
   # but only if Kubernetes' default binding system:service-account-issuer-discovery was removed.
   serviceAccountKeys: false

@@ -7,6 +7,7 @@ import { jsonPieces } from "#base/json-pieces.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import { NO_BACKUP_OPTIONS } from "#contract/backup-options.ts";
+import { DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
 import { type AdminRequest, type AdminResponse, CONTROL_PATH } from "#contract/control.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
@@ -79,6 +80,7 @@ export class HostedController implements ControllerCalls {
   readonly #inspector = new Inspector(
     () => this.#controller.view(),
     () => this.#store?.uid ?? "",
+    () => this.#options.countsByNode ?? true,
   );
   readonly #statusReaders = new Map<number, Iterator<string, undefined>>();
   readonly #deciding = new Set<Promise<unknown>>();
@@ -122,6 +124,9 @@ export class HostedController implements ControllerCalls {
       this.#inspector.onOptions();
       this.#clusterUpdate.add(null);
       this.#tell();
+    }
+    if (!isDeepStrictEqual(before.moves, options.moves)) {
+      this.#controller.configureMoves(options.moves ?? DEFAULT_MOVE_OPTIONS);
     }
     if (before.isPaused === true || before.metadataOwner?.uid !== options.metadataOwner?.uid) this.#own();
   }
@@ -218,6 +223,7 @@ export class HostedController implements ControllerCalls {
         clusterId: this.#options.clusterId,
         config: this.#options.config,
         backup: this.#options.backup ?? NO_BACKUP_OPTIONS,
+        moves: this.#options.moves ?? DEFAULT_MOVE_OPTIONS,
         address: () => this.#hosting.address,
         isRecovering,
         tls: { isUsedByAll: () => this.#ports.areAllOperatorsNew(), settleMs: TLS_SETTLE_MS },

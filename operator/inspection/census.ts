@@ -22,6 +22,7 @@ export class Census {
   readonly leads = new Counts<BrokerId>();
   readonly assigned = new Counts<BrokerId>();
   readonly unconfirmed = new Counts<BrokerId>();
+  readonly retained = new Counts<BrokerId>();
   readonly factors = new Counts<number>();
   readonly unsettled = new Set<PartitionRow>();
   readonly misplaced = new Set<PartitionRow>();
@@ -73,6 +74,9 @@ export class Census {
     this.leads.step(row.leader, step);
     for (const broker of row.replicas) this.assigned.step(broker, step);
     for (const broker of row.removed) this.unconfirmed.step(broker, step);
+    if (row.lossyEpoch !== undefined || row.awaitsSync !== undefined) {
+      for (const broker of row.removed) this.retained.step(broker, step);
+    }
     this.factors.step(targetFactor(row), step);
     if (isUnsettled(row)) mark(this.unsettled, row, step);
     if (this.#locations !== "") this.#stepNodes(row, step);

@@ -25,6 +25,7 @@ import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
 export class Inspector implements ClusterQuestions {
   readonly #view: () => ControllerView;
   readonly storeUid: () => string;
+  readonly #countsByNode: () => boolean;
   #census: Census | null = null;
   /** Topics whose partitions have changed since the census counted them. */
   readonly #uncounted = new Set<TopicId>();
@@ -36,9 +37,10 @@ export class Inspector implements ClusterQuestions {
   #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
   #idAcls: IdAclIndex | null = null;
 
-  constructor(view: () => ControllerView, storeUid: () => string = () => "") {
+  constructor(view: () => ControllerView, storeUid: () => string = () => "", countsByNode: () => boolean = () => true) {
     this.#view = view;
     this.storeUid = storeUid;
+    this.#countsByNode = countsByNode;
   }
 
   /** @param rows  of one commit; null: the whole state may be another one. */
@@ -133,7 +135,7 @@ export class Inspector implements ClusterQuestions {
   }
 
   #counted(view: ControllerView): Census {
-    const { brokers } = view.standing();
+    const brokers = this.#countsByNode() ? view.standing().brokers : [];
     if (this.#census === null || !this.#census.holdsFor(brokers)) {
       this.#census = new Census(brokers);
       for (const { topicId } of view.topics()) this.#uncounted.add(topicId);

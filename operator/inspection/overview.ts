@@ -50,10 +50,12 @@ export function overviewOf(view: ControllerView, census: Census, tiering: Tierin
       leads: census.leads.get(id) ?? 0,
       assigned: census.assigned.get(id) ?? 0,
       unconfirmed: census.unconfirmed.get(id) ?? 0,
+      retained: census.retained.get(id) ?? 0,
       underReplicated: tally(serving.filter((row) => isUnderReplicated(row) && !hasNoIntactCopy(row))),
       behind: tally(rows.filter((row) => isMissing(row, id))),
       dependent: tally(serving.filter((row) => dependsOn(row, id))),
       lastCopies: broker.isFenced ? tally(rows.filter(isLastCopy)) : NO_TALLY,
+      peers: broker.isFenced ? brokersIn(rows, (row) => row.replicas).filter((other) => other !== id) : [],
       lastIntactCopies: tally(
         rows.filter((row) => (broker.isFenced ? rangesOnlyOn(row, id).length > 0 : isOnlyRepairSource(row, id))),
       ),

@@ -7,9 +7,14 @@ import { mergedWaits } from "#contract/wait-advice.ts";
 import type { ControllerView } from "../../controller/view.ts";
 import type { PartitionHealth, Tally } from "../ports/cluster-overview.ts";
 
-/** The replica is to stay and is no newcomer, and yet it is not in sync. */
+/**
+ * The replica is not in sync, and is not being added. A replica that is being removed, as in healing, is missing until
+ * enough other replicas are in sync.
+ */
 export const isMissing = (row: PartitionRow, replica: BrokerId): boolean =>
-  !row.isr.includes(replica) && !row.adding.includes(replica) && !row.removing.includes(replica);
+  !row.isr.includes(replica) &&
+  !row.adding.includes(replica) &&
+  (!row.removing.includes(replica) || row.isr.length < targetFactor(row));
 
 /** How many replicas a partition is to have. */
 export const targetFactor = (row: PartitionRow): number => row.replicas.length - row.removing.length;

@@ -1,5 +1,6 @@
 import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
+import type { MoveOptions } from "#contract/balancing.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { ControllerCondition } from "../../controller/status.ts";
@@ -27,6 +28,9 @@ export interface ClusterControlOptions {
   readonly config: ConfigMap;
   /** Absent: neither backup nor a restore is requested. */
   readonly backup?: BackupOptions;
+  readonly moves?: MoveOptions;
+  /** False: the overview has no `stopLimits`, `misplaced` or `crowded`, which only `spec.brokersPerNode` needs. */
+  readonly countsByNode?: boolean;
   /** The cluster's internal token: the current one first, then those still accepted. Never empty. */
   readonly tokens: readonly string[];
   /** Null: the metadata objects outlive the Cluster (deletionPolicy Retain). */

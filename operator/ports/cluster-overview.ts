@@ -24,7 +24,7 @@ export interface PartitionHealth {
   readonly awaitingStore: Tally;
   /** The leader does not serve until it has loaded a restore point (`awaitsRestore`). */
   readonly awaitingRestore: Tally;
-  /** A replica that is to stay, and is no newcomer, is not in sync. */
+  /** A replica is not in sync, other than one that is being added or is no longer needed. */
   readonly underReplicated: Tally;
   /** Offline or under-replicated. */
   readonly notWhole: Tally;
@@ -47,6 +47,8 @@ export interface PartitionHealth {
 }
 
 export interface BrokerOverview extends BrokerStatus {
+  /** Of `unconfirmed`: copies that may have records which the current replicas lack, or have not synced to disk. */
+  readonly retained: number;
   /** Under-replicated partitions that it hosts, except those that have lost records or wait for the store. */
   readonly underReplicated: Tally;
   /** Partitions that it has yet to catch up with. */
@@ -55,12 +57,21 @@ export interface BrokerOverview extends BrokerStatus {
   readonly dependent: Tally;
   /** Partitions of which no other broker is known to have every record. Only of a fenced broker. */
   readonly lastCopies: Tally;
+  /** Brokers that have a replica of any of its partitions. Only of a fenced broker. */
+  readonly peers: readonly BrokerId[];
   /**
    * Partitions with offsets that are damaged on every other in-sync replica. For a broker with a session: only while
    * repair can still fetch the offsets from it.
    */
   readonly lastIntactCopies: Tally;
 }
+
+/** The broker is down, and all its replicas were re-created elsewhere meanwhile: no partition waits for it. */
+export const isVacated = ({ isFenced, assigned, unconfirmed }: BrokerStatus): boolean =>
+  isFenced && assigned === 0 && unconfirmed > 0;
+
+export const vacatedBrokers = (status: ClusterOverview | null): number[] =>
+  (status?.brokers ?? []).filter(isVacated).map(({ id }) => id);
 
 /** Of these brokers, which share a node, only `spare` may stop together: some partition needs the others. */
 export interface StopLimit {

@@ -45,8 +45,9 @@ export const kinds = {
   Event: { apiVersion: "v1", plural: "events" },
   PodDisruptionBudget: { apiVersion: "policy/v1", plural: "poddisruptionbudgets" },
   NetworkPolicy: { apiVersion: "networking.k8s.io/v1", plural: "networkpolicies" },
-  /** Of no namespace. */
+  /** These two are cluster-scoped. */
   Node: { apiVersion: "v1", plural: "nodes" },
+  PersistentVolume: { apiVersion: "v1", plural: "persistentvolumes" },
   PodMonitor: { apiVersion: "monitoring.coreos.com/v1", plural: "podmonitors" },
   /** Of cert-manager. */
   Certificate: { apiVersion: "cert-manager.io/v1", plural: "certificates" },
@@ -134,6 +135,7 @@ export interface WatchOptions {
 }
 
 export interface ListOptions {
+  /** Empty for a cluster-scoped kind. */
   readonly namespace: string;
   readonly labels?: Readonly<Record<string, string>>;
   /** The objects come without anything but their `metadata`. */

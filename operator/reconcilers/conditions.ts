@@ -56,6 +56,7 @@ const QUIET_REASONS = new Set([
   "Applying",
   "Rolling",
   "NoTopic",
+  "WaitingForReturn",
 ]);
 
 /** Every transition of these conditions is an Event. For the others, only the start or end of a problem is. */
@@ -63,6 +64,9 @@ const ALWAYS_REPORTED = new Set(["Ready", "Degraded", "ReconciliationPaused", "R
 
 /** The end of a problem is an Event too. */
 const RECOVERY_REPORTED = new Set(["ReplicasIntact", "ObjectStoreReady", "BackupReady"]);
+
+/** Every restart of a broker passes through these reasons of Healing. */
+const HEALING_IDLE = new Set(["NotNeeded", "Disabled", "NotOptedIn"]);
 
 /** These conditions summarize other conditions. */
 const SUMMARIES: ReadonlySet<string> = new Set(SUMMARY_CONDITIONS);
@@ -75,6 +79,7 @@ export function changedConditions(before: readonly Condition[], after: readonly 
     if (was === undefined || QUIET_REASONS.has(reason) || SUMMARIES.has(type)) return false;
     if (ALWAYS_REPORTED.has(type)) return was.status !== status || was.reason !== reason;
     if (was.reason === reason || status === "Unknown") return false;
+    if (type === "Healing") return was.status === "True" || !HEALING_IDLE.has(reason);
     if (RECOVERY_REPORTED.has(type)) return status === "False" || was.status === "False";
     return status === "False" || type === "Progressing";
   });

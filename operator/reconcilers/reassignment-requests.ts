@@ -1,6 +1,6 @@
 import type { AdminRequest } from "#contract/control.ts";
 import type { ClusterControl } from "../ports/cluster-control.ts";
-import type { ClusterOverview } from "../ports/cluster-overview.ts";
+import { type ClusterOverview, isVacated } from "../ports/cluster-overview.ts";
 import { problemOf } from "./admin-outcome.ts";
 
 /** What the controller is asked to move. */
@@ -11,8 +11,10 @@ export type MoveRequest = Extract<
 
 /** Partitions that still count a broker in, or whose data it has yet to delete. */
 export function heldBy({ brokers }: ClusterOverview, broker: number): number {
-  const { assigned = 0, unconfirmed = 0 } = brokers.find(({ id }) => id === broker) ?? {};
-  return assigned + unconfirmed;
+  const found = brokers.find(({ id }) => id === broker);
+  if (found === undefined) return 0;
+  // A vacated broker may never return to confirm a deletion.
+  return isVacated(found) ? found.retained : found.assigned + found.unconfirmed;
 }
 
 export interface MoveAnswer {

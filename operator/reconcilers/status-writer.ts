@@ -15,6 +15,8 @@ const PASSING_FIELDS = [
   "console",
   "backup",
   "restore",
+  "healing",
+  "balancing",
   "reassigningPartitions",
   "bytesLeft",
   "binding",
@@ -37,6 +39,7 @@ const RESTORE_AND_BACKUP_STEPS: ReadonlySet<string> = new Set([
 export function isWarning({ type, status, reason }: Pick<Condition, "type" | "status" | "reason">): boolean {
   if (USUAL.has(reason) || RESTORE_AND_BACKUP_STEPS.has(reason) || type === "RetentionPaused") return false;
   if (type === "BackupReady" || type === "Restored") return status === "False" && reason !== "WaitingForBrokers";
+  if (type === "Healing") return status === "False" && reason !== "Healed" && reason !== "NotNeeded";
   if (type === "Degraded") return status === "True";
   if (type === "Progressing") return status === "False" && isStuck({ reason });
   return status === "False" && type !== "ReconciliationPaused" && type !== "Reassigning";

@@ -13,6 +13,7 @@ const CLUSTER_CONDITIONS = [
   "Ready",
   "Progressing",
   "Degraded",
+  "Healing",
   "FullyReplicated",
   "ReplicasIntact",
   "ConfigApplied",

@@ -8,6 +8,8 @@ import { labelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
 const POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name";
 /** JSON: the broker ids of each node that has more than one. An evicted pod no longer names its node. */
 const SHARED_NODES_ANNOTATION = "tidemark.dev/shared-nodes";
+/** Comma-separated: `Budget.vacated`. */
+const VACATED_ANNOTATION = "tidemark.dev/vacated-pods";
 
 /** Broker ids by node name, for the nodes that have more than one broker. */
 export type SharedNodes = Readonly<Record<string, readonly number[]>>;
@@ -16,14 +18,23 @@ export interface Budget {
   readonly maxUnavailable: 0 | 1;
   /** Names of the pods that the selector omits, so that they can be evicted. Only with `maxUnavailable` 0. */
   readonly exempt: readonly string[];
+  /**
+   * Names of the pods of vacated brokers. The selector omits them, so Kubernetes counts them as unavailable even if
+   * they become ready, and the object's `maxUnavailable` can safely be higher by their number.
+   */
+  readonly vacated?: readonly string[];
   readonly sharedNodes: SharedNodes;
 }
 
 export function disruptionBudgetOf(cluster: ClusterResource, budget: Budget): KubernetesObject {
   const { name } = cluster.metadata;
-  const { maxUnavailable, exempt, sharedNodes } = budget;
-  const annotations = { [SHARED_NODES_ANNOTATION]: JSON.stringify(sharedNodes) };
-  const matchExpressions = [{ key: POD_NAME_LABEL, operator: "NotIn", values: exempt }];
+  const { maxUnavailable, exempt, vacated = [], sharedNodes } = budget;
+  const annotations = {
+    ...(Object.keys(sharedNodes).length > 0 && { [SHARED_NODES_ANNOTATION]: JSON.stringify(sharedNodes) }),
+    ...(vacated.length > 0 && { [VACATED_ANNOTATION]: vacated.join() }),
+  };
+  const omitted = [...exempt, ...vacated];
+  const matchExpressions = [{ key: POD_NAME_LABEL, operator: "NotIn", values: omitted }];
   return {
     apiVersion: "policy/v1",
     kind: "PodDisruptionBudget",
@@ -32,11 +43,11 @@ export function disruptionBudgetOf(cluster: ClusterResource, budget: Budget): Ku
       namespace: namespaceOf(cluster),
       labels: labelsOf(name),
       ownerReferences: [ownerOf(cluster)],
-      ...(Object.keys(sharedNodes).length === 0 ? {} : { annotations }),
+      ...(Object.keys(annotations).length === 0 ? {} : { annotations }),
     },
     spec: {
-      maxUnavailable,
-      selector: { matchLabels: selectorOf(name), ...(exempt.length === 0 ? {} : { matchExpressions }) },
+      maxUnavailable: maxUnavailable === 0 ? 0 : maxUnavailable + vacated.length,
+      selector: { matchLabels: selectorOf(name), ...(omitted.length === 0 ? {} : { matchExpressions }) },
       // A broker that is not ready may be evicted only when the budget allows it: it may be the last that has a record.
       unhealthyPodEvictionPolicy: "IfHealthyBudget",
     },
@@ -51,9 +62,12 @@ interface BudgetSpec {
 /** Reads a budget back from its object, which a user may have edited. */
 export function budgetIn(object: KubernetesObject): Budget {
   const { maxUnavailable, selector } = (object["spec"] ?? {}) as BudgetSpec;
+  const omitted = selector?.matchExpressions?.find(({ key }) => key === POD_NAME_LABEL)?.values ?? [];
+  const vacated = object.metadata.annotations?.[VACATED_ANNOTATION]?.split(",") ?? [];
   return {
     maxUnavailable: maxUnavailable === 0 ? 0 : 1,
-    exempt: selector?.matchExpressions?.find(({ key }) => key === POD_NAME_LABEL)?.values ?? [],
+    exempt: omitted.filter((pod) => !vacated.includes(pod)),
+    vacated,
     sharedNodes: parseSharedNodes(object.metadata.annotations?.[SHARED_NODES_ANNOTATION] ?? "{}"),
   };
 }

@@ -1,6 +1,7 @@
 import type { ClusterSpec } from "../resources/cluster.ts";
 import type { ClusterResource } from "./custom-resources.ts";
-import { selectorOf } from "./naming.ts";
+import { matches } from "./matches.ts";
+import { labelsOf, selectorOf } from "./naming.ts";
 
 const NODE_KEY = "kubernetes.io/hostname";
 /** With fewer nodes than `minDomains` the scheduler counts the skew from zero: `maxSkew` becomes a limit per node. */
@@ -48,4 +49,15 @@ function withLimitPerNode(spread: Constraint[], { brokersPerNode }: ClusterSpec)
   if (brokersPerNode === undefined || hasOwn) return spread;
   const limit = { maxSkew: brokersPerNode, minDomains: MORE_THAN_ALL_NODES };
   return [...spread, { topologyKey: NODE_KEY, whenUnsatisfiable: "DoNotSchedule", ...limit }];
+}
+
+/** Whether a hard rule leaves a broker pending instead of adding it to a node that already has its share of brokers. */
+export function hasLimitPerNode({ metadata, spec }: ClusterResource): boolean {
+  const labels = { ...spec.podLabels, ...labelsOf(metadata.name) };
+  const terms = spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+  const repelsBrokers = terms.some(
+    ({ labelSelector: { matchLabels, matchExpressions = [] } = {} }) =>
+      matchLabels !== undefined && matchExpressions.length === 0 && matches(matchLabels, labels),
+  );
+  return spec.brokersPerNode !== undefined || repelsBrokers;
 }

@@ -61,7 +61,7 @@ roleRef:
 subjects:
   - {{- toYaml $subject | nindent 4 }}
 {{- end }}
-{{- if or (not $namespaces) .Values.rbac.nodes .Values.rbac.serviceAccountKeys }}
+{{- if or (not $namespaces) .Values.rbac.nodes .Values.rbac.lostVolumes .Values.rbac.serviceAccountKeys }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -77,6 +77,15 @@ rules:
   # The zone of a broker's node, for spec.rack.
   - apiGroups: [""]
     resources: [nodes]
+    verbs: [get]
+  {{- end }}
+  {{- if .Values.rbac.lostVolumes }}
+  # Whether a broker's local volume matches any node, for spec.storage.replaceLostVolumes.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [get, list]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
     verbs: [get]
   {{- end }}
   {{- if .Values.rbac.serviceAccountKeys }}

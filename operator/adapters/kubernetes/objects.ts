@@ -86,7 +86,7 @@ export class KubernetesObjects implements Kubernetes {
     const slim = new SlimObjects({ ...kinds[kind], kind });
     const value: KubernetesObject[] = [];
     const end = await listPages((page) => this.#ask({ method: "GET", ...page, accept }), {
-      path: collectionPath(kind, options.namespace),
+      path: collectionPath(kind, options.namespace === "" ? null : options.namespace),
       labels: options.labels,
       onItem: (item) => value.push(slim.of(item)),
     });

@@ -18,6 +18,8 @@ export class SlimObjects {
   of(object: KubernetesObject): KubernetesObject {
     // Nobody here reads who wrote which field, and it is half of many an object.
     const { managedFields: _, ...metadata } = object.metadata as typeof object.metadata & { managedFields?: unknown };
+    // The status of a Node lists its images, and a list may have thousands of Nodes.
+    if (this.#type.kind === "Node") return { ...this.#type, metadata, spec: object["spec"] };
     if (this.#type.kind !== "Topic" && this.#type.kind !== "User")
       return Object.assign(object, this.#type, { metadata });
     if (metadata.annotations !== undefined) {

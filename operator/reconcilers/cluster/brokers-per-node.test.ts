@@ -32,13 +32,13 @@ test("the brokers of the next node are made only when those before them are sche
   expect(world.kubernetes.all("Pod")).toHaveLength(6);
 });
 
-test("the controller knows each broker's node, as its rack too, until the Cluster stops asking for it", async () => {
+test("the controller knows each broker's node, which is also its rack only with brokersPerNode", async () => {
   const world = await started();
   const locations = () => world.control.status().brokers.map(({ node, rack }) => `${node} ${rack}`);
   expect(locations()).toEqual(["n0 n0", "n0 n0", "n1 n1", "n1 n1", "n2 n2", "n2 n2"]);
   world.replaceSpec({ replicas: 6, storage: { size: "1Gi" } });
   await world.pass();
-  expect(new Set(locations())).toEqual(new Set(["undefined null"]));
+  expect(new Set(locations())).toEqual(new Set(["n0 null", "n1 null", "n2 null"]));
 });
 
 test("a zone that pods have as a label needs no right to read nodes", async () => {

@@ -289,7 +289,7 @@ describe("racks", () => {
     world.kubernetes.failures.clear();
     world.kubernetes.put(node({ [rack.topologyKey]: "zone-1" }));
     await world.pass(40_000);
-    expect(world.control.requests.map(({ kind }) => kind)).toEqual(["setRacks", "createTopics"]);
+    expect(world.control.requests.map(({ kind }) => kind)).toEqual(["setRacks", "setRacks", "createTopics"]);
   });
 });
 

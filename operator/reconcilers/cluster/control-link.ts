@@ -4,6 +4,7 @@ import type { ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type KubernetesObject, type ObjectName, objectNameOf } from "../../ports/kubernetes.ts";
 import { staticConfig } from "../../specs/broker-json.ts";
 import { type ClusterResource, isPaused, partitionCountOf } from "../../specs/custom-resources.ts";
+import { balancingOptionsOf } from "../../resources/balancing.ts";
 import { isSecurityLevel, type SecurityLevel } from "../../resources/cluster-security.ts";
 import { namesOf, ownerOf, RESTART_CONTROLLER_ANNOTATION, SECURITY_ANNOTATION } from "../../specs/naming.ts";
 import { secretOf } from "../../specs/policies.ts";
@@ -15,6 +16,7 @@ import { backupOptionsOf } from "./backup-options.ts";
 import { acceptConfig } from "./cluster-config.ts";
 import { type Leftovers, leftoversOf } from "./observation/leftovers.ts";
 import { brokerPodOf } from "./observation/pods.ts";
+import { wasRolling } from "./plans/cluster-plan.ts";
 
 export interface ControlLinkOptions {
   /** What the API server refused, by what was asked. */
@@ -153,6 +155,12 @@ export class ControlLink {
       clusterId: typeof clusterId === "string" ? clusterId : at.leftovers.clusterId,
       config: staticConfig(acceptConfig(cluster, at.configMap).config, cluster.spec.replicas),
       backup: this.#backupOptions(cluster, at.configMap),
+      moves: {
+        balancing: balancingOptionsOf(cluster.spec.balancing),
+        isPaused: isPaused(cluster),
+        isRolling: wasRolling(cluster),
+      },
+      countsByNode: cluster.spec.brokersPerNode !== undefined,
       tokens: at.tokens,
       metadataOwner: isDeletedWithCluster(cluster) ? owner : null,
       isPaused: isPaused(cluster),

@@ -21,6 +21,7 @@ import { ClusterCertificates } from "./certificates/certificates.ts";
 import { ClientCa } from "./certificates/client-ca.ts";
 import type { ConsoleStatus } from "./console/console-status.ts";
 import { ReconciledConsole } from "./console/reconciled-console.ts";
+import { balancingEvent, hotPartitionWarning } from "./status/balancing-status.ts";
 import { clusterStatus } from "./status/cluster-conditions.ts";
 import type { ClusterObserved, OperatorSettings } from "./observation/cluster-observed.ts";
 import { ClusterObserver } from "./observation/cluster-observer.ts";
@@ -80,6 +81,7 @@ export class ReconciledCluster {
   /** The message of the last warning Event, by reason, so that the Event is not repeated. */
   readonly #answers = new Map<string, string>();
   #adminPassword: VerifiedPassword | null = null;
+  #balancedLayout: string | null = null;
   readonly #sinceMs: number;
 
   constructor(ports: ReconcilerPorts, caches: Caches, options: ReconciledClusterOptions) {
@@ -125,7 +127,8 @@ export class ReconciledCluster {
     // Until its security level is known, a listener could admit every client, or none.
     if (cluster === null) return RETRY;
     const { control, isPreceded, security } = this.#link;
-    const memory = { refusals: this.#refusals, rebalanceLeft: this.#runner.rebalanceLeft, isPreceded, security };
+    const rebalance = { rebalanceLeft: this.#runner.rebalanceLeft, balancedLayout: this.#balancedLayout };
+    const memory = { refusals: this.#refusals, ...rebalance, isPreceded, security };
     const hasCertificate = isControlled && (await this.#certificates.ensure(cluster));
     await this.#accountKeys.ensure(cluster);
     const seen = await this.#observer.look(cluster, { unread, control, memory, hasCertificate });
@@ -136,11 +139,13 @@ export class ReconciledCluster {
     const lacksCertificate = isControlled && !hasCertificate && !isPaused(cluster) && !unread.has("Secret");
     let hasFailed = (!isControlled && !isPreceded) || lacksCertificate;
     this.#answer(cluster, "RecordsSetAside", setAsideWarning(observed.status?.brokers ?? []));
+    this.#answer(cluster, "HotPartition", hotPartitionWarning(observed.status?.balancing));
     if (!isPaused(cluster) && control !== null) {
       await this.#recoverIfAsked(observed, control);
       this.#answer(cluster, "ReplaceRefused", facts.replace.kind === "refused" ? facts.replace.message : null);
       this.#answer(cluster, "PrefixConflict", observed.status?.backup?.conflict?.message ?? null);
       hasFailed = (await this.#runner.run(possible(actions, unread), observed, control)) || hasFailed;
+      if (this.#runner.rebalanceLeft === 0) this.#balancedLayout = facts.scale.layout ?? this.#balancedLayout;
       hasFailed = (await this.#ensureAdminUser(observed, control)) || hasFailed;
     }
     const consoleStatus = await this.#console.reconcile(observed, facts.served, control);
@@ -218,7 +223,10 @@ export class ReconciledCluster {
     // After another operator has taken over, it alone knows the state and writes it.
     const isOthers = observed.status?.condition === "ended" || this.#isTakingOver(observed);
     if (!hasStatusChanged(cluster, status) || isOthers) return true;
-    return (await this.#status.write(cluster, status)) === "written";
+    if ((await this.#status.write(cluster, status)) !== "written") return false;
+    const event = balancingEvent(cluster, observed.status?.balancing);
+    if (event !== null) this.#ports.kubernetes.event(cluster, event);
+    return true;
   }
 
   /**
@@ -250,6 +258,8 @@ function restOf(observed: ClusterObserved, { roll, scale, newAddresses }: Cluste
   const isWaiting = unread.size > 0 || isRolling || scale.conditionState !== null || status?.condition !== "active";
   if (isWaiting) return WAITING_MS;
   if (waitsFor !== null || newAddresses.length > 0 || awaitsReports(status)) return TURN_MS;
+  // The waits of healing and of a replacement end without a commit, and Nodes are not watched.
+  if ((status.healing?.brokers.length ?? 0) > 0 || observed.volumes.lost.length > 0) return TURN_MS;
   return certificates.isForeign ? FOREIGN_MS : RESYNC_MS;
 }
 

@@ -192,7 +192,7 @@ test("Topics and Users wait for the restore, and then adopt what it has created 
   await world.pass(1000);
   const waiting = [stateOf(world, "Ready", "Topic", "orders"), stateOf(world, "Ready", "User", "billing")];
   expect(waiting).toEqual(Array(2).fill("Unknown WaitingForRestore"));
-  expect([asked(), world.kubernetes.see("Secret", "billing-kafka")]).toEqual([[], null]);
+  expect([asked(), world.kubernetes.see("Secret", "billing-kafka")]).toEqual([["setRacks"], null]);
   const owner = { namespace: "apps", name: "orders", uid: "old", deletionPolicy: "Delete" } as const;
   const topics = [
     topicWith({ owner }),
@@ -201,7 +201,7 @@ test("Topics and Users wait for the restore, and then adopt what it has created 
   world.control.set({ topics, partitions: [partitionWith({ awaitsRestore: true })] });
   await report(world, { ...COPYING, phase: "Loading" });
   expect(stateOf(world, "Ready", "Topic", "orders")).toBe("False Loading");
-  expect(asked().sort()).toEqual(["createTopics", "manageUser", "ownTopics"]);
+  expect(asked().sort()).toEqual(["createTopics", "manageUser", "ownTopics", "setRacks"]);
   world.control.set({ partitions: [partitionWith()] });
   await world.pass(5000);
   expect(world.control.status().topics.map(({ name, partitionCount }) => `${name} ${partitionCount}`)).toEqual([

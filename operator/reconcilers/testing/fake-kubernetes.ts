@@ -61,9 +61,9 @@ export class FakeKubernetes implements Kubernetes {
 
   list(kind: Kind, { namespace, labels }: { namespace: string; labels?: Readonly<Record<string, string>> }) {
     const found = this.all(kind).filter(
-      ({ metadata }) => metadata.namespace === namespace && hasLabels(metadata.labels, labels),
+      ({ metadata }) => (metadata.namespace ?? "") === namespace && hasLabels(metadata.labels, labels),
     );
-    return Promise.resolve(done(found as readonly KubernetesObject[]));
+    return Promise.resolve(this.#unreadable(kind, namespace) ?? done(found as readonly KubernetesObject[]));
   }
 
   apply(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {

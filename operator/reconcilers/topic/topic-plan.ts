@@ -95,7 +95,7 @@ export function planTopic(observed: TopicObserved): TopicPlan {
   if (row === null && awaitsRacks(cluster, status.brokers)) {
     return blocked("RacksPending", "The topic is created when the racks of the cluster's brokers are known.");
   }
-  if (row === null && awaitsNodes(cluster.spec, status.brokers)) {
+  if (row === null && awaitsNodes(cluster, status.brokers)) {
     return blocked(
       "RacksPending",
       "Brokers on more nodes are starting; the topic is created when they have registered.",

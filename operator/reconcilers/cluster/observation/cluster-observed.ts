@@ -4,6 +4,7 @@ import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import type { SecurityLevel } from "../../../resources/cluster-security.ts";
 import type { CertificatesObserved } from "../certificates/listener-certificates.ts";
 import type { HoldPlan } from "../plans/hold-plan.ts";
+import type { VolumesObserved } from "./lost-volumes.ts";
 import type { Racks } from "./node-racks.ts";
 import type { HostObserved } from "../status/operator-conditions.ts";
 import type { BrokerPod } from "./pods.ts";
@@ -33,6 +34,8 @@ export interface ClusterMemory {
   /** What the API server or the controller refused, by what was asked; gone once it is taken. */
   readonly refusals: ReadonlyMap<string, string>;
   readonly rebalanceLeft: number | null;
+  /** The `ScalePlan.layout` of the last finished rebalance. Repeating it would leave the same brokers empty. */
+  readonly balancedLayout: string | null;
   /** What a deleted Cluster of this name had is still being removed. */
   readonly isPreceded: boolean;
   /** What counts while `spec.security` is left out; null: not known yet. */
@@ -59,6 +62,7 @@ export interface ClusterObserved {
   readonly unread: ReadonlySet<Kind>;
   readonly claims: readonly Claim[];
   readonly racks: Racks;
+  readonly volumes: VolumesObserved;
   readonly sharing: SharingObserved;
   /** Null before there is a controller. */
   readonly status: ClusterOverview | null;

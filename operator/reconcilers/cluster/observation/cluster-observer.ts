@@ -7,6 +7,7 @@ import type { Caches } from "../../caches.ts";
 import type { ReconcilerPorts } from "../../ports.ts";
 import type { ClusterMemory, ClusterObserved, OperatorSettings } from "./cluster-observed.ts";
 import { type Brokers, waitsForTurn } from "../plans/default-image.ts";
+import { LostVolumes } from "./lost-volumes.ts";
 import { NO_RACKS, type NodeRacks } from "./node-racks.ts";
 import type { HostObserved } from "../status/operator-conditions.ts";
 import { brokerPodOf } from "./pods.ts";
@@ -19,6 +20,7 @@ export class ClusterObserver {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;
   readonly #nodeRacks: NodeRacks;
+  readonly #lostVolumes: LostVolumes;
   readonly #settings: OperatorSettings;
   /** Containers whose end the controller was told of. */
   readonly #ended = new Set<string>();
@@ -33,6 +35,7 @@ export class ClusterObserver {
     this.#ports = ports;
     this.#caches = caches;
     this.#nodeRacks = nodeRacks;
+    this.#lostVolumes = new LostVolumes(ports);
     this.#settings = settings;
   }
 
@@ -86,7 +89,11 @@ export class ClusterObserver {
       nowMs: this.#ports.clock.now(),
     };
     const sources = { brokers: replicasOf(statefulSet) ?? 0, pods, budget, status: seen.status };
-    return { ...seen, sharing: await observeSharing(sources, at.control) };
+    return {
+      ...seen,
+      volumes: await this.#lostVolumes.observe(seen),
+      sharing: await observeSharing(sources, at.control),
+    };
   }
 
   #brokersOf(name: ObjectName): Brokers {

@@ -1,4 +1,4 @@
-import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
+import { type ClusterOverview, vacatedBrokers } from "../../../ports/cluster-overview.ts";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { type Budget, budgetIn } from "../../../specs/disruption-budget.ts";
 import type { BrokerPod } from "../observation/pods.ts";
@@ -45,13 +45,16 @@ const RESTART_MS_MAX = 60_000;
 const statusOf = (present: KubernetesObject | null): BudgetStatus => present?.["status"] ?? {};
 
 /** Plans the brokers' PodDisruptionBudget. docs/adr/0037 explains why each transition is safe. */
-export function planBudget(input: BudgetInput): BudgetPlan {
-  const { present, sharing } = input;
+export function planBudget(all: BudgetInput): BudgetPlan {
+  const { present, sharing } = all;
+  const vacatedIds = vacatedBrokers(all.status).filter((id) => id < all.brokers);
+  const vacated = all.pods.filter(({ broker }) => vacatedIds.includes(broker)).map(({ name }) => name);
+  const input = { ...all, pods: all.pods.filter(({ name }) => !vacated.includes(name)) };
   const before = present === null ? null : budgetIn(present);
   const wasExempt = before?.exempt ?? [];
   const version = present?.metadata.resourceVersion;
   const plan = (budget: Partial<Budget>, rest: Partial<BudgetPlan> = {}): BudgetPlan => ({
-    budget: { maxUnavailable: 0, exempt: [], sharedNodes: sharing.nodes, ...budget },
+    budget: { maxUnavailable: 0, exempt: [], vacated, sharedNodes: sharing.nodes, ...budget },
     ifVersion: undefined,
     mayRestart: true,
     ...rest,
@@ -105,6 +108,7 @@ function exemptPods(input: BudgetInput): string[] {
   const leaving = new Set(Array.from({ length: input.brokers }, (_, id) => id));
   for (const { broker } of availablePods(input)) leaving.delete(broker);
   for (const { id, isShuttingDown } of status.brokers) if (isShuttingDown && id < input.brokers) leaving.add(id);
+  for (const id of vacatedBrokers(status)) leaving.delete(id);
   const node = Object.values(sharing.nodes).find((ids) => [...leaving].every((id) => ids.includes(id)));
   const { evictionLimits } = sharing.partitions;
   const keepsMinIsr = (): boolean =>

@@ -5,6 +5,7 @@ import { isEphemeral, storageSizeOf } from "../../../specs/stateful-set.ts";
 import { conditionOf } from "../../conditions.ts";
 import { type Action, apply, ask, RESIZE_KEY } from "../actions/actions.ts";
 import { type Advertised, advertisedOf, brokersWithStaleAddress } from "../listeners/advertised.ts";
+import { planAutomaticReplace } from "./automatic-replace-plan.ts";
 import { type BudgetPlan, planBudget } from "./budget-plan.ts";
 import {
   configActions,
@@ -25,7 +26,7 @@ import { heldActions } from "./hold-plan.ts";
 import { missingClaimActions, retentionActions } from "./retained-objects.ts";
 import { brokersWithNewAddresses } from "../listeners/new-addresses.ts";
 import { outsideServicesOf } from "../listeners/outside-services.ts";
-import { planRacks, type RackPlan } from "./rack-plan.ts";
+import { areLocationsKnown, planRacks, type RackPlan } from "./rack-plan.ts";
 import { planReplace, type ReplacePlan } from "./replace-plan.ts";
 import { keptRestoreOf, restoreActions, withRestore } from "./restore-plan.ts";
 import { planRoll, type RollPlan } from "./roll-plan.ts";
@@ -83,7 +84,8 @@ export interface ClusterFacts {
 export function planCluster(observed: ClusterObserved): ClusterPlan {
   const { cluster, statefulSet } = observed;
   const status = activeControllerStatus(observed);
-  const scale = scaleOf(observed);
+  const rack = planRacks(observed);
+  const scale = scaleOf(observed, rack);
   const brokers = Math.max(cluster.spec.replicas, replicasOf(statefulSet) ?? 0, scale.replicas);
   const { wanted, served, advertised, isCertified, startable } = effectiveListeners(observed, brokers);
   const accepted = acceptConfig(cluster, observed.configMap);
@@ -120,7 +122,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     scale,
     storage,
     replace,
-    rack: planRacks(observed),
+    rack,
     spread: planSpread(cluster.spec, status, observed.sharing),
     newAddresses: brokersWithNewAddresses(observed),
     configChanges: dynamic.changes.length,
@@ -182,7 +184,10 @@ const brokerImageOf = (observed: ClusterObserved): string =>
 /** The reason of the stored Progressing condition. */
 const progressReasonOf = (cluster: ClusterResource): string | undefined => conditionOf(cluster, "Progressing")?.reason;
 
-const ROLLING: ReadonlySet<string> = new Set(["Rolling", "WaitingForISR", "WaitingForBroker"]);
+const ROLLING: ReadonlySet<string> = new Set(["Rolling", "WaitingForISR", "WaitingForBroker", "WaitingForRepair"]);
+
+/** Whether the stored status shows a roll. A new operator knows this before it has read any pod. */
+export const wasRolling = (cluster: ClusterResource): boolean => ROLLING.has(progressReasonOf(cluster) ?? "");
 
 function budgetOf(observed: ClusterObserved, { roll, newAddresses }: ClusterFacts): BudgetPlan {
   const { others, statefulSet, pods, sharing, nowMs } = observed;
@@ -207,7 +212,7 @@ function keptVersions({ configMap, pods, statefulSet }: ClusterObserved): Record
   return Object.fromEntries(Object.entries(data).filter(([key]) => keys.has(key)));
 }
 
-function scaleOf(observed: ClusterObserved): ScalePlan {
+function scaleOf(observed: ClusterObserved, rack: RackPlan): ScalePlan {
   const { cluster, statefulSet, pods, memory } = observed;
   return planScale({
     wanted: cluster.spec.replicas,
@@ -217,6 +222,9 @@ function scaleOf(observed: ClusterObserved): ScalePlan {
     status: activeControllerStatus(observed),
     wasLevelling: progressReasonOf(cluster) === "ScalingUp",
     rebalanceLeft: memory.rebalanceLeft,
+    balancedLayout: memory.balancedLayout,
+    excludedTopics: cluster.spec.balancing?.excludedTopics ?? [],
+    areLocationsKnown: areLocationsKnown(rack, activeControllerStatus(observed)),
   });
 }
 
@@ -240,7 +248,7 @@ function rollOf(observed: ClusterObserved, advertised: Advertised): RollPlan {
     astray: new Set(brokersWithStaleAddress(advertised, sessions).filter((broker) => ready.has(broker))),
     newAddresses: brokersWithNewAddresses(observed),
     restartsNodes: observed.cluster.spec.brokersPerNode !== undefined,
-    wasRolling: ROLLING.has(progressReasonOf(observed.cluster) ?? ""),
+    wasRolling: wasRolling(observed.cluster),
     nowMs: observed.nowMs,
   });
 }
@@ -260,11 +268,7 @@ function storageOf(observed: ClusterObserved, roll: RollPlan, hasFailedRoll: boo
 
 function replaceOf(observed: ClusterObserved): ReplacePlan {
   const { cluster, claims, pods, statefulSet } = observed;
-  return planReplace({
-    cluster,
-    claims,
-    pods,
-    status: activeControllerStatus(observed),
-    noted: replacedOf(statefulSet),
-  });
+  const input = { cluster, claims, pods, status: activeControllerStatus(observed), noted: replacedOf(statefulSet) };
+  const requested = planReplace(input);
+  return requested.kind === "nothing" ? planAutomaticReplace(input, observed.volumes) : requested;
 }

@@ -1,6 +1,7 @@
 import { type KubernetesObject, objectKey, objectNameOf } from "../../../ports/kubernetes.ts";
 import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
 import { FAILED_TEMPLATE_ANNOTATION, TEMPLATE_HASH_ANNOTATION } from "../../../specs/naming.ts";
+import { conditionOf } from "../../conditions.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 import { previousTemplateOf, replicasOf, templateOf, updateRevisionOf } from "./stateful-set-plan.ts";
 
@@ -30,7 +31,7 @@ function imageOf(template: Record<string, unknown> | null): string | null {
   return spec?.containers?.[0]?.image ?? null;
 }
 
-function uptakeOf(brokers: Brokers, brokerImage: string): Uptake {
+function uptakeOf(cluster: ClusterResource, brokers: Brokers, brokerImage: string): Uptake {
   const { statefulSet, pods } = brokers;
   const image = appliedImage(brokers);
   if (image === null) return "done";
@@ -39,10 +40,12 @@ function uptakeOf(brokers: Brokers, brokerImage: string): Uptake {
   const isNew = (previous !== null && previous !== brokerImage) || pods.some((pod) => pod.image !== brokerImage);
   if (!isNew) return "done";
   const revision = updateRevisionOf(statefulSet);
+  // After healing, the brokers that are down have no replicas and may never return.
+  const isHealed = conditionOf(cluster, "Healing")?.reason === "Healed";
   const isSettled =
     revision !== null &&
     pods.length >= (replicasOf(statefulSet) ?? 0) &&
-    pods.every((pod) => pod.isReady && pod.revision === revision);
+    pods.every((pod) => (pod.isReady ? pod.revision === revision : isHealed));
   return isSettled ? "done" : "rolling";
 }
 
@@ -68,7 +71,7 @@ export function waitsForTurn(
 ): string | null {
   const inRow = (one: ClusterResource): boolean =>
     isByDefault(one) && !isPaused(one) && one.metadata.deletionTimestamp === undefined;
-  const uptake = (one: ClusterResource): Uptake => uptakeOf(at.brokersOf(one), at.brokerImage);
+  const uptake = (one: ClusterResource): Uptake => uptakeOf(one, at.brokersOf(one), at.brokerImage);
   if (!inRow(cluster) || !["behind", "failed"].includes(uptake(cluster))) return null;
   const row = at
     .clusters()

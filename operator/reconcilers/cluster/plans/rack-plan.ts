@@ -1,5 +1,5 @@
 import type { AdminRequest, BrokerRack } from "#contract/control.ts";
-import type { BrokerSpread } from "../../../ports/cluster-overview.ts";
+import type { BrokerSpread, ClusterOverview } from "../../../ports/cluster-overview.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { conditionOf, type ConditionState, condition } from "../../conditions.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
@@ -16,8 +16,8 @@ export interface RackPlan {
 const NEEDS_A_PERSON: ReadonlySet<string> = new Set(["NodesNotReadable", "NodesWithoutRack"]);
 
 /**
- * Tells the controller which rack each broker is on, and with spec.brokersPerNode which node. Without spec.rack a node
- * counts as a rack, so that Kafka's tools keep replicas apart as well.
+ * Tells the controller each broker's rack and node. With spec.brokersPerNode and without spec.rack, the node is also
+ * the rack, so that Kafka's tools keep replicas apart as well.
  */
 export function planRacks(observed: ClusterObserved): RackPlan {
   const { cluster, racks, pods } = observed;
@@ -26,8 +26,9 @@ export function planRacks(observed: ClusterObserved): RackPlan {
   const brokers = activeControllerStatus(observed)?.brokers ?? [];
   const changes = brokers.flatMap((known): BrokerRack[] => {
     // While a broker has no pod, or its node cannot be read, what the controller knows stays.
-    const node = cluster.spec.brokersPerNode === undefined ? undefined : (nodes.get(known.id) ?? known.node);
-    const seen = key === undefined ? (node ?? null) : racks.byBroker.get(known.id);
+    const node = nodes.get(known.id) ?? known.node;
+    const impliedRack = cluster.spec.brokersPerNode === undefined ? null : (node ?? null);
+    const seen = key === undefined ? impliedRack : racks.byBroker.get(known.id);
     const rack = seen === undefined ? known.rack : seen;
     if (rack === known.rack && node === known.node) return [];
     return [{ broker: known.id, rack, ...(node === undefined ? {} : { node }) }];
@@ -56,6 +57,16 @@ function conditionStateOf(key: string, { byBroker, failure }: Racks, isPending: 
     return condition("Unknown", "RacksPending", `The racks of brokers are being looked up${why}.`);
   }
   return condition("True", "Known", "New replicas are spread over racks.");
+}
+
+/**
+ * Whether the controller knows where the running brokers are, so that a rebalance cannot put replicas on one node or
+ * rack. If no broker has a node or a rack, there is no such spread to keep.
+ */
+export function areLocationsKnown({ request, conditionState }: RackPlan, status: ClusterOverview | null): boolean {
+  const running = (status?.brokers ?? []).filter(({ isFenced }) => !isFenced);
+  const knownParts = new Set(running.map(({ node, rack }) => `${node !== undefined} ${rack !== null}`));
+  return request === null && conditionState.status !== "Unknown" && knownParts.size <= 1;
 }
 
 /**

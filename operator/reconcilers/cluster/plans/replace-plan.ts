@@ -1,6 +1,7 @@
-import { type ClusterOverview, listNames } from "../../../ports/cluster-overview.ts";
+import { type BrokerOverview, type ClusterOverview, listNames } from "../../../ports/cluster-overview.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { namesOf, REPLACE_ANNOTATION } from "../../../specs/naming.ts";
+import type { ConditionState } from "../../conditions.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 import type { Claim } from "./storage-plan.ts";
 
@@ -17,8 +18,10 @@ export type ReplacePlan =
   | { readonly kind: "nothing" }
   /** What was asked for cannot be done, and why. */
   | { readonly kind: "refused"; readonly message: string }
-  /** Note which claim is given up before it goes, so that its successor never is. */
-  | { readonly kind: "note"; readonly note: string }
+  /** An automatic replacement waits, is blocked, or is catching up. */
+  | { readonly kind: "pending"; readonly conditionState: ConditionState }
+  /** Note which claim is given up before it goes, so that its successor never is. Null removes the note. */
+  | { readonly kind: "note"; readonly note: string | null }
   /** Give up this claim, and the pod that holds it; either may be gone already. */
   | {
       readonly kind: "replace";
@@ -31,7 +34,8 @@ export type ReplacePlan =
  * A person gives a disk up, naming broker and storage id: after that the broker comes back empty. Only for a broker
  * without a session, and never if nobody else is known to have all of a partition.
  */
-export function planReplace({ cluster, status, claims, pods, noted }: ReplaceInput): ReplacePlan {
+export function planReplace(input: ReplaceInput): ReplacePlan {
+  const { cluster, status } = input;
   const requested = cluster.metadata.annotations?.[REPLACE_ANNOTATION];
   if (requested === undefined || status === null) return { kind: "nothing" };
   const [, digits, storageId, acceptsLoss] = /^(\d{1,9})@([0-9A-Za-z-]+)(,accept-loss)?$/.exec(requested) ?? [];
@@ -40,24 +44,36 @@ export function planReplace({ cluster, status, claims, pods, noted }: ReplaceInp
   if (broker === undefined) return refused(`broker ${digits} does not exist`);
   // Done already, or meant for a disk that is gone.
   if (broker.storageId !== storageId) return { kind: "nothing" };
-  if (!broker.isFenced) return refused(`broker ${digits} has a controller session, so its volume is not lost`);
-  const last = broker.lastCopies;
-  if (last.count > 0) return refused(`broker ${digits} may have the only complete replica of ${listNames(last)}`);
+  const refusal = refusalOf(broker);
+  if (refusal !== null) return refused(`broker ${digits} ${refusal}`);
   const loss = acceptsLoss === undefined ? possibleLossOf(broker) : null;
   if (loss !== null) {
     return refused(`broker ${digits} ${loss}; if its volume is lost, set the value to "${requested},accept-loss"`);
   }
+  return nextReplaceStep(input, broker, requested);
+}
+
+/** @param requested  identifies the replacement in the note. It starts with `<broker id>@<storage id>`. */
+export function nextReplaceStep(input: ReplaceInput, broker: BrokerOverview, requested: string): ReplacePlan {
+  const { cluster, claims, pods, noted } = input;
+  const { id, storageId } = broker;
   const claim = claims.find(({ name }) => name === namesOf(cluster.metadata.name).claim(broker.id)) ?? null;
   const pod = pods.find((one) => one.broker === broker.id) ?? null;
   const [notedRequest, notedUid] = (noted ?? "").split(" ");
   if (notedRequest !== requested) return { kind: "note", note: `${requested} ${claim?.uid ?? ""}` };
   const old = claim?.uid === notedUid ? claim : null;
   if (old === null) return { kind: "nothing" };
-  const message = `Replacing volume ${storageId} of broker ${digits}; the broker restarts with an empty volume.`;
+  const message = `Replacing volume ${storageId} of broker ${id}; the broker restarts with an empty volume.`;
   return { kind: "replace", claim: old, pod: pod?.isTerminating === true ? null : pod, message };
 }
 
-function possibleLossOf({ lastIntactCopies, setAside }: ClusterOverview["brokers"][number]): string | null {
+/** Why the broker's volume must not be replaced, even with `accept-loss`. */
+export function refusalOf({ isFenced, lastCopies }: BrokerOverview): string | null {
+  if (!isFenced) return "has a controller session, so its volume is not lost";
+  return lastCopies.count > 0 ? `may have the only complete replica of ${listNames(lastCopies)}` : null;
+}
+
+export function possibleLossOf({ lastIntactCopies, setAside }: BrokerOverview): string | null {
   if (lastIntactCopies.count > 0) return `may have the only intact copy of records in ${listNames(lastIntactCopies)}`;
   return setAside === undefined ? null : "has set-aside records";
 }

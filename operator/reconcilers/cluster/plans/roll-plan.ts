@@ -5,6 +5,7 @@ import {
   listNames,
   type Tally,
   usedStoreOf,
+  vacatedBrokers,
 } from "../../../ports/cluster-overview.ts";
 import { type BrokerPod, isPermanentlyStuck } from "../observation/pods.ts";
 
@@ -59,11 +60,30 @@ const wait = (reason: WaitReason, message: string): RollPlan => ({
 });
 
 /**
+ * A vacated broker does not block a roll, and gets the new pod template last. If it has that template earlier, the
+ * template may be why it is down, so the roll waits: otherwise healing would let the template stop one broker after
+ * another.
+ */
+export function planRoll(input: RollInput): RollPlan {
+  const vacated = new Set(vacatedBrokers(input.status));
+  const old = input.pods.filter((pod) => pod.revision !== input.updateRevision);
+  const areOthersDone = old.every((pod) => vacated.has(pod.broker));
+  const isSkipped = (broker: number): boolean =>
+    vacated.has(broker) && (areOthersDone || old.some((pod) => pod.broker === broker));
+  const plan = planRestarts({
+    ...input,
+    pods: input.pods.filter((pod) => !isSkipped(pod.broker)),
+    brokers: input.brokers.filter((broker) => !isSkipped(broker)),
+  });
+  return plan.kind === "upToDate" ? (replaceDown(input, old) ?? plan) : plan;
+}
+
+/**
  * One broker or node at a time, and the next only when every partition it hosts, and every one that those before it
  * host, is whole. A pod is outdated when its revision is not the StatefulSet's newest. Level-based: nothing is
  * remembered between two calls.
  */
-export function planRoll(input: RollInput): RollPlan {
+function planRestarts(input: RollInput): RollPlan {
   const { updateRevision } = input;
   if (updateRevision === null)
     return wait("Rolling", "The StatefulSet controller has not observed the new pod template yet.");

@@ -1,5 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
-import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
+import { type ClusterOverview, isVacated } from "../../../ports/cluster-overview.ts";
+import { hashOf } from "../../../specs/hash.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import { heldBy, type MoveRequest } from "../../reassignment-requests.ts";
 import { setAsideWarning } from "../status/set-aside-warning.ts";
@@ -18,6 +19,11 @@ export interface ScaleInput {
   readonly wasLevelling: boolean;
   /** Partitions that levelling had left to do, as the controller said last; null when it has not been asked. */
   readonly rebalanceLeft: number | null;
+  /** See `ClusterMemory.balancedLayout`. */
+  readonly balancedLayout: string | null;
+  readonly excludedTopics: readonly string[];
+  /** See `areLocationsKnown`. */
+  readonly areLocationsKnown: boolean;
 }
 
 export interface ScalePlan {
@@ -29,6 +35,8 @@ export interface ScalePlan {
   /** Null when nothing is being scaled. */
   readonly conditionState: ConditionState | null;
   readonly isLevelling: boolean;
+  /** With a rebalance request: a hash of what decides whether the empty brokers can get replicas. */
+  readonly layout?: string;
 }
 
 /**
@@ -118,12 +126,12 @@ function planDown(
 }
 
 function planLevelling(
-  { wanted, present, wasLevelling, rebalanceLeft }: ScaleInput,
+  { wanted, present, wasLevelling, rebalanceLeft, balancedLayout, excludedTopics, areLocationsKnown }: ScaleInput,
   { status, requests }: { status: ClusterOverview; requests: MoveRequest[] },
 ): ScalePlan {
   const base = { replicas: wanted, requests, emptied: [] };
   const registered = status.brokers.filter(({ id, isFenced }) => id < wanted && !isFenced);
-  if (registered.length < wanted) {
+  if (registered.length + status.brokers.filter(isVacated).length < wanted) {
     const isGrowing = (present ?? 0) < wanted || status.brokers.length < wanted;
     const message = `${registered.length} of ${wanted} brokers have registered.`;
     return {
@@ -133,13 +141,21 @@ function planLevelling(
     };
   }
   const replicas = status.brokers.reduce((sum, { assigned }) => sum + assigned, 0);
-  const isEmpty = (id: number): boolean => heldBy(status, id) === 0;
+  // The controller returns exactly the replicas that healing took. A rebalance would move others too.
+  const returning = new Set<number>(status.healing?.returning?.map(({ broker }) => broker));
+  const isEmpty = (id: number): boolean => heldBy(status, id) === 0 && !returning.has(id);
   const newcomers = replicas < 2 * wanted ? [] : registered.filter(({ id }) => isEmpty(id));
-  const isLevelling = newcomers.length > 0 || (wasLevelling && rebalanceLeft !== 0);
+  const locations = registered.map(({ id, node, rack }) => [id, node ?? null, rack, isEmpty(id)]);
+  const layout = hashOf({ locations, excludedTopics });
+  const isLevelling = (newcomers.length > 0 && layout !== balancedLayout) || (wasLevelling && rebalanceLeft !== 0);
   if (!isLevelling) return { ...base, isLevelling: false, conditionState: null };
+  if (!areLocationsKnown) {
+    const waiting = "Partitions move to the new brokers when their nodes and racks are known; see RacksKnown.";
+    return { ...base, isLevelling, conditionState: condition("True", "ScalingUp", waiting) };
+  }
   requests.push({ kind: "rebalance" });
   const bytes = status.partitions.bytesLeft;
   const left = rebalanceLeft === null ? "" : `; ${rebalanceLeft} partitions remain`;
   const message = `Moving partitions to the new brokers${left}${bytes === null ? "" : `, ${bytes} bytes to copy`}.`;
-  return { ...base, isLevelling, conditionState: condition("True", "ScalingUp", message) };
+  return { ...base, isLevelling, layout, conditionState: condition("True", "ScalingUp", message) };
 }

@@ -1,6 +1,7 @@
 import { type BrokerSpread, type ClusterOverview, listNames } from "../../../ports/cluster-overview.ts";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
-import { type ConditionState, condition } from "../../conditions.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import { type ConditionState, condition, conditionOf } from "../../conditions.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 import type { SharingObserved } from "../observation/shared-nodes.ts";
 
@@ -65,7 +66,12 @@ export function schedulableBrokers({ brokersPerNode = 1 }: ClusterSpec, pods: re
 }
 
 /** Whether a new topic should wait: the first brokers of a new cluster are all on one node. */
-export function awaitsNodes({ replicas, brokersPerNode }: ClusterSpec, brokers: BrokerSpread): boolean {
-  if (brokersPerNode === undefined) return false;
+export function awaitsNodes(cluster: ClusterResource, brokers: BrokerSpread): boolean {
+  const { replicas, brokersPerNode } = cluster.spec;
+  if (brokersPerNode === undefined) {
+    // Only while the operator is about to report the nodes of new pods.
+    const isGrowing = conditionOf(cluster, "Progressing")?.reason === "ScalingUp";
+    return isGrowing && Number(cluster.status?.["replicas"]) > 0 && !brokers.areNodesKnown;
+  }
   return !brokers.areNodesKnown || (brokers.count < replicas && brokers.nodeCount < NODES_FOR_TOPICS);
 }

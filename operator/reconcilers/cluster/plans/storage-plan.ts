@@ -29,6 +29,9 @@ export interface Claim {
   readonly desiredClass: string | null;
   readonly storageClass: string | null;
   readonly version: string;
+  /** Name of its PersistentVolume; absent until it is bound. */
+  readonly volume?: string | undefined;
+  readonly isTerminating?: boolean;
 }
 
 interface ClaimStatus {
@@ -49,7 +52,7 @@ export const hasInstanceLabel = ({ metadata }: KubernetesObject): boolean =>
 
 export function claimOf(claim: KubernetesObject): Claim {
   const spec = claim["spec"] as
-    | { storageClassName?: string; resources?: { requests?: { storage?: string } } }
+    | { volumeName?: string; storageClassName?: string; resources?: { requests?: { storage?: string } } }
     | undefined;
   const status = (claim["status"] ?? {}) as ClaimStatus;
   const allocated = status.allocatedResourceStatuses?.storage ?? "";
@@ -69,6 +72,8 @@ export function claimOf(claim: KubernetesObject): Claim {
     desiredClass: claim.metadata.annotations?.[STORAGE_CLASS_ANNOTATION] ?? null,
     storageClass: spec?.storageClassName ?? null,
     version: claim.metadata.resourceVersion ?? "",
+    volume: spec?.volumeName,
+    isTerminating: claim.metadata.deletionTimestamp !== undefined,
   };
 }
 

@@ -4,6 +4,7 @@ import {
   NO_PARTITIONS,
   listNames,
   type PartitionHealth as Health,
+  vacatedBrokers,
 } from "../../../ports/cluster-overview.ts";
 import { objectNameOf } from "../../../ports/kubernetes.ts";
 import type { ClusterConditionType } from "../../../resources/conditions.ts";
@@ -26,6 +27,8 @@ import { type ClusterObserved, activeControllerStatus } from "../observation/clu
 import type { ClusterFacts } from "../plans/cluster-plan.ts";
 import type { RestoreInput } from "../plans/restore-plan.ts";
 import { backupReadyOf, backupStatusOf } from "./backup-status.ts";
+import { balancingFieldOf } from "./balancing-status.ts";
+import { healingFieldOf, healingOf, withHealing } from "./healing-status.ts";
 import { nextStepsFor } from "./lost-broker.ts";
 import { objectStoreReadyOf } from "./object-store-condition.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
@@ -126,7 +129,8 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   }
   const registered = status.brokers.filter(({ isFenced }) => !isFenced).length;
   const wanted = cluster.spec.replicas;
-  if (!wasTrue(cluster, "Ready") && registered < wanted) {
+  const awaitedCount = wanted - vacatedBrokers(status).filter((id) => id < wanted).length;
+  if (!wasTrue(cluster, "Ready") && registered < awaitedCount) {
     return condition(
       "False",
       "BrokersStarting",
@@ -140,7 +144,7 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
     return condition("False", "NoBrokerReady", `No broker is serving clients.${podProblem(observed)}`);
   const areKnown = !observed.unread.has("Pod") && !observed.unread.has("StatefulSet");
   const own = areKnown ? ownPods(observed).filter((pod) => pod.isReady).length : ready;
-  if (!wasTrue(cluster, "Ready") && own < wanted) {
+  if (!wasTrue(cluster, "Ready") && own < awaitedCount) {
     return condition("False", "BrokersStarting", `${own} of ${wanted} brokers are ready.${podProblem(observed)}`);
   }
   return condition("True", "Serving", `${ready} of ${wanted} brokers are serving.`);
@@ -363,10 +367,12 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
   const backup = backupReadyOf(observed.cluster, status);
   const restored = restoredOf(restoreInputOf(observed));
   const retention = retentionPausedOf(observed.cluster, status);
+  const healing = healingOf(status, facts.replace);
   const states = {
     Ready: readyOf(observed, health),
     Progressing: progressingOf(observed, facts, health),
-    Degraded: degradedOf(observed, facts, health),
+    Degraded: withHealing(degradedOf(observed, facts, health), healing),
+    Healing: healing,
     FullyReplicated: replicatedOf(observed, health),
     ReplicasIntact: replicasIntactOf(observed, health),
     ConfigApplied: configOf(observed, facts),
@@ -436,6 +442,8 @@ export function clusterStatus(observed: ClusterObserved, facts: StatusFacts, now
           offlinePartitions: health.offline.count,
           minimumReplicas: Math.max(0, ...health.factors),
           ...progressOf(facts, health),
+          ...healingFieldOf(status.healing),
+          ...balancingFieldOf(status.balancing),
         };
   const internal = listeners.find((listener) => !isExternal(listener));
   const bootstrap = bootstraps.find(({ name }) => name === internal?.name) ?? bootstraps[0];

@@ -1,0 +1,106 @@
+import { type BrokerOverview, type ClusterOverview, listNames } from "../../../ports/cluster-overview.ts";
+import { quantityOf } from "../../../resources/quantity.ts";
+import { isPaused } from "../../../specs/custom-resources.ts";
+import { REPLACE_ANNOTATION } from "../../../specs/naming.ts";
+import { hasLimitPerNode } from "../../../specs/scheduling.ts";
+import { storageSizeOf } from "../../../specs/stateful-set.ts";
+import { type ConditionState, condition } from "../../conditions.ts";
+import type { LostVolume, VolumesObserved } from "../observation/lost-volumes.ts";
+import { nextReplaceStep, possibleLossOf, type ReplaceInput, type ReplacePlan, refusalOf } from "./replace-plan.ts";
+
+type Input = ReplaceInput & { readonly status: ClusterOverview; readonly volumes: VolumesObserved };
+
+interface Blocker {
+  readonly reason: string;
+  /** Why, and what to do. */
+  readonly why: string;
+}
+
+const pending = (conditionState: ConditionState): ReplacePlan => ({ kind: "pending", conditionState });
+
+/** `spec.storage.replaceLostVolumes`: does what the annotation replace-broker does, for one broker at a time. */
+export function planAutomaticReplace(given: ReplaceInput, volumes: VolumesObserved): ReplacePlan {
+  const { cluster, status } = given;
+  if (cluster.spec.storage?.replaceLostVolumes !== true || status === null) return { kind: "nothing" };
+  const input = { ...given, status, volumes };
+  const plans = new Map(volumes.lost.map((volume) => [volume.broker, planVolume(input, volume)]));
+  const previous = planPrevious(input, plans);
+  if (previous !== null) return previous;
+  if (volumes.failure !== null) {
+    const { status: code, message } = volumes.failure;
+    const next = code === 403 ? "Set rbac.lostVolumes: true in the chart's values." : "The operator retries.";
+    const why = `Lost volumes are not replaced, because a Node or PersistentVolume cannot be read: ${message}.`;
+    return pending(condition("False", "VolumesNotReadable", `${why} ${next}`));
+  }
+  const all = [...plans.values()];
+  return all.find(({ kind }) => kind !== "pending") ?? all[0] ?? { kind: "nothing" };
+}
+
+/** The note on the StatefulSet stays until its broker is in sync, and blocks other replacements. */
+function planPrevious(input: Input, plans: ReadonlyMap<number, ReplacePlan>): ReplacePlan | null {
+  const { noted, status, claims } = input;
+  if (noted === null) return null;
+  const [request = "", uid] = noted.split(" ");
+  const broker = status.brokers.find(({ id }) => id === Number.parseInt(request));
+  const forget: ReplacePlan = { kind: "note", note: null };
+  if (broker === undefined || (!broker.isFenced && broker.behind.count === 0)) return forget;
+  const claim = claims.find((one) => one.uid === uid);
+  const plan = plans.get(broker.id);
+  if (claim !== undefined && plan !== undefined && plan.kind !== "pending") return plan;
+  // A guard applied before the PVC was deleted.
+  if (claim !== undefined && claim.isTerminating !== true) return forget;
+  const message = `The volume of broker ${broker.id} is being replaced. No other is replaced until it is in sync.`;
+  return pending(condition("True", "ReplacingVolume", message));
+}
+
+function planVolume(input: Input, volume: LostVolume): ReplacePlan {
+  const broker = input.status.brokers.find(({ id }) => id === volume.broker)!;
+  const afterMs = input.status.healing?.afterMs ?? Number.POSITIVE_INFINITY;
+  const subject = `The local volume of broker ${broker.id} matches no Node.`;
+  const blocker = clusterBlocker(input) ?? brokerBlocker(input, broker, volume);
+  if (blocker !== null) {
+    return pending(condition("False", blocker.reason, `${subject} It is not replaced while ${blocker.why}.`));
+  }
+  if (volume.lostForMs < afterMs) {
+    const next = `Unless the Node returns, the operator deletes PVC ${volume.claim.name} after ${afterMs / 1000} s.`;
+    return pending(condition("False", "VolumeLost", `${subject} ${next}`));
+  }
+  const step = nextReplaceStep(input, broker, `${broker.id}@${broker.storageId}`);
+  return step.kind === "replace" ? { ...step, message: `${subject} ${step.message}` } : step;
+}
+
+function clusterBlocker({ cluster, status: { brokers, partitions, restore } }: Input): Blocker | null {
+  if (isPaused(cluster)) return { reason: "Paused", why: "the Cluster is paused" };
+  if (restore !== undefined && (restore.phase === "Pending" || restore.restoringTopicCount > 0)) {
+    return { reason: "RestoreInProgress", why: "a restore is in progress; see Restored" };
+  }
+  const holders = brokers.filter(({ assigned }) => assigned > 0);
+  const down = holders.filter(({ isFenced }) => isFenced).length;
+  if (down > 0 && 2 * down >= holders.length) {
+    const why = `${down} of the ${holders.length} brokers with replicas are down`;
+    return { reason: "TooManyBrokersDown", why: `${why}. Restore them, or use ${REPLACE_ANNOTATION}` };
+  }
+  if (partitions.offline.count === 0) return null;
+  return { reason: "NoLeader", why: `partitions have no leader: ${listNames(partitions.offline)}; see Ready` };
+}
+
+function brokerBlocker(input: Input, broker: BrokerOverview, { claim }: LostVolume): Blocker | null {
+  const { cluster, status, volumes } = input;
+  const loss = refusalOf(broker) ?? possibleLossOf(broker);
+  if (loss !== null) {
+    return { reason: "PossibleDataLoss", why: `the broker ${loss}. Restore the node, or use ${REPLACE_ANNOTATION}` };
+  }
+  if ((quantityOf(claim.requested) ?? 0) > (quantityOf(storageSizeOf(cluster)) ?? 0)) {
+    return { reason: "NoDiskSpace", why: `a new volume would be smaller. Set spec.storage.size to ${claim.requested}` };
+  }
+  const peers = status.brokers.filter(({ id }) => broker.peers.includes(id));
+  const hasSpareNode = volumes.usableNodes.some((name) => peers.every(({ node }) => node !== name));
+  if (
+    hasLimitPerNode(cluster) ||
+    (hasSpareNode && peers.every(({ node, isFenced }) => isFenced || node !== undefined))
+  ) {
+    return null;
+  }
+  const next = `Add a node, or use ${REPLACE_ANNOTATION} to accept a shared node`;
+  return { reason: "NoSpareNode", why: `every usable node has another replica of its partitions. ${next}` };
+}

@@ -1,0 +1,78 @@
+import type { KubernetesObject } from "../ports/kubernetes.ts";
+import type { ClusterSpec } from "../resources/cluster.ts";
+
+interface Requirement {
+  readonly key: string;
+  readonly operator: string;
+  readonly values?: readonly string[];
+}
+
+interface NodeSelectorTerm {
+  readonly matchExpressions?: readonly Requirement[];
+  readonly matchFields?: readonly Requirement[];
+}
+
+interface VolumeSpec {
+  readonly local?: object;
+  readonly hostPath?: object;
+  readonly nodeAffinity?: { readonly required?: { readonly nodeSelectorTerms?: readonly NodeSelectorTerm[] } };
+}
+
+interface Taint {
+  readonly key: string;
+  readonly value?: string;
+  readonly effect: string;
+}
+
+const NAME_FIELD = "metadata.name";
+/** Keys that identify one node, such as kubernetes.io/hostname, topology.topolvm.io/node and openebs.io/nodename. */
+const NODE_KEY = /^metadata\.name$|\/(hostname|node|nodename|nodeid)$/;
+
+const requirementsOf = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): Requirement[] => [
+  ...matchExpressions,
+  ...matchFields,
+];
+
+function meets({ metadata }: KubernetesObject, { key, operator, values = [] }: Requirement): boolean {
+  const value = key === NAME_FIELD ? metadata.name : metadata.labels?.[key];
+  if (value === undefined) return operator === "NotIn" || operator === "DoesNotExist";
+  if (operator === "In" || operator === "NotIn") return values.includes(value) === (operator === "In");
+  if (operator === "Gt") return Number(value) > Number(values[0]);
+  if (operator === "Lt") return Number(value) < Number(values[0]);
+  return operator === "Exists";
+}
+
+/**
+ * Whether a PersistentVolume is local to nodes that no longer exist. A network disk in a zone without nodes is not
+ * lost, nor is the volume of a node that has only lost a label.
+ */
+export function isVolumeLost(volume: KubernetesObject, nodes: readonly KubernetesObject[]): boolean {
+  const { local, hostPath, nodeAffinity } = (volume["spec"] ?? {}) as VolumeSpec;
+  const terms = nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  const isOnNode = (local ?? hostPath) !== undefined;
+  const hasNode = (pin: Requirement): boolean =>
+    nodes.some((node) => meets(node, pin) || meets(node, { ...pin, key: NAME_FIELD }));
+  const isGone = (term: NodeSelectorTerm): boolean => {
+    const lists = requirementsOf(term).filter(({ operator }) => operator === "In");
+    const named = lists.filter(({ key }) => NODE_KEY.test(key));
+    const pins = named.length === 0 && isOnNode ? lists : named;
+    return pins.length > 0 && !pins.some(hasNode);
+  };
+  return nodes.length > 0 && terms.length > 0 && terms.every(isGone);
+}
+
+/** Whether taints and node affinity allow a broker on this node. A node that is not ready has a taint. */
+export function acceptsBroker(node: KubernetesObject, { tolerations = [], affinity }: ClusterSpec): boolean {
+  const { unschedulable, taints = [] } = (node["spec"] ?? {}) as { unschedulable?: boolean; taints?: Taint[] };
+  const isTolerated = (taint: Taint): boolean =>
+    taint.effect === "PreferNoSchedule" ||
+    tolerations.some(
+      ({ key = "", effect = "", operator, value = "" }) =>
+        ["", taint.key].includes(key) &&
+        ["", taint.effect].includes(effect) &&
+        (operator === "Exists" || value === (taint.value ?? "")),
+    );
+  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
+  const isSelected = terms?.some((term) => requirementsOf(term).every((one) => meets(node, one))) ?? true;
+  return unschedulable !== true && taints.every(isTolerated) && isSelected;
+}
