@@ -347,6 +347,12 @@ describe("a partition directory", () => {
     expect((await directory.start()).found.map(({ end }) => end)).toEqual([INTACT.end, INTACT.end]);
   });
 
+  test("keeps its topic id if both partition.metadata and the checkpoints are lost", async () => {
+    const directory = await Directory.written();
+    for (const path of ["t-1/partition.metadata", "checkpoints", "closed-logs"]) await directory.disk.remove(path);
+    expect((await directory.start()).found).toEqual([INTACT, INTACT]);
+  });
+
   test("that is opened late gets its topic id restored", async () => {
     const directory = await Directory.written();
     await directory.disk.remove("t-1/partition.metadata");

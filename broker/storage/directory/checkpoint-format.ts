@@ -69,6 +69,8 @@ export interface ChecksumsFile extends Header {
   /** The partition directories whose `isVerified` is false, and those whose `isStartConfirmed` is false. */
   readonly unverified: readonly string[];
   readonly unconfirmed: readonly string[];
+  /** Kafka's files have no topic ids. Null: the directories of that topic name differ. Version 0.2.0 omits this. */
+  readonly topicIds?: readonly (readonly [topic: string, topicId: TopicId | null])[];
 }
 
 const folderOffset: Check = (value) => Array.isArray(value) && text(value[0]) && Number.isSafeInteger(value[1]);
@@ -85,7 +87,10 @@ const checksumsHeader = object({
   crcs: object(Object.fromEntries(MARKS.map((mark) => [mark, nullable(whole(0))]))),
   unverified: list(text),
   unconfirmed: list(text),
+  topicIds: optional(list((value) => Array.isArray(value) && text(value[0]) && nullable(text)(value[1]))),
 });
+
+export const topicOfFolder = (folder: string): string => folder.slice(0, folder.lastIndexOf("-"));
 
 export function encodeCheckpoints(head: Header, entries: ReadonlyMap<string, PartitionCheckpoint>): Uint8Array[] {
   const body = checkedLines(

@@ -1,6 +1,6 @@
 import { crc32c } from "#base/crc32c.ts";
 import { CoalescedTask } from "#base/coalesced-task.ts";
-import type { Offset } from "#base/ids.ts";
+import type { Offset, TopicId } from "#base/ids.ts";
 import { type Disk, swapFile } from "#ports/disk.ts";
 import {
   CHECKPOINTS_NAME,
@@ -9,6 +9,7 @@ import {
   encodeChecksums,
   type FolderOffsets,
   type PartitionCheckpoint,
+  topicOfFolder,
 } from "./checkpoint-format.ts";
 import { CANARY_NAME, type Judgement } from "./directory-files.ts";
 import type { DirectoryState } from "./directory-record.ts";
@@ -152,11 +153,16 @@ export class Checkpoints {
 
   #summary() {
     const [unverified, unconfirmed]: [string[], string[]] = [[], []];
-    for (const [folder, { isVerified, isStartConfirmed }] of this.#known) {
+    const topicIds = new Map<string, TopicId | null>();
+    for (const [folder, { topicId, isVerified, isStartConfirmed }] of this.#known) {
+      const topic = topicOfFolder(folder);
+      const other = topicIds.get(topic);
+      if (other !== topicId) topicIds.set(topic, other === undefined ? topicId : null);
       if (!isVerified) unverified.push(folder);
       if (!isStartConfirmed) unconfirmed.push(folder);
     }
-    return { crcs: Object.fromEntries(this.#crcs) as Record<Mark, number | null>, unverified, unconfirmed };
+    const crcs = Object.fromEntries(this.#crcs) as Record<Mark, number | null>;
+    return { crcs, unverified, unconfirmed, topicIds: [...topicIds] };
   }
 
   async #writeCanary(): Promise<void> {

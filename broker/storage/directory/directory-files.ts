@@ -10,6 +10,7 @@ import {
   decodeChecksums,
   type FolderOffsets,
   type PartitionCheckpoint,
+  topicOfFolder,
 } from "./checkpoint-format.ts";
 import { type DirectoryState, lastIncarnationOf, type Owner } from "./directory-record.ts";
 import { decodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "./kafka-checkpoint.ts";
@@ -156,13 +157,15 @@ function ofThisVersion(files: DirectoryFiles, { main, sums }: Copies, confirmed:
   const usable = sums !== null && sums.generation + 1 >= generation! ? confirmed : [];
   const isComplete = usable.filter((mark) => mark !== "cleanedEnd").length === MARKS.length - 1;
   const [unverified, unconfirmed] = [new Set(sums?.unverified), new Set(sums?.unconfirmed)];
+  // An older copy of the checksums may name a topic that was deleted and created again.
+  const topicIds = new Map(isComplete ? sums?.topicIds : []);
   const checkpoints = new Map<string, PartitionCheckpoint>();
   for (const [folder, claimed] of kafkaCheckpointsOf(files).checkpoints) {
     const known = (mark: Mark): Offset => (usable.includes(mark) ? claimed[mark] : FIRST_OFFSET);
     // An empty log may have no segment: then only the checkpoint says where it continues.
     const isEmpty = claimed.logStart === claimed.recoveryPoint && claimed.logStart === claimed.highWatermark;
     checkpoints.set(folder, {
-      topicId: null,
+      topicId: topicIds.get(topicOfFolder(folder)) ?? null,
       recoveryPoint: known("recoveryPoint"),
       logStart: isEmpty ? claimed.logStart : known("logStart"),
       highWatermark: known("highWatermark"),
