@@ -1,4 +1,5 @@
 import { expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { Network } from "#ports/network.ts";
@@ -212,6 +213,16 @@ test("an out-of-sync replica lowers an inferred log start only after every repli
   brokers.faults.clear();
   await brokers.cluster.clock.advance(5000);
   expect(await brokers.values(1)).toEqual(VALUES);
+});
+
+test("a consumer below an unchecked log start retries for a bounded time before its offset is reset", async () => {
+  const brokers = await Brokers.start();
+  brokers.faults.set(2, "silent").set(3, "silent");
+  await brokers.loseFirstSegment();
+  const read = () => brokers.cluster.replica(1).read(offset(0), { maxBytes: 1, upTo: "highWatermark" });
+  expect(await read()).toMatchObject({ errorCode: kafkaErrors.OFFSET_NOT_AVAILABLE });
+  await brokers.cluster.clock.advance(5000);
+  expect(await read()).toMatchObject({ errorCode: kafkaErrors.OFFSET_OUT_OF_RANGE });
 });
 
 test("a message with a flipped bit in its header, or without its end, is rejected", () => {

@@ -28,6 +28,7 @@ export type HostedReplica = Pick<
   | "mayBeShort"
   | "isUnderMinIsr"
   | "awaitsStartCheck"
+  | "mustAwaitStart"
   | "errorForEpoch"
   | "append"
   | "appendEnd"

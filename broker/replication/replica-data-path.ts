@@ -27,6 +27,8 @@ import type { Role } from "./replica-role.ts";
 import { ReplicaStart } from "./replica-start.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
 
+/** Consumers wait at most this long for the check of an inferred log start, because the other replicas may be down. */
+const START_CHECK_MS_MAX = 5000;
 const NOT_LEADER: AppendResult = { kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
 const NOT_ENOUGH_REPLICAS: AppendResult = { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
 /** Appends are held while more bytes than this wait for the disk, until half of them are written. */
@@ -77,6 +79,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   protected readonly reads: ReplicaReads;
   readonly #hold = new AppendHold();
   #highWatermark: Offset;
+  #startAwaitedAtMs: number | null = null;
   // These four are created on first use: most of a broker's partitions need few of them.
   protected handOver: HandOverWatch | null = null;
   #commitWaiters: CommitWaiters | null = null;
@@ -193,6 +196,14 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   /** The log may have lost its first segments, and the other replicas have not answered that yet. */
   get awaitsStartCheck(): boolean {
     return !this.start.isChecked && this.start.isInferred;
+  }
+
+  /** Whether a consumer must retry instead of skipping to the log start. The first such call starts the wait. */
+  mustAwaitStart(): boolean {
+    if (!this.awaitsStartCheck) return false;
+    const nowMs = this.host.clock.monotonic();
+    this.#startAwaitedAtMs ??= nowMs;
+    return nowMs - this.#startAwaitedAtMs < START_CHECK_MS_MAX;
   }
 
   /** Kafka's error code for a request with this leader epoch, or 0. An epoch of −1 is not checked. */

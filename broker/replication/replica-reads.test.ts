@@ -16,6 +16,7 @@ test("a read skips the CRC of a recent batch only on request, and damage is KAFK
     ...marks,
     isLeading: true,
     remoteTier: null,
+    mustAwaitStart: () => false,
     leadership: { mayBeShort: false },
     reportUnreadable: (error: unknown) => void reported.push(error),
   };

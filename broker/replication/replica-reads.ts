@@ -21,6 +21,7 @@ interface ReadReplica {
   readonly lastStableOffset: Offset;
   readonly isLeading: boolean;
   readonly leadership: { readonly mayBeShort: boolean } | null;
+  mustAwaitStart(): boolean;
   /** The disk did not return the data that was written. */
   reportUnreadable(error: TidemarkError): void;
 }
@@ -35,6 +36,10 @@ const NONE: readonly AbortedTransaction[] = [];
 
 /** Copies, because a follower reuses the memory of records once they are written. */
 const copied = (chunks: readonly Uint8Array[]): Uint8Array[] => chunks.map((chunk) => chunk.slice());
+
+/** OFFSET_OUT_OF_RANGE resets a consumer's offset, which would skip the records of a lost first segment. */
+export const errorBelowStart = (replica: Pick<ReadReplica, "mustAwaitStart">): number =>
+  replica.mustAwaitStart() ? kafkaErrors.OFFSET_NOT_AVAILABLE : kafkaErrors.OFFSET_OUT_OF_RANGE;
 
 /** Reads of one replica. A read that started before a role change or a truncation returns no records. */
 export class ReplicaReads {
@@ -78,7 +83,7 @@ export class ReplicaReads {
     const { log, highWatermark, isLeading } = this.#replica;
     if (!isLeading && !(options.ofFollower === true && this.#hasMetLeader))
       return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
-    if (from < log.logStart) return this.#refused(kafkaErrors.OFFSET_OUT_OF_RANGE);
+    if (from < log.logStart) return this.#refused(errorBelowStart(this.#replica));
     if (from > log.logEnd) {
       const isEndKnown = isLeading && this.#replica.leadership?.mayBeShort === false;
       return this.#refused(isEndKnown ? kafkaErrors.OFFSET_OUT_OF_RANGE : kafkaErrors.OFFSET_NOT_AVAILABLE);

@@ -106,6 +106,7 @@ export class FakeReplica implements HostedReplica {
   mayBeShort = false;
   isUnderMinIsr = false;
   awaitsStartCheck = false;
+  readonly mustAwaitStart = (): boolean => this.awaitsStartCheck;
   /** What leaders know of their followers. */
   followers: { broker: BrokerId; logEnd: Offset }[] = [];
   readonly epochEnds = new Map<number, { epoch: LeaderEpoch; endOffset: Offset }>();

@@ -26,6 +26,7 @@ import {
 } from "../shared/leaders.ts";
 import { preferredReplica, type ReadRole, readRoleFor } from "./read-replica.ts";
 import type { HostedReplica } from "../../replication/hosted-replica.ts";
+import { errorBelowStart } from "../../replication/replica-reads.ts";
 
 /*
  * Fetch: 4–18.
@@ -343,7 +344,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
   /** The response for a partition whose records do not fit. The client's offset is still checked. */
   #boundsOnly(replica: HostedReplica, { index, fetchOffset }: FetchedPartition): PartitionAnswer {
     const { log, role } = replica;
-    if (fetchOffset < log.logStart) return this.#refusal(index, kafkaErrors.OFFSET_OUT_OF_RANGE);
+    if (fetchOffset < log.logStart) return this.#refusal(index, errorBelowStart(replica));
     if (fetchOffset > log.logEnd) {
       const isKnown = role === "leader";
       return this.#refusal(index, isKnown ? kafkaErrors.OFFSET_OUT_OF_RANGE : kafkaErrors.OFFSET_NOT_AVAILABLE);

@@ -52,6 +52,13 @@ describe("ListOffsets", () => {
     expect((await ask(client, -2)).errorCode).toBe(0);
   });
 
+  test("only latest is available while an inferred log start is being checked", async () => {
+    const { client, replica } = setUp();
+    replica.awaitsStartCheck = true;
+    for (const timestamp of [-2, 0]) expect((await ask(client, timestamp)).errorCode).toBe(78);
+    expect((await ask(client, -1)).errorCode).toBe(0);
+  });
+
   test("a timestamp gives the first record that is not older, as far as it is committed", async () => {
     const { client, replica } = setUp();
     replica.commit();

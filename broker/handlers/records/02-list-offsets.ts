@@ -162,12 +162,13 @@ async function find(replica: HostedReplica, partition: Partition, version: numbe
   const { partitionIndex, timestamp, readsCommitted } = partition;
   const { log } = replica;
   const end = (): Offset => (readsCommitted ? replica.lastStableOffset : replica.highWatermark);
+  if (timestamp === special.latest.timestamp ? !replica.isReadyAsLeader : replica.mustAwaitStart()) {
+    const isKnown = version >= OFFSET_NOT_AVAILABLE_SINCE;
+    return refusal(partitionIndex, isKnown ? kafkaErrors.OFFSET_NOT_AVAILABLE : kafkaErrors.LEADER_NOT_AVAILABLE);
+  }
   switch (timestamp) {
-    case special.latest.timestamp: {
-      if (replica.isReadyAsLeader) return success(partitionIndex, at(end(), replica.leaderEpoch));
-      const isKnown = version >= OFFSET_NOT_AVAILABLE_SINCE;
-      return refusal(partitionIndex, isKnown ? kafkaErrors.OFFSET_NOT_AVAILABLE : kafkaErrors.LEADER_NOT_AVAILABLE);
-    }
+    case special.latest.timestamp:
+      return success(partitionIndex, at(end(), replica.leaderEpoch));
     case special.earliest.timestamp:
       return success(partitionIndex, withEpoch(replica, log.logStart));
     case special.earliestLocal.timestamp:

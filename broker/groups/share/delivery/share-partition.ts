@@ -25,7 +25,15 @@ import { isVoid, StateWriter } from "./state-writer.ts";
 /** The part of a replica that share groups use. */
 export type SharedReplica = Pick<
   Replica,
-  "role" | "leaderEpoch" | "isReadyAsLeader" | "highWatermark" | "lastStableOffset" | "read" | "listen" | "unlisten"
+  | "role"
+  | "leaderEpoch"
+  | "isReadyAsLeader"
+  | "mustAwaitStart"
+  | "highWatermark"
+  | "lastStableOffset"
+  | "read"
+  | "listen"
+  | "unlisten"
 > &
   SearchedReplica;
 
@@ -178,6 +186,7 @@ export class SharePartition implements ReplicaListener {
   }
 
   async #open(): Promise<number> {
+    if (this.#replica.mustAwaitStart()) return kafkaErrors.OFFSET_NOT_AVAILABLE;
     const { store, clock } = this.#ports;
     const { key, leaderEpoch } = this;
     const read = await store.read(key, leaderEpoch);
