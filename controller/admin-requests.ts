@@ -8,8 +8,9 @@ import type { EventResult, Move } from "./machine/decision.ts";
 import type { Event, PartitionEnds } from "./machine/events.ts";
 import { preferredStanding } from "./machine/leader-moves.ts";
 import { partitionsWhere, type State, topicByName } from "./machine/state.ts";
+import { type AutomaticMoves, COPIES_MAX } from "./moves/automatic-moves.ts";
 import type { HandOvers } from "./moves/hand-overs.ts";
-import { COPIES_MAX, type Reassigner } from "./moves/reassigner.ts";
+import type { Reassigner } from "./moves/reassigner.ts";
 import { type SkipLinks, skipDamaged } from "./recovery/skip-damaged.ts";
 
 type Elected = Extract<AdminResponse, { kind: "electLeaders" }>["partitions"][number];
@@ -19,6 +20,7 @@ export interface AdminLinks extends SkipLinks {
   readonly random: Random;
   readonly handOvers: HandOvers;
   readonly reassigner: Reassigner;
+  readonly automaticMoves: AutomaticMoves;
   readonly backupReports: BackupReports;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
   review(): void;
@@ -40,9 +42,9 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
     return { kind: "describeBackup", backup, restore };
   }
   if (request.kind === "rebalance") {
-    const answer = await links.reassigner.rebalance();
-    if (answer?.kind !== "copies") return failedOf(answer);
-    return { kind: "rebalance", errorCode: kafkaErrors.NONE, errorMessage: null, remaining: answer.remaining };
+    const remaining = await links.automaticMoves.rebalance();
+    if (remaining === null) return failedOf(null);
+    return { kind: "rebalance", errorCode: kafkaErrors.NONE, errorMessage: null, remaining };
   }
   if (request.kind === "alterReassignments") await links.reassigner.prepare(request);
   const answer = await new Promise<EventResult | null>((done) => links.submit(eventOf(request, links), done));
@@ -51,7 +53,7 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
     links.reviewStoreUse();
   }
   if (answer === null || answer.kind !== "admin") return failedOf(answer);
-  if (request.kind === "drainBroker") links.reassigner.wake();
+  if (request.kind === "drainBroker") links.automaticMoves.onDrain();
   // Settings decide who may lead and what minIsr is.
   if (request.kind === "alterConfigs") links.review();
   // The removed broker may have been the only one without the object store.

@@ -5,13 +5,16 @@ import type { MetadataVersion } from "#contract/rows.ts";
 import { BackupReports } from "./backup/backup-reports.ts";
 import { LoadQueries } from "./balancing/load-queries.ts";
 import { LoadTable, windowMsOf } from "./balancing/load-table.ts";
+import { plannerLoads } from "./balancing/planner-loads.ts";
 import type { DecisionQueue } from "./commits/decision-queue.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
 import type { Change } from "./machine/changes.ts";
 import type { LossCause } from "./machine/events.ts";
 import { type BrokerRecord, clusterConfigOf, type State } from "./machine/state.ts";
+import { AutomaticMoves } from "./moves/automatic-moves.ts";
 import { DamagedLeaders } from "./moves/damaged-leaders.ts";
 import { HandOvers } from "./moves/hand-overs.ts";
+import { MovePlanner } from "./moves/move-planner.ts";
 import { PreferredLeaders } from "./moves/preferred-leaders.ts";
 import { Reassigner } from "./moves/reassigner.ts";
 import { LogComparison } from "./recovery/log-comparison.ts";
@@ -36,6 +39,7 @@ export interface Components {
   readonly handOvers: HandOvers;
   readonly comparison: LogComparison;
   readonly reassigner: Reassigner;
+  readonly automaticMoves: AutomaticMoves;
   readonly backupReports: BackupReports;
   readonly loads: LoadTable;
   readonly loadQueries: LoadQueries;
@@ -54,6 +58,7 @@ export interface ComponentHost {
   readonly onAhead: (reason: string, reported: MetadataVersion) => void;
   /** The controller's status has changed without a commit. */
   readonly onStatusChange: () => void;
+  readonly onFatal: (error: unknown) => void;
 }
 
 export function createComponents(ports: ControllerPorts, host: ComponentHost): Components {
@@ -87,6 +92,15 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const preferredLeaders = new PreferredLeaders(ports, { ...links, clientDnsCacheMs });
   const reassigner = new Reassigner(ports, links);
   const damagedLeaders = new DamagedLeaders(ports, { ...links, silenceMs });
-  const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner];
-  return { ...shared, loads, sessions, reassigner, tasks };
+  const { moveOptions, onStatusChange, onFatal } = host;
+  const planner = new MovePlanner(ports.clock, {
+    state,
+    moveOptions,
+    loads: () => plannerLoads(queue.state, loads),
+    refreshLoads: () => loadQueries.refresh(),
+  });
+  const moveLinks = { ...links, planner, moveOptions, onStatusChange, onFatal };
+  const automaticMoves = new AutomaticMoves(ports, { ...moveLinks, reassigning: () => reassigner.rows() });
+  const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner, automaticMoves];
+  return { ...shared, loads, sessions, reassigner, automaticMoves, tasks };
 }

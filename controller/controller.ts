@@ -227,6 +227,7 @@ export class Controller {
       problem: this.#blockedBy,
       uncleanElections: this.#uncleanElections,
       reassignments: () => this.#active?.reassigner.list(null) ?? [],
+      healing: () => this.#active?.automaticMoves.healingStatus(),
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
       lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,
       unreadable: (row) => this.#active?.comparison.unreadable(row) ?? [],
@@ -238,6 +239,7 @@ export class Controller {
   configure(config: ConfigMap): void {
     this.#config = config;
     this.#active?.queue.configure(config);
+    this.#active?.automaticMoves.onConfigured();
   }
 
   configureBackup(options: BackupOptions): void {
@@ -246,7 +248,9 @@ export class Controller {
   }
 
   configureMoves(options: MoveOptions): void {
+    if (JSON.stringify(options) === JSON.stringify(this.#moves)) return;
     this.#moves = options;
+    this.#active?.automaticMoves.onConfigured();
   }
 
   /** An external source reports that this broker's process has exited. */
@@ -276,6 +280,7 @@ export class Controller {
       random: this.#ports.random,
       handOvers,
       reassigner,
+      automaticMoves: active.automaticMoves,
       backupReports,
       state: () => queue.state,
       submit: (event, done) => queue.submit(event, done),
@@ -325,6 +330,7 @@ export class Controller {
       admin: (request) => this.admin(request),
       onLost: (lost, cause) => this.#onLost(lost, cause),
       onAhead: (reason, reported) => void this.#onAhead(reason, reported),
+      onFatal: (error) => this.#fall({ kind: "failed", error }),
       onStatusChange: () => this.#options.onChange?.(rowsOf([])),
     });
     const timers = [

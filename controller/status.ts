@@ -94,6 +94,7 @@ export interface BrokerStatus extends RegisteredBroker {
 /** What a running controller knows besides its state. */
 export interface Runtime extends Pick<ControllerStanding, "condition" | "reason" | "problem" | "uncleanElections"> {
   readonly reassignments: () => readonly Reassignment[];
+  readonly healing?: () => HealingStatus | undefined;
   /** Milliseconds since a broker's last sign of life; null without a session. */
   readonly silenceMs: (broker: BrokerId) => number | null;
   readonly lacksOauthKeys: (broker: BrokerId) => boolean;
@@ -111,6 +112,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     ...(record.setAside === undefined ? {} : { setAside: record.setAside }),
     ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
   }));
+  const healing = at.healing?.();
   return {
     clusterId: state.clusterId,
     condition: at.condition,
@@ -120,6 +122,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     uncleanElections: at.uncleanElections,
     brokers: brokers.sort((a, b) => a.id - b.id),
     brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
+    ...(healing === undefined ? {} : { healing }),
     ...at.backup(),
   };
 }

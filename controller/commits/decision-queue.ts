@@ -50,7 +50,6 @@ const ASKED: ReadonlySet<Event["kind"]> = new Set([
   "handOverAnswered",
   "reassignmentRequested",
   "drainRequested",
-  "copiesCalled",
   "movesPlanned",
   "replicationFactorRequested",
   "brokerRemovalRequested",

@@ -10,7 +10,6 @@ import { decideCircumstancesChanged } from "./decide/circumstances-changed.ts";
 import { decideClusterRestoreRequested } from "./decide/cluster-restore-requested.ts";
 import { decideConfigsAlterRequested } from "./decide/configs-alter-requested.ts";
 import { decideConflictChecked } from "./decide/conflict-checked.ts";
-import { decideCopiesCalled } from "./decide/copies-called.ts";
 import { decideDamageReported } from "./decide/damage-reported.ts";
 import { decideDamagedLeaderStuck } from "./decide/damaged-leader-stuck.ts";
 import { decideDiskShortageReported } from "./decide/disk-shortage-reported.ts";
@@ -89,8 +88,6 @@ function decideEvent(state: State, event: Event): Decision {
       return decideReplicaRemoved(state, event);
     case "movesPlanned":
       return decideMovesPlanned(state, event);
-    case "copiesCalled":
-      return decideCopiesCalled(state, event);
     case "topicRemoved":
       return decideTopicRemoved(state, event);
     case "storeReported":

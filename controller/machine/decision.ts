@@ -21,8 +21,6 @@ export type EventResult =
   | { readonly kind: "truncate" }
   | { readonly kind: "moves"; readonly moves: readonly Move[] }
   | { readonly kind: "movesStarted"; readonly started: readonly PlannedMove[] }
-  /** Reassignments that were begun, and partitions that still have to be. */
-  | { readonly kind: "copies"; readonly begun: number; readonly remaining: number }
   | { readonly kind: "admin"; readonly response: AdminResponse }
   /** The metadata store refused the commit, so nothing has changed. `reason` is one line for people. */
   | { readonly kind: "notStored"; readonly reason: string };

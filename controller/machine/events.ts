@@ -134,8 +134,6 @@ export type Event =
   | { readonly kind: "reassignmentRequested"; readonly request: Admin<"alterReassignments"> }
   | { readonly kind: "drainRequested"; readonly request: Admin<"drainBroker"> }
   | { readonly kind: "movesPlanned"; readonly moves: readonly PlannedMove[] }
-  /** There is room for more copies: brokers that are drained, and new ones if `isRebalancing`, get their next share. */
-  | { readonly kind: "copiesCalled"; readonly countMax: number; readonly isRebalancing: boolean }
   | {
       readonly kind: "replicationFactorRequested";
       readonly request: Admin<"setReplicationFactor">;

@@ -17,6 +17,13 @@ export interface PlannedMove {
   readonly cause: MoveCause;
 }
 
+export const moveOf = (row: PartitionRow, target: readonly BrokerId[], cause: MoveCause): PlannedMove => ({
+  partition: { topicId: row.topicId, partition: row.partition },
+  from: targetOf(row),
+  target,
+  cause,
+});
+
 export const departingOf = ({ from, target }: PlannedMove): BrokerId[] => from.filter((id) => !target.includes(id));
 export const arrivingOf = ({ from, target }: PlannedMove): BrokerId[] => target.filter((id) => !from.includes(id));
 

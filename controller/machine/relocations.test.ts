@@ -1,8 +1,14 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
-import { drainPlan, drainProblem, rebalancePlan } from "./relocations.ts";
-import { allPartitions } from "./state.ts";
+import { runAtOnce } from "#base/time-slices.ts";
+import { DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
+import type { PlannedMove } from "./planned-moves.ts";
+import { drainMoves, drainProblem, rebalanceMoves } from "./relocations.ts";
+import { allPartitions, type State } from "./state.ts";
 import { Scenario } from "./testing/scenario.ts";
+
+const drainPlan = (state: State): PlannedMove[] => runAtOnce(drainMoves(state, {}));
+const rebalancePlan = (state: State): PlannedMove[] => runAtOnce(rebalanceMoves(state, {}, DEFAULT_MOVE_OPTIONS));
 
 function scenarioOf(...lines: string[]): Scenario {
   const scenario = new Scenario();
@@ -18,17 +24,16 @@ describe("a drain plan", () => {
       "create u on=4,3",
       "drain 1",
     );
-    const { relocations, unplaced } = drainPlan(state);
-    expect(relocations.map(({ topic, target }) => [topic.name, target])).toEqual([
+    const relocations = drainPlan(state);
+    expect(relocations.map(({ partition, target }) => [state.topics.get(partition.topicId)?.name, target])).toEqual([
       ["t", [5, 2]],
       ["t", [2, 4]],
     ]);
-    expect(unplaced).toBe(0);
   });
 
-  test("waits for a broker that can accept a replica, and counts the waiting partitions", () => {
+  test("waits for a broker that can accept a replica", () => {
     const { state } = scenarioOf("register 1", "register 2", "create t on=1", "drain 1", "lost 2");
-    expect(drainPlan(state)).toEqual({ relocations: [], unplaced: 1 });
+    expect(drainPlan(state)).toEqual([]);
   });
 
   test("does not use another draining broker as a destination", () => {
@@ -40,22 +45,22 @@ describe("a drain plan", () => {
     const { state } = scenarioOf(
       ...["register 1", "register 2", "register 3", "create t on=1", "create u on=1", "reassign t-0=2", "drain 2"],
     );
-    expect(drainPlan(state).relocations.map(({ target }) => target)).toEqual([[3]]);
+    expect(drainPlan(state).map(({ target }) => target)).toEqual([[3]]);
   });
 });
 
 describe("rebalancing brokers", () => {
   test("moves nothing when brokers differ by at most one replica", () => {
     const { state } = scenarioOf("register 1", "register 2", "register 3", "create t on=1,2/2,3");
-    expect(rebalancePlan(state).relocations).toEqual([]);
+    expect(rebalancePlan(state)).toEqual([]);
   });
 
   test("moves as few partitions as possible, each once, and moves preferred leadership with them", () => {
     const twelve = Array.from({ length: 12 }, (_, index) => (index % 2 === 0 ? "1,2" : "2,1")).join("/");
     const { state } = scenarioOf("register 1", "register 2", `create t on=${twelve}`, "register 3");
-    const { relocations } = rebalancePlan(state);
+    const relocations = rebalancePlan(state);
     expect(relocations.length).toBe(8);
-    expect(new Set(relocations.map(({ row }) => row.partition)).size).toBe(8);
+    expect(new Set(relocations.map(({ partition }) => partition.partition)).size).toBe(8);
     const isFirst = relocations.filter(({ target }) => target[0] === brokerId(3)).length;
     expect(isFirst).toBeGreaterThanOrEqual(3);
     expect(isFirst).toBeLessThanOrEqual(5);
@@ -65,22 +70,21 @@ describe("rebalancing brokers", () => {
     const { state } = scenarioOf(
       ...["register 1 rack=a", "register 2 rack=b", "create t on=1,2/1,2/1,2", "register 3 rack=b"],
     );
-    expect(rebalancePlan(state).relocations.map(({ target }) => target.join())).toEqual(["2,1", "3,1"]);
+    expect(rebalancePlan(state).map(({ target }) => target.join())).toEqual(["2,1", "3,1"]);
   });
 });
 
 describe("several brokers on each node", () => {
   const six = [1, 2, 3, 4, 5, 6].map((broker) => `register ${broker}`);
   const inOneRack = [...six, "racks 1=a/x 2=a/x 3=a/y 4=a/y 5=a/z 6=a/z"];
-  const targetsOf = (...lines: string[]) =>
-    rebalancePlan(scenarioOf(...lines).state).relocations.map(({ target }) => target);
+  const targetsOf = (...lines: string[]) => rebalancePlan(scenarioOf(...lines).state).map(({ target }) => target);
 
   test("new partitions have each replica on another node, also after a restart, and brokers are filled evenly", () => {
     const { state } = scenarioOf(...inOneRack, "register 2 life=b", "create t rf=3 partitions=12");
     const placed = [...allPartitions(state)].map(({ row }) => row.replicas);
     const nodes = placed.map((replicas) => new Set(replicas.map((id) => state.brokers.get(id)?.node)));
     expect(nodes).toEqual(placed.map(() => new Set(["x", "y", "z"])));
-    expect(rebalancePlan(state).relocations).toEqual([]);
+    expect(rebalancePlan(state)).toEqual([]);
   });
 
   test("replicas on one node are separated, and the preferred leader stays", () => {
@@ -102,6 +106,6 @@ describe("several brokers on each node", () => {
 
   test("a drain prefers a full broker to one on the node of another replica", () => {
     const { state } = scenarioOf(...inOneRack, "create t on=1,3,5", "create u on=6/6", "drain 5");
-    expect(drainPlan(state).relocations.map(({ target }) => target)).toEqual([[1, 3, 6]]);
+    expect(drainPlan(state).map(({ target }) => target)).toEqual([[1, 3, 6]]);
   });
 });

@@ -1,14 +1,16 @@
 import type { BrokerId } from "#base/ids.ts";
-import { runAtOnce } from "#base/time-slices.ts";
+import { mapInSteps } from "#base/time-slices.ts";
+import { isExcludedTopic, type MoveOptions } from "#contract/balancing.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { planBalance } from "#planner/balance.ts";
-import type { Plan } from "#planner/model.ts";
+import type { Plan, Planning } from "#planner/model.ts";
 import { planDrain } from "#planner/replacement.ts";
 import { planReplicationFactor } from "#planner/replication-factor.ts";
 import type { Change } from "./changes.ts";
-import { modelOf, type RowPartition, topicModelOf } from "./planner-model.ts";
+import { isDraining, moveOf, type PlannedMove } from "./planned-moves.ts";
+import { type ModelOptions, modelOf, type RowPartition, topicModelOf } from "./planner-model.ts";
 import { isReassigning, retargeted, targetOf } from "./reassignment.ts";
-import { allPartitions, partitionsWhere, type State } from "./state.ts";
+import { allPartitions, hasLeader, isAlive, partitionsWhere, type State } from "./state.ts";
 
 interface Partition {
   readonly topic: TopicRow;
@@ -26,14 +28,8 @@ export interface RelocationPlan {
   readonly unplaced: number;
 }
 
-export const NO_PLAN: RelocationPlan = { relocations: [], unplaced: 0 };
-
 /** Starts the first moves of a plan, so that at most `countMax` reassignments run at the same time. */
-export function begin(
-  state: State,
-  plan: RelocationPlan,
-  countMax: number,
-): { changes: Change[]; underWay: number; remaining: number } {
+export function begin(state: State, plan: RelocationPlan, countMax: number): Change[] {
   const underWay = partitionsWhere(state, isReassigning).length;
   const changes: Change[] = [];
   for (const { row, target } of plan.relocations) {
@@ -43,10 +39,8 @@ export function begin(
     // A partition that cannot be retargeted now is considered again later.
     if (typeof next !== "string" && next !== row) changes.push({ kind: "partition", row: next });
   }
-  return { changes, underWay, remaining: underWay + plan.relocations.length + plan.unplaced };
+  return changes;
 }
-
-const isDraining = (state: State, broker: BrokerId): boolean => state.brokers.get(broker)?.isDraining ?? false;
 
 /** Why a broker cannot be drained; null when it can. The remaining brokers must be able to hold all replicas. */
 export function drainProblem(state: State, broker: BrokerId): string | null {
@@ -69,12 +63,27 @@ const relocationsOf = (state: State, { moves, blocked }: Plan<RowPartition>): Re
   unplaced: blocked.length,
 });
 
-/** Moves every replica away from brokers that are being drained. Replicas that are already moving are skipped. */
-export const drainPlan = (state: State): RelocationPlan =>
-  relocationsOf(state, runAtOnce(planDrain(runAtOnce(modelOf(state)))));
+/** Whether an optional move of the partition could start and complete. */
+export const isMovable = (state: State, row: PartitionRow): boolean =>
+  hasLeader(row) && !isReassigning(row) && row.replicas.every((broker) => isAlive(state, broker));
 
-export const rebalancePlan = (state: State): RelocationPlan =>
-  relocationsOf(state, runAtOnce(planBalance(runAtOnce(modelOf(state)))));
+export function* drainMoves(state: State, loads: ModelOptions): Planning<PlannedMove[]> {
+  const { moves } = yield* planDrain(yield* modelOf(state, loads));
+  return yield* mapInSteps(moves, ({ partition, target }) => moveOf(partition.row, target, "drain"));
+}
+
+export function* rebalanceMoves(
+  state: State,
+  loads: ModelOptions,
+  { balancing }: MoveOptions,
+): Planning<PlannedMove[]> {
+  const isImmovable = (topic: TopicRow, row: PartitionRow): boolean =>
+    !isMovable(state, row) ||
+    isExcludedTopic(balancing, topic.name) ||
+    row.replicas.some((id) => isDraining(state, id));
+  const { moves } = yield* planBalance(yield* modelOf(state, { ...loads, isImmovable }));
+  return yield* mapInSteps(moves, ({ partition, target }) => moveOf(partition.row, target, "rebalance"));
+}
 
 /** @param replicationFactor  ≥ 1. */
 export const resizePlan = (state: State, topic: TopicRow, replicationFactor: number): RelocationPlan =>

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, type Incarnation } from "#base/ids.ts";
 import { ABILITIES } from "#contract/abilities.ts";
+import { DEFAULT_BALANCING, DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
 import type { AdminResponse } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
@@ -244,18 +245,22 @@ test("new brokers get their share on request, and no more replicas move than nec
   for (const id of ids(1, 2, 3, 4)) expect(targets.filter((broker) => broker === id).length).toBe(2);
 });
 
-test("a large cluster plans its rebalance once per tick, however often it is requested", async () => {
-  const cluster = new TestCluster();
-  await cluster.start(3);
+test("a rebalance runs to its end after one request, and skips excluded topics", async () => {
+  const cluster = new TestCluster({
+    moves: { ...DEFAULT_MOVE_OPTIONS, balancing: { ...DEFAULT_BALANCING, excludedTopics: ["manual"] } },
+  });
+  await cluster.start(2);
+  await cluster.createTopic("manual", [[1], [1]]);
   await cluster.createTopic(
     "t",
-    Array.from({ length: 10_001 }, (_, index) => (index % 2 === 0 ? [1, 2] : [2, 1])),
+    Array.from({ length: 24 }, () => [1]),
   );
-  const first = await cluster.admin({ kind: "rebalance" });
-  const moving = () => cluster.controller.view().reassignments();
-  const partitions = moving().map(({ topic, partition }) => ({ topic, partition, replicas: null }));
-  await cluster.admin({ kind: "alterReassignments", partitions, mayChangeReplicationFactor: true });
-  expect([await cluster.admin({ kind: "rebalance" }), moving()]).toEqual([first, []]);
-  await cluster.pass(500);
-  expect(moving()).toHaveLength(10);
+  expect(await cluster.admin({ kind: "rebalance" })).toMatchObject({ remaining: 12 });
+  for (const count of [10, 2, 0]) {
+    const moving = cluster.controller.view().reassignments();
+    expect(moving.map(({ topic, cause }) => [topic, cause])).toEqual(Array(count).fill(["t", "rebalance"]));
+    for (const { partition } of moving) await inSync(cluster, [1, 2], partition);
+    await cluster.pass(1000);
+  }
+  expect(await cluster.admin({ kind: "rebalance" })).toMatchObject({ remaining: 0 });
 });

@@ -1,6 +1,5 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { type BrokerId, partitionIndex, partitionKey } from "#base/ids.ts";
-import type { Logger } from "#base/logging.ts";
 import type { AdminRequest, CopyProgress, PartitionName, Reassignment } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
@@ -13,10 +12,6 @@ import type { HandOvers } from "./hand-overs.ts";
 import { RestingPartitions } from "./resting-partitions.ts";
 
 const TICK_MS = 500;
-/** Maximum number of partitions that drains, rebalancing and replication factor changes move at the same time. */
-export const COPIES_MAX = 10;
-/** A plan reads all rows. With more partitions than this, a plan is computed once per tick, not after each move. */
-const EAGER_PARTITIONS_MAX = 10_000;
 /** Time until the next attempt after a failed leadership transfer. */
 const REST_MS = 3000;
 
@@ -31,35 +26,28 @@ type Named = { readonly topic: string; readonly partition: number };
 type AlterRequest = Extract<AdminRequest, { kind: "alterReassignments" }>;
 
 /**
- * Completes reassignments. It makes a departing leader transfer leadership, starts the next moves of drains and
- * rebalancing, and keeps the progress that leaders report. All state except a running rebalance is derived from the
- * rows, so that the next controller can continue.
+ * Completes reassignments. It makes a departing leader transfer leadership, and keeps the progress that leaders report.
+ * All other state is derived from the rows, so that the next controller can continue.
  */
 export class Reassigner {
   readonly #clock: Clock;
-  readonly #logger: Logger;
   readonly #links: ReassignerLinks;
   /** Partitions that are being reassigned. */
   readonly #open = new Map<string, PartitionName>();
   readonly #progress = new Map<string, CopyProgress["partitions"][number]>();
   readonly #resting: RestingPartitions;
   #isHandingOver = false;
-  #isCalling = false;
-  #isRebalancing = false;
-  /** The result of the last plan of the running rebalance. */
-  #levelling: EventResult | null = null;
   #timer: Timer | null = null;
 
-  constructor(ports: { clock: Clock; logger: Logger }, links: ReassignerLinks) {
+  constructor(ports: { clock: Clock }, links: ReassignerLinks) {
     this.#clock = ports.clock;
-    this.#logger = ports.logger;
     this.#links = links;
     this.#resting = new RestingPartitions(ports.clock, REST_MS);
   }
 
   start(): void {
     for (const { row } of partitionsWhere(this.#links.state(), isReassigning)) this.#look(row);
-    this.#timer = every(this.#clock, TICK_MS, () => this.wake());
+    this.#timer = every(this.#clock, TICK_MS, () => void this.#handOver());
   }
 
   stop(): void {
@@ -82,10 +70,10 @@ export class Reassigner {
     }
   }
 
-  /** Looks for the next step of every reassignment. */
-  wake(): void {
-    void this.#handOver();
-    this.#call();
+  /** The rows of the reassignments in progress. */
+  rows(): PartitionRow[] {
+    const state = this.#links.state();
+    return [...this.#open.values()].flatMap((name) => partitionOf(state, name) ?? []);
   }
 
   /** Reassignments in progress, of the named partitions or of all partitions. */
@@ -104,13 +92,6 @@ export class Reassigner {
       const cause = row.moveCause === undefined ? {} : { cause: row.moveCause };
       return [{ topic: topic.name, topicId, partition, replicas, adding, removing, missingBytes, ...cause }];
     });
-  }
-
-  /** Starts to rebalance replicas over the brokers. The result says how much work remains. */
-  rebalance(): Promise<EventResult | null> {
-    if (this.#levelling !== null && !this.#isEager()) return Promise.resolve(this.#levelling);
-    this.#isRebalancing = true;
-    return new Promise((done) => this.#submitCall(done));
   }
 
   /** If a new target or a cancellation removes the leader immediately, transfers leadership before the decision. */
@@ -136,11 +117,7 @@ export class Reassigner {
       return;
     }
     this.#progress.delete(key);
-    if (this.#open.delete(key) && this.#isEager()) this.#call();
-  }
-
-  #isEager(): boolean {
-    return this.#links.state().holdings.partitionCount <= EAGER_PARTITIONS_MAX;
+    this.#open.delete(key);
   }
 
   #missing(row: PartitionRow): number | null {
@@ -188,27 +165,5 @@ export class Reassigner {
       } else if (isTargetInSync(row)) ready.push(row);
     }
     return ready;
-  }
-
-  /** Starts the next moves of drains and of rebalancing, while the limit on concurrent moves allows. */
-  #call(): void {
-    const isDraining = [...this.#links.state().brokers.values()].some((broker) => broker.isDraining);
-    if (this.#isCalling || (!isDraining && !this.#isRebalancing) || this.#open.size >= COPIES_MAX) return;
-    this.#isCalling = true;
-    this.#submitCall(() => {
-      this.#isCalling = false;
-    });
-  }
-
-  #submitCall(done: (answer: EventResult | null) => void): void {
-    const isRebalancing = this.#isRebalancing;
-    this.#links.submit({ kind: "copiesCalled", countMax: COPIES_MAX, isRebalancing }, (answer) => {
-      if (answer?.kind === "copies") {
-        if (answer.begun > 0) this.#logger.info("started partition reassignments", { partitions: answer.begun });
-        if (answer.remaining === 0) this.#isRebalancing = false;
-        this.#levelling = isRebalancing && this.#isRebalancing ? answer : null;
-      }
-      done(answer);
-    });
   }
 }

@@ -137,12 +137,6 @@ export function revisionCause(state: State, event: Event, revision: Revision): C
     return because("follower-caught-up", ...joinedIsr(revision));
   }
   if (event.kind === "movesPlanned") return moveCause(state, event.moves, revision);
-  if (event.kind === "copiesCalled") {
-    const drained = before.replicas.filter(
-      (id) => state.brokers.get(id)?.isDraining === true && (after.removing.includes(id) || after.removed.includes(id)),
-    );
-    return drained.length > 0 ? because("drain", ...drained) : because("rebalance");
-  }
   if (isLossy(revision)) return because("unclean-election");
   if (!hasLeader(before) && hasLeader(after)) return because("replica-available", after.leader);
   return because(isReassigning(before) && !isReassigning(after) ? "reassignment" : "reconciliation");

@@ -8,7 +8,7 @@ import { allPartitions, type State } from "../state.ts";
 
 /**
  * A broker is to be emptied, or no longer. Only the wish is noted here; what it holds moves a few partitions at a time
- * (`copiesCalled`). What has begun to move goes on when the wish is taken back.
+ * (`movesPlanned`). What has begun to move goes on when the wish is taken back.
  */
 export function decideDrainRequested(state: State, event: Extract<Event, { kind: "drainRequested" }>): Decision {
   const { broker, isDraining } = event.request;

@@ -26,7 +26,7 @@ export function decideReplicationFactorRequested(
     return decided([], answer(kafkaErrors.INVALID_REPLICATION_FACTOR, problem, 0));
   }
   const plan = resizePlan(state, topic, replicationFactor);
-  const { changes } = begin(state, plan, event.countMax);
+  const changes = begin(state, plan, event.countMax);
   const onTheWay = (state.partitions.get(topic.topicId) ?? []).filter((row) => isReassigning(row)).length;
   return decided(changes, answer(kafkaErrors.NONE, null, onTheWay + plan.relocations.length + plan.unplaced));
 }

@@ -11,6 +11,8 @@ import {
   type StorageId,
   topicId,
 } from "#base/ids.ts";
+import { runAtOnce } from "#base/time-slices.ts";
+import { DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
 import { describeRanges } from "#base/offset-ranges.ts";
 import { COMPARES_LOGS } from "#contract/abilities.ts";
 import type { AdminRequest, PartitionName, Registration } from "#contract/control.ts";
@@ -23,6 +25,7 @@ import { decide } from "../decide.ts";
 import type { EventResult } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { checkInvariants } from "../invariants.ts";
+import { drainMoves, rebalanceMoves } from "../relocations.ts";
 import { movesFromDamaged, preferredStanding } from "../leader-moves.ts";
 import { comparesLogs, waitsOf } from "../offline-partitions.ts";
 import { allPartitions, EMPTY_STORED_STATE, partitionOf, type State, stateOf, topicByName } from "../state.ts";
@@ -195,8 +198,9 @@ export class Scenario {
         return { kind: "replicaRemoved", broker, partition: row, leaderEpoch: epoch };
       }
       case "copies": {
-        const countMax = Number(words.value("max") ?? 10);
-        return { kind: "copiesCalled", countMax, isRebalancing: words.has("rebalance") };
+        const plan = words.has("rebalance") ? rebalanceMoves : drainMoves;
+        const moves = runAtOnce(plan(this.#state, {}, DEFAULT_MOVE_OPTIONS));
+        return { kind: "movesPlanned", moves: moves.slice(0, Number(words.value("max") ?? 10)) };
       }
       case "removed": {
         const deletion = [...this.#state.deletions.values()].find((row) => row.name === words.at(0))!;
@@ -445,8 +449,6 @@ function answered(answer: EventResult): string[] {
       return answer.moves.map((move) => `move partition ${move.partition} from ${move.leader} to ${move.target}`);
     case "movesStarted":
       return [`${answer.started.length} started`];
-    case "copies":
-      return [`${answer.begun} begun, ${answer.remaining} remain`];
     case "notStored":
       return [`not stored: ${answer.reason}`];
     case "admin":

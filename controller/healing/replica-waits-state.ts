@@ -1,0 +1,87 @@
+import { type BrokerId, partitionKey } from "#base/ids.ts";
+import type { PartitionName } from "#contract/control.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { Change } from "../machine/changes.ts";
+import { isAlive, partitionsWhere, type State } from "../machine/state.ts";
+
+export interface Wait extends PartitionName {
+  readonly sinceMs: number;
+}
+
+/**
+ * Since when each replica has been missing. A wait starts when the replica's broker goes down, and ends only when the
+ * replica is in sync or removed, so that a crash loop does not reset it. Times are monotonic and are not stored: a new
+ * controller starts every wait again, because it cannot trust its predecessor's clock.
+ */
+export class ReplicaWaits {
+  /** By broker, then by partition key, oldest first. */
+  readonly #waits = new Map<BrokerId, Map<string, Wait>>();
+  readonly #returnedAtMs = new Map<BrokerId, number>();
+
+  get byBroker(): ReadonlyMap<BrokerId, ReadonlyMap<string, Wait>> {
+    return this.#waits;
+  }
+
+  sinceMs(partition: PartitionName, broker: BrokerId): number | undefined {
+    return this.#waits.get(broker)?.get(partitionKey(partition))?.sinceMs;
+  }
+
+  /** When the broker last restarted or reconnected after it was fenced; −∞ if it has not under this controller. */
+  returnedAtMs(broker: BrokerId): number {
+    return this.#returnedAtMs.get(broker) ?? Number.NEGATIVE_INFINITY;
+  }
+
+  onTakeover(state: State, nowMs: number): void {
+    const down = [...state.brokers.keys()].filter((broker) => !isAlive(state, broker));
+    this.#startAll(state, down, nowMs);
+  }
+
+  onCommitted(changes: readonly Change[], { before, after }: { before: State; after: State }, nowMs: number): void {
+    const failed: BrokerId[] = [];
+    for (const change of changes) {
+      if (change.kind === "partition") this.#onRow(after, change.row, nowMs);
+      else if (change.kind === "brokerRemoved") this.#returnedAtMs.delete(change.id);
+      else if (change.kind === "broker") {
+        const { id, isFenced, incarnation } = change.broker;
+        const known = before.brokers.get(id);
+        if (known === undefined || (known.isFenced === isFenced && known.incarnation === incarnation)) continue;
+        // A broker can restart before it is fenced.
+        if (!known.isFenced) failed.push(id);
+        if (!isFenced) this.#returnedAtMs.set(id, nowMs);
+      }
+    }
+    this.#startAll(after, failed, nowMs);
+    if (!changes.some(({ kind }) => kind === "topicDeleted")) return;
+    for (const [broker, waits] of this.#waits) {
+      for (const [key, { topicId }] of waits) if (!after.topics.has(topicId)) this.#end(broker, key);
+    }
+  }
+
+  #onRow(state: State, row: PartitionRow, nowMs: number): void {
+    for (const broker of this.#waits.keys()) {
+      if (row.isr.includes(broker) || !row.replicas.includes(broker)) this.#end(broker, partitionKey(row));
+    }
+    if (row.isr.length === row.replicas.length) return;
+    for (const broker of row.replicas) if (!isAlive(state, broker)) this.#start(row, broker, nowMs);
+  }
+
+  #startAll(state: State, brokers: readonly BrokerId[], nowMs: number): void {
+    if (brokers.length === 0) return;
+    for (const { row } of partitionsWhere(state, ({ isr, replicas }) => isr.length < replicas.length)) {
+      for (const broker of row.replicas) if (brokers.includes(broker)) this.#start(row, broker, nowMs);
+    }
+  }
+
+  #start(row: PartitionRow, broker: BrokerId, nowMs: number): void {
+    if (row.isr.includes(broker)) return;
+    let waits = this.#waits.get(broker);
+    if (waits === undefined) this.#waits.set(broker, (waits = new Map()));
+    const key = partitionKey(row);
+    if (!waits.has(key)) waits.set(key, { topicId: row.topicId, partition: row.partition, sinceMs: nowMs });
+  }
+
+  #end(broker: BrokerId, key: string): void {
+    const waits = this.#waits.get(broker);
+    if (waits?.delete(key) === true && waits.size === 0) this.#waits.delete(broker);
+  }
+}
