@@ -65,6 +65,8 @@ export class Leadership {
   /** This process has held the log since the epoch of its last record, so no record can have gone unnoticed. */
   readonly isEndKnown: boolean;
   #isEndConfirmed: boolean;
+  #isSyncing = false;
+  #hasEnded = false;
 
   constructor(ports: LeaderPorts, partition: LedPartition) {
     this.#ports = ports;
@@ -98,16 +100,29 @@ export class Leadership {
 
   /** Created on first use. */
   get syncs(): SyncWaiters {
-    this.#syncs ??= new SyncWaiters(this.#ports, this.#partition, this);
+    this.#syncs ??= new SyncWaiters(this.#ports, this);
     return this.#syncs;
   }
 
   /** See PushTarget.requestSync. A follower is asked to sync only records that it has acked. */
   requestSync(broker: BrokerId, end: Offset): Offset {
+    if (broker === this.#ports.me) return this.#syncOwnLog(end);
     const follower = this.#follower(broker);
     const acked = follower?.progress.logEnd ?? FIRST_OFFSET;
     if (follower?.progress.isSynced === true) return acked;
     return follower?.target?.requestSync(lowerOffset(end, acked)) ?? FIRST_OFFSET;
+  }
+
+  #syncOwnLog(end: Offset): Offset {
+    const { log } = this;
+    if (log.syncedEnd < end && log.writtenEnd >= end && !this.#isSyncing) {
+      this.#isSyncing = true;
+      void log.sync().then((isSynced) => {
+        this.#isSyncing = false;
+        if (isSynced && !this.#hasEnded) this.onReplicaSynced();
+      });
+    }
+    return log.syncedEnd;
   }
 
   /** Whether a follower has synced enough to join the ISR (`SyncWaiters.promisedEnd`). If not, it is asked to. */
@@ -118,7 +133,7 @@ export class Leadership {
     return this.requestSync(broker, end) >= end;
   }
 
-  onFollowerSynced(): void {
+  onReplicaSynced(): void {
     this.advance();
     this.#proposals.propose();
     this.#partition.onProgress();
@@ -417,6 +432,7 @@ export class Leadership {
 
   /** The epoch has ended for this broker: closes every channel and fails every waiting request. */
   end(): void {
+    this.#hasEnded = true;
     for (const follower of this.#followers) {
       follower.target?.end();
       follower.target = null;

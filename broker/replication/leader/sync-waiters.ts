@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, higherOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { CommitWaiters } from "./commit-waiters.ts";
-import type { LeaderPorts, LedPartition } from "./leader-ports.ts";
+import type { LeaderPorts } from "./leader-ports.ts";
 
 interface SyncingLeader {
   readonly epochStart: Offset;
@@ -14,17 +14,12 @@ interface SyncingLeader {
 export class SyncWaiters {
   /** Records below this offset may have been reported as synced, by this leader or an earlier one. */
   promisedEnd: Offset;
-  readonly #me: BrokerId;
-  readonly #partition: LedPartition;
   readonly #leader: SyncingLeader;
   readonly #waiters: CommitWaiters;
   /** Null once every request is satisfied. */
   #wantedEnd: Offset | null = null;
-  #isSyncing = false;
 
-  constructor(ports: LeaderPorts, partition: LedPartition, leader: SyncingLeader) {
-    this.#me = ports.me;
-    this.#partition = partition;
+  constructor(ports: LeaderPorts, leader: SyncingLeader) {
     this.#leader = leader;
     this.#waiters = new CommitWaiters(ports.deadlines);
     this.promisedEnd = leader.epochStart;
@@ -42,7 +37,7 @@ export class SyncWaiters {
     const wanted = this.#wantedEnd;
     if (wanted === null) return;
     const ends = [...this.#leader.electableReplicas(), ...joining].map((broker) =>
-      broker === this.#me ? this.#syncOwnLog(wanted) : this.#leader.requestSync(broker, wanted),
+      this.#leader.requestSync(broker, wanted),
     );
     const end = Math.min(wanted, ...ends) as Offset;
     if (end === wanted) this.#wantedEnd = null;
@@ -53,17 +48,5 @@ export class SyncWaiters {
   end(): void {
     this.#wantedEnd = null;
     this.#waiters.fail(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
-  }
-
-  #syncOwnLog(end: Offset): Offset {
-    const { log } = this.#partition;
-    if (log.syncedEnd < end && !this.#isSyncing) {
-      this.#isSyncing = true;
-      void log.sync().then((isSynced) => {
-        this.#isSyncing = false;
-        if (isSynced && this.#wantedEnd !== null) this.#leader.advance();
-      });
-    }
-    return log.syncedEnd;
   }
 }

@@ -17,7 +17,6 @@ export class TargetSync {
   readonly #leadership: Leadership;
   readonly #row: PartitionRow;
   readonly #end: Offset;
-  #isSyncing = false;
   #isDone = false;
 
   constructor(
@@ -42,22 +41,10 @@ export class TargetSync {
     const { topicId, partition, leader, leaderEpoch, partitionEpoch, isr, removing } = this.#row;
     const ends = isr
       .filter((id) => id === leader || !removing.includes(id))
-      .map((id) => (id === leader ? this.#syncOwnLog() : this.#leadership.requestSync(id, this.#end)));
+      .map((id) => this.#leadership.requestSync(id, this.#end));
     if (Math.min(...ends) < this.#end) return;
     this.#isDone = true;
     const report = { topicId, partition, leaderEpoch, missing: [], syncedEpoch: partitionEpoch };
     this.#controller.send({ type: "copyProgress", partitions: [report] });
-  }
-
-  #syncOwnLog(): Offset {
-    const { log } = this.#leadership;
-    if (log.syncedEnd < this.#end && log.writtenEnd >= this.#end && !this.#isSyncing) {
-      this.#isSyncing = true;
-      void log.sync().then((isSynced) => {
-        this.#isSyncing = false;
-        if (isSynced) this.check();
-      });
-    }
-    return log.syncedEnd;
   }
 }

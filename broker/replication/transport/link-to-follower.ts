@@ -314,7 +314,7 @@ export class LinkToFollower {
     if (channel?.isLive !== true) return;
     channel.isSyncing = false;
     channel.syncedEnd = end;
-    channel.leadership?.onFollowerSynced();
+    channel.leadership?.onReplicaSynced();
   }
 
   #onClose(handle: number): void {
