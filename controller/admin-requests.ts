@@ -4,6 +4,8 @@ import { below, type Random } from "#base/random.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { BackupReports } from "./backup/backup-reports.ts";
+import type { Balancer } from "./balancing/balancer.ts";
+import type { Previews } from "./balancing/previews.ts";
 import type { EventResult, Move } from "./machine/decision.ts";
 import type { Event, PartitionEnds } from "./machine/events.ts";
 import { preferredStanding } from "./machine/leader-moves.ts";
@@ -21,6 +23,8 @@ export interface AdminLinks extends SkipLinks {
   readonly handOvers: HandOvers;
   readonly reassigner: Reassigner;
   readonly automaticMoves: AutomaticMoves;
+  readonly balancer: Balancer;
+  readonly previews: Previews;
   readonly backupReports: BackupReports;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
   review(): void;
@@ -41,6 +45,8 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
     const { backup = null, restore = null } = links.backupReports.status();
     return { kind: "describeBackup", backup, restore };
   }
+  if (request.kind === "describeBalancing") return describeBalancing(links);
+  if (request.kind === "planReassignments") return links.previews.plan(request);
   if (request.kind === "rebalance") {
     const remaining = await links.automaticMoves.rebalance();
     if (remaining === null) return failedOf(null);
@@ -65,6 +71,13 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
   return answer.response;
 }
 
+function describeBalancing({ automaticMoves, balancer, reassigner }: AdminLinks): AdminResponse {
+  const moves = reassigner
+    .list(null)
+    .flatMap(({ topic, partition, cause }) => (cause === undefined ? [] : [{ topic, partition, cause }]));
+  return { kind: "describeBalancing", healing: automaticMoves.healingStatus(), balancing: balancer.status(), moves };
+}
+
 /** When nothing was decided: why. */
 function failedOf(answer: EventResult | null): AdminResponse {
   if (answer?.kind === "notStored") {
@@ -79,7 +92,13 @@ function failedOf(answer: EventResult | null): AdminResponse {
 }
 
 /** Those that the controller answers by itself. */
-type Undecided = "listReassignments" | "rebalance" | "skipDamaged" | "describeBackup";
+type Undecided =
+  | "listReassignments"
+  | "rebalance"
+  | "skipDamaged"
+  | "describeBackup"
+  | "describeBalancing"
+  | "planReassignments";
 
 function eventOf(request: Exclude<AdminRequest, { kind: Undecided }>, links: AdminLinks): Event {
   const start = below(links.random, 1 << 20);

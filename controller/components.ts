@@ -3,9 +3,11 @@ import type { MoveOptions } from "#contract/balancing.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { BackupReports } from "./backup/backup-reports.ts";
+import { Balancer } from "./balancing/balancer.ts";
 import { LoadQueries } from "./balancing/load-queries.ts";
 import { LoadTable, windowMsOf } from "./balancing/load-table.ts";
 import { plannerLoads } from "./balancing/planner-loads.ts";
+import { Previews } from "./balancing/previews.ts";
 import type { DecisionQueue } from "./commits/decision-queue.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
 import type { Change } from "./machine/changes.ts";
@@ -41,7 +43,8 @@ export interface Components {
   readonly reassigner: Reassigner;
   readonly automaticMoves: AutomaticMoves;
   readonly backupReports: BackupReports;
-  readonly loads: LoadTable;
+  readonly balancer: Balancer;
+  readonly previews: Previews;
   readonly loadQueries: LoadQueries;
   readonly tasks: readonly Task[];
 }
@@ -101,6 +104,14 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   });
   const moveLinks = { ...links, planner, moveOptions, onStatusChange, onFatal };
   const automaticMoves = new AutomaticMoves(ports, { ...moveLinks, reassigning: () => reassigner.rows() });
-  const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner, automaticMoves];
-  return { ...shared, loads, sessions, reassigner, automaticMoves, tasks };
+  const balancer = new Balancer(ports, {
+    ...moveLinks,
+    loads,
+    loadQueries,
+    automaticMoves,
+    electPreferred: (partitions) => preferredLeaders.onReordered(partitions),
+  });
+  const previews = new Previews(planner, ports.logger);
+  const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner, automaticMoves, balancer];
+  return { ...shared, balancer, previews, sessions, reassigner, automaticMoves, tasks };
 }

@@ -228,6 +228,7 @@ export class Controller {
       uncleanElections: this.#uncleanElections,
       reassignments: () => this.#active?.reassigner.list(null) ?? [],
       healing: () => this.#active?.automaticMoves.healingStatus(),
+      balancing: () => this.#active?.balancer.status(),
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
       lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,
       unreadable: (row) => this.#active?.comparison.unreadable(row) ?? [],
@@ -281,6 +282,8 @@ export class Controller {
       handOvers,
       reassigner,
       automaticMoves: active.automaticMoves,
+      balancer: active.balancer,
+      previews: active.previews,
       backupReports,
       state: () => queue.state,
       submit: (event, done) => queue.submit(event, done),
@@ -421,6 +424,7 @@ export class Controller {
     active.sessions.broadcast(encodeLine({ type: "controllerHeartbeat", version }));
     active.events.flush();
     active.loadQueries.tick();
+    active.balancer.tick();
   }
 
   /** Checks the claim on the store periodically: a paused predecessor must notice a takeover even when it is idle. */

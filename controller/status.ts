@@ -95,6 +95,7 @@ export interface BrokerStatus extends RegisteredBroker {
 export interface Runtime extends Pick<ControllerStanding, "condition" | "reason" | "problem" | "uncleanElections"> {
   readonly reassignments: () => readonly Reassignment[];
   readonly healing?: () => HealingStatus | undefined;
+  readonly balancing?: () => BalancingStatus | undefined;
   /** Milliseconds since a broker's last sign of life; null without a session. */
   readonly silenceMs: (broker: BrokerId) => number | null;
   readonly lacksOauthKeys: (broker: BrokerId) => boolean;
@@ -113,6 +114,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
   }));
   const healing = at.healing?.();
+  const balancing = at.balancing?.();
   return {
     clusterId: state.clusterId,
     condition: at.condition,
@@ -123,6 +125,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     brokers: brokers.sort((a, b) => a.id - b.id),
     brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
     ...(healing === undefined ? {} : { healing }),
+    ...(balancing === undefined ? {} : { balancing }),
     ...at.backup(),
   };
 }

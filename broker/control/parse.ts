@@ -16,6 +16,8 @@ import type { Address } from "#ports/network.ts";
 const int32 = whole(-(2 ** 31));
 const outcome = { errorCode: int32, errorMessage: nullable(text) };
 const namedPartitions = list(object({ ...outcome, topic: text, partition: int32 }));
+const bytes = nullable(whole(0));
+const brokerShare = object({ replicas: whole(0), leaders: whole(0), sizeBytes: bytes, bytesPerSecond: bytes });
 const controllerAddress = object({ host: text, port: whole(0), path: optional(text) });
 
 const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
@@ -60,6 +62,16 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
   restoreTopic: object(outcome),
   resumeRetention: object({ ...outcome, topics: list(text) }),
   describeBackup: object({ backup: nullable(isObject), restore: nullable(isObject) }),
+  describeBalancing: object({
+    healing: nullable(object({ brokers: list(isObject), blocked: list(isObject) })),
+    balancing: nullable(object({ brokers: list(isObject), hotPartitions: list(object({ topic: text })) })),
+    moves: list(object({ topic: text, partition: whole(0), cause: text })),
+  }),
+  planReassignments: object({
+    moves: list(object({ topic: text, partition: whole(0), from: brokerIds, to: brokerIds, copyBytes: bytes })),
+    copyBytes: bytes,
+    brokers: list(object({ broker: whole(0), before: brokerShare, after: brokerShare })),
+  }),
   failed: object(outcome),
 };
 

@@ -3,6 +3,7 @@ import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import {
   DAMAGE_FEATURE,
   GROUP_CONFIGS_FEATURE,
+  LOAD_FEATURE,
   QUOTAS_FEATURE,
   SECURITY_FEATURE,
   TIERING_FEATURE,
@@ -16,6 +17,8 @@ const featuresOfRequests: { readonly [K in AdminRequest["kind"]]?: string } = {
   alterQuotas: QUOTAS_FEATURE,
   skipDamaged: DAMAGE_FEATURE,
   skipStoreCheck: TIERING_FEATURE,
+  describeBalancing: LOAD_FEATURE,
+  planReassignments: LOAD_FEATURE,
 };
 
 /** The controller feature that this request requires. A controller without it would close the session. */
@@ -29,6 +32,7 @@ const wordsFor: Readonly<Record<string, string>> = {
   [GROUP_CONFIGS_FEATURE]: "group configurations",
   [DAMAGE_FEATURE]: "repair of damaged replicas",
   [TIERING_FEATURE]: "tiered storage",
+  [LOAD_FEATURE]: "balancing by load",
 };
 
 /** Only a controller that supports the messages of backup sends these rows. */

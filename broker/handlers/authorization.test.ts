@@ -29,6 +29,8 @@ import { deleteGroups } from "../wire/apis/42-delete-groups.ts";
 import { describeDamage } from "../wire/apis/32000-describe-damage.ts";
 import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
 import { skipStoreCheck } from "../wire/apis/32004-skip-store-check.ts";
+import { describeBalancing } from "../wire/apis/32030-describe-balancing.ts";
+import { planReassignments } from "../wire/apis/32031-plan-reassignments.ts";
 import { listSetAside } from "../wire/apis/32010-list-set-aside.ts";
 import { readSetAside } from "../wire/apis/32011-read-set-aside.ts";
 import { releaseSetAside } from "../wire/apis/32012-release-set-aside.ts";
@@ -232,8 +234,11 @@ test("what is asked of the cluster takes rights to the cluster", async () => {
       .errorCode,
     (await client.request(skipStoreCheck, 0, { topic: "open", partition: 0, validateOnly: true, timeoutMs: 1 }))
       .errorCode,
+    (await client.request(describeBalancing, 0, { timeoutMs: 1 })).errorCode,
+    (await client.request(planReassignments, 0, { topics: null, brokers: null, removedBrokers: [], timeoutMs: 1 }))
+      .errorCode,
   ];
-  expect(errors).toEqual(Array.from({ length: 7 }, () => CLUSTER_DENIED));
+  expect(errors).toEqual(Array.from({ length: 9 }, () => CLUSTER_DENIED));
   const cluster = await client.request(describeCluster, 1, {
     includeClusterAuthorizedOperations: true,
     includeFencedBrokers: false,

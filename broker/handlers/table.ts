@@ -80,6 +80,8 @@ import { listSetAsideHandler } from "./cluster/32010-list-set-aside.ts";
 import { readSetAsideHandler } from "./cluster/32011-read-set-aside.ts";
 import { releaseSetAsideHandler } from "./cluster/32012-release-set-aside.ts";
 import type { Handler } from "./handler.ts";
+import { describeBalancingHandler } from "./cluster/32030-describe-balancing.ts";
+import { planReassignmentsHandler } from "./cluster/32031-plan-reassignments.ts";
 
 const withoutVersions: readonly Handler[] = [
   produceHandler,
@@ -159,6 +161,8 @@ const withoutVersions: readonly Handler[] = [
   listSetAsideHandler,
   readSetAsideHandler,
   releaseSetAsideHandler,
+  describeBalancingHandler,
+  planReassignmentsHandler,
 ];
 
 /** The handlers of all API keys. ApiVersions lists them. */

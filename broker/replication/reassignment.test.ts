@@ -86,6 +86,26 @@ describe("a replica that is added", () => {
     expect(cluster.log(3).content.length).toBeLessThanOrEqual(14);
   });
 
+  test.each([
+    { isPaced: true, moveCause: "healing", settings: { clientBytes: 1 } },
+    { isPaced: false, moveCause: "healing", settings: { clientBytes: 0 } },
+    { isPaced: false, moveCause: "healing", settings: { clientBytes: 1, copyBytesPerSecond: 1e12 } },
+    { isPaced: false, moveCause: undefined, settings: { clientBytes: 1 } },
+  ] as const)("is paced only in an automatic move, with clients and no throttle: %j", async (given) => {
+    await started();
+    for (let count = 0; count < 20; count++) cluster.produce(1, "x".repeat(100_000));
+    await settle();
+    Object.assign(cluster, given.settings);
+    if (given.moveCause !== undefined) cluster.row = { ...cluster.row, moveCause: given.moveCause };
+    await add(3);
+    await cluster.clock.advance(50);
+    expect(cluster.log(3).content.length < 20).toBe(given.isPaced);
+    await cluster.clock.advance(1000);
+    expect(cluster.log(3).content.length).toBe(20);
+    // The copy is not reported as load.
+    expect([2, 3].map((id) => cluster.replica(id).replicatedBytes)).toEqual([cluster.replica(1).producedBytes, 0]);
+  });
+
   test("is told of by its leader: how many bytes it lacks", async () => {
     await started();
     for (let count = 0; count < 20; count++) cluster.produce(1, "x".repeat(100_000));

@@ -18,6 +18,7 @@ const lowerLimits: ReadonlyMap<string, number> = new Map([
   ...[
     ...["JoinGroup", "SyncGroup", "ListGroups", "ListTransactions", "ListConfigResources", "DescribeClientQuotas"],
     ...["AlterClientQuotas", "AlterUserScramCredentials", "CreateDelegationToken", "DescribeDelegationToken"],
+    "PlanReassignments",
   ].map((name) => [name, SMALL_ENTRIES_MAX] as const),
 ]);
 

@@ -21,6 +21,7 @@ import type { DamageReport, SkipDamaged } from "./damage.ts";
 import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
 import type { LoadReport, QueryLoad } from "./load.ts";
 import type { ManagedUser } from "./managed-user.ts";
+import type { BalancingRequest, BalancingResponse } from "./move-preview.ts";
 import type { QuotaChange } from "./quotas.ts";
 import type { BrokerStore, TieringReport } from "./tiering.ts";
 import type { VerifierChange } from "./users.ts";
@@ -435,6 +436,7 @@ export interface Outcome {
 
 export type AdminRequest =
   | BackupRequest
+  | BalancingRequest
   | { readonly kind: "createTopics"; readonly topics: readonly NewTopic[]; readonly validateOnly: boolean }
   | {
       readonly kind: "deleteTopics";
@@ -542,6 +544,7 @@ export interface Reassignment {
 
 export type AdminResponse =
   | BackupResponse
+  | BalancingResponse
   | {
       readonly kind: "createTopics";
       readonly topics: readonly (Outcome & {

@@ -1,4 +1,4 @@
-import type { BalancingStatus } from "./balancing.ts";
+import type { BalancingStatus, MoveCause } from "./balancing.ts";
 import type { HealingStatus } from "./healing.ts";
 
 export interface MoveSelection {
@@ -39,6 +39,8 @@ export interface MovePreview {
 export interface MoveStatuses {
   readonly healing: HealingStatus | null;
   readonly balancing: BalancingStatus | null;
+  /** The running reassignments that the controller has started. */
+  readonly moves: readonly { readonly topic: string; readonly partition: number; readonly cause: MoveCause }[];
 }
 
 export type BalancingRequest =

@@ -1,3 +1,4 @@
+import type { BrokerLoad } from "#contract/balancing.ts";
 import type { Loads } from "#contract/load.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLoad } from "#planner/model.ts";
@@ -6,11 +7,24 @@ import type { State } from "../machine/state.ts";
 
 /** The reported load in the planner's terms. While a live broker reports none, partitions are planned by counts. */
 export function plannerLoads(state: State, loads: Loads): ModelOptions {
-  const isComplete = state.brokers.values().every(({ id, isFenced }) => isFenced || loads.broker(id) !== null);
+  const live = [...state.brokers.values()].filter(({ isFenced }) => !isFenced);
+  const reported = live.flatMap(({ id }) => loads.broker(id) ?? []);
+  const isComplete = reported.length === live.length;
+  const brokers = new Map(reported.map((load) => [load.broker, { ...load, disk: diskShareOf(load, reported) }]));
   return {
-    brokerLoad: (id) => loads.broker(id) ?? undefined,
+    brokerLoad: (id) => brokers.get(id),
     partitionLoad: isComplete ? (row) => partitionLoad(loads, row) : undefined,
   };
+}
+
+/** The planner assumes one disk per broker, so brokers that share a file system each get an equal part of it. */
+function diskShareOf({ disk }: BrokerLoad, all: readonly BrokerLoad[]): BrokerLoad["disk"] {
+  if (disk?.id === undefined) return disk;
+  const count = all.filter((other) => other.disk?.id === disk.id).length;
+  const { totalBytes, usedBytes } = disk;
+  if (count === 1 || count < all.length) return { totalBytes: totalBytes / count, usedBytes: usedBytes / count };
+  // No move can relieve the only disk, as with `tidemark up`. Copies only have to fit into its free space.
+  return { totalBytes: Math.max(1, (totalBytes - usedBytes) / count), usedBytes: 0 };
 }
 
 function partitionLoad(loads: Loads, row: PartitionRow): PartitionLoad | undefined {

@@ -3,7 +3,7 @@ import { mapInSteps } from "#base/time-slices.ts";
 import { isExcludedTopic, type MoveOptions } from "#contract/balancing.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { planBalance } from "#planner/balance.ts";
-import type { Plan, Planning } from "#planner/model.ts";
+import type { ClusterModel, Plan, Planning } from "#planner/model.ts";
 import { planDrain } from "#planner/replacement.ts";
 import { planReplicationFactor } from "#planner/replication-factor.ts";
 import type { Change } from "./changes.ts";
@@ -72,16 +72,21 @@ export function* drainMoves(state: State, loads: ModelOptions): Planning<Planned
   return yield* mapInSteps(moves, ({ partition, target }) => moveOf(partition.row, target, "drain"));
 }
 
-export function* rebalanceMoves(
+/** The model for optional moves: a rebalance, continuous balancing, and their preview. */
+export function balanceModel(
   state: State,
   loads: ModelOptions,
   { balancing }: MoveOptions,
-): Planning<PlannedMove[]> {
+): Planning<ClusterModel<RowPartition>> {
   const isImmovable = (topic: TopicRow, row: PartitionRow): boolean =>
     !isMovable(state, row) ||
     isExcludedTopic(balancing, topic.name) ||
     row.replicas.some((id) => isDraining(state, id));
-  const { moves } = yield* planBalance(yield* modelOf(state, { ...loads, isImmovable }));
+  return modelOf(state, { ...loads, isImmovable });
+}
+
+export function* rebalanceMoves(state: State, loads: ModelOptions, options: MoveOptions): Planning<PlannedMove[]> {
+  const { moves } = yield* planBalance(yield* balanceModel(state, loads, options));
   return yield* mapInSteps(moves, ({ partition, target }) => moveOf(partition.row, target, "rebalance"));
 }
 

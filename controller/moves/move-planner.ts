@@ -3,12 +3,12 @@ import type { BrokerId } from "#base/ids.ts";
 import { mapInSteps, TimeSlices } from "#base/time-slices.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { PlannerBroker, Planning } from "#planner/model.ts";
+import type { ClusterModel, PlannerBroker, Planning } from "#planner/model.ts";
 import { planHealing } from "#planner/replacement.ts";
 import { type Blocked, type Replacement, ROWS_PER_STEP } from "../healing/due-replicas.ts";
 import { moveOf, type PlannedMove } from "../machine/planned-moves.ts";
 import { type ModelOptions, modelOf, type RowPartition } from "../machine/planner-model.ts";
-import { drainMoves, rebalanceMoves } from "../machine/relocations.ts";
+import { balanceModel, drainMoves, rebalanceMoves } from "../machine/relocations.ts";
 import type { State } from "../machine/state.ts";
 
 /** The time until a plan is repeated. It grows with the cost of a plan: 1 s, and 30 s for 100,000 partitions. */
@@ -54,6 +54,13 @@ export class MovePlanner {
   async rebalance(): Promise<PlannedMove[]> {
     await this.#links.refreshLoads();
     return this.run(rebalanceMoves(this.#links.state(), this.#links.loads(), this.#links.moveOptions()));
+  }
+
+  /** Runs another computation on the model of a rebalance. */
+  async balance<T>(plan: (model: ClusterModel<RowPartition>, state: State) => Planning<T>): Promise<T> {
+    await this.#links.refreshLoads();
+    const state = this.#links.state();
+    return this.run(plan(await this.run(balanceModel(state, this.#links.loads(), this.#links.moveOptions())), state));
   }
 
   replace(state: State, groups: readonly ReplacementGroup[]): Promise<Replaced> {

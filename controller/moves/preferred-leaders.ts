@@ -59,6 +59,12 @@ export class PreferredLeaders {
     this.#timer?.cancel();
   }
 
+  /** Balancing has changed the preferred replicas of these partitions. They lead even without automatic rebalancing. */
+  onReordered(partitions: readonly PartitionName[]): void {
+    if (clusterConfigOf(this.#links.state()).autoLeaderRebalanceEnable) return;
+    for (const name of partitions) this.#displaced.set(partitionKey(name), name);
+  }
+
   /** A repaired preferred replica leads again at once. If its disk keeps failing, it waits for the next period. */
   onCommitted(changes: readonly Change[], { before, after }: { before: State; after: State }): void {
     const moves: Move[] = [];

@@ -147,6 +147,12 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   }),
   resumeRetention: object({ topic: nullable(text) }),
   describeBackup: object({}),
+  describeBalancing: object({}),
+  planReassignments: object({
+    topics: nullable(list(text)),
+    brokers: nullable(list(int32)),
+    removedBrokers: list(int32),
+  }),
 };
 
 const partitionsInEpoch = object({ partitions: list(object({ ...partitionName, leaderEpoch: whole(0) })) });

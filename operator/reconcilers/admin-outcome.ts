@@ -22,6 +22,8 @@ function outcomesOf(response: AdminResponse): readonly Outcome[] {
     case "allocateProducerIds":
     case "listReassignments":
     case "describeBackup":
+    case "describeBalancing":
+    case "planReassignments":
       return [];
     case "drainBroker":
     case "rebalance":

@@ -23,6 +23,7 @@ const nothing: MetadataRows = { brokers: [], topics: [], partitions: [], deletio
 
 /** Several managers in one process, a network between them, and a controller played by the test. */
 export class TestCluster {
+  clientBytes = 0;
   /** The names of topics that are in the metadata but have no replicas here. */
   readonly otherTopics = new Set<string>();
   readonly clock = new FakeClock();
@@ -263,7 +264,11 @@ export class TestCluster {
         brokerEpoch: () => this.broker(id).epoch,
         logConfig: () => this.config,
         lagTimeMsMax: () => this.lagTimeMsMax,
-        copyRates: { ofLeader: () => this.copyBytesPerSecond, ofFollower: () => this.takenBytesPerSecond },
+        copyRates: {
+          ofLeader: () => this.copyBytesPerSecond,
+          ofFollower: () => this.takenBytesPerSecond,
+          clientBytes: () => this.clientBytes,
+        },
         followersServeReads: () => this.followersServeReads,
         remoteTier: this.remoteTier,
         retentionCheckMs: 300_000,

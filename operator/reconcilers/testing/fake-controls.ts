@@ -306,6 +306,8 @@ export class FakeControl implements ClusterControl {
       case "offerRestore":
       case "restoreTopic":
       case "describeBackup":
+      case "describeBalancing":
+      case "planReassignments":
         throw new Error("only brokers send this request");
       case "resumeRetention":
         return this.#resumeRetention();

@@ -71,6 +71,8 @@ const REQUESTS: Readonly<Record<AdminRequest["kind"], object>> = {
   },
   resumeRetention: { topic: "orders" },
   describeBackup: {},
+  describeBalancing: {},
+  planReassignments: { topics: ["orders"], brokers: [1, 2], removedBrokers: [3] },
 };
 
 const RESPONSES: Readonly<Record<AdminResponse["kind"], object>> = {
@@ -102,6 +104,8 @@ const RESPONSES: Readonly<Record<AdminResponse["kind"], object>> = {
   restoreTopic: outcome,
   resumeRetention: { ...outcome, topics: ["orders"] },
   describeBackup: { backup: null, restore: null },
+  describeBalancing: { healing: null, balancing: null, moves: [{ ...named, cause: "load" }] },
+  planReassignments: { moves: [{ ...named, from: [1], to: [2], copyBytes: 1 }], copyBytes: 1, brokers: [] },
   failed: { errorCode: 41, errorMessage: "not the controller" },
 };
 

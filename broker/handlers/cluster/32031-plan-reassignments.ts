@@ -1,0 +1,53 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { Outcome } from "#contract/control.ts";
+import type { BrokerShare } from "#contract/move-preview.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import { askController } from "../../context/controller-calls.ts";
+import {
+  type PlanReassignmentsRequest,
+  type PlanReassignmentsResponse,
+  planReassignments,
+  UNKNOWN_BYTES,
+  type WireShare,
+} from "../../wire/apis/32031-plan-reassignments.ts";
+import { type Call, handler } from "../handler.ts";
+import { clusterDenial } from "../shared/cluster-authorization.ts";
+
+/*
+ * PlanReassignments: 0, at any broker, from the controller. It requires DESCRIBE on the cluster, like DescribeLogDirs
+ * and ListPartitionReassignments, which also name the partitions of all topics.
+ */
+
+const wireShare = (share: BrokerShare): WireShare => ({
+  ...share,
+  sizeBytes: share.sizeBytes ?? UNKNOWN_BYTES,
+  bytesPerSecond: share.bytesPerSecond ?? UNKNOWN_BYTES,
+});
+
+const empty = ({ errorCode, errorMessage }: Outcome): PlanReassignmentsResponse => ({
+  throttleTimeMs: 0,
+  errorCode,
+  errorMessage,
+  moves: [],
+  copyBytes: 0,
+  brokers: [],
+});
+
+async function plan(
+  { timeoutMs, ...selection }: PlanReassignmentsRequest,
+  call: Call<PlanReassignmentsResponse>,
+  broker: BrokerContext,
+): Promise<void> {
+  const response =
+    clusterDenial(call, "DESCRIBE") ??
+    (await askController(broker, { kind: "planReassignments", ...selection }, timeoutMs));
+  if (response.kind === "failed") return call.answer(empty(response));
+  call.answer({
+    ...empty({ errorCode: kafkaErrors.NONE, errorMessage: null }),
+    moves: response.moves.map((move) => ({ ...move, copyBytes: move.copyBytes ?? UNKNOWN_BYTES })),
+    copyBytes: response.copyBytes ?? UNKNOWN_BYTES,
+    brokers: response.brokers.map((one) => ({ ...one, before: wireShare(one.before), after: wireShare(one.after) })),
+  });
+}
+
+export const planReassignmentsHandler = handler(planReassignments, { served: { min: 0, max: 0 } }, plan);

@@ -1,0 +1,56 @@
+import { expect, test } from "@jest/globals";
+import { FakeClock } from "#base/testing/fake-clock.ts";
+import { LOAD_REPORT_PARTITIONS_MAX, type LoadReport } from "#contract/load.ts";
+import { LoadReporter, type MeasuredReplica } from "./load-reporter.ts";
+
+const replicaOf = (partition: number, different: object = {}): MeasuredReplica =>
+  ({
+    ...{ topicId: "t", partition, isLeading: true, rowOrNull: { isr: [1, 2, 3] } },
+    ...{ producedBytes: 0, consumedBytes: 0, replicatedBytes: 0, log: { sizeBytes: 100, remote: null } },
+    ...different,
+  }) as unknown as MeasuredReplica;
+
+function reporting(replicas: readonly MeasuredReplica[]) {
+  const clock = new FakeClock();
+  const sent: LoadReport[] = [];
+  const reporter = new LoadReporter(clock, {
+    replicas: () => replicas,
+    space: () => ({ sizeBytes: 1000, freeBytes: 300 }),
+    busyMs: () => clock.monotonic() / 4,
+    send: (report) => sent.push(report),
+  });
+  const report = (): LoadReport[] => {
+    reporter.report();
+    return sent.splice(0);
+  };
+  return { clock, reporter, report };
+}
+
+test("a report has the traffic since the previous report, and omits idle and followed partitions", async () => {
+  const replicas = [replicaOf(0), replicaOf(1), replicaOf(2, { isLeading: false })] as const;
+  const { clock, report } = reporting(replicas);
+  report();
+  Object.assign(replicas[0], { producedBytes: 10, consumedBytes: 5 });
+  replicas[2].replicatedBytes = 7;
+  await clock.advance(1000);
+  const broker = { sizeBytes: 300, bytesIn: 17, bytesOut: 25, busyMs: 250, disk: { totalBytes: 1000, usedBytes: 700 } };
+  expect(report()).toMatchObject([{ periodMs: 1000, topics: [{ partitions: [[0, 100, 100, 10, 5]] }], broker }]);
+  expect(report()).toMatchObject([{ topics: [] }]);
+  Object.assign(replicas[2], { isLeading: true });
+  expect(report()).toMatchObject([{ topics: [{ partitions: [[2, 100, 100, 0, 0]] }] }]);
+});
+
+test("a new session gets all partitions, in bounded messages", () => {
+  const { reporter, report } = reporting(
+    Array.from({ length: LOAD_REPORT_PARTITIONS_MAX + 1 }, (_, at) => replicaOf(at)),
+  );
+  report();
+  reporter.onSession();
+  expect(report().map(({ topics }) => topics[0]?.partitions.length)).toEqual([LOAD_REPORT_PARTITIONS_MAX, 1]);
+});
+
+test("a copy of a tiered partition costs only the records that are not uploaded", () => {
+  const segments = [{ baseOffset: 0, endOffset: 10, sizeBytes: 100 }];
+  const log = { sizeBytes: 100, logEnd: 10, segments, remote: { endOffset: 8 } };
+  expect(reporting([replicaOf(0, { log })]).report()[0]?.topics[0]?.partitions).toEqual([[0, 100, 20, 0, 0]]);
+});
