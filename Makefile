@@ -198,6 +198,10 @@ bench-start: setup ## Compare the time of a clean start with 10,000 partitions w
 bench-damage: setup ## Measure consumer delay and repair time for a damaged batch, and produce latency during a scrub
 	@$(NODE) bench/damage/main.ts
 
+.PHONY: bench-healing
+bench-healing: setup ## Measure produce latency while the replicas of a dead broker are re-created
+	@$(NODE) bench/healing/main.ts $(ARGS)
+
 .PHONY: bench-tiering
 bench-tiering: setup ## Measure tiered storage in half an hour (ARGS="cold memory" selects parts; --help lists sizes)
 	@$(NODE) bench/tiering/main.ts $(ARGS)

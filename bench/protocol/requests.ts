@@ -21,6 +21,7 @@ export interface PartitionLeader {
   readonly leader: number;
   readonly leaderEpoch: number;
   readonly isr: readonly number[];
+  readonly replicas: readonly number[];
 }
 
 /** What has been asked for was not in the answer. */
@@ -41,12 +42,15 @@ export async function metadata(
   });
   const brokers = answer.brokers.map(({ nodeId: id, host, port }) => ({ id, host, port }));
   const [found] = answer.topics;
-  const partitions = (found?.partitions ?? []).map(({ partitionIndex, leaderId, leaderEpoch, isrNodes }) => ({
-    partition: partitionIndex,
-    leader: leaderId,
-    leaderEpoch,
-    isr: isrNodes,
-  }));
+  const partitions = (found?.partitions ?? []).map(
+    ({ partitionIndex, leaderId, leaderEpoch, isrNodes, replicaNodes }) => ({
+      partition: partitionIndex,
+      leader: leaderId,
+      leaderEpoch,
+      isr: isrNodes,
+      replicas: replicaNodes,
+    }),
+  );
   return { brokers, errorCode: found?.errorCode ?? 0, partitions };
 }
 
