@@ -6,11 +6,11 @@ import type { RunResult } from "./run.ts";
 
 /*
  * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--plant NAME] [--trace]
- *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages]
+ *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages|healing]
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and
  * `--with tiering` with an object store, and `--with backup` with backup and restores. `--with outages` takes all
- * brokers down repeatedly. The option may be repeated.
+ * brokers down repeatedly, and `--with healing` loses some for good. The option may be repeated.
  * `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
 
@@ -56,9 +56,20 @@ async function main(): Promise<void> {
   const isBackedUp = needs.includes("backup");
   const isTiered = isBackedUp || needs.includes("tiering");
   const hasOutages = needs.includes("outages");
-  const damage = needs.includes("damage") ? "dense" : injected === null && !isTiered && !hasOutages ? "some" : "none";
-  const form = { damage, isTiered, isBackedUp, hasOutages, hasDelayedAcks: needs.includes("delayed-acks") } as const;
-  const wanted = needs.filter((kind) => !["damage", "tiering", "backup", "outages", "delayed-acks"].includes(kind));
+  const hasHealing = needs.includes("healing");
+  const isOrdinary = injected === null && !isTiered && !hasOutages && !hasHealing;
+  const damage = needs.includes("damage") ? "dense" : isOrdinary ? "some" : "none";
+  const form = {
+    damage,
+    isTiered,
+    isBackedUp,
+    hasOutages,
+    hasHealing,
+    hasDelayedAcks: needs.includes("delayed-acks"),
+  } as const;
+  const wanted = needs.filter(
+    (kind) => !["damage", "tiering", "backup", "outages", "healing", "delayed-acks"].includes(kind),
+  );
   const { clientsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
   const seeds = values.seed

@@ -4,6 +4,7 @@ import { SimulatedCopiers } from "./copiers.ts";
 import { DamageFaults } from "./damage/damage-faults.ts";
 import { Faults } from "./faults.ts";
 import { classicGroups, newGroups, SimulatedGroups } from "./groups.ts";
+import { SimulatedHealing } from "./healing/simulated-healing.ts";
 import { type Counters, Facts, type Violation } from "./oracle/facts.ts";
 import { checkAtEnd, notHealed } from "./oracle/at-end.ts";
 import { CoordinatorCommits } from "./oracle/coordinator-commits.ts";
@@ -84,7 +85,9 @@ export class Run {
   readonly #backup: SimulatedBackup | null;
   /** Null: brokers fail only independently. */
   readonly #outages: Outages | null;
-  /** False in half of the runs with outages, whose clusters are healthy between the outages. */
+  /** Null: every broker returns before healing would start. */
+  readonly #healing: SimulatedHealing | null;
+  /** False in half of the runs with outages or healing, which then have only their own faults. */
   readonly #hasFaults: boolean;
   readonly #plan: RunPlan;
   readonly #least: typeof ORDINARY;
@@ -94,7 +97,8 @@ export class Run {
     this.#seed = seed;
     const random = new SeededRandom(seed, "run");
     this.#plan = planOf(random.split("plan"), options);
-    this.#least = options.damage === "dense" || options.hasOutages ? DENSE : options.isTiered ? TIERED : ORDINARY;
+    const hasOwnFaults = options.hasOutages === true || options.hasHealing === true;
+    this.#least = options.damage === "dense" || hasOwnFaults ? DENSE : options.isTiered ? TIERED : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
     this.#scheduler = scheduler;
     this.#facts = new Facts(() => Math.round(scheduler.nowUs / 1000), this.#plan.cluster.config);
@@ -131,9 +135,11 @@ export class Run {
       options.hasDelayedAcks ? "delayedAck" : undefined,
     );
     this.#outages = options.hasOutages ? new Outages(this.#cluster, random.split("outages")) : null;
-    this.#hasFaults = this.#outages === null || random.split("other faults").chance(0.5);
-    const { damage, tiering, cluster } = this.#plan;
-    const setting = { client: this.#client, hasReassignments: this.#reassignments.isActive };
+    this.#hasFaults = !hasOwnFaults || random.split("other faults").chance(0.5);
+    const { damage, tiering, healing, cluster } = this.#plan;
+    const setting = { client: this.#client, hasReassignments: this.#reassignments.isActive || healing !== null };
+    this.#healing =
+      healing && new SimulatedHealing(this.#cluster, { ...setting, plan: healing }, random.split("healing"));
     this.#damage = damage && new DamageFaults(this.#cluster, { ...setting, plan: damage }, random.split("damage"));
     const sessionTimeoutMs = Number(cluster.config["broker.session.timeout.ms"]);
     const ofTiering = tiering && { ...setting, plan: tiering, sessionTimeoutMs };
@@ -165,6 +171,7 @@ export class Run {
     this.#scheduler.after(FAULTS_FROM_MS * 1000, null, () => {
       if (this.#hasFaults) this.#faults.start();
       this.#outages?.start();
+      this.#healing?.start();
       this.#damage?.start();
       this.#tiering?.start(this.#plan.workload.topics[0] as TopicPlan);
       this.#topicChanges.start();
@@ -218,6 +225,7 @@ export class Run {
     this.#groups.stopChanges();
     this.#copiers.stopChanges();
     this.#sharers?.stopChanges();
+    this.#healing?.settle((isDone) => this.#until(isDone, goOn));
     const healedMs = this.#nowMs;
     const isLongEnough = (): boolean =>
       this.#nowMs >= Math.max(this.#least.runMs - 5000, healedMs + PRODUCE_AFTER_MS) &&

@@ -1,4 +1,5 @@
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { REASSIGN_AFTER_KEY } from "../healing/healing-plan.ts";
 import { StoreLink } from "../world/object-store.ts";
 import type { SeededRandom } from "../world/random.ts";
 import type { RestoredCluster } from "./restored-cluster.ts";
@@ -56,7 +57,8 @@ export class RestoreFaults {
   }
 
   #cause(): void {
-    const kind = this.#random.pick(kinds);
+    const heals = REASSIGN_AFTER_KEY in this.#restored.cluster.config;
+    const kind = heals && this.#random.chance(0.5) ? "outlastHealingWait" : this.#random.pick(kinds);
     this.count++;
     this.#restored.cluster.say(`fault ${kind}`);
     this[kind]();
@@ -66,6 +68,18 @@ export class RestoreFaults {
     const { cluster } = this.#restored;
     cluster.crashBroker(slot);
     this.#undo(() => cluster.startBroker(slot));
+  }
+
+  /** A broker is down for longer than `replica.reassign.after.ms`, while the restore waits for its source. */
+  protected outlastHealingWait(): void {
+    const { cluster, source } = this.#restored;
+    const slot = this.#random.pick(cluster.brokers);
+    cluster.crashBroker(slot);
+    for (const link of source.links) link.isDown = true;
+    this.#after(Number(cluster.config[REASSIGN_AFTER_KEY]) + 2000, () => {
+      for (const link of source.links) link.isDown = false;
+      cluster.startBroker(slot);
+    });
   }
 
   protected killAll(): void {

@@ -2,6 +2,8 @@ import type { BackupSettings, PointRef, RestoreTarget } from "#contract/backup.t
 import { isPending } from "#contract/restore.ts";
 import type { StoreOperation } from "#ports/testing/memory-object-store.ts";
 import { Facts } from "../oracle/facts.ts";
+import { REASSIGN_AFTER_KEY } from "../healing/healing-plan.ts";
+import { MoveGuards } from "../oracle/invariant-29-move-guards.ts";
 import { MetadataOracle } from "../oracle/metadata-oracle.ts";
 import { SimulatedCluster } from "../world/cluster.ts";
 import { SimulatedNetwork } from "../world/network.ts";
@@ -53,6 +55,12 @@ export class RestoredCluster extends DrivenCluster {
       if (change.kind === "restore" && change.row !== null && !isPending(change.row)) this.point = change.row.point;
       this.onProgress();
     };
+    if (REASSIGN_AFTER_KEY in config) {
+      const guards = new MoveGuards(this.cluster, (text) => {
+        this.violation ??= new RestoreViolation(29, text);
+      });
+      this.cluster.onCommitted = (changes) => guards.onCommitted(changes);
+    }
     if (trace !== null) this.cluster.trace = (text) => trace(`[restore ${this.nowMs.toFixed(3)}] ${text}`);
     this.source = this.#newStore("source", setting.bucket);
     this.cluster.restore = { store: this.source, target: setting.target };

@@ -18,7 +18,7 @@ export function notHealed(
     const { name, row } = partition;
     if (row === null) continue;
     if (row.leader < 0) return `${name} has no leader`;
-    const moving = [...row.adding, ...row.removing, ...row.removed];
+    const moving = [...row.adding, ...row.removing, ...row.removed.filter((id) => !facts.goneBrokers.has(id))];
     if (moving.length > 0) return `${name} is on its way: ${moving.join()} of [${row.replicas.join()}]`;
     const damage = notRepaired(partition, row);
     if (damage !== null) return damage;
@@ -27,7 +27,9 @@ export function notHealed(
   if (clients.unacked > 0) return `${clients.unacked} batches are not acked`;
   for (const partition of alive(facts)) {
     if (facts.isVolatile(partition.topicId)) continue;
-    const left = [...partition.mirrors.keys()].find((id) => partition.row?.replicas.every((one) => one !== id));
+    const left = [...partition.mirrors.keys()].find(
+      (id) => !facts.goneBrokers.has(id) && partition.row?.replicas.every((one) => one !== id),
+    );
     if (left !== undefined) return `${partition.name} was removed from broker ${left}, which still has its data`;
     const pending = partition.mirrors.values().find(({ folder }) => hasPendingCopy(folder.parent));
     if (pending !== undefined) return `broker ${pending.broker} has neither released nor reported a pending copy`;

@@ -1,6 +1,6 @@
 import type { ClientKind } from "../plan.ts";
 
-type Need = ClientKind | "damage" | "tiering" | "backup" | "outages" | "delayed-acks";
+type Need = ClientKind | "damage" | "tiering" | "backup" | "outages" | "healing" | "delayed-acks";
 
 export interface InjectedBug {
   /** Also the name of the file beside this one. */

@@ -27,6 +27,8 @@ export class BrokerSlot {
   remounts = 0;
   /** Nothing starts it again before somebody says so. */
   isHeldDown = false;
+  /** Like `isHeldDown`, but other faults do not reset it. */
+  isLost = false;
 
   constructor(options: { id: number; host: number; machine: Machine; volume: Volume; device: Device }) {
     this.id = options.id;

@@ -1,0 +1,35 @@
+import { DEFAULT_BALANCING, type MoveOptions } from "#contract/balancing.ts";
+import type { SeededRandom } from "../world/random.ts";
+
+export const REASSIGN_AFTER_KEY = "replica.reassign.after.ms";
+export const COOLDOWN_MS = 6000;
+
+const obstacles = ["disabled", "paused", "excluded", "fullDisk", "halfDown", "sharedNode", "rolling"] as const;
+/** A circumstance in which some automatic moves must not start. */
+export type Obstacle = (typeof obstacles)[number];
+
+export interface HealingPlan {
+  readonly obstacle: Obstacle | null;
+  /** `replica.reassign.after.ms`, unless healing is disabled. */
+  readonly afterMs: number;
+  /** By broker. A machine is both the broker's node and its rack. */
+  readonly machineOf: readonly number[];
+  readonly moves: MoveOptions;
+}
+
+export function healingPlanOf(random: SeededRandom): HealingPlan {
+  const obstacle = random.chance(0.6) ? random.pick(obstacles) : null;
+  const brokerCount = obstacle === "fullDisk" ? 4 : obstacle === "halfDown" ? 6 : random.pick([4, 4, 5, 6]);
+  const balancing = {
+    ...DEFAULT_BALANCING,
+    isEnabled: obstacle === "rolling" || random.chance(0.3),
+    excludedTopics: obstacle === "excluded" ? ["orders"] : [],
+    cooldownMs: COOLDOWN_MS,
+  };
+  return {
+    obstacle,
+    afterMs: random.pick([1500, 3000, 5000]),
+    machineOf: Array.from({ length: brokerCount }, (_, id) => (obstacle === "sharedNode" ? id % 3 : id)),
+    moves: { balancing, isPaused: obstacle === "paused", isRolling: obstacle === "rolling" },
+  };
+}

@@ -1,0 +1,135 @@
+import { brokerId } from "#base/ids.ts";
+import type { Change } from "../../../controller/machine/changes.ts";
+import { MoveGuards } from "../oracle/invariant-29-move-guards.ts";
+import { notReplicated, notReturned } from "../oracle/invariant-30-replication-returns.ts";
+import type { SimulatedClient } from "../workload.ts";
+import type { SimulatedCluster } from "../world/cluster.ts";
+import type { BrokerSlot } from "../world/hosts.ts";
+import type { SeededRandom } from "../world/random.ts";
+import { COOLDOWN_MS, type HealingPlan } from "./healing-plan.ts";
+
+const GIBIBYTE = 2 ** 30;
+/** Too little for a copy, but more than `log.min.free.bytes`, so that producers are not throttled. */
+const FULL_DISK = { sizeBytes: 1000 * GIBIBYTE, freeBytes: 2 * GIBIBYTE };
+const SETTLE_WITHIN_MS = 60_000;
+const CHECK_EVERY_MS = 250;
+
+/** Runs the simulation until `isDone`, or until an invariant is broken. */
+type RunUntil = (isDone: () => boolean) => void;
+
+/** Loses brokers for good, returns them late, and makes them flap. */
+export class SimulatedHealing {
+  readonly #cluster: SimulatedCluster;
+  readonly #client: SimulatedClient;
+  readonly #plan: HealingPlan;
+  readonly #random: SeededRandom;
+  readonly #guards: MoveGuards;
+  /** Lost brokers that start again and again, and crash as soon as they have registered. */
+  readonly #flapping = new Set<BrokerSlot>();
+
+  constructor(
+    cluster: SimulatedCluster,
+    setting: { client: SimulatedClient; plan: HealingPlan },
+    random: SeededRandom,
+  ) {
+    this.#cluster = cluster;
+    this.#client = setting.client;
+    this.#plan = setting.plan;
+    this.#random = random;
+    this.#guards = new MoveGuards(cluster, (text) => cluster.oracle.facts.fail(29, text));
+    cluster.moves = setting.plan.moves;
+    cluster.onCommitted = (changes) => this.#onCommitted(changes);
+    if (setting.plan.obstacle === "fullDisk") random.pick(cluster.brokers).device.space = FULL_DISK;
+  }
+
+  start(): void {
+    const { brokers } = this.#cluster;
+    const racks = brokers.map(({ id, machine }) => ({ broker: brokerId(id), rack: machine.name, node: machine.name }));
+    this.#client.admin({ kind: "setRacks", racks });
+    const isHalf = this.#plan.obstacle === "halfDown";
+    const count = isHalf ? brokers.length / 2 : this.#random.pick([1, 1, 2]);
+    for (const slot of this.#random.shuffled(brokers).slice(0, count)) {
+      this.#later(this.#random.between(500, isHalf ? 1500 : 9000), () => this.#lose(slot));
+    }
+  }
+
+  /** Called after all other faults have ended, while the clients still write. */
+  settle(runUntil: RunUntil): void {
+    const cluster = this.#cluster;
+    const { facts } = cluster.oracle;
+    this.#expect(runUntil, 30, () => notReplicated(cluster, this.#guards));
+    const lost = cluster.brokers.filter(({ isLost }) => isLost);
+    for (const slot of lost) {
+      const isNeeded = [...this.#guards.rows()].some(({ replicas }) => replicas.includes(brokerId(slot.id)));
+      // New topics need enough live brokers.
+      const maySpare = !isNeeded && lost.length === 1 && !this.#flapping.has(slot);
+      if (maySpare && this.#random.chance(0.6)) {
+        facts.goneBrokers.add(slot.id);
+        facts.counters.goneBrokers++;
+      } else this.#bringBack(slot);
+    }
+    if (this.#plan.obstacle === null) this.#expect(runUntil, 30, () => notReturned(cluster, this.#guards));
+    const fromMs = facts.nowMs;
+    const quietMs = this.#plan.moves.balancing.isEnabled ? 2.5 * COOLDOWN_MS : this.#plan.afterMs + 1000;
+    const isQuiet = (): boolean => facts.nowMs >= Math.max(fromMs, this.#guards.lastMoveAtMs) + quietMs;
+    this.#expect(runUntil, 31, () => (isQuiet() ? null : "automatic moves continue under steady load"));
+  }
+
+  #expect(runUntil: RunUntil, invariant: number, problemOf: () => string | null): void {
+    const { facts } = this.#cluster.oracle;
+    const deadlineMs = facts.nowMs + SETTLE_WITHIN_MS;
+    let nextCheckMs = 0;
+    runUntil(() => {
+      if (facts.nowMs < nextCheckMs) return false;
+      nextCheckMs = facts.nowMs + CHECK_EVERY_MS;
+      const problem = problemOf();
+      if (problem !== null && facts.nowMs > deadlineMs) facts.fail(invariant, problem);
+      return problem === null;
+    });
+  }
+
+  #lose(slot: BrokerSlot): void {
+    const fate = this.#random.pick(["is lost", "is lost", "returns late", "flaps"]);
+    this.#cluster.say(`fault healing: ${slot.name} ${fate}`);
+    slot.isLost = true;
+    this.#cluster.crashBroker(slot);
+    if (fate === "flaps") {
+      this.#flapping.add(slot);
+      this.#restartAgain(slot);
+    } else if (fate === "returns late") {
+      // Around the time at which its replicas are being copied.
+      this.#later(this.#plan.afterMs + this.#random.between(0, 1200), () => this.#bringBack(slot));
+    }
+  }
+
+  #restartAgain(slot: BrokerSlot): void {
+    this.#later(this.#plan.afterMs / 2, () => {
+      if (!this.#flapping.has(slot)) return;
+      slot.isLost = false;
+      this.#cluster.startBroker(slot);
+      slot.isLost = true;
+      this.#restartAgain(slot);
+    });
+  }
+
+  #bringBack(slot: BrokerSlot): void {
+    if (this.#cluster.oracle.facts.goneBrokers.has(slot.id)) return;
+    this.#flapping.delete(slot);
+    slot.isLost = false;
+    this.#cluster.startBroker(slot);
+  }
+
+  #onCommitted(changes: readonly Change[]): void {
+    this.#guards.onCommitted(changes);
+    for (const slot of this.#flapping) {
+      if (!changes.some((one) => one.kind === "broker" && one.broker.id === slot.id && !one.broker.isFenced)) continue;
+      this.#later(2, () => {
+        if (this.#flapping.has(slot)) this.#cluster.crashBroker(slot);
+      });
+    }
+  }
+
+  #later(delayMs: number, run: () => void): void {
+    this.#cluster.scheduler.after(delayMs * 1000, null, run);
+  }
+}
