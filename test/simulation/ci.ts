@@ -9,25 +9,28 @@ import { jobsOf, Tally } from "./tally.ts";
  * node test/simulation/ci.ts [SEEDS] [FIRST]
  * Runs the seeds that once found bugs, then SEEDS fresh ones (2,000), in as many processes as there are cores, and
  * checks that over all of them enough happened for silence to mean something. It does the same with 15 % as many
- * seeds `--with tiering`, 15 % `--with outages`, and 1 % `--with backup`. Last, every planted bug must be found.
+ * seeds `--with tiering`, 15 % `--with outages`, 10 % `--with healing`, and 1 % `--with backup`. Last, every planted
+ * bug must be found.
  */
 
-const TIERED_SHARE = 0.15;
-const OUTAGES_SHARE = 0.15;
-const BACKED_UP_SHARE = 0.01;
+/** The seeds of each further form, as a share of the ordinary seeds. */
+const SHARES = [
+  ["tiering", 0.15],
+  ["outages", 0.15],
+  ["healing", 0.1],
+  ["backup", 0.01],
+] as const;
 
 async function main(): Promise<void> {
   const [wanted = 2000, first = 1] = process.argv.slice(2).map(Number);
-  const [tally, tiered, backedUp] = [new Tally("ordinary"), new Tally("tiering"), new Tally("backup")];
-  const [outages, outagesCount] = [new Tally("outages"), Math.ceil(wanted * OUTAGES_SHARE)];
-  const backedUpCount = Math.ceil(wanted * BACKED_UP_SHARE);
-  const tieredCount = Math.ceil(wanted * TIERED_SHARE);
+  const tally = new Tally("ordinary");
+  const forms = SHARES.map(([form, share]) => ({ form, own: new Tally(form), count: Math.ceil(wanted * share) }));
   const ordinary = seeds.filter(({ isDense }) => isDense !== true);
   const jobs = [
     ...jobsOf(tally, { known: ordinary, first, count: wanted, args: [] }),
-    ...jobsOf(tiered, { known: tieredSeeds, first, count: tieredCount, args: ["--with", "tiering"] }),
-    ...jobsOf(outages, { known: [], first, count: outagesCount, args: ["--with", "outages"] }),
-    ...jobsOf(backedUp, { known: [], first, count: backedUpCount, args: ["--with", "backup"] }),
+    ...forms.flatMap(({ form, own, count }) =>
+      jobsOf(own, { known: form === "tiering" ? tieredSeeds : [], first, count, args: ["--with", form] }),
+    ),
   ];
   const dense = seeds.filter(({ isDense }) => isDense === true).map(({ seed }) => seed);
   const denseArgs = ["--seed", dense.join(), "--with", "damage", "--quiet", "--keep-going"];
@@ -35,13 +38,11 @@ async function main(): Promise<void> {
   await inParallel(jobs, availableParallelism());
   tally.print();
   tally.checkTotals(wanted);
-  tiered.print();
-  tiered.checkTotals(tieredCount);
-  outages.print();
-  outages.checkTotals(outagesCount);
-  backedUp.print();
-  backedUp.checkTotals(backedUpCount);
-  tally.problems.push(...tiered.problems, ...outages.problems, ...backedUp.problems);
+  for (const { own, count } of forms) {
+    own.print();
+    own.checkTotals(count);
+    tally.problems.push(...own.problems);
+  }
   const findings = await inParallel(
     injectedBugs.map((bug) => () => findInjectedBug(bug)),
     availableParallelism(),

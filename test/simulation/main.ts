@@ -70,7 +70,7 @@ async function main(): Promise<void> {
   const wanted = needs.filter(
     (kind) => !["damage", "tiering", "backup", "outages", "healing", "delayed-acks"].includes(kind),
   );
-  const { clientsOf } = await import("./plan.ts");
+  const { traitsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
   const seeds = values.seed
     .split(",")
@@ -81,7 +81,7 @@ async function main(): Promise<void> {
   let count = 0;
   const startMs = performance.now();
   for (const seed of seeds) {
-    if (!wanted.every((kind) => clientsOf(seed, form).some((one) => one === kind))) continue;
+    if (!wanted.every((kind) => traitsOf(seed, form).some((one) => one === kind))) continue;
     const result = await runSeed(seed, {
       trace: values.trace ? print : null,
       ...form,

@@ -76,7 +76,10 @@ const LEAST_OF_2000_WITH_OUTAGES: Partial<Counters> = {
   syncedTransactions: 2000,
   excusedTransactions: 500,
 };
+/** The same over 2,000 seeds with healing. */
+const LEAST_OF_2000_WITH_HEALING: Partial<Counters> = { healingMoves: 1500, rebalancingMoves: 800, goneBrokers: 100 };
 const leastOfForms = {
+  healing: LEAST_OF_2000_WITH_HEALING,
   outages: LEAST_OF_2000_WITH_OUTAGES,
   ordinary: LEAST_OF_2000,
   tiering: LEAST_OF_2000_TIERED,

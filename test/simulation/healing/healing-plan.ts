@@ -4,7 +4,17 @@ import type { SeededRandom } from "../world/random.ts";
 export const REASSIGN_AFTER_KEY = "replica.reassign.after.ms";
 export const COOLDOWN_MS = 6000;
 
-const obstacles = ["disabled", "paused", "excluded", "fullDisk", "halfDown", "sharedNode", "rolling"] as const;
+const obstacles = [
+  "disabled",
+  "paused",
+  "excluded",
+  "fullDisk",
+  "halfDown",
+  "sharedNode",
+  "noLeader",
+  "manualMove",
+  "rolling",
+] as const;
 /** A circumstance in which some automatic moves must not start. */
 export type Obstacle = (typeof obstacles)[number];
 
@@ -19,7 +29,8 @@ export interface HealingPlan {
 
 export function healingPlanOf(random: SeededRandom): HealingPlan {
   const obstacle = random.chance(0.6) ? random.pick(obstacles) : null;
-  const brokerCount = obstacle === "fullDisk" ? 4 : obstacle === "halfDown" ? 6 : random.pick([4, 4, 5, 6]);
+  const isLarge = obstacle === "halfDown" || obstacle === "noLeader" || obstacle === "manualMove";
+  const brokerCount = obstacle === "fullDisk" ? 4 : isLarge ? 6 : random.pick([4, 4, 5, 6]);
   const balancing = {
     ...DEFAULT_BALANCING,
     isEnabled: obstacle === "rolling" || random.chance(0.3),

@@ -46,11 +46,8 @@ export class SimulatedHealing {
     const { brokers } = this.#cluster;
     const racks = brokers.map(({ id, machine }) => ({ broker: brokerId(id), rack: machine.name, node: machine.name }));
     this.#client.admin({ kind: "setRacks", racks });
-    const isHalf = this.#plan.obstacle === "halfDown";
-    const count = isHalf ? brokers.length / 2 : this.#random.pick([1, 1, 2]);
-    for (const slot of this.#random.shuffled(brokers).slice(0, count)) {
-      this.#later(this.#random.between(500, isHalf ? 1500 : 9000), () => this.#lose(slot));
-    }
+    const latestMs = this.#plan.obstacle === null ? 9000 : 1500;
+    for (const slot of this.#victims()) this.#later(this.#random.between(500, latestMs), () => this.#lose(slot));
   }
 
   /** Called after all other faults have ended, while the clients still write. */
@@ -88,11 +85,28 @@ export class SimulatedHealing {
     });
   }
 
+  #victims(): BrokerSlot[] {
+    const brokers = this.#random.shuffled(this.#cluster.brokers);
+    if (this.#plan.obstacle === "halfDown") return brokers.slice(0, brokers.length / 2);
+    if (this.#plan.obstacle !== "noLeader") return brokers.slice(0, this.#random.pick([1, 1, 2]));
+    const [smallest] = [...this.#guards.rows()].sort((a, b) => a.replicas.length - b.replicas.length);
+    return brokers.filter(({ id }) => smallest?.replicas.includes(brokerId(id)));
+  }
+
+  /** An administrator adds a replica. The reassignment cannot complete while the lost broker is in its target. */
+  #addReplicaBeside(lost: BrokerSlot): void {
+    const row = [...this.#guards.rows()].find(({ replicas }) => replicas.includes(brokerId(lost.id)));
+    const spare = this.#cluster.brokers.find(({ id }) => row?.replicas.includes(brokerId(id)) === false);
+    if (row !== undefined && spare !== undefined)
+      this.#client.reassign(row.topicId, row.partition, [...row.replicas, spare.id]);
+  }
+
   #lose(slot: BrokerSlot): void {
     const fate = this.#random.pick(["is lost", "is lost", "returns late", "flaps"]);
     this.#cluster.say(`fault healing: ${slot.name} ${fate}`);
     slot.isLost = true;
     this.#cluster.crashBroker(slot);
+    if (this.#plan.obstacle === "manualMove") this.#later(200, () => this.#addReplicaBeside(slot));
     if (fate === "flaps") {
       this.#flapping.add(slot);
       this.#restartAgain(slot);

@@ -1,6 +1,8 @@
-import type { ClientKind } from "../plan.ts";
+import type { traitsOf } from "../plan.ts";
+import { healingBugs } from "./healing-plants.ts";
 
-type Need = ClientKind | "damage" | "tiering" | "backup" | "outages" | "healing" | "delayed-acks";
+type Trait = ReturnType<typeof traitsOf>[number];
+type Need = Trait | "damage" | "tiering" | "backup" | "outages" | "healing" | "delayed-acks";
 
 export interface InjectedBug {
   /** Also the name of the file beside this one. */
@@ -10,7 +12,7 @@ export interface InjectedBug {
   readonly also?: { readonly name: string; readonly replaces: string };
   /** What goes wrong with it, in a sentence. */
   readonly story: string;
-  /** As for `--with`: seeds without these clients are skipped, and the other needs select the seeds' form. */
+  /** As for `--with`: seeds without these traits are skipped, and the other needs select the seeds' form. */
   readonly needs?: Need | readonly Need[];
   /** The simulation that is to find it, if not that of the whole cluster. */
   readonly program?: string;
@@ -474,4 +476,5 @@ export const injectedBugs: readonly InjectedBug[] = [
     story: "expiry deletes the objects of a pinned restore point",
     needs: "backup",
   },
+  ...healingBugs,
 ];

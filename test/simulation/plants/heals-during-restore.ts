@@ -1,0 +1,7 @@
+import * as original from "../../../controller/machine/healing-guards.ts";
+import { ignoring } from "./ignoring.ts";
+
+export * from "../../../controller/machine/healing-guards.ts";
+
+export const clusterGuard = ignoring("RestoreInProgress", original.clusterGuard);
+export const partitionGuard = ignoring("RestoreInProgress", original.partitionGuard);

@@ -1,0 +1,6 @@
+import * as original from "../../../controller/machine/healing-guards.ts";
+import { ignoring } from "./ignoring.ts";
+
+export * from "../../../controller/machine/healing-guards.ts";
+
+export const clusterGuard = ignoring("TooManyBrokersDown", original.clusterGuard);
