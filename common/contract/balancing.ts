@@ -1,4 +1,4 @@
-import type { BrokerId } from "#base/ids.ts";
+import type { BrokerId } from "../base/ids.ts";
 
 /** Why the controller started a reassignment on its own. */
 export type MoveCause =

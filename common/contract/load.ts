@@ -1,4 +1,4 @@
-import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { BrokerId, PartitionIndex, TopicId } from "../base/ids.ts";
 import type { BrokerLoad } from "./balancing.ts";
 
 /** Asks a broker for a `LoadReport`. Brokers report only on request, so older controllers get no report. */
