@@ -6,7 +6,6 @@ import { BackupReports } from "./backup/backup-reports.ts";
 import { Balancer } from "./balancing/balancer.ts";
 import { LoadQueries } from "./balancing/load-queries.ts";
 import { LoadTable, windowMsOf } from "./balancing/load-table.ts";
-import { plannerLoads } from "./balancing/planner-loads.ts";
 import { Previews } from "./balancing/previews.ts";
 import type { DecisionQueue } from "./commits/decision-queue.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
@@ -99,7 +98,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const planner = new MovePlanner(ports.clock, {
     state,
     moveOptions,
-    loads: () => plannerLoads(queue.state, loads),
+    loads,
     refreshLoads: () => loadQueries.refresh(),
   });
   const moveLinks = { ...links, planner, moveOptions, onStatusChange, onFatal };

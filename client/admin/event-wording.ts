@@ -63,7 +63,10 @@ export const CAUSES: Readonly<Record<EventCause, CauseWording>> = {
   rebalance: info("reassignment", () => "replicas were rebalanced over brokers, nodes and racks"),
   healing: warning("reassignment", (who) => `${who} went down and did not recover within replica.reassign.after.ms`),
   "healing-cancelled": info("reassignment", (who) => `${who} caught up before healing was complete`),
-  "move-target-down": warning("reassignment", (who) => `${who} went down while receiving replicas`),
+  "move-target-down": warning(
+    "reassignment",
+    (who) => `${who} went down or ran out of disk space while receiving replicas`,
+  ),
   "replicas-returned": info("reassignment", (who) => `${who} returned after healing`),
   "load-balancing": info("reassignment", () => "the load of the brokers was uneven"),
   "disk-balancing": info("reassignment", (who) => `the disk usage of ${who} was too high`),

@@ -1,4 +1,4 @@
-import type { BrokerId } from "#base/ids.ts";
+import type { BrokerId } from "../base/ids.ts";
 
 export const REASSIGN_AFTER_KEY = "replica.reassign.after.ms";
 

@@ -7,13 +7,19 @@ import type { State } from "../machine/state.ts";
 
 /** The reported load in the planner's terms. While a live broker reports none, partitions are planned by counts. */
 export function plannerLoads(state: State, loads: Loads): ModelOptions {
+  const isComplete = state.brokers.values().every(({ id, isFenced }) => isFenced || loads.broker(id) !== null);
+  const known = knownLoads(state, loads);
+  return isComplete ? known : { ...known, partitionLoad: undefined };
+}
+
+/** For healing, which must not fill a disk even if only some sizes are known. */
+export function knownLoads(state: State, loads: Loads): ModelOptions {
   const live = [...state.brokers.values()].filter(({ isFenced }) => !isFenced);
   const reported = live.flatMap(({ id }) => loads.broker(id) ?? []);
-  const isComplete = reported.length === live.length;
   const brokers = new Map(reported.map((load) => [load.broker, { ...load, disk: diskShareOf(load, reported) }]));
   return {
     brokerLoad: (id) => brokers.get(id),
-    partitionLoad: isComplete ? (row) => partitionLoad(loads, row) : undefined,
+    partitionLoad: (row) => partitionLoad(loads, row),
   };
 }
 

@@ -54,6 +54,10 @@ export function* findDue(state: State, { waits, options, nowMs }: Circumstances)
   const afterMs = typeof setting === "string" ? 0 : setting;
   const retargetMs = withinWait(state, RETARGET_AFTER_MS_MAX);
   const expired = new Map<PartitionRow, BrokerId[]>();
+  const expire = (row: PartitionRow, broker: BrokerId): void => {
+    const brokers = expired.get(row) ?? [];
+    if (!brokers.includes(broker)) expired.set(row, [...brokers, broker]);
+  };
   let nextAtMs = Number.POSITIVE_INFINITY;
   let count = 0;
   for (const [broker, partitions] of [...waits.byBroker]) {
@@ -61,16 +65,22 @@ export function* findDue(state: State, { waits, options, nowMs }: Circumstances)
     for (const wait of [...partitions.values()]) {
       if (++count % ROWS_PER_STEP === 0) yield;
       const row = partitionOf(state, wait);
-      if (row === null || row.isr.includes(broker) || !targetOf(row).includes(broker)) continue;
+      if (row === null || row.isr.includes(broker)) continue;
+      for (const target of row.adding) if (isOutOfSpace(state, row, target)) expire(row, target);
+      if (!targetOf(row).includes(broker)) continue;
       const isAdding = row.adding.includes(broker);
       const dueAtMs = wait.sinceMs + (isAdding && row.moveCause !== undefined ? retargetMs : afterMs);
       if (nowMs < dueAtMs) nextAtMs = Math.min(nextAtMs, dueAtMs);
       // A new replica whose broker returned in time may take any time to catch up.
-      else if (!isAdding || lastDownMs >= dueAtMs) expired.set(row, [...(expired.get(row) ?? []), broker]);
+      else if (!isAdding || lastDownMs >= dueAtMs) expire(row, broker);
     }
   }
   return { ...(yield* classify(state, options, expired)), nextAtMs };
 }
+
+/** Whether the disk of a substitute has filled up before its copy is complete. */
+const isOutOfSpace = (state: State, row: PartitionRow, broker: BrokerId): boolean =>
+  row.moveCause === "healing" && !row.isr.includes(broker) && state.brokers.get(broker)?.diskShortage === "refused";
 
 function* classify(
   state: State,

@@ -44,6 +44,7 @@ export class Healer {
   #blocked: HealingStatus["blocked"] = [];
   #owed: ReadonlyMap<BrokerId, number> = new Map();
   #planAtMs = Number.POSITIVE_INFINITY;
+  #nextDueAtMs = Number.POSITIVE_INFINITY;
   #awaitsReturns = false;
 
   constructor(ports: { clock: Clock; logger: Logger }, links: HealerLinks) {
@@ -100,6 +101,7 @@ export class Healer {
   }
 
   async plan(): Promise<HealingPlan> {
+    if (this.#clock.monotonic() >= this.#nextDueAtMs) await this.#links.planner.refreshLoads();
     this.#planAtMs = Number.POSITIVE_INFINITY;
     const state = this.#links.state();
     const nowMs = this.#clock.monotonic();
@@ -114,6 +116,7 @@ export class Healer {
     const { planner } = this.#links;
     const circumstances = { waits: this.#waits, options: this.#links.moveOptions(), nowMs: this.#clock.monotonic() };
     const { replacements, reversals, blocked, nextAtMs } = await planner.run(findDue(state, circumstances));
+    this.#nextDueAtMs = nextAtMs;
     this.#planAtMs = Math.min(this.#planAtMs, nextAtMs);
     // A move whose target is down must not be retargeted to the replica that it replaces.
     const lagging = new Set(replacements.flatMap(({ row }) => row.removing.filter((id) => !row.isr.includes(id))));

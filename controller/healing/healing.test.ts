@@ -71,6 +71,12 @@ class HealingCluster extends TestCluster {
     await this.admin({ kind: "alterConfigs", resources: [{ kind: "broker", name: "", changes }], validateOnly: false });
   }
 
+  fillDisk(id: number): void {
+    const broker = this.broker(id);
+    const { brokerEpoch } = broker.registered!;
+    broker.heartbeat = () => broker.say({ type: "heartbeat", brokerEpoch, applied: null, diskShortage: "refused" });
+  }
+
   /** One letter for each broker. */
   async locate(domain: "rack" | "node", names: string): Promise<void> {
     const racks = [...names].map((name, index) => ({ broker: brokerId(index + 1), rack: null, [domain]: name }));
@@ -168,13 +174,25 @@ describe("the replicas of a broker that is down", () => {
 
 describe("when the target broker of a move goes down", () => {
   test.each(["healing", "drain"])("%s chooses another broker", async (cause) => {
-    const cluster = await started(5, [[2, 3, 1]]);
+    const cluster = await started(5, [
+      [2, 3, 1],
+      [2, 4, 5],
+    ]);
     if (cause === "drain") await cluster.admin({ kind: "drainBroker", broker: brokerId(1), isDraining: true });
     await cluster.lose(cause === "drain" ? [] : [1]);
     const first = cluster.row().adding[0]!;
     await cluster.lose([first]);
     expect(cluster.row()).toMatchObject({ adding: [first === 4 ? 5 : 4], removing: [1], moveCause: cause });
     expect(cluster.causes).toContain(`move-target-down ${first}`);
+  });
+
+  test("healing also leaves a target whose disk is full", async () => {
+    const cluster = await started(5);
+    await cluster.lose([1]);
+    const first = cluster.row().adding[0]!;
+    cluster.fillDisk(first);
+    await cluster.pass(1500);
+    expect(cluster.row().adding).toEqual([first === 4 ? 5 : 4]);
   });
 
   test("a return is cancelled, and is repeated when the broker is back", async () => {
@@ -198,6 +216,7 @@ describe("healing does not start, and reports", () => {
     ["TooManyBrokersDown", [1, 2, 3], (cluster) => cluster.lose([3], 0)],
     ["NoLeader", [1], () => {}],
     ["NoSpareBroker", [1, 2, 3, 4], () => {}],
+    ["NoDiskSpace", [1, 2, 3], (cluster) => cluster.fillDisk(4)],
     ["NoSpareNode", [1, 2, 3], (cluster) => cluster.locate("node", "abcc")],
     ["ReassignmentInProgress", [1, 2], (cluster) => cluster.reassign([1, 3])],
   ])("%s", async (reason, replicas, prepare) => {

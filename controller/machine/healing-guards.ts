@@ -27,7 +27,7 @@ export function clusterGuard(state: State): HealingBlock | null {
 
 /** An outage of this size is more likely a network partition, and its copies would overload the remaining brokers. */
 function areTooManyDown(state: State): boolean {
-  const holders = [...state.holdings.replicas.keys()];
+  const holders = [...new Set([...state.holdings.replicas.keys(), ...state.holdings.removing.keys()])];
   return 2 * holders.filter((broker) => !isAlive(state, broker)).length >= holders.length;
 }
 

@@ -243,9 +243,11 @@ export class AutomaticMoves {
     if (queue.size === 0 || (this.#arePlansOutdated && queue !== this.#healing)) return 0;
     const state = this.#links.state();
     const moves = queue.take(state, COPIES_MAX - competing.filter((row) => isCopying(state, row)).length);
-    // The options may have changed since the plan.
+    // The options may have changed since the plan. They do not apply to drains, or to corrections of optional moves.
     const isAllowed = ({ cause, partition }: PlannedMove): boolean =>
-      cause === "drain" || optionsGuard(this.#links.moveOptions(), state.topics.get(partition.topicId)!) === null;
+      cause === "drain" ||
+      (queue === this.#healing && cause !== "healing") ||
+      optionsGuard(this.#links.moveOptions(), state.topics.get(partition.topicId)!) === null;
     return this.#submit(moves.filter(isAllowed));
   }
 

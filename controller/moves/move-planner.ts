@@ -2,9 +2,11 @@ import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { mapInSteps, TimeSlices } from "#base/time-slices.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
+import type { Loads } from "#contract/load.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ClusterModel, PlannerBroker, Planning } from "#planner/model.ts";
 import { planHealing } from "#planner/replacement.ts";
+import { knownLoads, plannerLoads } from "../balancing/planner-loads.ts";
 import { type Blocked, type Replacement, ROWS_PER_STEP } from "../healing/due-replicas.ts";
 import { moveOf, type PlannedMove } from "../machine/planned-moves.ts";
 import { type ModelOptions, modelOf, type RowPartition } from "../machine/planner-model.ts";
@@ -17,7 +19,7 @@ export const replanMs = (state: State): number => Math.max(1000, 0.3 * state.hol
 export interface MovePlannerLinks {
   state(): State;
   moveOptions(): MoveOptions;
-  loads(): ModelOptions;
+  readonly loads: Loads;
   refreshLoads(): Promise<void>;
 }
 
@@ -46,25 +48,32 @@ export class MovePlanner {
     return this.#slices.run(planning);
   }
 
+  refreshLoads(): Promise<void> {
+    return this.#links.refreshLoads();
+  }
+
   async drain(): Promise<PlannedMove[]> {
     await this.#links.refreshLoads();
-    return this.run(drainMoves(this.#links.state(), this.#links.loads()));
+    const state = this.#links.state();
+    return this.run(drainMoves(state, plannerLoads(state, this.#links.loads)));
   }
 
   async rebalance(): Promise<PlannedMove[]> {
     await this.#links.refreshLoads();
-    return this.run(rebalanceMoves(this.#links.state(), this.#links.loads(), this.#links.moveOptions()));
+    const state = this.#links.state();
+    return this.run(rebalanceMoves(state, plannerLoads(state, this.#links.loads), this.#links.moveOptions()));
   }
 
   /** Runs another computation on the model of a rebalance. */
   async balance<T>(plan: (model: ClusterModel<RowPartition>, state: State) => Planning<T>): Promise<T> {
     await this.#links.refreshLoads();
     const state = this.#links.state();
-    return this.run(plan(await this.run(balanceModel(state, this.#links.loads(), this.#links.moveOptions())), state));
+    const loads = plannerLoads(state, this.#links.loads);
+    return this.run(plan(await this.run(balanceModel(state, loads, this.#links.moveOptions())), state));
   }
 
   replace(state: State, groups: readonly ReplacementGroup[]): Promise<Replaced> {
-    return this.run(replacementMoves(state, this.#links.loads(), groups));
+    return this.run(replacementMoves(state, knownLoads(state, this.#links.loads), groups));
   }
 }
 
