@@ -13,7 +13,7 @@ import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 
 /*
- * DescribeTopicDetails: 0, at every broker for sizes, at any broker for the rest.
+ * DescribeTopicDetails: 0, at every broker for sizes and waits, at any broker for the rest.
  *
  * Behaviour: omits unknown topics, topics that the client may not describe, and topics of which there is nothing to
  * report: no owner, no damage, no tiering, no awaited broker, and no partition that this broker leads.
@@ -27,7 +27,10 @@ function describe(
   const rows = request.topic === null ? image.topics() : [image.topicByName(request.topic) ?? []].flat();
   const comparesLogs = canAll(image.brokers(), COMPARES_LOGS);
   const waitOf = (row: PartitionRow): ElectionWait => {
-    const isPresent = (id: BrokerId): boolean => image.broker(id)?.isFenced === false && !hasFailed(row, id);
+    // No row says that a log cannot be opened, so each broker can report that only of itself.
+    const isOpen = replicas.get(row.topicId, row.partition) !== undefined;
+    const isPresent = (id: BrokerId): boolean =>
+      image.broker(id)?.isFenced === false && !hasFailed(row, id) && (id !== brokerId || isOpen);
     return electionWaitOf(row, { isPresent, comparesLogs });
   };
   const topics = rows.flatMap(({ topicId, name, owner, tiering }) => {

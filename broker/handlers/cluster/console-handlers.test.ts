@@ -81,6 +81,14 @@ describe("DescribeTopicDetails", () => {
     ]);
   });
 
+  test("names this broker as awaited if it has not opened the log of an offline partition", async () => {
+    const { brokerId, replicas } = broker.context;
+    broker.addTopic({ name: "open", id: 1, leader: -1, row: { isr: [], elr: [brokerId], minIsr: 1 } });
+    expect(await details(null)).toEqual([]);
+    replicas.get = () => undefined;
+    expect(await details(null)).toMatchObject([{ waits: [{ reason: "EligibleReplicaDown", brokers: [brokerId] }] }]);
+  });
+
   const tiering = { isEnabled: true, epoch: 0, location: "s3://history", generation: "a", inherits: [], purges: [] };
   const tiered = { topicId: idOf(1), name: "open", config: {}, partitionCount: 1, tiering };
 

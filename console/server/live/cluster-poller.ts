@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { metadata } from "../../../broker/wire/apis/03-metadata.ts";
 import { describeCluster } from "../../../broker/wire/apis/60-describe-cluster.ts";
+import { topicDetails } from "../../../client/admin/cluster-events.ts";
 import type { BrokerAccess } from "../../../client/access.ts";
 import { throwIfPermanent } from "../../../client/errors.ts";
 import { type ClusterMetadata, KafkaClient } from "../../../client/kafka-client.ts";
@@ -21,7 +22,7 @@ import {
   readDetails,
   readMinIsr,
   readOffsets,
-  readWaits,
+  applyWaits,
   readReassignments,
 } from "./topic-requests.ts";
 import type { ListedBroker } from "./tracked-brokers.ts";
@@ -195,7 +196,15 @@ export class ClusterPoller {
     });
     // Only leaders are asked for details, and damage matters most where there is no leader.
     const mayHaveDamage = (await Promise.all(measured)).includes(true) || byLeader.has(-1);
-    if (byLeader.has(-1)) await ask(this.#selector.current, "", (connection) => readWaits(connection, topics));
+    if (byLeader.has(-1)) {
+      const details = await Promise.all(
+        live.map((one) => ask(one, "", (connection) => topicDetails(connection, null))),
+      );
+      applyWaits(
+        details.flatMap((one) => one ?? []),
+        topics,
+      );
+    }
     if (!mayHaveDamage && !this.#hasDamage) return;
     await ask(this.#selector.current, "", (connection) => readDamage(connection, topics));
     this.#hasDamage = allPartitions(topics).some(({ damaged }) => damaged.length > 0);

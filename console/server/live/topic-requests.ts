@@ -8,7 +8,7 @@ import { describeTopicDetails } from "../../../broker/wire/apis/32003-describe-t
 import { describeLogDirs } from "../../../broker/wire/apis/35-describe-log-dirs.ts";
 import { listPartitionReassignments } from "../../../broker/wire/apis/46-list-partition-reassignments.ts";
 import { resourceTypes } from "../../../broker/wire/resource-types.ts";
-import { topicDetails } from "../../../client/admin/cluster-events.ts";
+import { type TopicDetails, topicDetails } from "../../../client/admin/cluster-events.ts";
 import type { Connection } from "../../../client/network/connection.ts";
 import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";
 import { keptList } from "./identity.ts";
@@ -92,12 +92,17 @@ export async function readDetails(
   return details.some(({ damagedPartitions }) => damagedPartitions.length > 0);
 }
 
-/** Reads what the offline partitions wait for. Any broker knows that. */
-export async function readWaits(broker: Connection, topics: TrackedTopics): Promise<void> {
-  const details = (await topicDetails(broker, null)) ?? [];
-  const waiting = details.filter(({ waits }) => waits.length > 0);
-  const texts = new Map(waiting.map(({ name, waits }) => [name, waits.map(describeWait).join(" ")]));
-  for (const [name, topic] of topics) topic.wait = texts.get(name) ?? null;
+/** Merges what the brokers report that offline partitions wait for: a broker that cannot open a log names itself. */
+export function applyWaits(details: readonly TopicDetails[], topics: TrackedTopics): void {
+  const reports = Map.groupBy(details, ({ name }) => name);
+  for (const [name, topic] of topics) {
+    const byReason = Map.groupBy(reports.get(name)?.flatMap(({ waits }) => waits) ?? [], ({ reason }) => reason);
+    const texts = Array.from(byReason, ([reason, waits]) => {
+      const brokers = [...new Set(waits.flatMap((wait) => wait.brokers))].sort((a, b) => a - b);
+      return describeWait({ reason, brokers });
+    });
+    topic.wait = texts.length === 0 ? null : texts.join(" ");
+  }
 }
 
 async function readLogDirs(leader: Connection, led: LedPartitions): Promise<void> {
