@@ -29,7 +29,11 @@ function upCommand(): Command {
       [],
     )
     .addOption(dataOption())
-    .option("--brokers <n>", "number of brokers (default: spec.replicas of the file, or 3)", integerIn(1, 100))
+    .option(
+      "--brokers <n>",
+      "number of brokers (default: spec.replicas of the file, or 3); a change moves partitions",
+      integerIn(1, 100),
+    )
     .option(
       "--port <port>",
       "Kafka port of the first broker; further brokers use the following ports; 0 picks free ports",

@@ -1,7 +1,9 @@
 import { TidemarkError } from "#base/errors.ts";
 import { type BackupOptions, backupOptionsShape, NO_BACKUP_OPTIONS } from "#contract/backup-options.ts";
+import { DEFAULT_MOVE_OPTIONS, type MoveOptions } from "#contract/balancing.ts";
 import { validateStaticConfig } from "#contract/config-validation.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
+import { moveOptionsShape } from "#contract/move-settings.ts";
 import type { Address } from "#ports/network.ts";
 
 /** Options that the supervisor gives a controller process. */
@@ -22,6 +24,7 @@ export interface ControllerProcessOptions {
   /** Where the cluster's brokers are, and nowhere else; null: wherever they registered from. */
   readonly brokers: readonly BrokerPlace[] | null;
   readonly backup?: BackupOptions;
+  readonly moves: MoveOptions;
   readonly logLevel: "debug" | "info" | "warn" | "error";
 }
 
@@ -42,6 +45,7 @@ const KEYS: readonly string[] = [
   "tlsFolder",
   "brokers",
   "backup",
+  "moves",
   "logLevel",
 ];
 
@@ -89,6 +93,7 @@ export function parseControllerOptions(json: string, source: string): Controller
     tlsFolder = null,
     brokers = null,
     backup = NO_BACKUP_OPTIONS,
+    moves = DEFAULT_MOVE_OPTIONS,
     logLevel = "info",
   } = root;
   if (typeof dataFolder !== "string" || dataFolder === "") return fail("dataFolder must be the path of a directory");
@@ -110,6 +115,7 @@ export function parseControllerOptions(json: string, source: string): Controller
     return fail("brokers must be a list of id, kafka and http");
   }
   if (!backupOptionsShape(backup)) return fail("backup must have a name, settings and restore");
+  if (!moveOptionsShape(moves)) return fail("moves must have balancing, isPaused and isRolling");
   if (logLevel !== "debug" && logLevel !== "info" && logLevel !== "warn" && logLevel !== "error") {
     return fail("logLevel must be debug, info, warn or error");
   }
@@ -124,6 +130,7 @@ export function parseControllerOptions(json: string, source: string): Controller
     tlsFolder,
     brokers,
     backup: backup as BackupOptions,
+    moves: moves as MoveOptions,
     logLevel,
   };
 }

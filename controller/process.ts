@@ -16,6 +16,14 @@ import { jsonPieces } from "#base/json-pieces.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { sendPieces } from "#base/prometheus-text.ts";
+import { validateStaticConfig } from "#contract/config-validation.ts";
+import type { ConfigMap } from "#contract/config-values.ts";
+import {
+  MOVE_SETTINGS_PATH,
+  type MoveSettings,
+  moveSettingsShape,
+  withReassignAfter,
+} from "#contract/move-settings.ts";
 import type { ExchangeServer } from "#ports/network.ts";
 import { Controller, type ControllerEnd } from "./controller.ts";
 import { type ControllerProcessOptions, isAmong, parseControllerOptions } from "./options.ts";
@@ -75,6 +83,7 @@ async function serve(options: ControllerProcessOptions, logger: Logger): Promise
     clusterId: options.clusterId,
     config: options.config,
     backup: options.backup,
+    moves: options.moves,
     isRecovering: options.recover,
     expectedBrokers: options.brokers?.map(({ id }) => brokerId(id)),
     hasClusterAddress: (broker) => options.brokers === null || isAmong(options.brokers, broker),
@@ -85,8 +94,11 @@ async function serve(options: ControllerProcessOptions, logger: Logger): Promise
   });
   const exchanges: ExchangeServer = {
     ...controller.exchangeServer,
-    onPost: async (path, body) =>
-      path === RECOVER_PATH ? startRecovery(controller, store) : controller.exchangeServer.onPost(path, body),
+    onPost: async (path, body) => {
+      if (path === RECOVER_PATH) return startRecovery(controller, store);
+      if (path === MOVE_SETTINGS_PATH) return applyMoveSettings(controller, options.config, body);
+      return controller.exchangeServer.onPost(path, body);
+    },
   };
   const http = await serveHttp({
     ...options.http,
@@ -121,6 +133,21 @@ function startRecovery(controller: Controller, store: FileStore): { status: numb
     controller.recover().catch((error: unknown) => die(EXIT.failed, reasonOf(error)));
   }
   return { status: condition === "blocked" || condition === "recovering" ? 200 : 409, body: { condition } };
+}
+
+function applyMoveSettings(
+  controller: Controller,
+  started: ConfigMap,
+  body: unknown,
+): { status: number; body: unknown } {
+  if (!moveSettingsShape(body)) return { status: 400, body: { error: "the body must have moves and reassignAfterMs" } };
+  const { moves, reassignAfterMs } = body as MoveSettings;
+  const config = withReassignAfter(started, reassignAfterMs);
+  const error = validateStaticConfig(config);
+  if (error !== null) return { status: 400, body: { error } };
+  controller.configureMoves(moves);
+  controller.configure(config);
+  return { status: 200, body: {} };
 }
 
 function answerPage(controller: Controller, request: IncomingMessage, response: ServerResponse): void {

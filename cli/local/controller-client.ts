@@ -2,6 +2,9 @@ import type { ElectionWait } from "#contract/election-wait.ts";
 import type { Credentials } from "#adapters/tls/credentials.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { BackupStatus } from "#contract/backup.ts";
+import type { BalancingStatus } from "#contract/balancing.ts";
+import type { HealingStatus } from "#contract/healing.ts";
+import { MOVE_SETTINGS_PATH, type MoveSettings } from "#contract/move-settings.ts";
 import type { RestoreStatus } from "#contract/restore.ts";
 import type { AdminRequest, AdminResponse, Reassignment } from "#contract/control.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
@@ -19,6 +22,8 @@ interface ControllerStanding {
   readonly brokers: readonly BrokerStatus[];
   readonly backup?: BackupStatus;
   readonly restore?: RestoreStatus;
+  readonly healing?: HealingStatus;
+  readonly balancing?: BalancingStatus;
 }
 
 /** GET /v1/status has this besides: tens of megabytes in a large cluster. */
@@ -106,6 +111,13 @@ export async function incarnationAt(url: string, timeoutMs: number): Promise<str
   const incarnation = (answer?.body as { incarnation?: unknown } | undefined)?.incarnation;
   const isKnown = answer?.status === 200 && typeof incarnation === "string" && incarnation !== "";
   return isKnown ? incarnation : null;
+}
+
+/** False if the controller does not respond, or is too old. */
+export async function sendMoveSettings({ url, ...shown }: ControllerAt, body: MoveSettings): Promise<boolean> {
+  return (
+    (await requestJson(url + MOVE_SETTINGS_PATH, { timeoutMs: STANDING_TIMEOUT_MS, ...shown, body }))?.status === 200
+  );
 }
 
 /** Asks a blocked controller to recover its metadata from the brokers. False: it is not blocked, or does not answer. */

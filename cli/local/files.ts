@@ -214,3 +214,13 @@ export function sizeOf(file: string): number {
     return 0;
   }
 }
+
+/** Changes when the file is written. Null if it is not a regular file, or is not accessible. */
+export function versionOf(file: string): string | null {
+  try {
+    const found = statSync(file);
+    return found.isFile() ? `${found.mtimeMs}/${found.size}` : null;
+  } catch {
+    return null;
+  }
+}

@@ -8,20 +8,21 @@ import { validateStaticConfig } from "#contract/config-validation.ts";
  */
 export function clusterConfig(
   own: Readonly<Record<string, string>>,
-  { brokers, isTemporary }: { brokers: number; isTemporary: boolean },
+  { brokers, running, isTemporary }: { brokers: number; running: number; isTemporary: boolean },
 ): Record<string, string> {
   const factor = Number(own["default.replication.factor"] ?? Math.min(3, brokers));
   if (factor > brokers) {
     const says = `default.replication.factor ${factor} exceeds the ${brokers} brokers; lower it or add brokers`;
     throw new TidemarkError("BAD_INPUT", says);
   }
-  const isr = String(factor >= 3 ? 2 : 1);
+  // More brokers are `running` during a scale-down. It may be rejected, and must not weaken existing topics meanwhile.
+  const isr = String(Number(own["default.replication.factor"] ?? running) >= 3 ? 2 : 1);
   const defaults = {
     "default.replication.factor": String(factor),
     "min.insync.replicas": isr,
     "offsets.topic.replication.factor": String(Math.min(3, brokers)),
     "transaction.state.log.replication.factor": String(Math.min(3, brokers)),
-    "transaction.state.log.min.isr": isr,
+    "transaction.state.log.min.isr": String(factor >= 3 ? 2 : 1),
     // A test has all its consumers at once, and would wait three seconds for others.
     ...(isTemporary ? { "group.initial.rebalance.delay.ms": "0" } : {}),
   };

@@ -33,10 +33,13 @@ import { FrozenProcesses } from "./frozen-processes.ts";
 import { KeptFiles } from "./kept-files.ts";
 import { backupIdentityOf } from "./local-backup.ts";
 import { LocalAccess } from "./local-access.ts";
+import { LocalMoves } from "./local-moves.ts";
 import type { LocalOptions } from "./local-options.ts";
 import { LocalRestore } from "./local-restore.ts";
+import { LocalScaling } from "./local-scaling.ts";
 import { LocalStore } from "./local-store.ts";
-import { LOCAL_HOST, planPorts } from "./port-plan.ts";
+import { brokerAddresses, firstPorts, heldPorts, LOCAL_HOST, planPorts } from "./port-plan.ts";
+import { type ClusterLinks, whenRegistered } from "./registration.ts";
 import { startWarnings } from "./start-warnings.ts";
 import { type ProcessExit, SupervisedProcess } from "./supervised-process.ts";
 
@@ -56,11 +59,9 @@ export interface Ready {
 }
 
 const BROKERS_DEFAULT = 3;
-const POLL_INTERVAL_MS = 15;
 /** A process needs about this long until it can say who it is. */
 const LEARN_MS_FIRST = 150;
 const LEARN_MS = 40;
-const WAIT_NOTICE_MS = 10_000;
 /** Thousands of partitions take a slow disk so long to sync. */
 const BROKER_STOP_MS = 45_000;
 const CONTROLLER_STOP_MS = 5000;
@@ -97,6 +98,9 @@ export class LocalCluster {
   readonly #access: LocalAccess;
   readonly #store: LocalStore;
   readonly #restore: LocalRestore;
+  readonly #links: ClusterLinks;
+  readonly #scaling: LocalScaling;
+  readonly #moves: LocalMoves;
   /** What each process is started with, by the file that it reads. */
   readonly #processOptions = new Map<string, object>();
   #trouble = "";
@@ -115,6 +119,17 @@ export class LocalCluster {
     this.#kept = new KeptFiles({ clock: ports.clock, say: this.#say });
     this.#access = new LocalAccess(options, this.#say);
     this.#store = new LocalStore(options.store, this.#say);
+    this.#links = {
+      clock: ports.clock,
+      say: this.#say,
+      controller: () => this.#controllerAt(),
+      isStopping: () => this.#isStopping,
+    };
+    this.#scaling = new LocalScaling(options.folder, this.#links);
+    this.#moves = new LocalMoves(options, {
+      ...this.#links,
+      store: (changed) => this.#updateControllerOptions(changed),
+    });
     this.#restore = new LocalRestore(options.restore, {
       clock: ports.clock,
       directory: options.folder,
@@ -135,7 +150,8 @@ export class LocalCluster {
   }
 
   get bootstrap(): string {
-    return this.#ports.kafka.map((port) => `${LOCAL_HOST}:${port}`).join(",");
+    const { kafka } = firstPorts(this.#ports, this.#scaling.desired);
+    return kafka.map((port) => `${LOCAL_HOST}:${port}`).join(",");
   }
 
   /**
@@ -174,15 +190,19 @@ export class LocalCluster {
       // Who leaves dead brokers dead may have frozen one on purpose, in a debugger.
       if (this.#options.restarts) void frozen.look();
     });
-    await Promise.race([fault, this.#whenRegistered()]);
-    this.#forgetRecovery();
+    await Promise.race([fault, whenRegistered(this.#members, this.#options, this.#links)]);
+    // Recovery is requested once: a controller that restarts later must not recover again.
+    if (this.#options.recovers) this.#updateControllerOptions({ recover: false });
+    if (adoptable.has(-1)) await this.#moves.send();
     this.#store.remember(this.#path(IDENTITY_FILE));
     // Users and Topics adopt what is restored, so they must not be created first.
     await Promise.race([fault, this.#restore.reach("Loading", () => this.#controllerAt())]);
     const users = await Promise.race([fault, this.#renewAccess()]);
     await Promise.race([fault, this.#restore.reach("CopyingHistory", () => this.#controllerAt())]);
     const nodes = await Promise.race([fault, applyNodes(this.#controllerAt(), resources?.cluster?.spec)]);
+    await Promise.race([fault, this.#scaleDown()]);
     const topics = await Promise.race([fault, applyTopics(this.#controllerAt(), resources?.topics ?? [])]);
+    await this.#scaling.rebalance();
     this.#startFault = null;
     const api = this.#ports.api.map((port) => `${this.#access.scheme}://${LOCAL_HOST}:${port}`);
     return { bootstrap: this.bootstrap, api, clientConfig, applied: [...nodes, ...topics, ...users] };
@@ -208,13 +228,23 @@ export class LocalCluster {
     if (!isSame) writeJson(file, now, { survivesPowerCut: true });
   }
 
-  /** Recovery is asked for once: a controller that is started again later must not recover anew. */
-  #forgetRecovery(): void {
-    if (!this.#options.recovers) return;
+  /** Changes what the controller's next start reads. */
+  #updateControllerOptions(changed: object): void {
     const file = this.#optionsFile(-1);
-    const options = { ...this.#processOptions.get(file), recover: false };
+    const options = { ...this.#processOptions.get(file), ...changed };
     this.#processOptions.set(file, options);
     this.#kept.write(file, options);
+  }
+
+  async #scaleDown(): Promise<void> {
+    if (!(await this.#scaling.shrink((id) => this.#brokers[id]!.process.stop(BROKER_STOP_MS)))) return;
+    this.#brokers.length = this.#scaling.desired;
+    this.#ports = firstPorts(this.#ports, this.#scaling.desired);
+    const file = this.#path(IDENTITY_FILE);
+    const identity = readIdentity(file);
+    if (identity !== null && identity !== "unreadable") writeIdentity(file, { ...identity, ports: this.#ports });
+    this.#updateControllerOptions({ brokers: brokerAddresses(this.#ports) });
+    this.#writeClusterFile();
   }
 
   /**
@@ -310,23 +340,11 @@ export class LocalCluster {
     const { resources, port } = this.#options;
     const before = identity?.ports ?? null;
     const spec = resources?.cluster?.spec;
-    const brokers = this.#options.brokers ?? spec?.replicas ?? before?.kafka.length ?? BROKERS_DEFAULT;
+    const desired = this.#options.brokers ?? spec?.replicas ?? before?.kafka.length ?? BROKERS_DEFAULT;
     const had = before?.kafka.length ?? 0;
-    if (brokers < had) {
-      const says = `has the data of ${had} brokers; starting ${brokers} would leave data behind; start it with ${had}`;
-      throw new TidemarkError("BAD_INPUT", `${this.#options.folder} ${says}`);
-    }
-    const held = new Set<number>();
-    if (before !== null) {
-      for (const id of adoptable) {
-        if (id < 0) held.add(before.controller);
-        else
-          held
-            .add(before.kafka[id] ?? 0)
-            .add(before.http[id] ?? 0)
-            .add(before.api?.[id] ?? 0);
-      }
-    }
+    // Surplus brokers run until they are drained.
+    const brokers = Math.max(had, desired);
+    const held = heldPorts(before, adoptable);
     const first = port ?? (!before?.kafka[0] ? (spec?.listeners?.[0]?.port ?? null) : null);
     const isMoving = running !== null && adoptable.size > 0 && port !== null && port !== 0 && port !== before?.kafka[0];
     if (isMoving) {
@@ -342,23 +360,21 @@ export class LocalCluster {
     const access = this.#access.plan(resources, identity);
     const store = await this.#store.plan(identity, { clusterId: this.#clusterId, isRunning: adoptable.size > 0 });
     const backup = { ...backupIdentityOf(this.#options.backup, identity), ...this.#restore.identityField };
+    this.#scaling.plan({ had, desired });
     writeIdentity(this.#path(IDENTITY_FILE), { ...known, ...access, ...store, ...backup });
   }
 
   #launch(running: ClusterFile | null, adoptable: ReadonlySet<number>): void {
     const config = clusterConfig(this.#options.resources?.cluster?.spec.config ?? {}, {
-      brokers: this.#ports.kafka.length,
+      brokers: this.#scaling.desired,
+      running: this.#ports.kafka.length,
       isTemporary: this.#options.isTemporary,
     });
     const controller = { host: LOCAL_HOST, port: this.#ports.controller };
     const clusterId = this.#clusterId;
     const dataFolder = (name: string): string => this.#path(name);
     const shown = { tokenFile: this.#path(TOKEN_FILE), ...this.#access.processOptions };
-    const places = this.#ports.kafka.map((port, id) => ({
-      id,
-      kafka: { host: LOCAL_HOST, port },
-      http: { host: LOCAL_HOST, port: this.#ports.http[id] ?? 0 },
-    }));
+    const places = brokerAddresses(this.#ports);
     this.#controller = this.#member(null, {
       program: this.#options.programs.controller,
       http: controller,
@@ -366,7 +382,7 @@ export class LocalCluster {
         clusterId,
         dataFolder: dataFolder("controller"),
         http: controller,
-        config,
+        ...this.#moves.controllerOptions(config),
         recover: this.#options.recovers,
         ...shown,
         brokers: places,
@@ -503,32 +519,6 @@ export class LocalCluster {
     } satisfies ClusterFile);
   }
 
-  async #whenRegistered(): Promise<void> {
-    let heardMs = this.#clock.monotonic();
-    while (!this.#isStopping) {
-      const status = await controllerStanding(this.#controllerAt());
-      if (status?.condition === "blocked") throw this.#blocked(status.reason);
-      // After a restart the controller first knows the broker's earlier process, which may not count as lost yet.
-      const up = new Set(status?.brokers.filter(({ isFenced }) => !isFenced).map(({ incarnation }) => incarnation));
-      const missing = this.#brokers.filter(({ incarnation }) => incarnation === null || !up.has(incarnation));
-      if (missing.length === 0 && this.#controller?.incarnation !== null) return;
-      if (this.#clock.monotonic() - heardMs >= WAIT_NOTICE_MS) {
-        heardMs = this.#clock.monotonic();
-        const brokers = missing.map(({ id }) => `broker ${id}`).join(", ");
-        const who = status === null ? "the controller" : brokers;
-        const why = status?.condition === "recovering" ? ` (the controller ${status.reason})` : "";
-        this.#say(`still waiting for ${who}${why}; logs are in ${this.#path("logs")}`);
-      }
-      await sleep(this.#clock, POLL_INTERVAL_MS);
-    }
-  }
-
-  #blocked(reason: string | null): TidemarkError {
-    const says = `the controller is halted: ${reason ?? "its metadata is older than that of the brokers"}`;
-    const remedy = `restore ${this.#path("controller")}, or start with --recover: \`${this.#options.recoverCommand}\``;
-    return new TidemarkError("REFUSED", `${says}; ${remedy}`);
-  }
-
   /** Repairs the files of a running cluster, and reports a blocked controller once. */
   async #watchRunning(): Promise<void> {
     if (readIdentity(this.#path(IDENTITY_FILE)) !== null) {
@@ -543,7 +533,10 @@ export class LocalCluster {
     }
     this.#wasBlocked = isBlocked;
     if (!this.#isStopping) this.#restore.onStatus(standing?.restore);
-    if (!isBlocked && !this.#isStopping) await this.#renewAccess();
+    if (isBlocked || this.#isStopping) return;
+    await this.#renewAccess();
+    await this.#scaling.rebalance();
+    await this.#moves.refresh();
   }
 
   #restoreToken(): void {

@@ -9,6 +9,8 @@ export interface LocalOptions {
   readonly folder: string;
   /** Null without files: one cluster of three brokers. */
   readonly resources: Resources | null;
+  /** Reads the files again; null if they have not changed since the last call. @throws TidemarkError BAD_INPUT */
+  readonly changedResources: () => Promise<Resources | null>;
   /** Overrides the files; null = as they say, or as before. */
   readonly brokers: number | null;
   /** First Kafka port; 0 = any free ones; null = as the files say, or as before, or 9092. */

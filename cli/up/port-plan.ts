@@ -1,5 +1,6 @@
 import { anyPort, firstFreePort, isPortFree } from "#adapters/free-port.ts";
 import { TidemarkError } from "#base/errors.ts";
+import type { Address } from "#ports/network.ts";
 import type { LocalPorts } from "../local/cluster-file.ts";
 
 export const LOCAL_HOST = "127.0.0.1";
@@ -17,6 +18,24 @@ interface PortRequest {
   /** Ports that processes about to be adopted have already: they need not be free. */
   readonly held: ReadonlySet<number>;
 }
+
+/** The ports of these running processes; −1 is the controller. */
+export function heldPorts(ports: LocalPorts | null, ids: ReadonlySet<number>): Set<number> {
+  if (ports === null) return new Set();
+  const { controller, kafka, http, api } = ports;
+  return new Set([...ids].flatMap((id) => (id < 0 ? controller : [kafka[id] ?? 0, http[id] ?? 0, api?.[id] ?? 0])));
+}
+
+/** The ports of the controller and of the first `count` brokers. */
+export const firstPorts = ({ controller, kafka, http, api }: LocalPorts, count: number): LocalPorts => ({
+  kafka: kafka.slice(0, count),
+  http: http.slice(0, count),
+  api: api.slice(0, count),
+  controller,
+});
+
+export const brokerAddresses = ({ kafka, http }: LocalPorts): { id: number; kafka: Address; http: Address }[] =>
+  kafka.map((port, id) => ({ id, kafka: { host: LOCAL_HOST, port }, http: { host: LOCAL_HOST, port: http[id] ?? 0 } }));
 
 /**
  * Chooses the ports of one cluster. The requested Kafka and HTTP ports must be free, because clients rely on them.

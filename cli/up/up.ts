@@ -8,7 +8,7 @@ import { TidemarkError } from "#base/errors.ts";
 import type { SecurityLevel } from "../../operator/resources/cluster-security.ts";
 import type { AllConfigRules, Resources } from "../../operator/resources/read.ts";
 import { IDENTITY_FILE, type Identity, readIdentity } from "../local/cluster-file.ts";
-import { entriesOf, readText } from "../local/files.ts";
+import { entriesOf, readText, versionOf } from "../local/files.ts";
 import { isDataDirectoryLocked } from "../local/directory-lock.ts";
 import { launchContextOf, watchParent } from "../local/launch-context.ts";
 import type { ConsoleStart } from "../local/console-messages.ts";
@@ -87,6 +87,18 @@ async function readFiles(names: readonly string[], chosen: SecurityLevel): Promi
   return resources;
 }
 
+function changeReader(options: UpOptions): LocalOptions["changedResources"] {
+  const versions = (): (string | null)[] => options.file.map(versionOf);
+  let known = versions().join();
+  return async () => {
+    const current = versions();
+    // A pipe cannot be read again, and a caller may delete its files after the start.
+    if (current.includes(null) || current.join() === known) return null;
+    known = current.join();
+    return readFiles(options.file, levelOf(options));
+  };
+}
+
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
 /** By default only for a person at a terminal. */
@@ -132,6 +144,7 @@ function undoerOf(directory: string): (() => void) | null {
 /** `tidemark up`: runs until it is told to stop. The process ends here. */
 export async function up(options: UpOptions): Promise<never> {
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
+  const changedResources = changeReader(options);
   const resources = await readFiles(options.file, levelOf(options));
   const storage = await storageOf(options, resources);
   const isTemporary = options.temporary === true;
@@ -151,6 +164,7 @@ export async function up(options: UpOptions): Promise<never> {
     {
       folder,
       resources,
+      changedResources,
       brokers: options.brokers ?? null,
       port: options.port ?? anyPort,
       httpPort: options.httpPort ?? (resources?.cluster?.spec.http === undefined ? null : anyPort),

@@ -303,7 +303,7 @@ const cli: readonly Layer[] = [
   },
   {
     path: "cli/up",
-    may: ["common", "cli/terminal", "cli/local", "cli/backup", "operator/resources"],
+    may: ["common", "cli/terminal", "cli/local", "cli/backup", "operator/resources", "operator/specs/naming"],
     hint: "the supervisor starts processes and queries them over HTTP: it imports none of their code",
   },
   {

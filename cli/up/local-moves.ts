@@ -1,0 +1,83 @@
+import { isTidemarkError } from "#base/errors.ts";
+import { DEFAULT_MOVE_OPTIONS, type MoveOptions } from "#contract/balancing.ts";
+import type { ConfigMap } from "#contract/config-values.ts";
+import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
+import { type MoveSettings, withReassignAfter } from "#contract/move-settings.ts";
+import { balancingOptionsOf } from "../../operator/resources/balancing.ts";
+import type { Resources } from "../../operator/resources/read.ts";
+import { PAUSE_ANNOTATION } from "../../operator/specs/naming.ts";
+import { sendMoveSettings } from "../local/controller-client.ts";
+import type { LocalOptions } from "./local-options.ts";
+import type { ClusterLinks } from "./registration.ts";
+
+interface ControllerOptions {
+  readonly config: ConfigMap;
+  readonly moves: MoveOptions | undefined;
+}
+
+interface MovesLinks extends ClusterLinks {
+  /** Keeps the options for the controller's next start. */
+  store(options: ControllerOptions): void;
+}
+
+const isSame = (a: object, b: object): boolean => JSON.stringify(a) === JSON.stringify(b);
+
+function settingsOf(resources: Resources | null): MoveSettings {
+  const { metadata, spec } = resources?.cluster ?? {};
+  const { annotations } = (metadata ?? {}) as { annotations?: Record<string, unknown> };
+  const isPaused = String(annotations?.[PAUSE_ANNOTATION]) === "true";
+  return {
+    moves: { ...DEFAULT_MOVE_OPTIONS, balancing: balancingOptionsOf(spec?.balancing), isPaused },
+    reassignAfterMs: spec?.config?.[REASSIGN_AFTER_KEY] ?? null,
+  };
+}
+
+/**
+ * Gives the controller the Cluster's settings for healing and balancing, also when the files change. They must apply
+ * without a restart, because a restart would also start the broker that is down.
+ */
+export class LocalMoves {
+  readonly #links: MovesLinks;
+  readonly #changedResources: LocalOptions["changedResources"];
+  #settings: MoveSettings;
+  #config: ConfigMap = {};
+  #isSent = true;
+
+  constructor({ resources, changedResources }: LocalOptions, links: MovesLinks) {
+    this.#links = links;
+    this.#changedResources = changedResources;
+    this.#settings = settingsOf(resources);
+  }
+
+  controllerOptions(config: ConfigMap): ControllerOptions {
+    this.#config = config;
+    const { moves, reassignAfterMs } = this.#settings;
+    // The controller of 0.2.0 rejects unknown options, and an adopted process should see no change.
+    return {
+      config: withReassignAfter(config, reassignAfterMs),
+      moves: isSame(moves, DEFAULT_MOVE_OPTIONS) ? undefined : moves,
+    };
+  }
+
+  /** Sends the settings to the running controller; `refresh` retries. */
+  async send(): Promise<void> {
+    this.#isSent = await sendMoveSettings(this.#links.controller(), this.#settings);
+  }
+
+  /** Call it periodically. */
+  async refresh(): Promise<void> {
+    const resources = await this.#changedResources().catch((error: unknown) => {
+      if (!isTidemarkError(error)) throw error;
+      this.#links.say(`warning: keeping the previous settings: ${error.message}`);
+      return null;
+    });
+    const settings = resources === null ? this.#settings : settingsOf(resources);
+    const isChanged = !isSame(settings, this.#settings);
+    this.#settings = settings;
+    if (isChanged) this.#links.store(this.controllerOptions(this.#config));
+    if (isChanged || !this.#isSent) await this.send();
+    if (resources === null) return;
+    const applied = isChanged ? "applied the settings of healing and balancing; other changes" : "the changes";
+    this.#links.say(`the resource files changed: ${applied} apply at the next start`);
+  }
+}

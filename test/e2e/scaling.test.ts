@@ -1,0 +1,69 @@
+import { existsSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { afterAll, expect, jest, test } from "@jest/globals";
+import { stringify } from "yaml";
+import { type Run, until } from "../../cli/up/testing/site.ts";
+import { byKey, linesOf, LiveSite } from "./live-site.ts";
+
+jest.setTimeout(120_000);
+
+const site = new LiveSite();
+const file = path.join(site.folder, "cluster.yaml");
+const lines = linesOf(100);
+let up: Run;
+
+afterAll(() => site.dispose());
+
+function declare(spec: object, annotations: object = {}): void {
+  const resource = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "shop", annotations } };
+  writeFileSync(file, stringify({ ...resource, spec: { storage: { size: "1Gi" }, ...spec } }));
+}
+
+const holders = async (): Promise<string | undefined> =>
+  (await site.status())?.partitions
+    .flatMap(({ replicas }) => replicas)
+    .sort()
+    .join();
+
+test("a broker that is added to `tidemark up` gets its share", async () => {
+  declare({ replicas: 1 });
+  up = await site.started("-f", file);
+  await site.told("topics", "create", "t", "--partitions", "4");
+  await site.produce("t", lines);
+  await site.stop(up);
+  declare({ replicas: 2 });
+  up = await site.started("-f", file);
+  await until(async () => (await holders()) === "0,0,1,1");
+});
+
+test("edited settings of healing and balancing apply without a restart, and survive the controller", async () => {
+  const spec = { replicas: 2, balancing: { enabled: true }, config: { "replica.reassign.after.ms": "70000" } };
+  declare(spec, { "tidemark.dev/pause-reconciliation": "true" });
+  const isApplied = async (): Promise<boolean> => {
+    const status = await site.status();
+    return status?.healing?.afterMs === 70_000 && status.balancing?.state === "paused";
+  };
+  await until(isApplied);
+  process.kill(site.clusterFile().controller.pid!, "SIGKILL");
+  await up.says("was killed by SIGKILL");
+  await until(isApplied);
+});
+
+test("a scale-down below a replication factor is rejected, and changes nothing", async () => {
+  expect(await site.told("topics", "create", "wide", "--replication-factor", "2")).toMatchObject({ code: 0 });
+  await site.stop(up);
+  const rejected = await site.up("--brokers", "1").told();
+  expect(rejected).toMatchObject({ code: 1, err: expect.stringContaining("wide-0 has 2 replicas") });
+  up = await site.started();
+  expect((await site.status())?.brokers).toMatchObject([{ isDraining: false }, { isDraining: false }]);
+});
+
+test("a scale-down drains the last broker and removes it", async () => {
+  expect(await site.told("topics", "delete", "wide")).toMatchObject({ code: 0 });
+  await site.stop(up);
+  await site.started("--brokers", "1");
+  expect((await site.status())?.brokers).toMatchObject([{ id: 0 }]);
+  expect(site.clusterFile().brokers).toHaveLength(1);
+  expect(existsSync(path.join(site.folder, "broker-1"))).toBe(false);
+  expect(byKey(await site.consume("t"))).toEqual(byKey(lines));
+});
