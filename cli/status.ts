@@ -15,6 +15,7 @@ import {
   type PartitionStatus,
 } from "./local/controller-client.ts";
 import { controllerLiveness } from "./local/process-liveness.ts";
+import { balancingLines, healingLines } from "./reassign/moves-report.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { recoveryAdvice } from "./terminal/recovery-advice.ts";
 import { idCell, jsonText, type Output, table } from "./terminal/table.ts";
@@ -89,16 +90,18 @@ function report(
     "",
     ...table([["BROKER", "STATE", "PID", "KAFKA", "HTTP", "LEADS", "REPLICAS"], ...brokerRows(running, answer)]),
   ];
+  lines.push(...balancingLines(answer.balancing));
   if (answer.topics.length > 0)
     lines.push("", ...table([["TOPIC", "PARTITIONS", "REPLICAS", "STATE"], ...topicRows(answer)]));
   const moving = movingRows(answer);
   if (moving.length > 0) {
-    lines.push("", ...table([["MOVING", "REPLICAS", "ADDING", "REMOVING", "STILL TO COPY"], ...moving]));
+    lines.push("", ...table([["MOVING", "REPLICAS", "ADDING", "REMOVING", "STILL TO COPY", "CAUSE"], ...moving]));
   }
   const troubled = troubledRows(answer);
   if (troubled.length > 0) {
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
+  lines.push(...healingLines(answer.healing));
   lines.push(...waitLines(answer, data), ...tieringLines(answer.tiering, { data }));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
   lines.push(...setAsideLines(answer.brokers));
@@ -134,9 +137,10 @@ function topicRows(answer: ControllerStatus): string[][] {
 
 /** Partitions on their way to another assignment, at most a screenful. */
 function movingRows(answer: ControllerStatus): string[][] {
-  return answer.reassignments.slice(0, 50).map(({ topic, partition, replicas, adding, removing, missingBytes }) => {
+  return answer.reassignments.slice(0, 50).map((move) => {
+    const { topic, partition, replicas, adding, removing, missingBytes, cause } = move;
     const left = missingBytes === null ? "not known yet" : `${(missingBytes / 1e6).toFixed(1)} MB`;
-    return [`${topic}-${partition}`, idCell(replicas), idCell(adding), idCell(removing), left];
+    return [`${topic}-${partition}`, idCell(replicas), idCell(adding), idCell(removing), left, cause ?? "-"];
   });
 }
 

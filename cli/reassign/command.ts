@@ -19,7 +19,7 @@ export const reassignCommand = (): Command =>
     .addCommand(planCommand())
     .addCommand(startCommand())
     .addCommand(
-      command("status", "show reassignments in progress and the bytes left to copy")
+      command("status", "show reassignments in progress, their causes and the bytes left to copy")
         .option("--topic <topic>", "show only this topic")
         .option("--watch", "wait until all reassignments are complete; shows a progress bar on a terminal")
         .action(async (options) => (await import("./status.ts")).showMoves(options)),
@@ -41,7 +41,7 @@ export const reassignCommand = (): Command =>
     );
 
 const planCommand = (): Command =>
-  command("plan", "plan reassignments that balance replicas, racks and leaders; changes nothing")
+  command("plan", "plan reassignments that balance racks, replicas, leaders and load; changes nothing")
     .option("--topic <topic>", "move only this topic; repeatable", collect, [])
     .option(
       "--brokers <ids>",

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
+import type { PreviewedMove as Move } from "#contract/move-preview.ts";
 import type { Assigned, Candidate } from "../../client/admin/reassign-admin.ts";
-import { copyBytesOf, type Move, type PlanInput, plan } from "./plan.ts";
+import { copyBytesOf, type PlanInput, plan, unplaceable } from "./plan.ts";
 
 const candidates = (...racks: (string | null)[]): Candidate[] => racks.map((rack, id) => ({ id, rack }));
 const plain = (count: number): Candidate[] => candidates(...Array.from({ length: count }, () => null));
@@ -8,9 +9,7 @@ const topic = (name: string, ...assignments: number[][]): Assigned[] =>
   assignments.map((replicas, partition) => ({ topic: name, partition, replicas, sizeBytes: 100 }));
 
 function planned(input: Partial<PlanInput> & Pick<PlanInput, "partitions" | "candidates">): readonly Move[] {
-  const found = plan({ kept: [], others: [], ...input });
-  if ("kind" in found) throw new Error(found.kind);
-  return found;
+  return plan({ kept: [], others: [], ...input });
 }
 
 /** Every partition's replicas once the moves are done. */
@@ -120,11 +119,7 @@ describe("a plan of moves", () => {
 
   test("is refused where fewer brokers are left than a partition has replicas", () => {
     const partitions = topic("t", [0, 1], [1, 2, 3]);
-    expect(plan({ partitions, candidates: plain(2), kept: [], others: [] })).toMatchObject({
-      kind: "tooFewBrokers",
-      place: { topic: "t", partition: 1 },
-      replicas: 3,
-    });
+    expect(unplaceable({ partitions, candidates: plain(2), kept: [], others: [] })).toBe(partitions[1]);
   });
 
   test("ends, and is stable: planned again, nothing moves", () => {

@@ -8,6 +8,7 @@ const moving = (partition: number, missingBytes: number | null, totalBytes: numb
   replicas: [1, 2],
   adding: [1],
   removing: [2],
+  cause: null,
   totalBytes,
   missingBytes,
 });

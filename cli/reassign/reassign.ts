@@ -1,10 +1,11 @@
 import { TidemarkError } from "#base/errors.ts";
+import type { BrokerShare, MovePreview } from "#contract/move-preview.ts";
 import { noSuchTopic } from "../../client/admin/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
+import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
 import { readText, writeNewText } from "../local/files.ts";
 import { endWithReader, FAILED, warn } from "../terminal/exit.ts";
-import { idCell, type Output, print } from "../terminal/table.ts";
+import { idCell, type Output, print, table } from "../terminal/table.ts";
 import { bytesText } from "../terminal/units.ts";
 import {
   type Assigned,
@@ -14,7 +15,7 @@ import {
   THROTTLE_KEY,
 } from "../../client/admin/reassign-admin.ts";
 import { readReassignments, reassignmentJson, type Target } from "./file.ts";
-import { copyBytesOf, type Move, plan, without } from "./plan.ts";
+import { copyBytesOf, plan, unplaceable, without } from "./plan.ts";
 import { withReassignAdmin } from "./with-reassign-admin.ts";
 
 export interface ReassignOptions extends ClientOptions {
@@ -48,18 +49,36 @@ const bad = (message: string): TidemarkError => new TidemarkError("BAD_INPUT", m
 /** `tidemark reassign plan`: what would move so that all is even; changes nothing. */
 export async function planMoves(options: PlanOptions): Promise<void> {
   endWithReader();
-  const moves = await withReassignAdmin(options, async (admin) => {
-    const { candidates, partitions } = await admin.layout();
-    const wanted = options.topic.length === 0 ? partitions : ofTopics(partitions, options.topic);
-    const others = without(partitions, wanted);
-    const found = plan({ partitions: wanted, others, ...placesOf(candidates, partitions, options) });
-    if (!("kind" in found)) return found;
-    const { place, replicas } = found;
-    throw bad(`${nameOf(place)} has ${replicas} replicas, more than the number of available brokers`);
-  });
+  const preview = await withReassignAdmin(options, (admin) => previewOf(admin, options));
+  const { brokers } = preview;
+  const moves = preview.moves.toSorted(byTopicAndNumber);
   const targets = moves.map(({ topic, partition, to: replicas }) => ({ topic, partition, replicas }));
   if (options.file !== undefined) writeNewText(options.file, `${JSON.stringify(reassignmentJson(targets), null, 2)}\n`);
-  printMoves(options.output, moves, { ...reassignmentJson(targets), moves });
+  printMoves(options.output, { moves, brokers }, { ...reassignmentJson(targets), moves, brokers });
+}
+
+type Preview = Pick<MovePreview, "moves" | "brokers">;
+
+/** Only the controller knows nodes, traffic and excluded topics, so its plan takes precedence. */
+async function previewOf(admin: ReassignAdmin, options: PlanOptions): Promise<Preview> {
+  const { candidates, partitions } = await admin.layout();
+  const topics = options.topic.length === 0 ? null : options.topic;
+  const wanted = topics === null ? partitions : ofTopics(partitions, topics);
+  const input = {
+    partitions: wanted,
+    others: without(partitions, wanted),
+    ...placesOf(candidates, partitions, options),
+  };
+  const stuck = unplaceable(input);
+  if (stuck !== undefined) {
+    throw bad(`${nameOf(stuck)} has ${stuck.replicas.length} replicas, more than the number of available brokers`);
+  }
+  const preview = await admin.preview({
+    topics,
+    brokers: options.brokers ?? null,
+    removedBrokers: options.removeBroker,
+  });
+  return preview ?? { moves: plan(input), brokers: [] };
 }
 
 function ofTopics(partitions: readonly Assigned[], topics: readonly string[]): Assigned[] {
@@ -87,7 +106,16 @@ function placesOf(up: readonly Candidate[], all: readonly Assigned[], options: P
 const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`;
 const sizeCell = (bytes: number | null): string => (bytes === null ? "unknown" : bytesText(bytes));
 
-function printMoves(output: Output, moves: readonly Move[], json: unknown): void {
+function brokerRow({ broker, before, after }: Preview["brokers"][number]): string[] {
+  const change = (figure: keyof BrokerShare, text: (value: number) => string): string => {
+    const [from, to] = [before[figure], after[figure]].map((value) => (value === null ? "unknown" : text(value)));
+    return from === to ? `${from}` : `${from} -> ${to}`;
+  };
+  const traffic = change("bytesPerSecond", (value) => `${bytesText(value)}/s`);
+  return [`${broker}`, change("replicas", String), change("leaders", String), change("sizeBytes", bytesText), traffic];
+}
+
+function printMoves(output: Output, { moves, brokers }: Preview, json: unknown): void {
   const rows = moves.map(({ topic, partition, from, to, copyBytes }) => [
     topic,
     `${partition}`,
@@ -98,6 +126,10 @@ function printMoves(output: Output, moves: readonly Move[], json: unknown): void
   if (output === "json") return print(output, { json, rows });
   if (moves.length === 0) return print(output, { json, rows: [["no partition needs to move"]] });
   print(output, { json, rows: [["TOPIC", "PARTITION", "FROM", "TO", "COPIES"], ...rows] });
+  if (brokers.length > 0) {
+    const lines = table([["BROKER", "REPLICAS", "LEADERS", "SIZE", "TRAFFIC"], ...brokers.map(brokerRow)]);
+    process.stdout.write(`\n${lines.join("\n")}\n\n`);
+  }
   const count = moves.length === 1 ? "1 partition changes" : `${moves.length} partitions change`;
   process.stdout.write(`${count}, ${sizeCell(copyBytesOf(moves))} to copy\n`);
 }

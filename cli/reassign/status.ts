@@ -36,7 +36,7 @@ export async function showMoves(options: MovesOptions): Promise<void> {
 
 function rowsOf(moving: readonly Progressing[]): string[][] {
   if (moving.length === 0) return [["no reassignment is in progress"]];
-  const rows = moving.map(({ topic, partition, replicas, adding, removing, totalBytes, missingBytes }) => [
+  const rows = moving.map(({ topic, partition, replicas, adding, removing, totalBytes, missingBytes, cause }) => [
     topic,
     `${partition}`,
     idCell(replicas),
@@ -44,8 +44,9 @@ function rowsOf(moving: readonly Progressing[]): string[][] {
     idCell(removing),
     missingBytes === null ? "unknown" : bytesText(missingBytes),
     missingBytes === null ? "-" : barText(totalBytes === 0 ? 1 : 1 - missingBytes / (totalBytes ?? 1)),
+    cause ?? "-",
   ]);
-  return [["TOPIC", "PARTITION", "REPLICAS", "ADDING", "REMOVING", "STILL TO COPY", "DONE"], ...rows];
+  return [["TOPIC", "PARTITION", "REPLICAS", "ADDING", "REMOVING", "STILL TO COPY", "DONE", "CAUSE"], ...rows];
 }
 
 /** A bar on standard error for who watches a terminal; returns when nothing moves any more. */

@@ -1,11 +1,14 @@
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import type { MoveCause } from "#contract/balancing.ts";
+import type { MovePreview, MoveSelection } from "#contract/move-preview.ts";
 import { describeLogDirs } from "../../broker/wire/apis/35-describe-log-dirs.ts";
 import { electLeaders } from "../../broker/wire/apis/43-elect-leaders.ts";
 import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-alter-configs.ts";
 import { alterPartitionReassignments } from "../../broker/wire/apis/45-alter-partition-reassignments.ts";
 import { listPartitionReassignments } from "../../broker/wire/apis/46-list-partition-reassignments.ts";
 import type { AdminClient } from "./admin-client.ts";
+import { describeBalancing, planReassignments } from "./balancing-requests.ts";
 import { denialText, KafkaError } from "../errors.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../topic-partition.ts";
 
@@ -48,6 +51,8 @@ type Sizes = ReadonlyMap<string, ReadonlyMap<number, number>>;
 
 /** How far one partition is. */
 export interface Progressing extends Reassignment {
+  /** Null if the reassignment was requested, or the cluster reports no causes. */
+  readonly cause: MoveCause | null;
   /** What its new replicas have in the end; null when nobody could say. */
   readonly totalBytes: number | null;
   readonly missingBytes: number | null;
@@ -87,6 +92,11 @@ export class ReassignAdmin {
     return { candidates: candidates.sort((a, b) => a.id - b.id), partitions: partitions.sort(byTopicAndNumber) };
   }
 
+  /** The controller's plan; null if the controller cannot preview one. */
+  preview(selection: MoveSelection): Promise<MovePreview | null> {
+    return planReassignments(this.#client, selection);
+  }
+
   async inProgress(): Promise<Reassignment[]> {
     const { topics } = await this.#client.request(listPartitionReassignments, { timeoutMs: TIMEOUT_MS, topics: null });
     const found = topics.flatMap(({ name: topic, partitions }) =>
@@ -105,9 +115,12 @@ export class ReassignAdmin {
   /** The client must be allowed to describe the topics of `moving`. */
   async progressOf(moving: readonly Reassignment[]): Promise<Progressing[]> {
     if (moving.length === 0) return [];
+    const automatic = (await describeBalancing(this.#client))?.moves ?? [];
+    const causes = new Map(automatic.map((move) => [topicPartitionKey(move), move.cause]));
     const { topics } = await this.#client.cluster([...byTopic(moving).keys()]);
     const sizes = await this.#sizes(moving);
-    return moving.map((one) => {
+    return moving.map((move) => {
+      const one = { ...move, cause: causes.get(topicPartitionKey(move)) ?? null };
       const leader = topics.get(one.topic)?.[one.partition]?.leader ?? -1;
       const leaderBytes = sizeOf(sizes, { ...one, leader });
       if (leaderBytes === null) return { ...one, totalBytes: null, missingBytes: null };

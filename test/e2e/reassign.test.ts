@@ -84,7 +84,9 @@ describe("partitions move by command", () => {
     const moving = await json<{ topic: string; removing: number[]; missingBytes: number | null }[]>("status");
     expect(moving.length).toBeGreaterThan(0);
     expect(moving.map(({ topic }) => topic)).toContain(TOPIC);
-    expect((await told("status")).out).toMatch(/^TOPIC +PARTITION +REPLICAS +ADDING +REMOVING +STILL TO COPY +DONE\n/);
+    expect((await told("status")).out).toMatch(
+      /^TOPIC +PARTITION +REPLICAS +ADDING +REMOVING +STILL TO COPY +DONE +CAUSE\n/,
+    );
     const watching = told("status", "--watch");
     await configs("unset", "--broker", "all", "leader.replication.throttled.rate");
     expect(await watching).toEqual({ code: 0, out: "no reassignment is in progress\n", err: "" });

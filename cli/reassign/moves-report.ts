@@ -1,0 +1,55 @@
+import type { BalancingStatus, BrokerLoad } from "#contract/balancing.ts";
+import type { HealingStatus } from "#contract/healing.ts";
+import { table } from "../terminal/table.ts";
+import { bytesText, spanText } from "../terminal/units.ts";
+
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
+const percent = (share: number): string => `${Math.round(share * 100)} %`;
+
+/** The lines of `tidemark status` about healing. None while there is nothing to heal. */
+export function healingLines(healing: HealingStatus | undefined): string[] {
+  if (healing === undefined) return [];
+  const { afterMs, brokers, movingPartitions, queuedPartitions, blocked, returning = [] } = healing;
+  const lines = brokers.map(({ broker, replicas, remainingMs }) => {
+    const wait = remainingMs > 0 ? `healing is due in ${spanText(Math.ceil(remainingMs / 1000))}` : "healing is due";
+    return `broker ${broker} has ${counted(replicas, "replica")} out of sync${afterMs === null ? "" : `; ${wait}`}`;
+  });
+  if (movingPartitions + queuedPartitions > 0) {
+    lines.push(`healing: copying ${counted(movingPartitions, "partition")}, ${queuedPartitions} queued`);
+  }
+  for (const { broker, replicas } of returning) {
+    lines.push(`broker ${broker} gets ${counted(replicas, "replica")} back once it stays up`);
+  }
+  for (const { reason, message } of blocked) {
+    lines.push(`healing is blocked (${reason}): ${message}`);
+  }
+  return lines.length === 0 ? [] : ["", ...lines];
+}
+
+/** Scripts find a broker's process by the line that starts with its id, so these rows start differently. */
+const loadRow = (load: BrokerLoad): string[] => [
+  `broker ${load.broker}`,
+  bytesText(load.sizeBytes),
+  load.disk === null ? "-" : percent(load.disk.usedBytes / (load.disk.totalBytes || 1)),
+  `${bytesText(load.bytesInPerSecond)}/s`,
+  `${bytesText(load.bytesOutPerSecond)}/s`,
+  percent(load.eventLoopUtilization),
+];
+
+/** The lines of `tidemark status` about load and balancing. */
+export function balancingLines(balancing: BalancingStatus | undefined): string[] {
+  if (balancing === undefined) return [];
+  const { message, brokers, imbalancePercent, hotPartitions } = balancing;
+  const heads = ["LOAD", "SIZE", "DISK USED", "IN", "OUT", "EVENT LOOP"];
+  const lines = brokers.length === 0 ? [] : table([heads, ...brokers.map(loadRow)]);
+  if (imbalancePercent !== null) {
+    const [size, traffic] = [imbalancePercent.size, imbalancePercent.traffic].map(Math.round);
+    lines.push(`imbalance (highest broker above the mean): size ${size} %, traffic ${traffic} %`);
+  }
+  lines.push(`balance: ${message}`);
+  if (hotPartitions.length > 0) {
+    const names = hotPartitions.map(({ topic, partition, broker }) => `${topic}-${partition} (broker ${broker})`);
+    lines.push(`hot partitions: ${names.join(", ")}; add partitions or spread the keys`);
+  }
+  return ["", ...lines];
+}
