@@ -228,6 +228,7 @@ export class Controller {
       uncleanElections: this.#uncleanElections,
       reassignments: () => this.#active?.reassigner.list(null) ?? [],
       healing: () => this.#active?.automaticMoves.healingStatus(),
+      startedMoves: this.#active?.automaticMoves.startedMoves,
       balancing: () => this.#active?.balancer.status(),
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
       lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,

@@ -1,5 +1,5 @@
 import type { BrokerId, StorageId } from "#base/ids.ts";
-import type { BalancingStatus } from "#contract/balancing.ts";
+import type { BalancingStatus, MoveCause } from "#contract/balancing.ts";
 import type { Reassignment } from "#contract/control.ts";
 import type { WaitReason } from "#contract/election-wait.ts";
 import type { HealingStatus } from "#contract/healing.ts";
@@ -52,6 +52,8 @@ export interface ControllerStanding extends BackupStatuses {
   /** Both are absent while the controller is not active. */
   readonly healing?: HealingStatus;
   readonly balancing?: BalancingStatus;
+  /** Automatic moves since this controller became active. */
+  readonly startedMoves?: Readonly<Record<MoveCause, number>>;
 }
 
 export interface ControllerStatus extends ControllerStanding {
@@ -95,6 +97,7 @@ export interface BrokerStatus extends RegisteredBroker {
 export interface Runtime extends Pick<ControllerStanding, "condition" | "reason" | "problem" | "uncleanElections"> {
   readonly reassignments: () => readonly Reassignment[];
   readonly healing?: () => HealingStatus | undefined;
+  readonly startedMoves?: ControllerStanding["startedMoves"];
   readonly balancing?: () => BalancingStatus | undefined;
   /** Milliseconds since a broker's last sign of life; null without a session. */
   readonly silenceMs: (broker: BrokerId) => number | null;
@@ -126,6 +129,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
     ...(healing === undefined ? {} : { healing }),
     ...(balancing === undefined ? {} : { balancing }),
+    ...(at.startedMoves === undefined ? {} : { startedMoves: { ...at.startedMoves } }),
     ...at.backup(),
   };
 }

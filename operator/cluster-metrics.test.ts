@@ -58,3 +58,44 @@ test("a controller tells of its cluster's brokers and partitions, by the cluster
     `tidemark_controller_restarts_total{${of},reason="requested"} 1`,
   ]);
 });
+
+test("an active controller exposes healing, balance and moves by cause", () => {
+  const [metrics, broker] = [new Metrics(), brokerId(2)];
+  const rates = { bytesInPerSecond: 10, bytesOutPerSecond: 20, eventLoopUtilization: 0.5 };
+  const lastOverview: MeasuredCluster["lastOverview"] = {
+    ...overviewWith({}),
+    startedMoves: { healing: 7, drain: 0, rebalance: 0, load: 0, diskUsage: 0 },
+    healing: {
+      afterMs: 600_000,
+      brokers: [{ broker, replicas: 9, remainingMs: 1500 }],
+      movingPartitions: 2,
+      queuedPartitions: 3,
+      blocked: [{ reason: "NoLeader", partitions: 4, message: "" }],
+    },
+    balancing: {
+      state: "moving",
+      message: "",
+      brokers: [{ broker, sizeBytes: 1, disk: null, ...rates }],
+      imbalancePercent: { size: 25, traffic: 50 },
+      remainingPartitions: 5,
+      hotPartitions: [{ topic: "t", partition: 0, broker }],
+    },
+  };
+  const restarts = { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 };
+  addControllerMetrics(metrics, () => [{ cluster: { namespace: "a", name: "b" }, lastOverview, heap: null, restarts }]);
+  const shared = /^tidemark_controller_|tidemark_namespace="a",tidemark_cluster="b",?/g;
+  expect(linesOf(metrics).map((line) => line.replaceAll(shared, ""))).toEqual(
+    expect.arrayContaining([
+      'moves_total{cause="healing"} 7',
+      'healing_wait_seconds{broker="2"} 1.5',
+      'healing_partitions{state="moving"} 2',
+      'healing_partitions{state="queued"} 3',
+      'healing_blocked_partitions{reason="NoLeader"} 4',
+      'balancing_state{state="moving"} 1',
+      "balancing_remaining_partitions{} 5",
+      'imbalance_ratio{resource="size"} 0.25',
+      'broker_traffic_bytes_per_second{broker="2"} 30',
+      "hot_partitions{} 1",
+    ]),
+  );
+});

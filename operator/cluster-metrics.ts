@@ -1,5 +1,6 @@
 import type { Labels, Metrics, Sample } from "#base/metrics.ts";
 import type { SupervisedController } from "./hosting/supervised-controller.ts";
+import { addMoveMetrics } from "./move-metrics.ts";
 import type { ClusterOverview } from "./ports/cluster-overview.ts";
 
 /** A cluster whose controller runs here. */
@@ -73,6 +74,9 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
     "tidemark_controller_unclean_elections_total",
     "Unclean leader elections since this controller became active.",
     each(({ uncleanElections }) => uncleanElections),
+  );
+  addMoveMetrics(metrics, () =>
+    Array.from(clusters(), (one) => ({ labels: labelsOf(one), overview: one.lastOverview })),
   );
   addHostingMetrics(metrics, clusters);
 }

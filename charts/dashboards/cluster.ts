@@ -172,6 +172,66 @@ const replication = [
   }),
 ];
 
+const controllerGauge = (name: string, label: string): string => `max by (${label}) (${name}${ofController()})`;
+
+const moves = [
+  graph({
+    title: "Healing",
+    description: "Partitions that need a new replica because a broker is down. Runbook: tidemark-healing-blocked.",
+    lines: [
+      { query: controllerGauge("tidemark_controller_healing_partitions", "state"), legend: "{{state}}" },
+      {
+        query: controllerGauge("tidemark_controller_healing_blocked_partitions", "reason"),
+        legend: "blocked: {{reason}}",
+      },
+    ],
+  }),
+  graph({
+    title: "Time until healing",
+    description: "What remains of replica.reassign.after.ms for each broker that went down.",
+    unit: "s",
+    lines: [
+      { query: controllerGauge("tidemark_controller_healing_wait_seconds", "broker"), legend: "broker {{broker}}" },
+    ],
+  }),
+  graph({
+    title: "Automatic moves",
+    description: "Partition moves that the controller started, by cause.",
+    lines: [
+      {
+        query: `sum by (cause) (increase(tidemark_controller_moves_total${ofController()}[$__rate_interval]))`,
+        legend: "{{cause}}",
+      },
+    ],
+  }),
+  graph({
+    title: "Balancing",
+    description: "Partitions that the current plan has yet to move, and hot partitions, which no move can balance.",
+    lines: [
+      { query: `max(tidemark_controller_balancing_remaining_partitions${ofController()})`, legend: "remaining" },
+      { query: `max(tidemark_controller_hot_partitions${ofController()})`, legend: "hot" },
+      { query: controllerGauge("tidemark_controller_balancing_state", "state"), legend: "state: {{state}}" },
+    ],
+  }),
+  graph({
+    title: "Imbalance",
+    description: "How far the highest broker exceeds the mean.",
+    unit: "percentunit",
+    lines: [{ query: controllerGauge("tidemark_controller_imbalance_ratio", "resource"), legend: "{{resource}}" }],
+  }),
+  graph({
+    title: "Traffic by broker",
+    description: "In both directions, with replication and without reassignments, as balancing measures it.",
+    unit: "Bps",
+    lines: [
+      {
+        query: controllerGauge("tidemark_controller_broker_traffic_bytes_per_second", "broker"),
+        legend: "broker {{broker}}",
+      },
+    ],
+  }),
+];
+
 const damage = [
   graph({
     title: "Damaged replicas",
@@ -352,6 +412,7 @@ export const cluster = board(
     { title: "Now", panels: now },
     { title: "Traffic", panels: traffic },
     { title: "Replication", panels: replication },
+    { title: "Healing and balancing", panels: moves },
     { title: "Damage and repair", panels: damage },
     { title: "Tiered storage", panels: tiering },
     { title: "Backup", panels: backup },

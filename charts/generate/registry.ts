@@ -114,12 +114,36 @@ function addStoreMetrics(metrics: Metrics): void {
   new BackupFigures(metrics).onFailure("StoreUnavailable");
 }
 
+function overviewWithMoves(): MeasuredCluster["lastOverview"] {
+  const broker = 0 as BrokerId;
+  const rates = { bytesInPerSecond: 0, bytesOutPerSecond: 0, eventLoopUtilization: 0 };
+  return {
+    ...blankOverview("active"),
+    startedMoves: { healing: 0, drain: 0, rebalance: 0, load: 0, diskUsage: 0 },
+    healing: {
+      afterMs: 0,
+      brokers: [{ broker, replicas: 1, remainingMs: 0 }],
+      movingPartitions: 0,
+      queuedPartitions: 0,
+      blocked: [{ reason: "NoSpareBroker", partitions: 1, message: "" }],
+    },
+    balancing: {
+      state: "balanced",
+      message: "",
+      brokers: [{ broker, sizeBytes: 0, disk: null, ...rates }],
+      imbalancePercent: { size: 0, traffic: 0 },
+      remainingPartitions: 0,
+      hotPartitions: [],
+    },
+  };
+}
+
 /** The metrics that an operator with one cluster shows of it. */
 function clusterMetrics(): Metrics {
   const metrics = new Metrics();
   const cluster: MeasuredCluster = {
     cluster: { namespace: "shop", name: "log" },
-    lastOverview: blankOverview("active"),
+    lastOverview: overviewWithMoves(),
     heap: { usedBytes: 0, limitBytes: 0 },
     restarts: { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 },
   };

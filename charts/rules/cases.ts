@@ -47,6 +47,17 @@ export const cases: readonly Case[] = [
     labels: cluster,
   },
   {
+    alert: "TidemarkHealingBlocked",
+    series: {
+      [`tidemark_controller_healing_blocked_partitions{${controller},reason="NoSpareBroker"}`]: "9x15 stale",
+      [`tidemark_controller_healing_blocked_partitions{${controller},reason="TopicExcluded"}`]: "2x25",
+    },
+    waitsAtMinute: 8,
+    firesAtMinute: 11,
+    clearAtMinute: 18,
+    labels: { ...managed, reason: "NoSpareBroker" },
+  },
+  {
     alert: "TidemarkUncleanElection",
     series: { [`tidemark_controller_unclean_elections_total{${controller}}`]: "0x4 1x40" },
     firesAtMinute: 6,

@@ -38,6 +38,7 @@ const isSamePlacement = (a: BrokerRecord | undefined, b: BrokerRecord): boolean 
  * rebalance, continuous balancing. It has no timer while there is nothing to do.
  */
 export class AutomaticMoves {
+  readonly startedMoves: Record<MoveCause, number> = { healing: 0, drain: 0, rebalance: 0, load: 0, diskUsage: 0 };
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #links: AutomaticMoveLinks;
@@ -260,6 +261,7 @@ export class AutomaticMoves {
     if (answer?.kind === "notStored") this.#healer.invalidate();
     if (answer?.kind !== "movesStarted") return 0;
     for (const [cause, { length: partitions }] of Map.groupBy(answer.started, (move) => move.cause)) {
+      this.startedMoves[cause] += partitions;
       this.#logger.info("started partition reassignments", { partitions, cause });
     }
     // Moves that only reorder replicas are complete already.

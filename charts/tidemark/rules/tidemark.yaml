@@ -32,6 +32,16 @@ groups:
           summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} partitions are under-replicated'
           description: 'Replicas have been out of sync for ten minutes, which is longer than a broker restart takes.'
           runbook_url: RUNBOOKS/tidemark-partitions-under-replicated.md
+      - alert: TidemarkHealingBlocked
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster, reason) (tidemark_controller_healing_blocked_partitions{reason!~"Disabled|TopicExcluded"}) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} partitions cannot be healed ({{ $labels.reason }})'
+          description: 'A broker is down, and the controller cannot re-create its replicas on other brokers.'
+          runbook_url: RUNBOOKS/tidemark-healing-blocked.md
       - alert: TidemarkUncleanElection
         expr: |-
           max by (tidemark_namespace, tidemark_cluster) (increase(tidemark_controller_unclean_elections_total[15m])) > 0
