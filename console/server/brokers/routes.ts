@@ -1,4 +1,5 @@
 import { object } from "#base/shape.ts";
+import { describeBalancing } from "../../../client/admin/balancing-requests.ts";
 import { ReassignAdmin } from "../../../client/admin/reassign-admin.ts";
 import type { TopicPartition } from "../../../client/topic-partition.ts";
 import { needing } from "../authorization.ts";
@@ -16,6 +17,12 @@ export const brokersRoutes: readonly Route[] = [
     needing(viewer, [{ operation: "DESCRIBE", resource: "cluster" }], async () => {
       const admin = new ReassignAdmin(viewer.admin);
       return admin.progressOf(await visible(viewer, await admin.inProgress()));
+    }),
+  ),
+  query("brokers.moves", object({}), (_, { viewer }) =>
+    needing(viewer, [{ operation: "DESCRIBE", resource: "cluster" }], async () => {
+      const { healing = null, balancing = null } = (await describeBalancing(viewer.admin)) ?? {};
+      return { healing, balancing };
     }),
   ),
   change("brokers.elect", object({}), (_, { viewer }) =>

@@ -13,6 +13,7 @@ import { type Column, DataTable } from "../../ui/data-table.tsx";
 import { Facts, Page } from "../../ui/page.tsx";
 import { Empty, Loading, Notice } from "../../ui/states.tsx";
 import { Bar, Bytes, Name, Unknown } from "../../ui/values.tsx";
+import { AutomaticMoves } from "./automatic-moves.tsx";
 import { BrokerStatus } from "./broker-status.tsx";
 import { ElectionDialog } from "./election-dialog.tsx";
 import { Reassignments } from "./reassignments.tsx";
@@ -85,6 +86,7 @@ function BrokerList({ state, loads }: { state: ClusterState; loads: readonly Bro
           not lead.
         </Notice>
       )}
+      <AutomaticMoves state={state} />
       <Reassignments state={state} />
     </>
   );

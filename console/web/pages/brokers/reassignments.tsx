@@ -32,7 +32,7 @@ function Progress({ share }: { share: number | null }): VNode {
 
 const brokersColumn = (label: string, ids: (row: Row) => readonly number[]): Column<Row> => ({
   label,
-  widthRem: 9,
+  widthRem: 8,
   cell: (row) => ids(row).join(", ") || <span class="muted">none</span>,
 });
 
@@ -41,6 +41,12 @@ const COLUMNS: readonly Column<Row>[] = [
     label: "Partition",
     sortBy: ({ topic, partition }) => `${topic}-${partition}`,
     cell: ({ topic, partition }) => <Name text={`${topic}-${partition}`} href={paths.topic(topic, "partitions")} />,
+  },
+  {
+    label: "Cause",
+    widthRem: 7,
+    sortBy: ({ cause }) => cause,
+    cell: ({ cause }) => cause ?? <span class="muted">requested</span>,
   },
   brokersColumn("Target replicas", ({ replicas, removing }) => replicas.filter((id) => !removing.includes(id))),
   brokersColumn("Adding", ({ adding }) => adding),
