@@ -85,6 +85,26 @@ export const corrected: readonly Corrected[] = [
     test: "broker/storage/read/log-reader.test.ts",
   },
   {
+    title: "New clusters re-create the replicas of a broker that stays down",
+    reason: "Partitions stayed under-replicated beside idle brokers.",
+    test: "controller/healing/healing.test.ts",
+  },
+  {
+    title: "A departing broker's leaders are spread over the surviving brokers",
+    reason: "One broker inherited all leaders, which doubled its load.",
+    test: "controller/machine/successors.test.ts",
+  },
+  {
+    title: "Placement balances each topic, and then load",
+    reason: "A new broker got all leaders of one topic, and no replica of others.",
+    test: "cli/reassign/plan.test.ts",
+  },
+  {
+    title: "`tidemark up` moves partitions when the number of brokers changes",
+    reason: "A new broker stayed empty, and no broker could be removed.",
+    test: "test/e2e/scaling.test.ts",
+  },
+  {
     title: "A coordinator confirms its leadership before it returns a consumer's offsets",
     reason: "A replaced coordinator returned outdated offsets, and records were processed twice.",
     test: "broker/handlers/transactions/28-txn-offset-commit.test.ts",

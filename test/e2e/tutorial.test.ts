@@ -46,7 +46,7 @@ describe("the tutorial on a laptop", () => {
     expect(blocksOf(laptop, "js")).toEqual(programs);
   });
 
-  test("prints what the page shows, from the first record through a failover", async () => {
+  test("prints what the page shows, from the first record through a failover and healing", async () => {
     const [setup, up = "", ...commands] = commandsOf(laptop);
     const [ready = "", ...outputs] = blocksOf(laptop, "text");
     expect(setup).toBe("make setup");
@@ -65,10 +65,12 @@ describe("the tutorial on a laptop", () => {
     expect(expected).toHaveLength(4);
     expect(stdout.split("\n").filter((line) => expected.includes(line))).toEqual(expected);
 
-    const [, leader, isr = ""] = /^0 +(\d) +(\S+)/m.exec(stdout) ?? [];
-    const survivors = ["0", "1", "2"].filter((id) => !stdout.endsWith(`killed ${id}\n`));
-    expect(isr.split(",").sort()).toEqual(survivors);
-    expect(survivors).toContain(leader);
+    const [failedOver = [], healed = []] = stdout.matchAll(/^0 +\d +(\S+)/gm).map((match) => match[1]!.split(","));
+    const survivors = ["0", "1", "2", "3"].filter((id) => !stdout.endsWith(`killed ${id}\n`));
+    expect(failedOver.map((id) => survivors.includes(id))).toEqual([true, true]);
+    expect(failedOver).toContain(/^0 +(\d)/m.exec(stdout)?.[1]);
+    expect(stdout).toContain("healing is due in");
+    expect(healed.sort()).toEqual(survivors);
   }, 180_000);
 });
 
