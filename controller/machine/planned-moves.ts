@@ -15,6 +15,8 @@ export interface PlannedMove {
   readonly from: readonly BrokerId[];
   readonly target: readonly BrokerId[];
   readonly cause: MoveCause;
+  /** Of the row that was planned. */
+  readonly partitionEpoch: number;
 }
 
 export const moveOf = (row: PartitionRow, target: readonly BrokerId[], cause: MoveCause): PlannedMove => ({
@@ -22,6 +24,7 @@ export const moveOf = (row: PartitionRow, target: readonly BrokerId[], cause: Mo
   from: targetOf(row),
   target,
   cause,
+  partitionEpoch: row.partitionEpoch,
 });
 
 export const departingOf = ({ from, target }: PlannedMove): BrokerId[] => from.filter((id) => !target.includes(id));
@@ -52,6 +55,8 @@ function mayStart(state: State, row: PartitionRow, move: PlannedMove): boolean {
   if (move.cause === "healing") {
     if (partitionGuard(state, row) !== null) return false;
     if (isCorrection && copies.length === 0) return arrivingOf(move).every((id) => row.isr.includes(id));
+    // The replica may have been in sync since the plan, which restarts its wait.
+    if (row.partitionEpoch !== move.partitionEpoch) return false;
     return clusterGuard(state) === null && !departing.some((id) => row.isr.includes(id));
   }
   if (!hasLeader(row)) return false;
