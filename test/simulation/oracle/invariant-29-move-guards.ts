@@ -82,7 +82,7 @@ export class MoveGuards {
     if (before !== undefined && targetOf(before).join() !== targetOf(row).join()) {
       this.lastMoveAtMs = facts.nowMs;
       const problem = row.replicas.some((id) => !before.replicas.includes(id)) ? this.#judge(before, row) : null;
-      const move = `${row.moveCause} moves ${facts.partition(row.topicId, row.partition).name}`;
+      const move = `${row.moveCause ?? "healing"} moves ${facts.partition(row.topicId, row.partition).name}`;
       if (problem !== null)
         this.#fail(`${move} from [${targetOf(before).join()}] to [${targetOf(row).join()}], although ${problem}`);
     }
@@ -93,11 +93,13 @@ export class MoveGuards {
     const { moves, oracle } = this.#cluster;
     const target = targetOf(after);
     const departing = targetOf(before).filter((id) => !target.includes(id));
+    const hasNewSubstitute = after.substitutes?.some(({ broker }) => !before.replicas.includes(broker)) === true;
+    const isHealing = after.moveCause === "healing" || (after.moveCause === undefined && hasNewSubstitute);
     // An administrator has requested the move, or a drain, which may also redirect another move.
-    if (after.moveCause === undefined || after.moveCause === "drain") return null;
+    if ((after.moveCause === undefined && !isHealing) || after.moveCause === "drain") return null;
     if (departing.some((id) => this.#brokers.get(id)?.isDraining === true)) return null;
     const destinationGuard = this.destinationGuardOf(before, target);
-    if (after.moveCause !== "healing") {
+    if (!isHealing) {
       oracle.facts.counters[after.moveCause === "rebalance" ? "rebalancingMoves" : "balancingMoves"]++;
       if (after.moveCause !== "rebalance" && moves.isRolling) return "the brokers are being rolled";
       if (after.moveCause !== "rebalance" && !moves.balancing.isEnabled) return "balancing is disabled";

@@ -70,4 +70,10 @@ export const healingBugs: readonly InjectedBug[] = [
     story: "a crash loop postpones healing",
     needs: ["healing"],
   },
+  {
+    name: "balancing-never-ends",
+    replaces: "controller/balancing/proposals.ts",
+    story: "balancing runs plans that gain nothing",
+    needs: ["healing", "balancing"],
+  },
 ];
