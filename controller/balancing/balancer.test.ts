@@ -63,10 +63,11 @@ describe("continuous balancing", () => {
 
   test("moves nothing for a burst within one window", async () => {
     const cluster = await enabled().startWith(EVEN);
-    cluster.rateOf = (topic) => (topic % 3 === 0 ? 2.5 * MB : MB);
-    await cluster.pass(6500);
-    expect(cluster.balancing.message).toContain("the load is uneven");
+    cluster.rateOf = (topic) => (topic % 3 === 0 ? 100 * MB : MB);
+    await cluster.pass(3000);
     cluster.rateOf = () => MB;
+    await cluster.pass(3500);
+    expect(cluster.balancing.message).toContain("the load is uneven");
     await cluster.pass(PLAN_MS);
     expect(cluster.assignments).toEqual(EVEN);
   });

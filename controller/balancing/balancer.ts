@@ -169,6 +169,7 @@ export class Balancer {
     this.#proposal = proposal;
     this.#noteHotPartitions(proposal);
     if (proposal.moves.length > 0 && (earlier !== null || proposal.scope === "disks")) this.#execute(proposal);
+    else if (proposal.moves.length > 0) this.#links.loads.resetRates();
     this.tick();
   }
 

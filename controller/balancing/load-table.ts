@@ -50,6 +50,7 @@ export class LoadTable implements Loads {
   readonly #links: LoadTableLinks;
   readonly #partitions = new Map<TopicId, (PartitionEntry | undefined)[]>();
   readonly #brokers = new Map<BrokerId, BrokerEntry>();
+  /** The rates of partitions include only reports after this time. */
   #sinceMs: number | null = null;
 
   constructor(clock: Clock, links: LoadTableLinks) {
@@ -63,7 +64,7 @@ export class LoadTable implements Loads {
     // A leader omits idle partitions, so each of its later reports is a sample of zero.
     const asOfMs = Math.max(entry.atMs, this.#brokers.get(entry.reporter)?.atMs ?? 0);
     const weight = 1 - this.#decay(asOfMs - (this.#sinceMs ?? asOfMs));
-    const scale = weight === 0 ? 0 : this.#decay(asOfMs - entry.atMs) / weight;
+    const scale = weight === 0 || entry.atMs <= this.#sinceMs! ? 0 : this.#decay(asOfMs - entry.atMs) / weight;
     return {
       sizeBytes: entry.sizeBytes,
       copyBytes: entry.copyBytes,
@@ -114,7 +115,7 @@ export class LoadTable implements Loads {
         if (rows[partition]?.replicas.includes(reporter) !== true) continue;
         entries[partition] ??= { sizeBytes, copyBytes, reporter, bytesIn: 0, bytesOut: 0, atMs };
         const entry = entries[partition];
-        const decay = this.#decay(atMs - entry.atMs);
+        const decay = entry.atMs <= this.#sinceMs ? 0 : this.#decay(atMs - entry.atMs);
         entry.bytesIn = entry.bytesIn * decay + bytesIn * perByte;
         entry.bytesOut = entry.bytesOut * decay + bytesOut * perByte;
         entry.atMs = atMs;
@@ -125,6 +126,11 @@ export class LoadTable implements Loads {
       }
     }
     if (broker !== undefined) this.#onBrokerSample(reporter, broker, periodMs);
+  }
+
+  /** Starts the partitions' averages again. A large burst would otherwise dominate them for several windows. */
+  resetRates(): void {
+    this.#sinceMs = this.#clock.monotonic();
   }
 
   /** Forgets deleted topics and removed brokers. */

@@ -85,6 +85,14 @@ describe("DescribeLogDirs", () => {
       expect(some.results[0]?.topics).toMatchObject([{ name: "t", partitions: [{ partitionIndex: 0, offsetLag: 0 }] }]);
     },
   );
+
+  test("reports the disk's total and usable bytes, or -1 if they are unknown", async () => {
+    const broker = new TestBroker();
+    const results = async () => (await broker.connect().request(describeLogDirs, 4, { topics: null })).results;
+    expect(await results()).toMatchObject([{ totalBytes: -1, usableBytes: -1 }]);
+    Object.defineProperty(broker.context.space, "latest", { value: { sizeBytes: 1000, freeBytes: 300 } });
+    expect(await results()).toMatchObject([{ totalBytes: 1000, usableBytes: 300 }]);
+  });
 });
 
 describe("ListPartitionReassignments", () => {
