@@ -1,13 +1,14 @@
 import type { V1Pod } from "@kubernetes/client-node";
 import type { Binaries } from "./cluster/binaries.ts";
+import { systemImages } from "./cluster/cluster.ts";
 import { apiServerReady, startApiServer } from "./cluster/control-plane.ts";
-import { containerPid, loseNode, returnNode } from "./cluster/node.ts";
+import { containerPid, loseNode, prepareNode, returnNode, startNode } from "./cluster/node.ts";
 import { killAll, memoryBytes, processesOf, signal } from "./cluster/processes.ts";
-import { type NodePlace, nodes } from "./cluster/settings.ts";
+import { type NodePlace, allNodes, imageFile, spareNode } from "./cluster/settings.ts";
 import { nodeOf } from "./kube.ts";
 
 const placeOf = (name: string): NodePlace => {
-  const place = nodes.find((node) => node.name === name);
+  const place = allNodes.find((node) => node.name === name);
   if (place === undefined) throw new Error(`there is no node ${name}`);
   return place;
 };
@@ -51,6 +52,11 @@ export class Faults {
 
   returnNode(name: string): Promise<void> {
     return returnNode(placeOf(name), this.#binaries);
+  }
+
+  async startSpareNode(): Promise<void> {
+    await prepareNode(spareNode, [...systemImages(this.#binaries), imageFile]);
+    await startNode(spareNode, this.#binaries);
   }
 
   async stopApiServer(): Promise<void> {

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { ensureBinaries, type Binaries } from "./cluster/binaries.ts";
 import { bringUp, importEverywhere } from "./cluster/cluster.ts";
-import { cacheFolder, kubeconfigFile, stateFolder } from "./cluster/settings.ts";
+import { imageFile, kubeconfigFile, stateFolder } from "./cluster/settings.ts";
 import { HarnessError, run, until } from "./cluster/shell.ts";
 import { Context, type Scenario } from "./context.ts";
 import { Faults } from "./faults.ts";
@@ -22,7 +22,7 @@ const RELEASE = "tidemark";
 const INSTALL_LIMIT_MS = 120_000;
 
 /** Those that guard the core, in about six minutes. */
-const CORE = ["1", "2", "4", "5", "6", "7", "8", "12", "14", "28", "47"];
+const CORE = ["1", "2", "4", "5", "6", "7", "8", "12", "14", "28", "47", "50"];
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const wordsOf = (error: unknown): string => {
@@ -33,11 +33,9 @@ const wordsOf = (error: unknown): string => {
 /** The checkout's image under a tag of its own, so that every run installs what stands here. */
 async function importImage(): Promise<string> {
   const tag = `e2e-${Date.now()}`;
-  const folder = path.join(cacheFolder, "images");
-  mkdirSync(folder, { recursive: true });
-  const file = path.join(folder, "tidemark.tar");
-  await run(process.execPath, [path.join(root, "charts/image/build.ts"), file, `docker.io/local/tidemark:${tag}`]);
-  await importEverywhere(file);
+  mkdirSync(path.dirname(imageFile), { recursive: true });
+  await run(process.execPath, [path.join(root, "charts/image/build.ts"), imageFile, `docker.io/local/tidemark:${tag}`]);
+  await importEverywhere(imageFile);
   return tag;
 }
 
@@ -47,7 +45,12 @@ async function install(binaries: Binaries, kube: Kube): Promise<void> {
   const chart = path.join(root, "charts/tidemark");
   const where = ["--kubeconfig", kube.kubeconfigFile, "--namespace", OPERATOR_NAMESPACE];
   // The scenarios' kafkajs clients cache no addresses. Scenario 45 tests the default with Java's DNS cache.
-  const values = ["--set", `image.tag=${tag}`, "--set", "rbac.nodes=true", "--set", "clientDnsCacheSeconds=0"];
+  const values = [
+    "--set",
+    `image.tag=${tag}`,
+    "--set",
+    "rbac.nodes=true,rbac.lostVolumes=true,clientDnsCacheSeconds=0",
+  ];
   const args = ["upgrade", "--install", RELEASE, chart, ...where, ...values, "--wait", "--timeout=100s"];
   await run(binaries.at("helm"), args, { timeoutMs: INSTALL_LIMIT_MS });
   const isActive = async (): Promise<boolean> => (await kube.activeOperator(OPERATOR_NAMESPACE)) !== null;
@@ -83,6 +86,8 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "outside",
     "closed",
     "metadata-lost",
+    "healed",
+    "node-deleted",
     "hundred-brokers",
     "hundred-clusters",
     "large-nodes",

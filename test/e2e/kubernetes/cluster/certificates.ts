@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { API_PORT, HOST_ADDRESS, kubeconfigFile, nodes, stateFolder } from "./settings.ts";
+import { API_PORT, HOST_ADDRESS, kubeconfigFile, allNodes, stateFolder } from "./settings.ts";
 import { run } from "./shell.ts";
 
 const folder = path.join(stateFolder, "pki");
@@ -30,7 +30,7 @@ const identities: readonly Identity[] = [
   { name: "scheduler", subject: "/CN=system:kube-scheduler", addresses: "DNS:scheduler" },
   { name: "proxy", subject: "/CN=system:kube-proxy", addresses: "DNS:proxy" },
   { name: "kubelet-client", subject: "/O=system:masters/CN=kubelet-client", addresses: "DNS:kubelet-client" },
-  ...nodes.map(({ name, address }) => ({
+  ...allNodes.map(({ name, address }) => ({
     name,
     subject: `/O=system:nodes/CN=system:node:${name}`,
     addresses: `DNS:${name},IP:${address}`,
@@ -38,7 +38,7 @@ const identities: readonly Identity[] = [
 ];
 
 /** Those that speak to the API server, each with a kubeconfig of its own. */
-const clients = ["admin", "controller-manager", "scheduler", "proxy", ...nodes.map(({ name }) => name)];
+const clients = ["admin", "controller-manager", "scheduler", "proxy", ...allNodes.map(({ name }) => name)];
 
 async function sign({ name, subject, addresses }: Identity): Promise<void> {
   const request = path.join(folder, `${name}.csr`);

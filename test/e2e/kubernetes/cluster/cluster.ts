@@ -51,7 +51,7 @@ async function makeNetwork(): Promise<void> {
   }
 }
 
-function systemImages(binaries: Binaries): string[] {
+export function systemImages(binaries: Binaries): string[] {
   const folder = path.join(stateFolder, "images");
   mkdirSync(folder, { recursive: true });
   const images = [

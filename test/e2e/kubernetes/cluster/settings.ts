@@ -6,6 +6,8 @@ export const cacheFolder = process.env["TIDEMARK_CACHE"] ?? path.join(homedir(),
 /** All that a running cluster keeps: keys, data, logs, kubeconfig. One cluster a machine. */
 export const stateFolder = path.resolve(process.env["TIDEMARK_KUBE_STATE"] ?? path.join(tmpdir(), "tm-kube"));
 
+/** The image of the checkout, as the scenarios built it last. */
+export const imageFile = path.join(cacheFolder, "images", "tidemark.tar");
 export const kubeconfigFile = path.join(stateFolder, "admin.kubeconfig");
 export const auditLogFile = path.join(stateFolder, "logs", "audit.log");
 
@@ -35,7 +37,7 @@ export interface NodePlace {
   readonly scope: string;
 }
 
-export const nodes: readonly NodePlace[] = [1, 2, 3].map((number) => {
+function placeOf(number: number): NodePlace {
   const folder = path.join(stateFolder, `node${number}`);
   return {
     name: `node${number}`,
@@ -46,4 +48,9 @@ export const nodes: readonly NodePlace[] = [1, 2, 3].map((number) => {
     socket: path.join(folder, "containerd.sock"),
     scope: `tidemark-node${number}`,
   };
-});
+}
+
+export const nodes: readonly NodePlace[] = [1, 2, 3].map(placeOf);
+/** Runs only while a scenario needs a new node. */
+export const spareNode: NodePlace = placeOf(4);
+export const allNodes: readonly NodePlace[] = [...nodes, spareNode];

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { CNI_RESULTS } from "./node.ts";
 import { killAll, processesInCgroup, processesOf, removeCgroup } from "./processes.ts";
-import { BRIDGE, nodes, RULE_COMMENT, stateFolder } from "./settings.ts";
+import { BRIDGE, allNodes, RULE_COMMENT, stateFolder } from "./settings.ts";
 import { HarnessError, run, tryRun, until } from "./shell.ts";
 
 /** The state folder of the cluster that owns the bridge, noted as the bridge's alias; null without a bridge. */
@@ -50,7 +50,7 @@ function forgetPods(): void {
   if (!existsSync(CNI_RESULTS)) return;
   const files = readdirSync(CNI_RESULTS);
   const pods = files.flatMap((file) => {
-    const scope = nodes.find((node) => file.startsWith(`${node.scope}-`))?.scope;
+    const scope = allNodes.find((node) => file.startsWith(`${node.scope}-`))?.scope;
     return scope === undefined ? [] : [file.slice(scope.length + 1).replace(/-[^-]+$/, "")];
   });
   // Each pod has two notes: that of our network, and one of its loopback.
@@ -67,13 +67,13 @@ export async function tearDown(): Promise<void> {
   await refuseForeignCluster();
   // First what would start things again: without kubelets and shims nobody does.
   await killAll(processesOf().map(({ pid }) => pid));
-  for (const { scope } of nodes) await killAll(processesInCgroup(scope));
+  for (const { scope } of allNodes) await killAll(processesInCgroup(scope));
   await killAll(processesOf().map(({ pid }) => pid));
   await unmountAll();
   await tryRun("ip", ["link", "delete", BRIDGE]);
   await cleanTables();
   forgetPods();
-  for (const { scope } of nodes) removeCgroup(scope);
+  for (const { scope } of allNodes) removeCgroup(scope);
   if (!existsSync(stateFolder)) return;
   for (const name of readdirSync(stateFolder)) {
     if (name !== "logs") rmSync(path.join(stateFolder, name), { recursive: true, force: true });

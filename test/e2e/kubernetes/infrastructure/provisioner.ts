@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import type { V1PersistentVolume, V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { type NodePlace, nodes } from "../cluster/settings.ts";
+import { type NodePlace, allNodes } from "../cluster/settings.ts";
 import { type ClusterApi, codeOf } from "./api.ts";
 import { PROVISIONER, STORAGE_CLASS, type Switch } from "./switches.ts";
 
@@ -47,7 +47,7 @@ function volumeFor(claim: V1PersistentVolumeClaim, node: NodePlace): V1Persisten
 
 async function provision(api: ClusterApi, claim: V1PersistentVolumeClaim): Promise<void> {
   const chosen = claim.metadata?.annotations?.[SELECTED_NODE];
-  const node = nodes.find(({ name }) => name === chosen);
+  const node = allNodes.find(({ name }) => name === chosen);
   if (node === undefined) return;
   const body = volumeFor(claim, node);
   mkdirSync(body.spec?.local?.path ?? "", { recursive: true, mode: 0o777 });
@@ -82,7 +82,7 @@ export async function reclaimVolumes(api: ClusterApi, volumes: readonly V1Persis
     const isToGo = isReleased && volume.spec?.persistentVolumeReclaimPolicy === "Delete";
     if (annotations[PROVISIONED_BY] !== PROVISIONER || !isToGo) continue;
     const folder = annotations[FOLDER] ?? "";
-    if (nodes.some((node) => folder.startsWith(`${node.folder}/volumes/`))) {
+    if (allNodes.some((node) => folder.startsWith(`${node.folder}/volumes/`))) {
       rmSync(folder, { recursive: true, force: true });
     }
     await api.core.deletePersistentVolume({ name: volume.metadata?.name ?? "" }).catch((error: unknown) => {
