@@ -85,12 +85,15 @@ describe("the tutorial on Kubernetes", () => {
       ...args.map((arg) => arg.replace(root + path.sep, "")),
     ]);
     const isKnown = (line: string): boolean => known.some((step) => line.split(" ").every((w) => step.includes(w)));
-    expect(commands.filter((line) => /^(?:kind|helm|kubectl) /.test(line) && !isKnown(line))).toEqual([
-      "kubectl delete pod quickstart-broker-0 --grace-period=0 --force",
+    expect(
+      commandsOf(kubernetes.split("### 6.")[0]!).filter(
+        (line) => /^(?:kind|helm|kubectl) /.test(line) && !isKnown(line),
+      ),
+    ).toEqual([
+      "kubectl exec -i quickstart-broker-0 -- node --input-type=module < examples/tutorial/crash.mjs",
       "kubectl wait --for=condition=FullyReplicated --timeout=5m cluster.tidemark.dev/quickstart",
     ]);
     const faults = read("charts/kind-faults.ts");
-    expect(faults).toContain('"delete", "pod", "quickstart-broker-0", "--grace-period=0", "--force"');
     expect(faults).toContain('"FullyReplicated"');
   });
 
@@ -98,6 +101,7 @@ describe("the tutorial on Kubernetes", () => {
     const resources = parseAllDocuments(read("examples/quickstart.yaml")).map((document) => document.toJS());
     const nameOf = (kind: string): string => resources.find((resource) => resource.kind === kind).metadata.name;
     const calls = commands.flatMap((line) => /npx tidemark ([^|]+)/.exec(line)?.[1]?.trim() ?? []);
+    expect(calls.pop()).toBe(`topics show ${nameOf("Topic")} --cluster ${nameOf("Cluster")}`);
     expect(calls).toHaveLength(3);
     for (const [name, topic, option, cluster] of calls.map((call) => call.split(" "))) {
       const command = program().commands.find((candidate) => candidate.name() === name);
