@@ -1,4 +1,5 @@
 import { spareNode } from "../cluster/settings.ts";
+import { until } from "../cluster/shell.ts";
 import type { Context } from "../context.ts";
 import { inSyncOnNodes, killForGood, withHealingCluster } from "../healing.ts";
 import { nodeOf } from "../kube.ts";
@@ -22,6 +23,9 @@ export async function run(context: Context): Promise<string> {
       await kube.core.deleteNode({ name: lost });
       const startedMs = performance.now();
       await blocked("NoSpareNode");
+      // With the default delay, Kubernetes has long recreated the pod by the time of the replacement.
+      const isPending = async (): Promise<boolean> => nodeOf(await kube.brokerPod(cluster, 0)) === "";
+      await until("the new pod of broker 0 is pending", isPending, { limitMs: 180_000, stepMs: 500 });
       await faults.startSpareNode();
       await inSyncOnNodes(context, cluster, 3);
       const seconds = ((performance.now() - startedMs) / 1000).toFixed(0);
