@@ -80,7 +80,7 @@ export class HostedController implements ControllerCalls {
   readonly #inspector = new Inspector(
     () => this.#controller.view(),
     () => this.#store?.uid ?? "",
-    () => this.#options.countsByNode ?? true,
+    () => this.#options,
   );
   readonly #statusReaders = new Map<number, Iterator<string, undefined>>();
   readonly #deciding = new Set<Promise<unknown>>();

@@ -7,6 +7,7 @@ import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import { principalOf } from "#contract/users.ts";
 import type { ControllerCondition } from "../../controller/status.ts";
 import { type ControllerView, emptyView } from "../../controller/view.ts";
+import type { ClusterControlOptions } from "../ports/cluster-control.ts";
 import {
   type BrokerSpread,
   type ClusterOverview,
@@ -21,11 +22,13 @@ import { Census } from "./census.ts";
 import { IdAclIndex } from "./id-acl-index.ts";
 import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
 
+type InspectorOptions = Pick<ClusterControlOptions, "countsByNode" | "moves">;
+
 /** Answers the reconcilers' questions about one cluster. It runs in the controller's thread, and only when asked. */
 export class Inspector implements ClusterQuestions {
   readonly #view: () => ControllerView;
   readonly storeUid: () => string;
-  readonly #countsByNode: () => boolean;
+  readonly #options: () => InspectorOptions;
   #census: Census | null = null;
   /** Topics whose partitions have changed since the census counted them. */
   readonly #uncounted = new Set<TopicId>();
@@ -37,10 +40,10 @@ export class Inspector implements ClusterQuestions {
   #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
   #idAcls: IdAclIndex | null = null;
 
-  constructor(view: () => ControllerView, storeUid: () => string = () => "", countsByNode: () => boolean = () => true) {
+  constructor(view: () => ControllerView, storeUid: () => string = () => "", options = (): InspectorOptions => ({})) {
     this.#view = view;
     this.storeUid = storeUid;
-    this.#countsByNode = countsByNode;
+    this.#options = options;
   }
 
   /** @param rows  of one commit; null: the whole state may be another one. */
@@ -74,7 +77,7 @@ export class Inspector implements ClusterQuestions {
   overview(): ClusterOverview {
     const view = this.#view();
     if (this.#tiering === undefined) this.#tiering = view.tiering();
-    return overviewOf(view, this.#counted(view), this.#tiering);
+    return overviewOf(view, this.#counted(view), this.#tiering, this.#options().moves?.balancing);
   }
 
   /** Partitions, users and ACLs: what the memory and the work of a controller grow with. */
@@ -135,7 +138,7 @@ export class Inspector implements ClusterQuestions {
   }
 
   #counted(view: ControllerView): Census {
-    const brokers = this.#countsByNode() ? view.standing().brokers : [];
+    const brokers = this.#options().countsByNode === false ? [] : view.standing().brokers;
     if (this.#census === null || !this.#census.holdsFor(brokers)) {
       this.#census = new Census(brokers);
       for (const { topicId } of view.topics()) this.#uncounted.add(topicId);

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { BrokerId } from "#base/ids.ts";
+import { type BalancingOptions, DEFAULT_BALANCING, isExcludedTopic } from "#contract/balancing.ts";
 import { rangesOnlyOn } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { RegisteredBroker } from "../../controller/status.ts";
@@ -32,10 +33,16 @@ const NAMES_MAX = 5;
 const NUMBERS_MAX = 10;
 
 /** Costs by the brokers, and by the partitions that something is wrong with. */
-export function overviewOf(view: ControllerView, census: Census, tiering: TieringOverview | null): ClusterOverview {
+export function overviewOf(
+  view: ControllerView,
+  census: Census,
+  tiering: TieringOverview | null,
+  balancing: BalancingOptions = DEFAULT_BALANCING,
+): ClusterOverview {
   const standing = view.standing();
   const unsettled = [...census.unsettled];
   const tally = (rows: Iterable<PartitionRow>): Tally => tallyOf(rows, view);
+  const isMovable = (row: PartitionRow): boolean => !isExcludedTopic(balancing, view.topic(row.topicId)?.name ?? "");
   const hosted = new Map<BrokerId, PartitionRow[]>(standing.brokers.map(({ id }) => [id, []]));
   for (const row of unsettled) for (const broker of row.replicas) hosted.get(broker)?.push(row);
   const brokerOf = (broker: RegisteredBroker): BrokerOverview => {
@@ -80,7 +87,7 @@ export function overviewOf(view: ControllerView, census: Census, tiering: Tierin
       ...(row.isr.some((id) => isOnlyRepairSource(row, id)) ? damagedBrokers(row) : []),
     ]),
     stopLimits: census.stopLimits(),
-    misplaced: tally(census.misplaced),
+    misplaced: tally(census.misplaced.values().filter(isMovable)),
     crowded: tally(census.crowded),
   };
 }

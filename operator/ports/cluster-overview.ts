@@ -104,7 +104,7 @@ export interface ClusterOverview extends Omit<ControllerStanding, "brokers"> {
   /** Brokers that are missing or damaged in partitions which cannot lose another one. */
   readonly urgentlyMissed: readonly BrokerId[];
   readonly stopLimits: readonly StopLimit[];
-  /** Partitions that could be on more nodes or racks. */
+  /** Partitions that could be on more nodes or racks, except those of excluded topics. */
   readonly misplaced: Tally;
   /** Partitions with two replicas on one node. */
   readonly crowded: Tally;

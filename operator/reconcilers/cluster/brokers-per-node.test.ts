@@ -76,6 +76,26 @@ test("a pod that is rescheduled beside another replica is reported, and the repl
   expect(world.condition("ReplicasSpread")?.status).toBe("True");
 });
 
+test("an excluded topic is not moved apart, and does not keep the Cluster reconciling", async () => {
+  const world = await started({ balancing: { excludedTopics: ["ord*"] } });
+  await hold(world, 0, 1, 2);
+  expect([world.condition("ReplicasSpread")?.status, world.condition("Reconciled")?.status]).toEqual(["False", "True"]);
+  expect(asked(world)).not.toContain("rebalance");
+});
+
+test("replicas that healing has put in one rack start no rebalance", async () => {
+  const world = await started({ rack: { topologyKey: "zone" } });
+  const replicas = [0, 2].map(brokerId);
+  world.control.set({
+    brokers: [0, 1, 2, 3, 4, 5].map((id) => brokerWith(id, { rack: id < 4 ? "a" : "b", isFenced: id >= 4 })),
+    topics: [topicWith()],
+    partitions: [partitionWith({ replicas, isr: replicas, removed: [brokerId(4)] })],
+  });
+  await world.pass();
+  expect(world.condition("ReplicasSpread")?.reason).toBe("WaitingForReturn");
+  expect(asked(world)).not.toContain("rebalance");
+});
+
 test("more replicas than nodes are reported, and nothing is moved", async () => {
   const world = await started({ replicas: 4 });
   await hold(world, 0, 1, 2);

@@ -171,6 +171,7 @@ export class FakeControl implements ClusterControl {
   readonly #inspector = new Inspector(
     () => this.#view(),
     () => this.storeUid,
+    () => this.options,
   );
   #listeners = new Set<(clusterUpdate: ClusterUpdate) => void>();
   #nextId = 10;

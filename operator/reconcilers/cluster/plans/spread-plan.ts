@@ -1,4 +1,4 @@
-import { type BrokerSpread, type ClusterOverview, listNames } from "../../../ports/cluster-overview.ts";
+import { type BrokerSpread, type ClusterOverview, isVacated, listNames } from "../../../ports/cluster-overview.ts";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { type ConditionState, condition, conditionOf } from "../../conditions.ts";
@@ -26,11 +26,18 @@ export function planSpread(spec: ClusterSpec, status: ClusterOverview | null, sh
   }
   const { misplaced, crowded } = status;
   if (misplaced.count > 0) {
+    // Healing may use fewer racks. The controller moves those replicas back, and a rebalance would move others too.
+    const awaitsReturn = status.brokers.some(isVacated) || (status.healing?.returning?.length ?? 0) > 0;
+    if (awaitsReturn && crowded.count === 0) {
+      const waiting = `Replicas share a rack until healed brokers get their replicas back: ${listNames(misplaced)}.`;
+      return atRest(condition("False", "WaitingForReturn", waiting));
+    }
     const message = `Replicas that share a node or a rack are being moved apart: ${listNames(misplaced)}.`;
     return { isRebalanceDue: true, conditionState: condition("False", "MovingApart", message) };
   }
   if (crowded.count === 0) return atRest(condition("True", "Spread", "No node has two replicas of a partition."));
-  const next = "Raise spec.replicas, or lower spec.brokersPerNode.";
+  const excluded = spec.balancing?.excludedTopics?.length ? " Excluded topics are not moved apart either." : "";
+  const next = `Raise spec.replicas, or lower spec.brokersPerNode.${excluded}`;
   return atRest(
     condition(
       "False",
