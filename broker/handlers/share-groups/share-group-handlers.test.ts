@@ -210,6 +210,19 @@ describe("a member of a share group", () => {
   });
 });
 
+test("share state that was lost is initialized again, and other state is kept", async () => {
+  const at = await scene();
+  await at.alter(7, 1);
+  const { memberEpoch } = await at.join();
+  await at.settled(at.broker.context.shareStore.delete({ group: "g", topicId: TOPIC_ID, partition: 0 }));
+  const next = await at.successor();
+  expect((await next.read()).errorCode).toBe(kafkaErrors.GROUP_ID_NOT_FOUND);
+  await next.beat(memberEpoch);
+  await next.pass(100);
+  expect((await next.read()).errorCode).toBe(0);
+  expect(await next.starts()).toEqual({ 0: -1, 1: 7 });
+});
+
 test("a coordinator that was replaced, and has not heard of it, keeps no members", async () => {
   const at = await scene();
   const { memberEpoch } = await at.join();

@@ -70,6 +70,7 @@ export class HostedShareGroup implements HostedGroup {
   /** Callbacks that wait for the deletion of a topic's state. */
   readonly #deletions = new CompactMap<TopicId, ((errorCode: number) => void)[]>();
   #asksAgainAtMs = NEVER;
+  #checksStatesAtMs = 0;
   /** The log has rejected the reaction to a change of topics. */
   #isRefreshDue = false;
   #hasEnded = false;
@@ -156,6 +157,25 @@ export class HostedShareGroup implements HostedGroup {
       () => this.group.heartbeat(request, this.#nowMs()),
       (errorCode, answer) => reply(errorCode === 0 ? answer : shareRefusal(errorCode)),
     );
+    if (!this.isEmpty && this.#nowMs() >= this.#checksStatesAtMs) this.#checkStates();
+  }
+
+  /**
+   * A power loss or an unclean election can remove a state that the group lists as initialized, and no leader delivers
+   * records without it. An initialization without a start offset leaves an existing state unchanged.
+   */
+  #checkStates(): void {
+    this.#checksStatesAtMs = this.#nowMs() + this.#ports.group.limits().sessionTimeoutMs;
+    const initial = { stateEpoch: this.group.epoch, startOffset: NO_OFFSET };
+    const { kept } = this.group;
+    for (const [topicId, { partitions }] of kept.initialized) {
+      if (this.#asked.has(topicId) || kept.initializing.has(topicId)) continue;
+      void this.#ask(topicId, partitions, (key) => this.#ports.states.initialize(key, initial)).then(() => {
+        // Other requests for this topic were skipped meanwhile.
+        const { initializing, deleting } = this.group.kept;
+        if (initializing.has(topicId) || deleting.has(topicId)) this.#askLater();
+      });
+    }
   }
 
   #change<T>(act: () => T, done: (errorCode: number, result: T) => void, before?: WrittenBefore): void {
