@@ -1,17 +1,7 @@
-import type { PartitionFacts } from "./facts.ts";
+import type { LossyElection, PartitionFacts } from "./facts.ts";
 import type { ProducerSession } from "./record-meaning.ts";
 
 /* Limits the consequences of a loss to the records that it has hit. The ledger judges the loss itself. */
-
-/** An election whose leader may lack committed records, including records that no client was told of. */
-export interface LossyElection {
-  readonly leaderEpoch: number;
-  readonly atMs: number;
-  /** The records below this offset have survived. */
-  readonly keptTo: number;
-  /** The leader must know the confirmed deletions below this offset. */
-  readonly keptDeletionsTo: number;
-}
 
 /** Must be called after the committed records that the leader lacks were discarded. */
 export function noteLossyElection(partition: PartitionFacts, of: { atMs: number; knowsDeletions: boolean }): void {

@@ -2,9 +2,8 @@ import type { HostedReplica } from "../../../broker/replication/hosted-replica.t
 import type { BrokerSlot } from "../world/hosts.ts";
 import type { Owner } from "../world/scheduler.ts";
 import { entryIn } from "./entry-in.ts";
-import type { Facts, PartitionFacts } from "./facts.ts";
+import type { Facts, LossyElection, PartitionFacts } from "./facts.ts";
 import { type LoggedRecord, loggedRecordsOf } from "./logged-record.ts";
-import type { LossyElection } from "./lossy-elections.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 
 /** The committed log of one leader. */
