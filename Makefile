@@ -202,6 +202,10 @@ bench-damage: setup ## Measure consumer delay and repair time for a damaged batc
 bench-healing: setup ## Measure produce latency while the replicas of a dead broker are re-created
 	@$(NODE) bench/healing/main.ts $(ARGS)
 
+.PHONY: bench-planner
+bench-planner: setup ## Measure the balance and speed of replica plans in a minute (ARGS="scaling speed" selects parts)
+	@$(NODE) bench/planner/main.ts $(ARGS)
+
 .PHONY: bench-tiering
 bench-tiering: setup ## Measure tiered storage in half an hour (ARGS="cold memory" selects parts; --help lists sizes)
 	@$(NODE) bench/tiering/main.ts $(ARGS)

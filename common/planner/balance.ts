@@ -1,7 +1,7 @@
-import type { BrokerId } from "#base/ids.ts";
+import type { BrokerId } from "../base/ids.ts";
 import { ALL_REPLICAS, NO_REPLICAS } from "./constraints.ts";
 import { relieveDisks, restoreSpread } from "./destinations.ts";
-import { heaviestFirst, hotPartitions, improve, repeat } from "./improvement.ts";
+import { heaviestFirst, hotPartitions, improve, settle } from "./improvement.ts";
 import { type Layout, layoutOf, type PartitionDraft, type Totals } from "./layout.ts";
 import type { ClusterModel, Plan, PlannedMove, PlannerPartition, Planning } from "./model.ts";
 import { type Search, searchOf, weighTraffic } from "./objective.ts";
@@ -43,7 +43,7 @@ export function* planBalance<P extends PlannerPartition>(
   let blocked: Plan<P>["blocked"] = [];
   if (scope === "all") blocked = yield* balanceAll(layout, partitions);
   else if (scope === "leaders") yield* improve(search, partitions);
-  else yield* repeat(() => (scope === "spread" ? restoreSpread : relieveDisks)(search, partitions));
+  else yield* settle([() => (scope === "spread" ? restoreSpread : relieveDisks)(search, partitions)]);
   const reorderings: PlannedMove<P>[] = [];
   const copies: PlannedMove<P>[] = [];
   for (const move of yield* layout.moves(layout.partitions)) {

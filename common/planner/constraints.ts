@@ -1,4 +1,4 @@
-import { SAME_NODE } from "#contract/failure-domains.ts";
+import { SAME_NODE } from "../contract/failure-domains.ts";
 import { type BrokerDraft, isOriginal, type Layout, type PartitionDraft } from "./layout.ts";
 
 /** Balancing fills a disk up to this share. The distance to `DISK_HIGH` keeps replicas from moving back and forth. */
@@ -16,6 +16,14 @@ export function crowdingAt({ replicas }: PartitionDraft, at: number, { rack, nod
     if (replicas[other]!.node === node) sum += SAME_NODE;
     if (replicas[other]!.rack === rack) sum++;
   }
+  return sum;
+}
+
+/** A lower bound of `crowdingAt` for all brokers in the rack of a broker. */
+export function rackCrowdingAt({ replicas }: PartitionDraft, at: number, { rack }: BrokerDraft): number {
+  let sum = 0;
+  for (let other = 0; other < replicas.length; other++)
+    if (other !== at && rack >= 0 && replicas[other]!.rack === rack) sum++;
   return sum;
 }
 

@@ -8,6 +8,7 @@ import {
   freeBytes,
   isBelowLimit,
   keepsSpread,
+  rackCrowdingAt,
 } from "./constraints.ts";
 import { assign, type BrokerDraft, lowest, type PartitionDraft } from "./layout.ts";
 import type { PlacementBlock, Planning } from "./model.ts";
@@ -65,8 +66,6 @@ export function replaceReplicas(
 /** Moves replicas that needlessly share a node or a rack. Returns the number of changes. */
 export function* restoreSpread(search: Search, partitions: readonly PartitionDraft[]): Planning<number> {
   const { layout, scope } = search;
-  // In a cluster with fewer racks than replicas, one broker of each rack shows that no other broker is better.
-  const racks = [...new Map(layout.available.map((one) => [one.rack, { ...one, node: -(2 ** 29) }])).values()];
   let changes = 0;
   for (const partition of partitions) {
     if (layout.mustYield(10)) yield;
@@ -75,7 +74,7 @@ export function* restoreSpread(search: Search, partitions: readonly PartitionDra
       const now = crowdingAt(partition, at, partition.replicas[at]!);
       if (now === 0 || !canLeave(scope, partition, at)) continue;
       const isBetter = (to: BrokerDraft): boolean => crowdingAt(partition, at, to) < now;
-      if (!racks.some(isBetter)) continue;
+      if (!layout.racks.some((rack) => rackCrowdingAt(partition, at, rack[0]!) < now)) continue;
       const to = destination(search, partition, at, layout.available.filter(isBetter));
       if (layout.mustYield(2 * layout.available.length)) yield;
       if (typeof to === "string") continue;

@@ -63,7 +63,7 @@ type Pair = { readonly first: Offer; readonly second: Offer };
 
 /** The first offer goes to the broker of the second. The second goes back, or to a broker that needs no copy. */
 function consider(search: TotalsSearch, pair: Pair, best: Best): void {
-  const { layout, objective } = search;
+  const { objective } = search;
   const { first, second } = pair;
   const via = second.from;
   if ((first.at === LEADERSHIP) !== (second.at === LEADERSHIP) || !canTransfer(search, first, via)) return;
@@ -74,8 +74,8 @@ function consider(search: TotalsSearch, pair: Pair, best: Best): void {
     bytesPerSecond: first.amount.bytesPerSecond - second.amount.bytesPerSecond,
   };
   const base = objective.change(via, net, 1) + priceOf(first, via);
-  const { replicas, source, cause } = second.partition;
-  const originals = cause === null ? [] : source.replicas.map((id) => layout.broker(id));
+  const { replicas, original, cause } = second.partition;
+  const originals = cause === null ? [] : original;
   for (const to of second.at === LEADERSHIP ? replicas : [first.from, ...originals]) {
     const ends =
       to === first.from

@@ -8,6 +8,8 @@ import { evenTopicLeaders } from "./topic-leaders.ts";
 import { evenTopicReplicas } from "./topic-replicas.ts";
 import { evenTotals } from "./totals.ts";
 
+/** Fine balancing needs many passes, so it uses a sample. All partitions take part in removing large differences. */
+const SAMPLE_MAX = 2000;
 const BUCKETS_PER_DOUBLING = 8;
 const BUCKETS = 40 * BUCKETS_PER_DOUBLING;
 
@@ -41,12 +43,20 @@ export function* hotPartitions<P extends PlannerPartition>(
   return hot;
 }
 
-/** Repeats a pass until it changes nothing. Returns the number of changes. */
-export function* repeat(pass: () => Planning<number>): Planning<number> {
+/** Returns its number of changes. */
+type Pass = () => Planning<number>;
+
+/** Repeats passes until none changes anything. The `rare` passes run only after the others have found no change. */
+export function* settle(passes: readonly Pass[], rare: readonly Pass[] = []): Planning<number> {
   for (let total = 0; ; ) {
-    const changes = yield* pass();
-    if (changes === 0) return total;
-    total += changes;
+    for (let next = 0, unchanged = 0; unchanged < passes.length; next++) {
+      const changes = yield* passes[next % passes.length]!();
+      unchanged = changes === 0 ? unchanged + 1 : 0;
+      total += changes;
+    }
+    const settled = total;
+    for (const pass of rare) total += yield* pass();
+    if (total === settled) return total;
   }
 }
 
@@ -62,25 +72,39 @@ export function* improve(base: Search, partitions: readonly PartitionDraft[]): P
     if (topic.partitions.length > 1) topics.add(topic);
     if (layout.mustYield(5)) yield;
   }
-  const passes: (() => Planning<number>)[] = [
+  const sample = sampleOf(partitions);
+  const kinds = scope === NO_REPLICAS ? (["leaders"] as const) : (["leaders", "replicas"] as const);
+  const rules: Pass[] = [
     () => restoreSpread(search, partitions),
     () => relieveDisks(search, partitions),
     () => evenTopics(search, topics),
-    () => evenTotals(search, partitions, { of: "leaders", isDirect }),
-    () => repeat(() => exchange({ ...search, scope: NO_REPLICAS }, partitions)),
-    () => evenTotals(search, scope === NO_REPLICAS ? [] : partitions, { of: "replicas", isDirect }),
-    () => repeat(() => exchange(search, scope === NO_REPLICAS ? [] : partitions)),
   ];
-  let isDirect = true;
-  let total = 0;
-  for (const pass of passes) total += yield* pass();
-  isDirect = false;
-  for (let next = 0, unchanged = 0; unchanged < passes.length; next++) {
-    const changes = yield* passes[next % passes.length]!();
-    unchanged = changes === 0 ? unchanged + 1 : 0;
-    total += changes;
-  }
-  return total;
+  const fine = (isDirect: boolean): Pass[] =>
+    kinds.map((of) => () => evenTotals(search, sample, { of, isDirect, isCoarse: false }));
+  const coarse = (isDirect: boolean): Pass[] =>
+    sample === partitions
+      ? []
+      : kinds.map((of) => () => evenTotals(search, partitions, { of, isDirect, isCoarse: true }));
+  const pairs = kinds.map(
+    (of) => () => exchange(of === "leaders" ? { ...search, scope: NO_REPLICAS } : search, sample),
+  );
+  const refine: Pass = () => settle(fine(false), pairs);
+  let changes = 0;
+  for (const pass of [...rules, ...coarse(true)]) changes += yield* pass();
+  // Leadership first, because it copies nothing.
+  for (const [kind, pass] of fine(true).entries()) changes += (yield* pass()) + (yield* settle([pairs[kind]!]));
+  return changes + (yield* settle([...coarse(false), refine], rules));
+}
+
+/** The heaviest partitions, and some of all weights. It does not depend on the assignments. */
+function sampleOf(partitions: readonly PartitionDraft[]): readonly PartitionDraft[] {
+  if (partitions.length <= SAMPLE_MAX) return partitions;
+  const heaviest = SAMPLE_MAX / 4;
+  const stride = (partitions.length - heaviest) / (SAMPLE_MAX - heaviest);
+  // The offset within a stride varies, because assignments repeat periodically.
+  const indexOf = (at: number): number =>
+    heaviest + Math.floor((at - heaviest) * stride) + Math.floor(((at * Math.SQRT2) % 1) * Math.floor(stride));
+  return Array.from({ length: SAMPLE_MAX }, (_, at) => partitions[at < heaviest ? at : indexOf(at)]!);
 }
 
 function* evenTopics(search: Search, topics: Iterable<TopicDraft>): Planning<number> {

@@ -1,5 +1,5 @@
-import type { BrokerId } from "#base/ids.ts";
-import type { MoveCause } from "#contract/balancing.ts";
+import type { BrokerId } from "../base/ids.ts";
+import type { MoveCause } from "../contract/balancing.ts";
 import type {
   ClusterModel,
   PartitionLoad,
@@ -35,7 +35,7 @@ export interface BrokerDraft extends Totals {
   readonly id: BrokerId;
   readonly index: number;
   readonly isAvailable: boolean;
-  /** Equal numbers mean the same rack, or the same node. */
+  /** Equal numbers mean the same rack, or the same node. Negative if unknown. */
   readonly rack: number;
   readonly node: number;
   /** The sizes of the replicas that the plan adds and removes. */
@@ -51,22 +51,24 @@ export interface PartitionDraft<P extends PlannerPartition = PlannerPartition> {
   /** Integers, so that reverting a change restores every total exactly. */
   readonly load: PartitionLoad;
   readonly replicas: BrokerDraft[];
+  /** The replicas before the plan. The same array as `replicas` until the first change. */
+  original: readonly BrokerDraft[];
   isMovable: boolean;
   /** The cause of the first change. */
   cause: MoveCause | null;
 }
 
 /** Whether the broker had the replica before the plan. */
-export const isOriginal = ({ source }: PartitionDraft, { id }: BrokerDraft): boolean => source.replicas.includes(id);
+export const isOriginal = ({ original }: PartitionDraft, broker: BrokerDraft): boolean => original.includes(broker);
 
 /** A topic's replicas and preferred leaders by broker. */
 export class TopicDraft {
   readonly partitions: PartitionDraft[] = [];
-  #table: number[] | null = null;
+  #table: Int32Array | null = null;
 
   add(partition: PartitionDraft, brokerCount: number): void {
     if (this.partitions.length + 1 === TABLE_PARTITIONS_MIN) {
-      this.#table = new Array<number>(2 * brokerCount).fill(0);
+      this.#table = new Int32Array(2 * brokerCount);
       for (const { replicas } of this.partitions) for (const [at, one] of replicas.entries()) this.count(one, at, 1);
     }
     this.partitions.push(partition);
@@ -98,6 +100,8 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
   /** The listed brokers, by id. */
   readonly brokers: readonly BrokerDraft[];
   readonly available: readonly BrokerDraft[];
+  /** The available brokers by rack. Those without a rack are one group. */
+  readonly racks: readonly (readonly BrokerDraft[])[];
   readonly partitions: PartitionDraft<P>[] = [];
   /** The size of one replica of every partition. */
   dataBytes = 0;
@@ -109,6 +113,7 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
   constructor(brokers: readonly PlannerBroker[]) {
     this.brokers = brokers.toSorted((a, b) => a.id - b.id).map((broker, index) => this.#register(broker, index));
     this.available = this.brokers.filter(({ isAvailable }) => isAvailable);
+    this.racks = [...Map.groupBy(this.available, ({ source }) => source.rack).values()];
   }
 
   /** Unlisted brokers share one column of the topics' tables, which no decision reads. */
@@ -132,7 +137,15 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
     }
     const replicas = source.replicas.map((id) => this.broker(id));
     const load = source.load === undefined ? NO_LOAD : rounded(source.load);
-    const partition = { source, topic, load, replicas, isMovable: source.isImmovable !== true, cause: null };
+    const partition = {
+      source,
+      topic,
+      load,
+      replicas,
+      original: replicas,
+      isMovable: source.isImmovable !== true,
+      cause: null,
+    };
     topic.add(partition, this.brokers.length + 1);
     this.partitions.push(partition);
     this.dataBytes += load.sizeBytes;
@@ -227,8 +240,13 @@ function countChange(partition: PartitionDraft, at: number, step: 1 | -1): void 
   else broker.addedBytes += step * partition.load.sizeBytes;
 }
 
+function keepOriginal(partition: PartitionDraft): void {
+  if (partition.original === partition.replicas) partition.original = partition.replicas.slice();
+}
+
 /** Puts the replica at a position on another broker. The position after the last one adds a replica. */
 export function assign(partition: PartitionDraft, at: number, to: BrokerDraft): void {
+  keepOriginal(partition);
   if (at < partition.replicas.length) countChange(partition, at, -1);
   partition.replicas[at] = to;
   countChange(partition, at, 1);
@@ -241,6 +259,7 @@ export function promote(partition: PartitionDraft, to: BrokerDraft): void {
 }
 
 export function remove(partition: PartitionDraft, at: number): void {
+  keepOriginal(partition);
   const { replicas } = partition;
   for (let next = at + 1; next < replicas.length; next++) assign(partition, next - 1, replicas[next]!);
   countChange(partition, replicas.length - 1, -1);

@@ -1,7 +1,7 @@
-import type { BrokerId } from "#base/ids.ts";
-import type { MoveCause } from "#contract/balancing.ts";
-import type { Location } from "#contract/failure-domains.ts";
-import type { HealingBlock } from "#contract/healing.ts";
+import type { BrokerId } from "../base/ids.ts";
+import type { MoveCause } from "../contract/balancing.ts";
+import type { Location } from "../contract/failure-domains.ts";
+import type { HealingBlock } from "../contract/healing.ts";
 
 export interface PlannerBroker extends Location {
   readonly id: BrokerId;

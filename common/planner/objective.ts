@@ -10,6 +10,8 @@ const TRAFFIC_PRICE = 0.04;
 /** The weight of replica counts relative to load, and of leader counts relative to replica counts. */
 const REPLICAS_WEIGHT = 0.05;
 const LEADERS_WEIGHT = 0.05;
+/** A large difference between two brokers, as a share of the mean. */
+const COARSE_GAP = 0.08;
 /** While every event loop is below this utilization, it says little about the cost of traffic. */
 const BUSY_UTILIZATION = 0.5;
 
@@ -78,6 +80,28 @@ export class Objective {
       weight.sizeBytes * amount.sizeBytes * (twice * (broker.sizeBytes - mean.sizeBytes) + amount.sizeBytes) +
       weight.bytesPerSecond * amount.bytesPerSecond * (traffic - twice * mean.bytesPerSecond)
     );
+  }
+
+  /** The gain of moving an amount between brokers that differ by `COARSE_GAP` in every total. */
+  coarseGain(amount: Totals): number {
+    const mean = this.#mean;
+    const weight = this.#weight;
+    const counts = weight.replicas * mean.replicas * amount.replicas + weight.leaders * mean.leaders * amount.leaders;
+    const size = weight.sizeBytes * mean.sizeBytes * amount.sizeBytes;
+    return 2 * COARSE_GAP * (counts + size + weight.bytesPerSecond * mean.bytesPerSecond * amount.bytesPerSecond);
+  }
+
+  /** The brokers from which moving an average replica, or leadership, to the emptiest broker has a coarse gain. */
+  farAbove(brokers: readonly BrokerDraft[], of: "leaders" | "replicas"): BrokerDraft[] {
+    const { replicas, sizeBytes, bytesPerSecond } = this.#mean;
+    const amount: Totals = {
+      replicas: Number(of === "replicas"),
+      leaders: Number(of === "leaders"),
+      sizeBytes: of === "replicas" ? sizeBytes / replicas : 0,
+      bytesPerSecond: bytesPerSecond / replicas,
+    };
+    const burden = Math.min(...brokers.map((one) => this.change(one, amount, 1))) + this.coarseGain(amount);
+    return brokers.filter((one) => this.change(one, amount, -1) + burden < 0);
   }
 
   /** The price of a new replica. Without load it is less than the gain of evening out a difference of two. */

@@ -1,12 +1,10 @@
-import { assert } from "#base/assert.ts";
-import type { BrokerId } from "#base/ids.ts";
-import { runAtOnce } from "#base/time-slices.ts";
+import { assert } from "../base/assert.ts";
+import type { BrokerId } from "../base/ids.ts";
 import { crowdingAt, isBelowLimit } from "./constraints.ts";
-import { repeat } from "./improvement.ts";
 import { assign, type BrokerDraft, type Layout, type PartitionDraft, topicLayoutOf } from "./layout.ts";
 import type { TopicModel } from "./model.ts";
 import { searchOf } from "./objective.ts";
-import { evenTopicReplicas } from "./topic-replicas.ts";
+import { evenAlongPaths } from "./replica-paths.ts";
 
 export interface NewPartitions {
   readonly partitionCount: number;
@@ -34,9 +32,9 @@ export function placePartitions(model: TopicModel, wanted: NewPartitions): Broke
     for (const [index, partition] of added.entries()) placement.extend(partition, start + index);
   }
   // The last choices can be forced. Second replicas are corrected only if the later ones do not suffice.
-  for (const first of partitionCount > 1 ? [2, 1] : []) {
+  for (const first of layout.partitions.length > 1 ? [2, 1] : []) {
     const search = searchOf(layout, { mayLeave: (_, at) => at >= first, mayEnter: () => true });
-    runAtOnce(repeat(() => evenTopicReplicas(search, added[0]!.topic)));
+    evenAlongPaths(search, added[0]!.topic);
   }
   return added.map(({ replicas }) => replicas.map(({ id }) => id));
 }
@@ -48,7 +46,7 @@ class Placement {
   readonly #brokers: readonly BrokerDraft[];
   /** If every broker gets every partition, there is no replica set to choose, and followers simply rotate. */
   readonly #rotationRanks: readonly number[] | null;
-  /** By leader, then by broker index: the partitions that have the broker as their second replica, or as a later one. */
+  /** By leader, then by broker index: the partitions that have the broker as their second or as a later replica. */
   readonly #successors = new Map<BrokerDraft, number[]>();
   readonly #followers = new Map<BrokerDraft, number[]>();
 

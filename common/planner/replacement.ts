@@ -1,5 +1,5 @@
-import { assert } from "#base/assert.ts";
-import type { BrokerId } from "#base/ids.ts";
+import { assert } from "../base/assert.ts";
+import type { BrokerId } from "../base/ids.ts";
 import { keepsNodesApart, NEW_REPLICAS, type Scope } from "./constraints.ts";
 import { isDraining, replaceReplicas } from "./destinations.ts";
 import { heaviestFirst, improve } from "./improvement.ts";

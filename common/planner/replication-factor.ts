@@ -1,12 +1,11 @@
-import type { BrokerId } from "#base/ids.ts";
-import { runAtOnce } from "#base/time-slices.ts";
+import type { BrokerId } from "../base/ids.ts";
+import { runAtOnce } from "../base/time-slices.ts";
 import { crowdingAt, NEW_REPLICAS } from "./constraints.ts";
 import { destination } from "./destinations.ts";
-import { repeat } from "./improvement.ts";
 import { assign, type BrokerDraft, isOriginal, lowest, type PartitionDraft, remove, topicLayoutOf } from "./layout.ts";
 import type { PlacementBlock, Plan, PlannerPartition, TopicModel } from "./model.ts";
 import { type Search, searchOf } from "./objective.ts";
-import { evenTopicReplicas } from "./topic-replicas.ts";
+import { evenAlongPaths } from "./replica-paths.ts";
 
 type Membership = { readonly leader: BrokerId; readonly isr: readonly BrokerId[] };
 
@@ -40,7 +39,7 @@ export function planReplicationFactor<P extends PlannerPartition>(
     mayEnter: (one, _, to) => !reduced.has(one) || (isOriginal(one, to) && reduced.get(one)!.isr.includes(to.id)),
   });
   const topic = layout.partitions[0]?.topic;
-  if (topic !== undefined) runAtOnce(repeat(() => evenTopicReplicas(correcting, topic)));
+  if (topic !== undefined) evenAlongPaths(correcting, topic);
   return { moves: runAtOnce(layout.moves(layout.partitions)), blocked };
 }
 

@@ -42,7 +42,7 @@ export function offerOf(search: TotalsSearch, partition: PartitionDraft, at: num
   const price =
     FRICTION * (replicaPrice + leaderPrice) +
     (partition.cause === null || isOriginal(partition, from) ? replicaPrice : 0) +
-    (partition.cause === null || partition.source.replicas[0] === from.id ? leaderPrice : 0);
+    (partition.cause === null || partition.original[0] === from ? leaderPrice : 0);
   return { partition, at, from, amount, replicaPrice, leaderPrice, price };
 }
 
@@ -52,7 +52,7 @@ const leadsOne = (broker: BrokerDraft, partitions: readonly PartitionDraft[]): b
 /** Negative if the transfer reverts an earlier change of the plan. */
 export function priceOf({ partition, price, replicaPrice, leaderPrice }: Offer, to: BrokerDraft): number {
   if (partition.cause === null || !isOriginal(partition, to)) return price;
-  return price - replicaPrice - (partition.source.replicas[0] === to.id ? leaderPrice : 0);
+  return price - replicaPrice - (partition.original[0] === to ? leaderPrice : 0);
 }
 
 export const canTransfer = (search: Search, { partition, at, from }: Offer, to: BrokerDraft): boolean =>

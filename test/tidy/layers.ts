@@ -443,6 +443,11 @@ const around: readonly Layer[] = [
     may: ["bench", "common", "broker/wire", "console/api"],
     hint: "the console is measured as a process of its own, through a browser or its API",
   },
+  {
+    path: "bench/planner",
+    may: ["common", "controller/machine"],
+    hint: "the planner is measured as a pure function, without a cluster",
+  },
   { path: "examples", may: [base], hint: "an example uses the system as its users do" },
 ];
 
