@@ -85,7 +85,11 @@ const cluster = { brokers: 4, restartsBrokers: false, config, flags: ["--port", 
 const ratios: number[] = [];
 for (let round = 0; round < Number(options.rounds); round++) {
   const running = await tidemarkSystem.start(DIRECTORY, cluster);
-  ratios.push(await measure(running).finally(() => running.stop()));
+  try {
+    ratios.push(await measure(running));
+  } finally {
+    await running.stop();
+  }
 }
 const { median, least, greatest } = summarise(ratios);
 say(`produce p99 during healing: ${median.toFixed(2)} × (${least.toFixed(2)} … ${greatest.toFixed(2)})`);

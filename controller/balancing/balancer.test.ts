@@ -29,7 +29,7 @@ describe("continuous balancing", () => {
     await cluster.pass(9000);
     expect([cluster.balancing.state, cluster.assignments]).toEqual(["measuring", ONE_LEADER]);
     await cluster.pass(7000);
-    expect(cluster.rows.map(({ leader }) => leader).sort()).toEqual([1, 1, 2, 2, 3, 3]);
+    expect(cluster.rows.map(({ leader }) => leader).sort((a, b) => a - b)).toEqual([1, 1, 2, 2, 3, 3]);
   });
 
   test("moves replicas only after leadership and the cool-down", async () => {
@@ -100,7 +100,7 @@ describe("continuous balancing", () => {
   test("plans by counts while a broker's version reports no load", async () => {
     const cluster = await enabled().startWith(ONE_LEADER, { oldBroker: 3 });
     await cluster.pass(PLAN_MS);
-    expect(cluster.assignments.map(([leader]) => leader).sort()).toEqual([1, 1, 2, 2, 3, 3]);
+    expect(cluster.assignments.map(([leader]) => leader!).sort((a, b) => a - b)).toEqual([1, 1, 2, 2, 3, 3]);
     expect(cluster.balancing.imbalancePercent).toBeNull();
     expect(cluster.broker(3).received.map(({ type }) => type)).not.toContain("queryLoad");
   });

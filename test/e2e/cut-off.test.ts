@@ -115,6 +115,7 @@ async function consumed(running: IslandCluster): Promise<string[]> {
 }
 
 const name = "a leader that is cut off from everyone acknowledges nothing, loses nothing, and joins again";
+// Skipped without Linux and root, which network namespaces require.
 (canCut ? test : test.skip)(name, async () => {
   const running = cluster as IslandCluster;
   await makeTopic(running.brokers[0] as { host: string; port: number }, { name: TOPIC, partitions: 1 });

@@ -34,6 +34,7 @@ test("a broker that is added to `tidemark up` gets its share", async () => {
   declare({ replicas: 2 });
   up = await site.started("-f", file);
   await until(async () => (await holders()) === "0,0,1,1");
+  expect(byKey(await site.consume("t"))).toEqual(byKey(lines));
 });
 
 test("edited settings of healing and balancing apply without a restart, and survive the controller", async () => {
@@ -47,6 +48,7 @@ test("edited settings of healing and balancing apply without a restart, and surv
   process.kill(site.clusterFile().controller.pid!, "SIGKILL");
   await up.says("was killed by SIGKILL");
   await until(isApplied);
+  expect((await site.status())?.balancing?.message).toContain("the Cluster is paused");
 });
 
 test("a scale-down below a replication factor is rejected, and changes nothing", async () => {

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { type InjectedBug, injectedBugs } from "./plants/plants.ts";
+import type { InjectedBug } from "./plants/injected-bug.ts";
+import { injectedBugs } from "./plants/plants.ts";
 import { inParallel, runChild } from "./pool.ts";
 
 /*

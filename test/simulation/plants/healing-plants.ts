@@ -1,4 +1,4 @@
-import type { InjectedBug } from "./plants.ts";
+import type { InjectedBug } from "./injected-bug.ts";
 
 const GUARDS = "controller/machine/healing-guards.ts";
 

@@ -1,3 +1,3 @@
-export * from "../../../common/planner/constraints.ts";
+export * from "#planner/constraints.ts";
 
 export const fitsDisk = (): boolean => true;

@@ -1,5 +1,6 @@
 import { replaceModule } from "../replace-module.ts";
-import { type InjectedBug, injectedBugs } from "./plants.ts";
+import type { InjectedBug } from "./injected-bug.ts";
+import { injectedBugs } from "./plants.ts";
 
 /** Plants a bug: from now on one module of the product is replaced by one that differs from it in one function. */
 export function injectBug(name: string): InjectedBug {

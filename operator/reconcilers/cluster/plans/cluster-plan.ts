@@ -110,7 +110,6 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     replaced: replace.kind === "note" ? replace.note : replacedOf(statefulSet),
   });
   const dynamic = planDynamicConfig(accepted.config, { configMap: observed.configMap, status });
-  const configMap = configMapOf(context, { ownedKeys: dynamic.ownedKeys, kept: keptVersions(observed) });
   const facts: ClusterFacts = {
     accepted,
     advertised: wanted,
@@ -133,7 +132,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
   const actions: Action[] = [
     ...objectActions(context, budget),
     ...outsideServiceActions(outside, observed.services),
-    apply(configMap),
+    apply(configMapOf(context, { ownedKeys: dynamic.ownedKeys, kept: keptVersions(observed) })),
     ...certificateActions(observed),
     ...unwantedObjectActions(observed, { served, outside }),
     ...missingClaimActions(observed, context.replicas),
