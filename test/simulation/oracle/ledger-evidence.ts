@@ -36,7 +36,7 @@ export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, f
     for (let offset = Math.max(baseOffset, fromOffset); offset < baseOffset + count; offset++) {
       if (ids[offset - start] === GONE || (!isRemoved && mirror.epochAt(offset) === leaderEpoch)) continue;
       const record = partition.ledger.find({ offset, leaderEpoch });
-      if (record !== undefined && record.strandedOn?.has(mirror.broker) !== true) deleted.push(record);
+      if (record !== undefined) deleted.push(record);
     }
   }
   for (const { deletedBy } of deleted) deletedBy.push(mirror.broker);

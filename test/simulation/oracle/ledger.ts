@@ -46,7 +46,6 @@ export interface Evidence {
 export function causeOf(evidence: Evidence): LossCause | null {
   if (evidence.isObsolete) return null;
   if (evidence.heldBy.length + evidence.deletedBy.length > 0) return evidence.permit ?? "unexcused";
-  if (evidence.isStranded && evidence.permit !== null) return evidence.permit;
   if (evidence.isDestroyed) return "allCopiesDamaged";
   if (!evidence.hadPowerLoss || evidence.mustBeSynced) return "unexcused";
   return evidence.isStranded ? "afterGap" : "powerLoss";
