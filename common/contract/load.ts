@@ -53,5 +53,3 @@ export interface Loads {
   partition(name: { readonly topicId: TopicId; readonly partition: PartitionIndex }): PartitionLoad | null;
   broker(broker: BrokerId): BrokerLoad | null;
 }
-
-export const NO_LOADS: Loads = { partition: () => null, broker: () => null };

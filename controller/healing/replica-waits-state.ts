@@ -22,10 +22,6 @@ export class ReplicaWaits {
     return this.#waits;
   }
 
-  sinceMs(partition: PartitionName, broker: BrokerId): number | undefined {
-    return this.#waits.get(broker)?.get(partitionKey(partition))?.sinceMs;
-  }
-
   /** When the broker last restarted or reconnected after it was fenced; −∞ if it has not under this controller. */
   returnedAtMs(broker: BrokerId): number {
     return this.#returnedAtMs.get(broker) ?? Number.NEGATIVE_INFINITY;

@@ -1,16 +1,16 @@
+import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import type { Rule } from "./cel.ts";
 import { closed, count } from "./fields.ts";
 
-const DELAY_KEY = "replica.reassign.after.ms";
-const DELAY_FIELD = `self.config.${DELAY_KEY.replaceAll(".", "__dot__")}`;
+const DELAY_FIELD = `self.config.${REASSIGN_AFTER_KEY.replaceAll(".", "__dot__")}`;
 const DELAY_PATTERN = "^(-1|[+]?[0-9]{1,18})$";
 
 /** A rule of a Cluster's spec. */
 export const healingDelayIsValid: Rule = {
   rule: `!has(self.config) || !has(${DELAY_FIELD}) || string(${DELAY_FIELD}).matches('${DELAY_PATTERN}')`,
-  message: `must have a config ${DELAY_KEY} of 0 or more milliseconds, or -1 to turn healing off`,
+  message: `must have a config ${REASSIGN_AFTER_KEY} of 0 or more milliseconds, or -1 to turn healing off`,
   holds: ({ config }: { config?: Record<string, string> }) =>
-    new RegExp(DELAY_PATTERN).test(config?.[DELAY_KEY] ?? "-1"),
+    new RegExp(DELAY_PATTERN).test(config?.[REASSIGN_AFTER_KEY] ?? "-1"),
 };
 
 export const healingStatusSchema = closed(

@@ -1,5 +1,5 @@
+import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
-import { REASSIGN_AFTER_KEY } from "../healing/healing-plan.ts";
 import { StoreLink } from "../world/object-store.ts";
 import type { SeededRandom } from "../world/random.ts";
 import type { RestoredCluster } from "./restored-cluster.ts";

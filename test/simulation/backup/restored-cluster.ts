@@ -1,8 +1,8 @@
+import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import type { BackupSettings, PointRef, RestoreTarget } from "#contract/backup.ts";
 import { isPending } from "#contract/restore.ts";
 import type { StoreOperation } from "#ports/testing/memory-object-store.ts";
 import { Facts } from "../oracle/facts.ts";
-import { REASSIGN_AFTER_KEY } from "../healing/healing-plan.ts";
 import { MoveGuards } from "../oracle/invariant-29-move-guards.ts";
 import { MetadataOracle } from "../oracle/metadata-oracle.ts";
 import { SimulatedCluster } from "../world/cluster.ts";

@@ -1,7 +1,6 @@
 import { DEFAULT_BALANCING, type MoveOptions } from "#contract/balancing.ts";
 import type { SeededRandom } from "../world/random.ts";
 
-export const REASSIGN_AFTER_KEY = "replica.reassign.after.ms";
 export const COOLDOWN_MS = 6000;
 
 const obstacles = [

@@ -1,8 +1,8 @@
+import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import { type BrokerId, NO_BROKER, partitionKey } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
 import type { BrokerRecord } from "../../../controller/machine/state.ts";
-import { REASSIGN_AFTER_KEY } from "../healing/healing-plan.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 
 export const targetOf = (row: PartitionRow): BrokerId[] => row.replicas.filter((id) => !row.removing.includes(id));
