@@ -1,6 +1,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, expect, test } from "@jest/globals";
+import { brokerId } from "#base/ids.ts";
 import { DEFAULT_BACKUP_SETTINGS } from "#contract/backup.ts";
 import { processMetrics } from "#adapters/process-metrics.ts";
 import { OperatorMetrics } from "../operator/metrics.ts";
@@ -50,6 +51,28 @@ test("a scrape of the operator has every metric of its own that an alert or a pa
   await world.start({ objectStore: { bucket: "history", credentials: { secretName: "s3" } }, backup: {} });
   const waiting = { reason: "WaitingForBrokers", message: "broker 1 does not support backup" };
   world.control.set({ backup: { settings: DEFAULT_BACKUP_SETTINGS, conflict: null, progress: null, waiting } });
+  // The same holds for a broker that is down, and for reported load.
+  const broker = brokerId(1);
+  world.control.set({
+    startedMoves: { healing: 0, drain: 0, rebalance: 0, load: 0, diskUsage: 0 },
+    healing: {
+      afterMs: 1000,
+      brokers: [{ broker, replicas: 1, remainingMs: 0 }],
+      movingPartitions: 0,
+      queuedPartitions: 0,
+      blocked: [{ reason: "NoSpareBroker", partitions: 1, message: "Add a broker." }],
+    },
+    balancing: {
+      state: "disabled",
+      message: "continuous balancing is disabled",
+      brokers: [
+        { broker, sizeBytes: 0, disk: null, bytesInPerSecond: 0, bytesOutPerSecond: 0, eventLoopUtilization: 0 },
+      ],
+      imbalancePercent: { size: 0, traffic: 0 },
+      remainingPartitions: 0,
+      hotPartitions: [],
+    },
+  });
   world.kubernetes.put(topicObject({ config: { "retention.ms": "soon" } }));
   await world.pass();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
