@@ -27,6 +27,8 @@ interface Taint {
 const NAME_FIELD = "metadata.name";
 /** Keys that identify one node, such as kubernetes.io/hostname, topology.topolvm.io/node and openebs.io/nodename. */
 const NODE_KEY = /^metadata\.name$|\/(hostname|node|nodename|nodeid)$/;
+/** Keys that every Node has. Any other label may have been removed from a Node that still exists. */
+const BUILT_IN_KEYS: ReadonlySet<string> = new Set([NAME_FIELD, "kubernetes.io/hostname"]);
 
 const requirementsOf = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): Requirement[] => [
   ...matchExpressions,
@@ -45,8 +47,13 @@ function meets({ metadata }: KubernetesObject, { key, operator, values = [] }: R
 /**
  * Whether a PersistentVolume is local to nodes that no longer exist. A network disk in a zone without nodes is not
  * lost, nor is the volume of a node that has only lost a label.
+ * @param options.isNodeDeleted  The Node on which the volume was last used is known, and no longer exists.
  */
-export function isVolumeLost(volume: KubernetesObject, nodes: readonly KubernetesObject[]): boolean {
+export function isVolumeLost(
+  volume: KubernetesObject,
+  nodes: readonly KubernetesObject[],
+  { isNodeDeleted }: { isNodeDeleted: boolean },
+): boolean {
   const { local, hostPath, nodeAffinity } = (volume["spec"] ?? {}) as VolumeSpec;
   const terms = nodeAffinity?.required?.nodeSelectorTerms ?? [];
   const isOnNode = (local ?? hostPath) !== undefined;
@@ -56,7 +63,7 @@ export function isVolumeLost(volume: KubernetesObject, nodes: readonly Kubernete
     const lists = requirementsOf(term).filter(({ operator }) => operator === "In");
     const named = lists.filter(({ key }) => NODE_KEY.test(key));
     const pins = named.length === 0 && isOnNode ? lists : named;
-    return pins.length > 0 && !pins.some(hasNode);
+    return pins.some(({ key }) => isNodeDeleted || BUILT_IN_KEYS.has(key)) && !pins.some(hasNode);
   };
   return nodes.length > 0 && terms.length > 0 && terms.every(isGone);
 }

@@ -43,21 +43,24 @@ function defaultSpread({ rack, brokersPerNode }: ClusterSpec): Constraint[] {
   return [...keys].map((topologyKey) => ({ maxSkew, topologyKey, whenUnsatisfiable: "ScheduleAnyway" }));
 }
 
+const isHardForNodes = ({ topologyKey, whenUnsatisfiable }: Constraint): boolean =>
+  topologyKey === NODE_KEY && whenUnsatisfiable === "DoNotSchedule";
+
 /** A pod may have one hard constraint for nodes. If the Cluster has its own, that one counts. */
 function withLimitPerNode(spread: Constraint[], { brokersPerNode }: ClusterSpec): Constraint[] {
-  const hasOwn = spread.some((one) => one.topologyKey === NODE_KEY && one.whenUnsatisfiable === "DoNotSchedule");
-  if (brokersPerNode === undefined || hasOwn) return spread;
+  if (brokersPerNode === undefined || spread.some(isHardForNodes)) return spread;
   const limit = { maxSkew: brokersPerNode, minDomains: MORE_THAN_ALL_NODES };
   return [...spread, { topologyKey: NODE_KEY, whenUnsatisfiable: "DoNotSchedule", ...limit }];
 }
 
-/** Whether a hard rule leaves a broker pending instead of adding it to a node that already has its share of brokers. */
-export function hasLimitPerNode({ metadata, spec }: ClusterResource): boolean {
+/** The number of brokers on a node at which a hard rule leaves a further broker pending; null without such a rule. */
+export function limitPerNode({ metadata, spec }: ClusterResource): number | null {
   const labels = { ...spec.podLabels, ...labelsOf(metadata.name) };
   const terms = spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   const repelsBrokers = terms.some(
     ({ labelSelector: { matchLabels, matchExpressions = [] } = {} }) =>
       matchLabels !== undefined && matchExpressions.length === 0 && matches(matchLabels, labels),
   );
-  return spec.brokersPerNode !== undefined || repelsBrokers;
+  if (repelsBrokers) return 1;
+  return spec.topologySpreadConstraints?.some(isHardForNodes) === true ? null : (spec.brokersPerNode ?? null);
 }

@@ -93,7 +93,7 @@ export class LostVolumes {
 
   async #read(cluster: ClusterResource, down: readonly BrokerVolume[]): Promise<VolumesObserved> {
     const { kubernetes } = this.#ports;
-    const suspects: { candidate: LostVolume; volume: KubernetesObject }[] = [];
+    const suspects: { candidate: LostVolume; volume: KubernetesObject; isNodeDeleted: boolean }[] = [];
     for (const { broker, claim, name } of down) {
       if (broker.node !== undefined) {
         const node = await kubernetes.get({ kind: "Node", namespace: "", name: broker.node });
@@ -102,13 +102,14 @@ export class LostVolumes {
       }
       const volume = await kubernetes.get({ kind: "PersistentVolume", namespace: "", name });
       if (volume.kind !== "done") return { ...NONE, failure: volume };
-      suspects.push({ candidate: { broker: broker.id, claim, lostForMs: 0 }, volume: volume.value });
+      const candidate = { broker: broker.id, claim, lostForMs: 0 };
+      suspects.push({ candidate, volume: volume.value, isNodeDeleted: broker.node !== undefined });
     }
     if (suspects.length === 0) return NONE;
     const nodes = await kubernetes.list("Node", { namespace: "" });
     if (nodes.kind !== "done") return { ...NONE, failure: nodes };
     return {
-      lost: suspects.filter(({ volume }) => isVolumeLost(volume, nodes.value)).map(({ candidate }) => candidate),
+      lost: suspects.filter((one) => isVolumeLost(one.volume, nodes.value, one)).map(({ candidate }) => candidate),
       usableNodes: nodes.value.filter((node) => acceptsBroker(node, cluster.spec)).map(({ metadata }) => metadata.name),
       failure: null,
     };

@@ -32,10 +32,10 @@ const setRow = ({ control }: World, row: Partial<PartitionRow>): void =>
   control.set({ partitions: [{ ...control.status().partitions[0]!, ...row }] });
 
 /** Each broker has its own node and a replica of one partition. There is a spare node. */
-async function withDeletedNodes(lost = [2], replicas = 3): Promise<World> {
+async function withDeletedNodes(lost = [2], replicas = 3, spec: object = {}): Promise<World> {
   const world = new World();
   world.nodeOf = (pod) => `n${pod.at(-1)}`;
-  await world.start({ replicas, storage: { size: "1Gi", replaceLostVolumes: true } });
+  await world.start({ replicas, storage: { size: "1Gi", replaceLostVolumes: true }, ...spec });
   const all = Array.from({ length: replicas }, (_, id) => brokerId(id));
   const isr = all.filter((id) => !lost.includes(id));
   for (const id of all) putVolume(world, id);
@@ -51,12 +51,42 @@ test("a volume that has matched no Node for the delay is replaced once", async (
   expect(world.condition("Healing")?.reason).toBe("VolumeLost");
   expect(replaced(world)).toEqual([]);
   await world.pass(15_000);
+  putNode(world, "n2");
   putVolume(world, 2);
   await world.pass(40_000);
   expect(replaced(world)).toEqual(["2"]);
   expect(world.condition("Healing")?.reason).toBe("ReplacingVolume");
 });
 
+test.each([
+  ["before", {}],
+  ["after", { storageId: "new" as StorageId }],
+])("a new volume whose Node is deleted %s the broker has registered is replaced after a new wait", async (_, state) => {
+  const world = await withDeletedNodes();
+  await world.pass(15_000);
+  setBroker(world, 2, state);
+  putVolume(world, 2);
+  await world.pass(15_000);
+  expect(replaced(world)).toEqual(["2"]);
+  await world.pass(25_000);
+  expect(replaced(world)).toEqual(["2", "2"]);
+});
+
+test("with brokersPerNode, a volume is not replaced while the node of another replica has room", async () => {
+  const world = await withDeletedNodes([3], 4, { brokersPerNode: 2 });
+  await world.pass(30_000);
+  expect(world.condition("Healing")?.reason).toBe("NoSpareNode");
+  expect(replaced(world)).toEqual([]);
+});
+
+test("if the nodes of the other replicas are full, a volume is replaced without a spare node", async () => {
+  const world = await withDeletedNodes([2], 3, { brokersPerNode: 1 });
+  putNode(world, "spare", cordoned);
+  await world.pass(30_000);
+  expect(replaced(world)).toEqual(["2"]);
+});
+
+const retained = { replicas: ids(0, 1), removed: ids(2), awaitsSync: true } as const;
 const cordoned = { unschedulable: true };
 const tainted = { taints: [{ key: "node.kubernetes.io/unreachable", effect: "NoExecute" }] };
 const setAside = { copies: 1, sizeBytes: 1 };
@@ -81,6 +111,7 @@ test.each<[string, string, (world: World) => unknown]>([
   ["half of the brokers are down", "TooManyBrokersDown", (w) => setBroker(w, 1, { isFenced: true })],
   ["a partition has no leader", "NoLeader", (w) => setRow(w, { leader: brokerId(-1), isr: [], elr: ids(2) })],
   ["it has set-aside records", "PossibleDataLoss", (w) => setBroker(w, 2, { setAside })],
+  ["it retains a removed replica", "PossibleDataLoss", (w) => setRow(w, retained)],
   ["the new volume would be smaller", "NoDiskSpace", (w) => putVolume(w, 2, HOSTNAME, "2Gi")],
   ["the spare node is cordoned", "NoSpareNode", (w) => putNode(w, "spare", cordoned)],
   ["the spare node is tainted", "NoSpareNode", (w) => putNode(w, "spare", tainted)],

@@ -2,7 +2,7 @@ import { type BrokerOverview, type ClusterOverview, listNames } from "../../../p
 import { quantityOf } from "../../../resources/quantity.ts";
 import { isPaused } from "../../../specs/custom-resources.ts";
 import { REPLACE_ANNOTATION } from "../../../specs/naming.ts";
-import { hasLimitPerNode } from "../../../specs/scheduling.ts";
+import { limitPerNode } from "../../../specs/scheduling.ts";
 import { storageSizeOf } from "../../../specs/stateful-set.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import type { LostVolume, VolumesObserved } from "../observation/lost-volumes.ts";
@@ -46,7 +46,8 @@ function planPrevious(input: Input, plans: ReadonlyMap<number, ReplacePlan>): Re
   if (broker === undefined || (!broker.isFenced && broker.behind.count === 0)) return forget;
   const claim = claims.find((one) => one.uid === uid);
   const plan = plans.get(broker.id);
-  if (claim !== undefined && plan !== undefined && plan.kind !== "pending") return plan;
+  // Without the noted PVC, the plan is about its successor, whose Node was deleted too.
+  if (plan !== undefined && (claim === undefined || plan.kind !== "pending")) return plan;
   // A guard applied before the PVC was deleted.
   if (claim !== undefined && claim.isTerminating !== true) return forget;
   const message = `The volume of broker ${broker.id} is being replaced. No other is replaced until it is in sync.`;
@@ -57,7 +58,7 @@ function planVolume(input: Input, volume: LostVolume): ReplacePlan {
   const broker = input.status.brokers.find(({ id }) => id === volume.broker)!;
   const afterMs = input.status.healing?.afterMs ?? Number.POSITIVE_INFINITY;
   const subject = `The local volume of broker ${broker.id} matches no Node.`;
-  const blocker = clusterBlocker(input) ?? brokerBlocker(input, broker, volume);
+  const blocker = clusterBlocker(input) ?? brokerBlocker(input, broker, volume) ?? nodeBlocker(input, broker);
   if (blocker !== null) {
     return pending(condition("False", blocker.reason, `${subject} It is not replaced while ${blocker.why}.`));
   }
@@ -65,7 +66,9 @@ function planVolume(input: Input, volume: LostVolume): ReplacePlan {
     const next = `Unless the Node returns, the operator deletes PVC ${volume.claim.name} after ${afterMs / 1000} s.`;
     return pending(condition("False", "VolumeLost", `${subject} ${next}`));
   }
-  const step = nextReplaceStep(input, broker, `${broker.id}@${broker.storageId}`);
+  // A broker that never started on its new volume still has the storage id of the previous note.
+  const noted = input.noted?.endsWith(` ${volume.claim.uid}`) === true ? input.noted : null;
+  const step = nextReplaceStep({ ...input, noted }, broker, `${broker.id}@${broker.storageId}`);
   return step.kind === "replace" ? { ...step, message: `${subject} ${step.message}` } : step;
 }
 
@@ -84,8 +87,7 @@ function clusterBlocker({ cluster, status: { brokers, partitions, restore } }: I
   return { reason: "NoLeader", why: `partitions have no leader: ${listNames(partitions.offline)}; see Ready` };
 }
 
-function brokerBlocker(input: Input, broker: BrokerOverview, { claim }: LostVolume): Blocker | null {
-  const { cluster, status, volumes } = input;
+function brokerBlocker({ cluster }: Input, broker: BrokerOverview, { claim }: LostVolume): Blocker | null {
   const loss = refusalOf(broker) ?? possibleLossOf(broker);
   if (loss !== null) {
     return { reason: "PossibleDataLoss", why: `the broker ${loss}. Restore the node, or use ${REPLACE_ANNOTATION}` };
@@ -93,14 +95,27 @@ function brokerBlocker(input: Input, broker: BrokerOverview, { claim }: LostVolu
   if ((quantityOf(claim.requested) ?? 0) > (quantityOf(storageSizeOf(cluster)) ?? 0)) {
     return { reason: "NoDiskSpace", why: `a new volume would be smaller. Set spec.storage.size to ${claim.requested}` };
   }
+  return null;
+}
+
+/** Keeps the new volume off the nodes that have other replicas of the broker's partitions. */
+function nodeBlocker({ cluster, status, pods, volumes }: Input, broker: BrokerOverview): Blocker | null {
+  const blocker = (why: string): Blocker => ({
+    reason: "NoSpareNode",
+    why: `${why}, or use ${REPLACE_ANNOTATION} to accept a shared node`,
+  });
   const peers = status.brokers.filter(({ id }) => broker.peers.includes(id));
-  const hasSpareNode = volumes.usableNodes.some((name) => peers.every(({ node }) => node !== name));
-  if (
-    hasLimitPerNode(cluster) ||
-    (hasSpareNode && peers.every(({ node, isFenced }) => isFenced || node !== undefined))
-  ) {
-    return null;
+  if (peers.some(({ node, isFenced }) => !isFenced && node === undefined)) {
+    return blocker("the nodes of other replicas are unknown. Wait");
   }
-  const next = `Add a node, or use ${REPLACE_ANNOTATION} to accept a shared node`;
-  return { reason: "NoSpareNode", why: `every usable node has another replica of its partitions. ${next}` };
+  const shared = volumes.usableNodes.filter((name) => peers.some(({ node }) => node === name));
+  const limit = limitPerNode(cluster);
+  if (limit === null) {
+    const hasSpareNode = shared.length < volumes.usableNodes.length;
+    return hasSpareNode ? null : blocker("every usable node has another replica of its partitions. Add a node");
+  }
+  // A spare node does not help, because the scheduler first fills the nodes that have brokers.
+  const open = shared.find((name) => pods.filter((pod) => pod.node === name && !pod.isTerminating).length < limit);
+  if (open === undefined) return null;
+  return blocker(`node ${open} has room for the broker, and another replica of its partitions. Cordon that node`);
 }

@@ -73,8 +73,9 @@ export function refusalOf({ isFenced, lastCopies }: BrokerOverview): string | nu
   return lastCopies.count > 0 ? `may have the only complete replica of ${listNames(lastCopies)}` : null;
 }
 
-export function possibleLossOf({ lastIntactCopies, setAside }: BrokerOverview): string | null {
+export function possibleLossOf({ lastIntactCopies, retained, setAside }: BrokerOverview): string | null {
   if (lastIntactCopies.count > 0) return `may have the only intact copy of records in ${listNames(lastIntactCopies)}`;
+  if (retained > 0) return `may have the only durable copy of records in ${retained} partitions that were reassigned`;
   return setAside === undefined ? null : "has set-aside records";
 }
 
