@@ -183,28 +183,29 @@ export class ClusterPoller {
   async #measureLeaders(ask: Ask, live: readonly ListedBroker[]): Promise<void> {
     const topics = this.#topics;
     const byLeader = ledPartitionsOf(topics);
+    const offline = [...(byLeader.get(-1)?.values() ?? [])].flatMap((partitions) => [...partitions.values()]);
+    // Any broker reports what an offline partition waits for, but only a replica knows that it cannot open its log.
+    const witnesses = new Set(offline.flatMap(({ replicas }) => [live[0]?.id, ...replicas]));
     const measured = live.map(async (broker) => {
       const led = byLeader.get(broker.id);
-      if (led === undefined) return false;
-      const hasDamage = await ask(broker, "", async (connection) => {
+      if (led === undefined) {
+        return witnesses.has(broker.id) ? ask(broker, "", (connection) => topicDetails(connection, null)) : null;
+      }
+      const reported = await ask(broker, "", async (connection) => {
         await readOffsets(connection, led, this.#clock);
         return readDetails(connection, { topics, led, mayDescribeCluster: this.#mayDescribeCluster });
       });
-      if (hasDamage !== null) return hasDamage;
+      if (reported !== null) return reported;
       for (const partitions of led.values()) for (const one of partitions.values()) one.applyEndOffset(null, 0);
-      return false;
+      return null;
     });
-    // Only leaders are asked for details, and damage matters most where there is no leader.
-    const mayHaveDamage = (await Promise.all(measured)).includes(true) || byLeader.has(-1);
-    if (byLeader.has(-1)) {
-      const details = await Promise.all(
-        live.map((one) => ask(one, "", (connection) => topicDetails(connection, null))),
-      );
-      applyWaits(
-        details.flatMap((one) => one ?? []),
-        topics,
-      );
-    }
+    const notable = measured.map(async (reported) =>
+      ((await reported) ?? []).filter(({ waits, damagedPartitions }) => waits.length + damagedPartitions.length > 0),
+    );
+    const details = (await Promise.all(notable)).flat();
+    if (offline.length > 0) applyWaits(details, topics);
+    // Damage matters most where there is no leader.
+    const mayHaveDamage = offline.length > 0 || details.some(({ damagedPartitions }) => damagedPartitions.length > 0);
     if (!mayHaveDamage && !this.#hasDamage) return;
     await ask(this.#selector.current, "", (connection) => readDamage(connection, topics));
     this.#hasDamage = allPartitions(topics).some(({ damaged }) => damaged.length > 0);

@@ -14,7 +14,7 @@ import type { ClusterState } from "../../api/cluster-state.ts";
 import { applyUpdate, EMPTY_CLUSTER } from "../../api/cluster-update.ts";
 import { LiveCluster } from "./live-cluster.ts";
 import { SampledHistory } from "./sampled-history.ts";
-import { topicMetadata } from "./testing/topics.ts";
+import { type Placement, topicMetadata } from "./testing/topics.ts";
 
 /* By default the brokers have none of Tidemark's own APIs, like Apache Kafka. Broker 0 leads the only partition. */
 
@@ -23,6 +23,7 @@ const GROUPS = 450;
 let brokers: ScriptedBroker[];
 /** By broker: the brokers that its metadata lists as alive. */
 let views: number[][];
+let otherPartitions: Placement[];
 let clock: FakeClock;
 let live: LiveCluster;
 let connectionsUsed: number;
@@ -30,7 +31,7 @@ let errors: unknown[];
 
 function script(broker: ScriptedBroker, id: number): void {
   broker.on(metadata, () => {
-    const { partitions } = topicMetadata([{ replicas: [0, 1], isr: views[id]! }]);
+    const { partitions } = topicMetadata([{ replicas: [0, 1], isr: views[id]! }, ...otherPartitions]);
     return {
       brokers: views[id]!.map((nodeId) => ({ nodeId, host: "127.0.0.1", port: brokers[nodeId]!.port })),
       topics: [{ errorCode: 0, name: "orders", partitions: partitions.map((one) => ({ ...one, errorCode: 0 })) }],
@@ -58,6 +59,7 @@ beforeEach(async () => {
   brokers = await Promise.all([ScriptedBroker.started(), ScriptedBroker.started()]);
   for (const [id, broker] of brokers.entries()) script(broker, id);
   views = brokers.map(() => [0, 1]);
+  otherPartitions = [];
   [clock, connectionsUsed, errors] = [new FakeClock(), 0, []];
   const known: typeof directDial.known = (address) => {
     connectionsUsed++;
@@ -151,6 +153,21 @@ test("a broker with Tidemark's APIs reports owner, min ISR, size and damage, unt
   expect(page.states.at(-1)?.topics[0]?.partitions[0]).not.toHaveProperty("damaged");
   expect(countOf("DescribeLogDirs")).toBe(0);
 });
+
+test.each([
+  [[2], 1],
+  [[1, 2], 2],
+])(
+  "for an offline partition on brokers %j, only leaders and replicas report details, once",
+  async (replicas, count) => {
+    otherPartitions = [{ replicas, isr: [] }];
+    const waits = [{ reason: "EligibleReplicaDown", brokers: [2] }];
+    const topics = [{ name: "orders", owner: null, minIsr: 1, damagedPartitions: [], ledPartitions: [], waits }];
+    for (const broker of brokers) broker.on(describeTopicDetails, () => ({ throttleTimeMs: 0, topics }));
+    expect((await openPage().until(({ isMeasured }) => isMeasured)).topics[0]?.wait).toContain("broker 2");
+    expect(countOf("DescribeTopicDetails")).toBe(count);
+  },
+);
 
 test("pages share one poll, which ends with the last page and resumes with the next", async () => {
   const [first, second] = [openPage(), openPage()];

@@ -61,16 +61,16 @@ export async function readOffsets(leader: Connection, led: LedPartitions, clock:
 /**
  * Reads owners, min ISR, tiering, and the sizes of the partitions that the broker leads.
  * @param options.mayDescribeCluster  Other brokers than Tidemark's report sizes only with that ACL.
- * @returns whether the broker knows of a damaged partition.
+ * @returns the broker's details; none if it does not support the request.
  */
 export async function readDetails(
   leader: Connection,
   { topics, led, mayDescribeCluster }: { topics: TrackedTopics; led: LedPartitions; mayDescribeCluster: boolean },
-): Promise<boolean> {
+): Promise<TopicDetails[]> {
   const details = await topicDetails(leader, null);
   if (details === null) {
     if (mayDescribeCluster) await readLogDirs(leader, led);
-    return false;
+    return [];
   }
   for (const { name, owner, minIsr, ledPartitions, isTiered, awaitingStore } of details) {
     const topic = topics.get(name);
@@ -89,7 +89,7 @@ export async function readDetails(
       partition.remoteBytes = remoteBytes;
     }
   }
-  return details.some(({ damagedPartitions }) => damagedPartitions.length > 0);
+  return details;
 }
 
 /** Merges what the brokers report that offline partitions wait for: a broker that cannot open a log names itself. */
