@@ -31,9 +31,10 @@ function upCommand(): Command {
     .addOption(dataOption())
     .option(
       "--brokers <n>",
-      "number of brokers (default: spec.replicas of the file, or 3); a change moves partitions",
+      "number of brokers (default: spec.replicas of the file, the previous number, or 3)",
       integerIn(1, 100),
     )
+    .option("--scale-down", "allow fewer brokers than before: drain the surplus brokers and delete their directories")
     .option(
       "--port <port>",
       "Kafka port of the first broker; further brokers use the following ports; 0 picks free ports",

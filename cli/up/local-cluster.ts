@@ -36,7 +36,7 @@ import { LocalAccess } from "./local-access.ts";
 import { LocalMoves } from "./local-moves.ts";
 import type { LocalOptions } from "./local-options.ts";
 import { LocalRestore } from "./local-restore.ts";
-import { LocalScaling } from "./local-scaling.ts";
+import { LocalScaling, rejectScaleDown } from "./local-scaling.ts";
 import { LocalStore } from "./local-store.ts";
 import { brokerAddresses, firstPorts, heldPorts, LOCAL_HOST, planPorts } from "./port-plan.ts";
 import { type ClusterLinks, whenRegistered } from "./registration.ts";
@@ -342,6 +342,7 @@ export class LocalCluster {
     const spec = resources?.cluster?.spec;
     const desired = this.#options.brokers ?? spec?.replicas ?? before?.kafka.length ?? BROKERS_DEFAULT;
     const had = before?.kafka.length ?? 0;
+    if (desired < had && !this.#options.mayScaleDown) rejectScaleDown(this.#options.folder, { had, desired });
     // Surplus brokers run until they are drained.
     const brokers = Math.max(had, desired);
     const held = heldPorts(before, adoptable);

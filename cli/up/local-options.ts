@@ -13,6 +13,8 @@ export interface LocalOptions {
   readonly changedResources: () => Promise<Resources | null>;
   /** Overrides the files; null = as they say, or as before. */
   readonly brokers: number | null;
+  /** `--scale-down` was given. */
+  readonly mayScaleDown: boolean;
   /** First Kafka port; 0 = any free ones; null = as the files say, or as before, or 9092. */
   readonly port: number | null;
   /** First port of the HTTP API; 0 = any free ones; null = as the files say, or it is not served. */

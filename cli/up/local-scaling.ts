@@ -1,4 +1,4 @@
-import { rmSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import { sleep } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
@@ -10,6 +10,29 @@ import type { ClusterLinks } from "./registration.ts";
 
 const POLL_INTERVAL_MS = 250;
 const NOTICE_MS = 5000;
+
+/** A lower number of brokers may be a typing error, or the `spec.replicas` that an omitted `--brokers` overrode. */
+export function rejectScaleDown(directory: string, { had, desired }: { had: number; desired: number }): never {
+  const problem = `${directory} has the data of ${had} brokers; starting ${desired} would leave data behind`;
+  throw new TidemarkError("BAD_INPUT", `${problem}; start it with ${had}, or add --scale-down to drain the others`);
+}
+
+/**
+ * Deletes the directory of a drained and stopped broker, unless it has segments. The controller does not know of all
+ * records: the metadata may have lost their topic, or the broker may have set them aside after its last report.
+ * @returns the path of a remaining segment in the directory; null if the directory was deleted.
+ */
+function deleteIfDrained(directory: string): string | null {
+  try {
+    const files = readdirSync(directory, { recursive: true, encoding: "utf8" });
+    // A broker renames the directory of a removed replica, and deletes it in the background.
+    const segment = files.find((file) => file.endsWith(".log") && !path.dirname(file).endsWith("-delete"));
+    if (segment === undefined) rmSync(directory, { recursive: true, force: true });
+    return segment ?? null;
+  } catch (error) {
+    throw failed(directory, error);
+  }
+}
 
 /**
  * Changes the number of brokers with the requests that the operator uses: `rebalance` for new brokers, `drainBroker`
@@ -71,7 +94,7 @@ export class LocalScaling {
     await this.#drain(surplus);
     for (const broker of surplus) {
       if (this.#links.isStopping())
-        throw new TidemarkError("REFUSED", "the scale-down was interrupted; the next start continues it");
+        throw new TidemarkError("REFUSED", "the scale-down was interrupted; repeat the command to continue it");
       await stopBroker(broker);
       await this.#remove(broker);
     }
@@ -126,12 +149,9 @@ export class LocalScaling {
       await this.#reject(response.errorMessage);
     }
     const directory = path.join(this.#directory, `broker-${broker}`);
-    try {
-      rmSync(directory, { recursive: true, force: true });
-    } catch (error) {
-      throw failed(directory, error);
-    }
-    say(`scaling down: removed broker ${broker} and its directory`);
+    const segment = deleteIfDrained(directory);
+    if (segment === null) say(`scaling down: removed broker ${broker} and its directory`);
+    else say(`warning: removed broker ${broker}, but kept ${directory}: the drain did not move ${segment}`);
   }
 
   async #reject(reason: string | null): Promise<never> {

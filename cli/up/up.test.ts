@@ -170,6 +170,15 @@ describe("tidemark up", () => {
     );
   });
 
+  test("fewer brokers than the data directory has are rejected without --scale-down", async () => {
+    const first = up();
+    await first.says("ready in ");
+    await stop(first);
+    const second = up("--brokers", "2");
+    expect(await second.exit()).toBe(1);
+    expect(second.err).toContain("has the data of 3 brokers; starting 2 would leave data behind; start it with 3");
+  });
+
   test("a Kafka port in use is refused by its number", async () => {
     const server = createServer();
     const port = await new Promise<number>((resolve) => {

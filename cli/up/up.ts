@@ -27,6 +27,7 @@ interface UpOptions extends BackupOptions, RestoreOptions {
   readonly file: readonly string[];
   readonly data: string;
   readonly brokers?: number;
+  readonly scaleDown?: boolean;
   readonly port?: number;
   readonly httpPort?: number;
   readonly temporary?: boolean;
@@ -166,6 +167,7 @@ export async function up(options: UpOptions): Promise<never> {
       resources,
       changedResources,
       brokers: options.brokers ?? null,
+      mayScaleDown: options.scaleDown === true,
       port: options.port ?? anyPort,
       httpPort: options.httpPort ?? (resources?.cluster?.spec.http === undefined ? null : anyPort),
       restarts: options.restart,

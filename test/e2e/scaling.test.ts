@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, expect, jest, test } from "@jest/globals";
 import { stringify } from "yaml";
@@ -54,16 +54,20 @@ test("edited settings of healing and balancing apply without a restart, and surv
 test("a scale-down below a replication factor is rejected, and changes nothing", async () => {
   expect(await site.told("topics", "create", "wide", "--replication-factor", "2")).toMatchObject({ code: 0 });
   await site.stop(up);
-  const rejected = await site.up("--brokers", "1").told();
+  const rejected = await site.up("--brokers", "1", "--scale-down").told();
   expect(rejected).toMatchObject({ code: 1, err: expect.stringContaining("wide-0 has 2 replicas") });
-  up = await site.started();
-  expect((await site.status())?.brokers).toMatchObject([{ isDraining: false }, { isDraining: false }]);
+  up = await site.started("--brokers", "3");
+  expect((await site.status())?.brokers).toMatchObject(new Array(3).fill({ isDraining: false }));
 });
 
-test("a scale-down drains the last broker and removes it", async () => {
+test("a scale-down drains and removes the last brokers, and keeps segments that the metadata lacks", async () => {
   expect(await site.told("topics", "delete", "wide")).toMatchObject({ code: 0 });
   await site.stop(up);
-  await site.started("--brokers", "1");
+  const unknown = path.join(site.folder, "broker-2", "unknown", "00000000000000000000.log");
+  mkdirSync(path.dirname(unknown));
+  writeFileSync(unknown, "records");
+  await site.started("--brokers", "1", "--scale-down");
+  expect(existsSync(unknown)).toBe(true);
   expect((await site.status())?.brokers).toMatchObject([{ id: 0 }]);
   expect(site.clusterFile().brokers).toHaveLength(1);
   expect(existsSync(path.join(site.folder, "broker-1"))).toBe(false);
