@@ -52,6 +52,8 @@ export function overviewOf(
     const serving = rows.filter(({ awaitsStore, awaitsRestore }) => awaitsStore !== true && awaitsRestore !== true);
     const isLastCopy = ({ isr, elr }: PartitionRow): boolean =>
       isr.every((member) => member === id) && elr.every((member) => member === id);
+    const peersIn = ({ replicas, adding, removing }: PartitionRow): BrokerId[] =>
+      replicas.filter((other) => other !== id && !(removing.includes(id) && adding.includes(other)));
     return {
       ...broker,
       leads: census.leads.get(id) ?? 0,
@@ -62,7 +64,7 @@ export function overviewOf(
       behind: tally(rows.filter((row) => isMissing(row, id))),
       dependent: tally(serving.filter((row) => dependsOn(row, id))),
       lastCopies: broker.isFenced ? tally(rows.filter(isLastCopy)) : NO_TALLY,
-      peers: broker.isFenced ? brokersIn(rows, (row) => row.replicas).filter((other) => other !== id) : [],
+      peers: broker.isFenced ? brokersIn(rows, peersIn) : [],
       lastIntactCopies: tally(
         rows.filter((row) => (broker.isFenced ? rangesOnlyOn(row, id).length > 0 : isOnlyRepairSource(row, id))),
       ),

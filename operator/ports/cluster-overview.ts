@@ -57,7 +57,7 @@ export interface BrokerOverview extends BrokerStatus {
   readonly dependent: Tally;
   /** Partitions of which no other broker is known to have every record. Only of a fenced broker. */
   readonly lastCopies: Tally;
-  /** Brokers that have a replica of any of its partitions. Only of a fenced broker. */
+  /** Brokers that have a replica of any of its partitions, unless it replaces its own. Only of a fenced broker. */
   readonly peers: readonly BrokerId[];
   /**
    * Partitions with offsets that are damaged on every other in-sync replica. For a broker with a session: only while

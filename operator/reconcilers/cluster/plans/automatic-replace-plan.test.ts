@@ -79,6 +79,14 @@ test("with brokersPerNode, a volume is not replaced while the node of another re
   expect(replaced(world)).toEqual([]);
 });
 
+test("a new volume may share a node with the broker to which healing moves its replica", async () => {
+  const world = await withDeletedNodes([3], 4, { brokersPerNode: 2 });
+  for (const name of ["n0", "n1"]) putNode(world, name, cordoned);
+  setRow(world, { isr: ids(0, 1), adding: ids(2), removing: ids(3), moveCause: "healing" });
+  await world.pass(30_000);
+  expect(replaced(world)).toEqual(["3"]);
+});
+
 test("if the nodes of the other replicas are full, a volume is replaced without a spare node", async () => {
   const world = await withDeletedNodes([2], 3, { brokersPerNode: 1 });
   putNode(world, "spare", cordoned);
