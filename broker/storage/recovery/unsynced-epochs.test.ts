@@ -111,3 +111,17 @@ test("with flush.messages=1 the first batch of an epoch survives a power loss on
   fixture.disk.crash({ losesPageCache: true });
   expect(await recover(fixture)).toEqual({ epochs: [0, 2], damaged: [] });
 });
+
+test("a failed fsync that reverts the copy of the epochs costs no batch", async () => {
+  const fixture = await logOf([0, 0]);
+  const older = contentOf(fixture, COPY);
+  const { promise, resolve } = Promise.withResolvers<void>();
+  void fixture.shared.epochSaves.pass(() => promise);
+  await append(fixture, [2]);
+  await putFile(fixture.disk, COPY, older);
+  fixture.disk.failNextSync = true;
+  resolve();
+  while (fixture.failures.length === 0) await fixture.clock.advance(0);
+  fixture.disk.crash({ losesPageCache: false });
+  expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 2], damaged: [] });
+});

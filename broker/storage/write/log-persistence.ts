@@ -121,11 +121,22 @@ export class LogPersistence {
     try {
       await this.copyEpochs();
       const { version } = this.#epochs;
-      await this.#folder.syncEpochsCopy();
+      await this.#syncCopy();
       await this.#folder.writeEpochs(this.#epochs);
       this.#savedVersion = version;
     } finally {
       this.#saving = null;
+    }
+  }
+
+  /** A failed fsync can revert the copy. Recovery would then take the first batch of the newest epoch for damage. */
+  async #syncCopy(): Promise<void> {
+    try {
+      await this.#folder.syncEpochsCopy();
+    } catch (error) {
+      this.#copiedVersion = -1;
+      await this.copyEpochs();
+      throw error;
     }
   }
 
