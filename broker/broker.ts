@@ -312,7 +312,9 @@ export class Broker {
     if (directive.type === "shutdownReady") this.#departure?.onReady();
     else if (directive.type === "queryLoad") this.#running?.load.report();
     else if (directive.type === "skipDamaged") this.#running?.repair.onSkip(directive);
-    else this.#running?.replicas.onDirective(directive);
+    else if (directive.type === "queryLogEnds" && directive.extendFrom !== undefined) {
+      void this.#running?.repair.extendLogs(directive).then(() => this.#running?.replicas.onDirective(directive));
+    } else this.#running?.replicas.onDirective(directive);
   }
 
   /** Called when a request fails with an internal error. A violated invariant stops the broker. */

@@ -113,7 +113,11 @@ const messages: Readonly<Record<ToBroker["type"], Check>> = {
     attempt: whole(0),
     reason: text,
   }),
-  queryLogEnds: object({ query: whole(0), partitions: list(object(partitionName)) }),
+  queryLogEnds: object({
+    query: whole(0),
+    partitions: list(object(partitionName)),
+    extendFrom: optional(list(whole(0))),
+  }),
   queryMetadata: object({}),
   queryLoad: object({}),
   handOver: object({ ...partitionName, leaderEpoch: whole(-1), target: whole(0), attempt: whole(0) }),

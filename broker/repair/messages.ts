@@ -28,6 +28,7 @@ const request = object({
   to: whole(1),
   withTransactions: flag,
   wantsStart: optional(flag),
+  wantsStranded: optional(flag),
 });
 const transaction: Check = (value) => list(whole(-1))(value) && (value as unknown[]).length === 3;
 const epochStarts: Check = (value) =>

@@ -1,15 +1,19 @@
-import type { Clock, Timer } from "#base/clock.ts";
-import { TidemarkError } from "#base/errors.ts";
+import { type Clock, sleep, type Timer } from "#base/clock.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { commonRanges, covers, describeRanges, type OffsetRanges, withRange } from "#base/offset-ranges.ts";
+import { Semaphore } from "#base/semaphore.ts";
+import { EXTENSION_MS_MAX, type QueryLogEnds } from "#contract/control.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
 import type { Replica } from "../replication/replica.ts";
 import type { ReplicaManager } from "../replication/replica-manager.ts";
+import type { PendingCopies } from "../set-aside/pending-copies.ts";
 import type { RepairOutcome } from "../storage/repair/log-repair.ts";
 import type { Source, Supply } from "../storage/repair/supply.ts";
+import { extendLog, strandedSupply } from "./log-extension.ts";
 import type { RepairFetch } from "./messages.ts";
 import { QuarantineSweep, type SweepHost } from "./quarantine-sweep.ts";
 import { RepairTransport } from "./repair-transport.ts";
@@ -17,12 +21,16 @@ import { StartChecks, suppliedStart } from "./start-checks.ts";
 
 /** Replicas that a broker repairs at a time. */
 const ATTEMPTS_MAX = 2;
+/** Logs that a broker extends at a time. */
+const EXTENSIONS_MAX = 8;
+const EXTENSION_RETRY_MS = 500;
 const BACKOFF_MS_MIN = 100;
 const BACKOFF_MS_MAX = 30_000;
 
 export interface RepairHost extends Pick<SweepHost, "quarantine" | "onBug"> {
   readonly replicas: Pick<ReplicaManager, "me" | "clusterId" | "get" | "getByName" | "replicas">;
   readonly cluster: ClusterView & SweepHost["cluster"];
+  readonly stranded: Pick<PendingCopies, "read">;
 }
 
 /** Counters since the start of the broker. */
@@ -60,6 +68,7 @@ export class RepairService {
   /** In the order in which queued jobs run. */
   readonly #jobs = new Map<Replica, Job>();
   readonly #running = new Set<Promise<void>>();
+  readonly #extensions = new Semaphore(EXTENSIONS_MAX);
   #state: "starting" | "running" | "stopped" = "starting";
 
   constructor(ports: { clock: Clock; network: Network; logger: Logger }, host: RepairHost) {
@@ -119,6 +128,32 @@ export class RepairService {
     this.#hurry(job);
   }
 
+  /** Handles `extendFrom`. Never rejects: the election proceeds with the log as it is. */
+  async extendLogs({ partitions, extendFrom = [] }: QueryLogEnds): Promise<void> {
+    for (const { topicId, partition } of partitions) {
+      const replica = this.#host.replicas.get(topicId, partition);
+      if (replica === undefined) continue;
+      const { topic, log } = replica;
+      const own: Source = async ({ from }) => strandedSupply(await this.#host.stranded.read(replica, from));
+      const sources = extendFrom.map((id) => (id === this.#host.replicas.me ? own : this.#sourceAt(id, replica)));
+      const from = log.logEnd;
+      try {
+        const untilMs = this.#clock.monotonic() + EXTENSION_MS_MAX;
+        const attempt = (): Promise<"done" | "retry"> => this.#extensions.pass(() => extendLog(replica, sources));
+        // If a source has stopped, the controller notices that meanwhile, and waits for the source to return.
+        while ((await attempt()) === "retry" && this.#clock.monotonic() < untilMs) {
+          await sleep(this.#clock, EXTENSION_RETRY_MS);
+        }
+      } catch (error) {
+        if (!isTidemarkError(error)) return this.#onBug(error);
+        this.#logger.warn("cannot extend the log with set-aside batches", { topic, partition, why: error.message });
+      }
+      const to = log.logEnd;
+      if (to <= from || replica.isClosed) continue;
+      this.#logger.info("extended the log with set-aside batches", { topic, partition, from, to });
+    }
+  }
+
   /** Resolves when no attempt runs. Attempts end soon after their logs are closed. */
   async stop(): Promise<void> {
     this.#state = "stopped";
@@ -132,6 +167,7 @@ export class RepairService {
     const replica =
       clusterId === this.#host.replicas.clusterId() ? this.#host.replicas.get(topicId, partition) : undefined;
     if (replica === undefined) return null;
+    if (request.wantsStranded === true) return strandedSupply(await this.#host.stranded.read(replica, request.from));
     if (request.wantsStart !== true) return await replica.log.repair.supply(request, replica.highWatermark);
     const { to } = request;
     return { kind: "missing", to, start: suppliedStart(replica, { to, isInSync: this.#isInSync(replica) }) };
@@ -186,21 +222,25 @@ export class RepairService {
   }
 
   /** The brokers most likely to respond come first. Null if the metadata does not list the partition. */
-  sourcesOf({ topicId, partition }: Replica): Source[] | null {
+  sourcesOf(replica: Replica): Source[] | null {
     const { cluster, replicas } = this.#host;
-    const row = cluster.partition(topicId, partition);
+    const row = cluster.partition(replica.topicId, replica.partition);
     if (row === undefined) return null;
     const rank = (id: BrokerId): number =>
       (cluster.broker(id)?.isFenced === false ? 0 : 2) + (row.isr.includes(id) ? 0 : 1);
     const others = row.replicas.filter((id) => id !== replicas.me).sort((one, other) => rank(one) - rank(other));
-    return others.map((id) => async (request) => {
-      const address = cluster.broker(id)?.http;
+    return others.map((id) => this.#sourceAt(id, replica));
+  }
+
+  #sourceAt(id: BrokerId, { topicId, partition }: Replica): Source {
+    return async (request) => {
+      const address = this.#host.cluster.broker(id)?.http;
       const fetch = { ...request, clusterId: this.#host.replicas.clusterId(), topicId, partition };
       const supply = address === undefined ? null : await this.#transport.fetch(address, fetch);
       // Without this error, the aborted fetch would suggest that the source is down, and a pending skip would proceed.
       if (this.#state !== "running") throw new TidemarkError("REFUSED", "the broker is shutting down");
       return supply;
-    });
+    };
   }
 
   #report(replica: Replica, job: Job, { repaired, repairedBytes, skipped, unavailable, error }: RepairOutcome): void {

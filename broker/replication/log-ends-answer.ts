@@ -3,6 +3,7 @@ import type { LogEnds, QueryLogEnds } from "#contract/control.ts";
 import { awaitedReplicas } from "#contract/election-wait.ts";
 import { COMPARISON_FEATURE } from "#contract/features.ts";
 import type { ClusterView, ControllerLink } from "./cluster-view.ts";
+import type { RecordKeeper } from "./follower/possibly-committed.ts";
 import { logTailOf } from "./log-tail.ts";
 import type { Replica } from "./replica.ts";
 
@@ -10,6 +11,7 @@ interface AskedBroker {
   readonly me: BrokerId;
   readonly cluster: ClusterView;
   readonly controller: ControllerLink;
+  readonly keeper: RecordKeeper | undefined;
   get(topicId: TopicId, partition: number): Replica | undefined;
 }
 
@@ -24,7 +26,8 @@ export function logEndsOf(broker: AskedBroker, query: QueryLogEnds): LogEnds {
     const isUnsettled = isAskedAgain && isWriting && row?.leader === NO_BROKER;
     if (replica !== undefined && replica.damageReport.failure === undefined && !isUnsettled) {
       const { missingEnd, start } = replica;
-      return [{ topicId, partition, ...logTailOf(replica), missingEnd, logStart: start.propagated }];
+      const strandedEnd = broker.keeper?.pending.endOf(replica);
+      return [{ topicId, partition, ...logTailOf(replica), missingEnd, strandedEnd, logStart: start.propagated }];
     }
     // A directory that cannot be opened may hold committed records, so it counts like a broker that is down.
     const empty = { topicId, partition, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET };

@@ -1,7 +1,7 @@
 import { NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
 import type { Disk, DiskFile } from "#ports/disk.ts";
 import { type Place, type SurveyHooks, surveySegment } from "../storage/damage/segment-survey.ts";
-import { lastOffsetOf } from "../wire/records/record-batch.ts";
+import { baseOffsetOf, batchPositions, lastOffsetOf, sizeBytesOf } from "../wire/records/record-batch.ts";
 import { segmentName, segmentsIn } from "./copy-files.ts";
 
 /** A page ends with the batch that reaches this size. */
@@ -39,6 +39,28 @@ export async function readPage(disk: Disk, directory: string, cursor: Cursor | n
   } finally {
     await file?.close();
   }
+}
+
+/** The consecutive batches of one page, the first of which starts at `from`. `hint` is the `next` of an earlier call. */
+export async function readFrom(
+  disk: Disk,
+  directory: string,
+  { from, hint }: { from: Offset; hint: Cursor | null },
+): Promise<{ batches: Uint8Array[]; next: Cursor | null }> {
+  const segment = (await segmentsIn(disk, directory)).findLast((start) => start <= from);
+  let next = hint !== null && hint.segment === segment && hint.offset <= from ? hint : startOf(segment);
+  const batches: Uint8Array[] = [];
+  for (let end = from; next !== null && next.offset <= from; ) {
+    const page = await readPage(disk, directory, next);
+    if (page === null) break;
+    for (const at of batchPositions(page.records)) {
+      if (baseOffsetOf(page.records, at) !== end) continue;
+      batches.push(page.records.subarray(at, at + sizeBytesOf(page.records, at)));
+      end = plusRecords(lastOffsetOf(page.records, at), 1);
+    }
+    next = page.next;
+  }
+  return { batches, next };
 }
 
 async function readSegment(file: DiskFile, start: Cursor): Promise<Page> {

@@ -5,10 +5,12 @@ import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { LogFolders } from "../log-manager/log-folders.ts";
+import { extendLog, strandedSupply } from "../repair/log-extension.ts";
 import { DataFolder } from "../storage/directory/data-folder.ts";
 import { logName } from "../storage/files/file-names.ts";
 import { defaultLogConfig } from "../storage/log-config.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
+import type { Source } from "../storage/repair/supply.ts";
 import { putFile } from "../storage/testing/file-damage.ts";
 import { batchOf, FOLDER, seededRandom, TOPIC_ID, valuesOf } from "../storage/testing/log-fixture.ts";
 import { MemoryDisk } from "../storage/testing/memory-disk.ts";
@@ -45,6 +47,17 @@ async function start(disk: MemoryDisk) {
   return {
     logs,
     logEnd: log?.logEnd,
+    source: (async ({ from }) => strandedSupply(await setAside.pending.read(NAME, from))) as Source,
+    extend: (sources: Source[], leader = -1) =>
+      extendLog(
+        {
+          log: log!,
+          isClosed: false,
+          rowOrNull: { leader } as PartitionRow,
+          maintain: async (work) => void (await work()),
+        },
+        sources,
+      ),
     append: async (values: Iterable<string>, epoch = leaderEpoch(0)) => {
       log ??= (await logs.open(NAME, defaultLogConfig)).log;
       for (const value of values) log.appendAsLeader(batchOf([value]), { leaderEpoch: epoch, nowMs: 0 });
@@ -76,21 +89,21 @@ async function reportedValues(setAside: SetAsideRecords): Promise<string> {
   return values;
 }
 
-/** The first batch is synced. The second and the fourth never reached the disk. */
-async function withLostWrites(last = "f"): Promise<MemoryDisk> {
+/** The first batch is synced. The `lost` batches never reached the disk. */
+async function withLostWrites({ last = "f", lost = [1, 3], epoch = 0 } = {}): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
   const { append } = await start(disk);
   await (await append("a")).flush();
-  await append([..."bcde", last]);
+  await append([..."bcde", last], leaderEpoch(epoch));
   const content = disk.contentOf(SEGMENT)!.slice();
-  for (const at of [1, 3]) content.fill(0, at * BATCH_BYTES, (at + 1) * BATCH_BYTES);
+  for (const at of lost) content.fill(0, at * BATCH_BYTES, (at + 1) * BATCH_BYTES);
   await putFile(disk, logName(offset(0)), content);
   return disk;
 }
 
 test("the batches after a lost write are reported once the replica is in sync after a lossy election", async () => {
   const large = "f".repeat(1_100_000);
-  const { logEnd, append, publish, copies } = await start(await withLostWrites(large));
+  const { logEnd, append, publish, copies } = await start(await withLostWrites({ last: large }));
   await publish({ isr: [], lossyEpoch: EPOCH });
   expect([logEnd, await copies()]).toEqual([1, { pending: 1, reported: "" }]);
   await append("uvwxyz", EPOCH);
@@ -142,4 +155,21 @@ test("without space for the copy, the broker starts and leaves the segment as it
   disk.onStep = () => undefined;
   expect((await logs.open(NAME, defaultLogConfig)).log.logEnd).toBe(1);
   expect((await copies()).pending).toBe(1);
+});
+
+test.each([
+  ["fill each other's gaps", { lost: [1, 3] }, -1, 6],
+  ["stop at a batch that both have lost", { lost: [1, 4] }, -1, 4],
+  ["do not mix leader epochs", { lost: [1], epoch: 1 }, -1, 2],
+  ["leave the log alone once there is a leader", { lost: [1] }, 2, 2],
+])("two replicas %s", async (_, others, leader, syncedEnd) => {
+  const disk = await withLostWrites({ lost: [2, 4] });
+  const [best, other] = [await start(disk), await start(await withLostWrites(others))];
+  expect(await best.extend([best.source, other.source], leader)).toBe("done");
+  expect((await start(disk)).logEnd).toBe(syncedEnd);
+});
+
+test("the extension of a log is retried if a replica does not respond", async () => {
+  const { extend, source } = await start(await withLostWrites());
+  expect(await extend([source, async () => null])).toBe("retry");
 });

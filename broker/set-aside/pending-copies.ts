@@ -1,9 +1,18 @@
 import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { type BrokerId, NO_EPOCH, type PartitionIndex, partitionKey, type TopicId } from "#base/ids.ts";
+import {
+  type BrokerId,
+  higherOffset,
+  NO_EPOCH,
+  type Offset,
+  type PartitionIndex,
+  partitionKey,
+  type TopicId,
+} from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { overlaps } from "#base/offset-ranges.ts";
 import { Semaphore } from "#base/semaphore.ts";
+import type { PartitionName } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
@@ -13,7 +22,7 @@ import type { PartitionLog } from "../storage/partition-log.ts";
 import { batchPositions, lastOffsetOf, leaderEpochOf } from "../wire/records/record-batch.ts";
 import { deleteCopy, forEachSegment } from "./copy-files.ts";
 import { type CopyName, directoryOf } from "./copy-name.ts";
-import { type Cursor, readPage } from "./copy-reader.ts";
+import { type Cursor, readFrom, readPage } from "./copy-reader.ts";
 import { writePending } from "./pending-files.ts";
 
 const CHECK_MS = 1000;
@@ -37,6 +46,8 @@ interface PendingCopy extends CopyName {
    * sync, so this is infinite for a copy of an earlier process.
    */
   lossyEpoch: number;
+  /** Where the last read ended. A copy has no index. */
+  cursor?: Cursor | null;
 }
 
 type Verdict = "wait" | "release" | "report";
@@ -89,6 +100,33 @@ export class PendingCopies {
     for (const copy of this.#copies.get(partitionKey({ topicId, partition })) ?? []) {
       copy.lossyEpoch = Math.max(copy.lossyEpoch, lossyEpoch);
     }
+  }
+
+  endOf(partition: PartitionName): Offset | undefined {
+    return this.#copies
+      .get(partitionKey(partition))
+      ?.values()
+      .map(({ to }) => to)
+      .reduce(higherOffset);
+  }
+
+  /** Consecutive intact batches, the first of which starts at `from`. @throws TidemarkError for a disk error */
+  read(partition: PartitionName, from: Offset): Promise<Uint8Array[]> {
+    return this.#turns.pass(async () => {
+      const copies = [...(this.#copies.get(partitionKey(partition)) ?? [])];
+      const holders = copies.filter((copy) => copy.from <= from && from < copy.to);
+      // Batches were out of order, so an offset is damaged or belongs to another partition.
+      if (holders.some((copy) => copy.from !== holders[0]!.from)) return [];
+      for (const copy of holders) {
+        const { batches, next } = await readFrom(this.#host.disk, directoryOf(copy), {
+          from,
+          hint: copy.cursor ?? null,
+        });
+        copy.cursor = next;
+        if (batches.length > 0) return batches;
+      }
+      return [];
+    });
   }
 
   /** To be called once the broker has the metadata. */
@@ -157,7 +195,7 @@ export class PendingCopies {
     });
   }
 
-  async #report({ lossyEpoch: _, ...copy }: PendingCopy): Promise<void> {
+  async #report({ lossyEpoch: _, cursor: __, ...copy }: PendingCopy): Promise<void> {
     const { disk, clock } = this.#host;
     if (!(await disk.list("")).includes(directoryOf(copy))) return;
     // Retention counts from the time at which an administrator can know of the copy.

@@ -161,6 +161,8 @@ export interface LogTail {
   readonly missingEnd?: Offset | undefined;
   /** The records below this offset are known to be deleted. Absent: 0. */
   readonly logStart?: Offset | undefined;
+  /** The end of the intact batches that recovery found after a gap, and has set aside. Absent: none. */
+  readonly strandedEnd?: Offset | undefined;
   /** The broker cannot open the log, or is still writing it, so the other fields mean nothing. */
   readonly isUnreadable?: boolean | undefined;
 }
@@ -337,10 +339,15 @@ export interface IsrRefused extends PartitionName {
   readonly reason: string;
 }
 
+/** An election waits at most this long for the response to a query with `extendFrom`. */
+export const EXTENSION_MS_MAX = 10_000;
+
 export interface QueryLogEnds {
   readonly type: "queryLogEnds";
   readonly query: number;
   readonly partitions: readonly PartitionName[];
+  /** The broker first extends the logs with the stranded batches of these brokers. Version 0.2.0 ignores it. */
+  readonly extendFrom?: readonly BrokerId[] | undefined;
 }
 
 /** The controller has lost its metadata, and asks brokers for theirs before it answers their registrations. */

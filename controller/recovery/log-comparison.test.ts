@@ -78,6 +78,23 @@ test("after a power loss, a replica outside the last ISR is awaited for the long
   expect([cluster.row().leader, cluster.controller.status().uncleanElections]).toEqual([1, 1]);
 });
 
+test.each([
+  ["responds", 50],
+  ["does not respond", 10_500],
+])("a lossy election first asks the best replica to extend its log, which %s", async (outcome, waitMs) => {
+  const cluster = await afterOutage();
+  await restart(cluster, 1, { bootId: "boot-2", logEnd: 5, strandedEnd: 30 });
+  await restart(cluster, 3, { bootId: "boot-2", logEnd: 5, strandedEnd: 8 });
+  await restart(cluster, 2, { bootId: "boot-2" });
+  const best = cluster.broker(2);
+  const { query, partitions, extendFrom } = best.received.findLast((message) => message.type === "queryLogEnds")!;
+  expect([cluster.row().leader, extendFrom]).toEqual([-1, [1]]);
+  const ends = [{ ...partitions[0], lastEpoch: 0, logEnd: 20 }];
+  if (outcome === "responds") best.say({ type: "logEnds", query, ends });
+  await cluster.pass(waitMs);
+  expect(cluster.row().leader).toBe(2);
+});
+
 test("the wait for an eligible replica does not shorten the wait for a replica outside the last ISR", async () => {
   const cluster = await afterOutage();
   await restart(cluster, 1, { bootId: "boot-2" });

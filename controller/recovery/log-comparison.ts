@@ -1,13 +1,14 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { type BrokerId, type Offset, partitionKey } from "#base/ids.ts";
 import type { WaitLimits } from "#contract/config-values.ts";
-import type { LogEnds, PartitionName, QueryLogEnds } from "#contract/control.ts";
+import { EXTENSION_MS_MAX, type LogEnds, type PartitionName, type QueryLogEnds } from "#contract/control.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
 import { mayElect } from "../machine/decide/log-ends-reported.ts";
 import type { Event, PartitionEnds, ReplicaEnd } from "../machine/events.ts";
-import { findingsOf } from "../machine/log-comparison/findings.ts";
+import { greatestEnd } from "../machine/log-comparison/best-log.ts";
+import { type Findings, findingsOf } from "../machine/log-comparison/findings.ts";
 import { hasWaitExpired } from "../machine/log-comparison/wait-limits.ts";
 import { canReportEnd, needsComparison } from "../machine/offline-partitions.ts";
 import { clusterConfigOf, hasLeader, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
@@ -33,6 +34,8 @@ interface Comparison {
   /** When the brokers that had a session and had not responded were last queried. */
   askedAtMs: number | null;
   isSubmitted: boolean;
+  /** The last request to extend the best log, and the broker epochs of the processes that take part. */
+  extension?: { readonly query: number; readonly processes: string; untilMs: number };
 }
 
 export interface ComparisonLinks {
@@ -116,6 +119,7 @@ export class LogComparison {
       const row = partitionOf(this.#links.state(), { topicId, partition });
       if (comparison === undefined || row === null || hasFailed(row, broker)) continue;
       if (message.query < comparison.firstQuery) continue;
+      if (message.query === comparison.extension?.query) comparison.extension.untilMs = 0;
       const isFirst = tail.isUnreadable !== true && !comparison.respondedAtMs.has(broker);
       if (isFirst) comparison.respondedAtMs.set(broker, this.#clock.monotonic());
       const others = comparison.ends.filter((end) => end.broker !== broker);
@@ -199,6 +203,26 @@ export class LogComparison {
     this.#links.send(broker, { type: "queryLogEnds", query: ++this.#query, partitions });
   }
 
+  /** Before a lossy election, lets the best log append the batches that replicas have after a gap (docs/adr/0053). */
+  #awaitsExtension(comparison: Comparison, { row, ends, wait }: Findings): boolean {
+    if (wait.reason === "UncleanShutdown" || row.awaitsRestore === true) return false;
+    const best = greatestEnd(row, ends)!;
+    const sources = ends.filter(({ strandedEnd = 0 }) => strandedEnd > best.logEnd);
+    if (sources.length === 0) return false;
+    const nowMs = this.#clock.monotonic();
+    const processes = ends
+      .map(({ brokerEpoch }) => brokerEpoch)
+      .sort()
+      .join();
+    if (comparison.extension?.processes !== processes) {
+      const query = ++this.#query;
+      comparison.extension = { query, processes, untilMs: nowMs + EXTENSION_MS_MAX };
+      const extendFrom = sources.map(({ broker }) => broker);
+      this.#links.send(best.broker, { type: "queryLogEnds", query, partitions: [comparison.name], extendFrom });
+    }
+    return nowMs < comparison.extension.untilMs;
+  }
+
   #submitIfDue(comparison: Comparison, row: PartitionRow, limits: WaitLimits): void {
     if (comparison.isSubmitted || comparison.ends.length === 0) return;
     const state = this.#links.state();
@@ -208,7 +232,8 @@ export class LogComparison {
     const isWaiting = findings.wait.brokers.length > 0 || !findings.isAnswered;
     const isExpired =
       isWaiting && hasWaitExpired(findings, { responseMs, lossMs: ageMs(comparison.lossSinceMs) }, limits);
-    if (findings.row === row && !mayElect(state, findings, { isExpired })) return;
+    const isDue = mayElect(state, findings, { isExpired });
+    if (isDue ? this.#awaitsExtension(comparison, findings) : findings.row === row) return;
     comparison.isSubmitted = true;
     const partition: PartitionEnds = { ...comparison.name, ends: comparison.ends };
     this.#links.submit({ kind: "logEndsReported", partition, expired: isExpired ? findings.wait.reason : null }, () => {

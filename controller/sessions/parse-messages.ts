@@ -220,6 +220,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
         earlierEpochs: optional(list(object({ epoch: whole(-1), endOffset: whole(0) }))),
         missingEnd: optional(whole(0)),
         logStart: optional(whole(0)),
+        strandedEnd: optional(whole(0)),
         isUnreadable: optional(flag),
       }),
     ),

@@ -1,4 +1,5 @@
 import { higherOffset, NO_EPOCH, type Offset, type TopicId } from "#base/ids.ts";
+import type { PartitionName } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ComparedReplica } from "../log-store.ts";
 
@@ -9,8 +10,12 @@ export const SET_ASIDE_AGAIN_MS = 5000;
 export interface RecordKeeper {
   /** Durably copies the records from `from` on. False if that failed or is no longer wanted: the log must stay. */
   keep(replica: ComparedReplica, request: { from: Offset; isWanted(): boolean }): Promise<boolean>;
-  /** Must see every `lossyEpoch`, which the controller may clear at once. */
-  readonly pending: { noteRow(row: PartitionRow): void };
+  readonly pending: {
+    /** Must see every `lossyEpoch`, which the controller may clear at once. */
+    noteRow(row: PartitionRow): void;
+    /** See `LogTail.strandedEnd`. */
+    endOf(partition: PartitionName): Offset | undefined;
+  };
   deleteTopic(topicId: TopicId): Promise<void>;
 }
 

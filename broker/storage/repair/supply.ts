@@ -16,6 +16,8 @@ export interface SupplyRequest extends OffsetRange {
   readonly withTransactions: boolean;
   /** Requests the log start instead of batches. Version 0.2.0 ignores it. */
   readonly wantsStart?: boolean;
+  /** Requests the batches that recovery has set aside, instead of those of the log. */
+  readonly wantsStranded?: boolean;
 }
 
 export interface SuppliedStart {
