@@ -229,6 +229,14 @@ describe("healing does not start, and reports", () => {
     expect([cluster.reasons, cluster.healing.movingPartitions]).toEqual([[reason], 0]);
   });
 
+  test("TooManyBrokersDown, without counting a live broker that is losing all its replicas", async () => {
+    const cluster = await started(5, [[5]]);
+    await cluster.reassign([4]);
+    await cluster.createTopic("other", [[1, 2, 3, 4]]);
+    await cluster.lose([1, 2]);
+    expect([cluster.reasons, cluster.healing.movingPartitions]).toEqual([["TooManyBrokersDown"], 0]);
+  });
+
   test("a restore", async () => {
     const { state } = (await started(4)).metadata;
     expect(clusterGuard({ ...state, restore: { phase: "awaitingBrokers" } })).toBe("RestoreInProgress");

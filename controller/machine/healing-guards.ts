@@ -27,8 +27,10 @@ export function clusterGuard(state: State): HealingBlock | null {
 
 /** An outage of this size is more likely a network partition, and its copies would overload the remaining brokers. */
 function areTooManyDown(state: State): boolean {
-  const holders = [...new Set([...state.holdings.replicas.keys(), ...state.holdings.removing.keys()])];
-  return 2 * holders.filter((broker) => !isAlive(state, broker)).length >= holders.length;
+  const { replicas, removing } = state.holdings;
+  // Reassignments must not lift the guard, so a broker that is losing all its replicas counts only if it is down.
+  const down = new Set([...replicas.keys(), ...removing.keys()].filter((broker) => !isAlive(state, broker)));
+  return down.size >= [...replicas.keys()].filter((broker) => isAlive(state, broker)).length;
 }
 
 export function partitionGuard(state: State, row: PartitionRow): HealingBlock | null {
