@@ -13,6 +13,8 @@ export interface DueReplicas<P extends PlannerPartition> {
   /** An object of the model's partitions. */
   readonly partition: P;
   readonly replicas: readonly BrokerId[];
+  /** Brokers that must not get a replica of this partition. */
+  readonly excluded?: readonly BrokerId[];
 }
 
 /**
@@ -40,7 +42,10 @@ export function* planHealing<P extends PlannerPartition>(
   const scope: Scope = {
     mayLeave: NEW_REPLICAS.mayLeave,
     // The broker of a due replica can be alive, between two crashes.
-    mayEnter: (partition, at, to) => !partition.source.replicas.includes(to.id) && keepsNodesApart(partition, at, to),
+    mayEnter: (partition, at, to) =>
+      !partition.source.replicas.includes(to.id) &&
+      due[positions.get(partition.source) ?? -1]?.excluded?.includes(to.id) !== true &&
+      keepsNodesApart(partition, at, to),
   };
   const search = searchOf(layout, scope);
   const blocked: Blocked<P>[] = [];

@@ -118,10 +118,7 @@ export class Healer {
     const { replacements, reversals, blocked, nextAtMs } = await planner.run(findDue(state, circumstances));
     this.#nextDueAtMs = nextAtMs;
     this.#planAtMs = Math.min(this.#planAtMs, nextAtMs);
-    // A move whose target is down must not be retargeted to the replica that it replaces.
-    const lagging = new Set(replacements.flatMap(({ row }) => row.removing.filter((id) => !row.isr.includes(id))));
-    const receivers = stable.filter((broker) => !lagging.has(broker));
-    const plan = await planner.replace(state, replacements.length === 0 ? [] : [{ receivers, replacements }]);
+    const plan = await planner.replace(state, replacements.length === 0 ? [] : [{ receivers: stable, replacements }]);
     const status = await planner.run(blockedStatus(state, [...blocked, ...plan.blocked]));
     for (const { reason, message } of status) {
       const isKnown = reason === "Disabled" || this.#blocked.some((one) => one.reason === reason);

@@ -186,6 +186,20 @@ describe("when the target broker of a move goes down", () => {
     expect(cluster.causes).toContain(`move-target-down ${first}`);
   });
 
+  test("a broker whose replica of one partition lags still receives other partitions", async () => {
+    const cluster = await started(4, [
+      [2, 3, 1],
+      [2, 3, 4],
+    ]);
+    await cluster.lose([1]);
+    await cluster.restart(1);
+    await cluster.lose([4]);
+    expect([targetOf(cluster.row(0)), targetOf(cluster.row(1))]).toEqual([
+      [2, 3, 4],
+      [2, 3, 1],
+    ]);
+  });
+
   test("healing also leaves a target whose disk is full", async () => {
     const cluster = await started(5);
     await cluster.lose([1]);

@@ -90,7 +90,12 @@ function* replacementMoves(state: State, loads: ModelOptions, groups: readonly R
       (broker): PlannerBroker => (receivers.includes(broker.id) ? broker : { ...broker, state: "unavailable" }),
     );
     const causes = new Map(replacements.map(({ row, cause }) => [row, cause]));
-    const due = yield* mapInSteps(replacements, ({ row, replicas }) => ({ partition: partitions.get(row)!, replicas }));
+    const due = yield* mapInSteps(replacements, ({ row, replicas }) => ({
+      partition: partitions.get(row)!,
+      replicas,
+      // A move whose target is down must not be retargeted to the lagging replica that it replaces.
+      excluded: row.removing.filter((broker) => !row.isr.includes(broker)),
+    }));
     const plan = yield* planHealing({ ...model, brokers }, due);
     for (const { partition, reason } of plan.blocked) result.blocked.push({ row: partition.row, reason });
     for (const { partition, target } of plan.moves) {
