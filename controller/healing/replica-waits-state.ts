@@ -17,6 +17,8 @@ export class ReplicaWaits {
   /** By broker, then by partition key, oldest first. */
   readonly #waits = new Map<BrokerId, Map<string, Wait>>();
   readonly #returnedAtMs = new Map<BrokerId, number>();
+  /** By partition key: rows with a live broker outside the ISR. That broker's failure may not change the row. */
+  readonly #lagging = new Map<string, PartitionRow>();
 
   get byBroker(): ReadonlyMap<BrokerId, ReadonlyMap<string, Wait>> {
     return this.#waits;
@@ -28,8 +30,9 @@ export class ReplicaWaits {
   }
 
   onTakeover(state: State, nowMs: number): void {
-    const down = [...state.brokers.keys()].filter((broker) => !isAlive(state, broker));
-    this.#startAll(state, down, nowMs);
+    for (const { row } of partitionsWhere(state, ({ isr, replicas }) => isr.length < replicas.length)) {
+      this.#onRow(state, row, nowMs);
+    }
   }
 
   onCommitted(changes: readonly Change[], { before, after }: { before: State; after: State }, nowMs: number): void {
@@ -46,8 +49,9 @@ export class ReplicaWaits {
         if (!isFenced) this.#returnedAtMs.set(id, nowMs);
       }
     }
-    this.#startAll(after, failed, nowMs);
+    this.#startAll(failed, nowMs);
     if (!changes.some(({ kind }) => kind === "topicDeleted")) return;
+    for (const [key, { topicId }] of this.#lagging) if (!after.topics.has(topicId)) this.#lagging.delete(key);
     for (const [broker, waits] of this.#waits) {
       for (const [key, { topicId }] of waits) if (!after.topics.has(topicId)) this.#end(broker, key);
     }
@@ -57,13 +61,17 @@ export class ReplicaWaits {
     for (const broker of this.#waits.keys()) {
       if (row.isr.includes(broker) || !row.replicas.includes(broker)) this.#end(broker, partitionKey(row));
     }
+    if (this.#lagging.size > 0) this.#lagging.delete(partitionKey(row));
     if (row.isr.length === row.replicas.length) return;
-    for (const broker of row.replicas) if (!isAlive(state, broker)) this.#start(row, broker, nowMs);
+    for (const broker of row.replicas) {
+      if (!isAlive(state, broker)) this.#start(row, broker, nowMs);
+      else if (!row.isr.includes(broker)) this.#lagging.set(partitionKey(row), row);
+    }
   }
 
-  #startAll(state: State, brokers: readonly BrokerId[], nowMs: number): void {
+  #startAll(brokers: readonly BrokerId[], nowMs: number): void {
     if (brokers.length === 0) return;
-    for (const { row } of partitionsWhere(state, ({ isr, replicas }) => isr.length < replicas.length)) {
+    for (const row of this.#lagging.values()) {
       for (const broker of row.replicas) if (brokers.includes(broker)) this.#start(row, broker, nowMs);
     }
   }
