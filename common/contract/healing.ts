@@ -22,6 +22,7 @@ export type HealingBlock =
   | "NoSpareNode"
   | "NoDiskSpace"
   | "PartitionLimit"
+  | "UpgradeRequired"
   | "TopicExcluded"
   | "ReassignmentInProgress";
 

@@ -6,7 +6,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { Planning } from "#planner/model.ts";
 import { clusterGuard, optionsGuard, partitionGuard, reassignAfterMs } from "../machine/healing-guards.ts";
 import { isDraining, moveOf, type PlannedMove } from "../machine/planned-moves.ts";
-import { targetOf } from "../machine/reassignment.ts";
+import { awaitsUpgrade, isTargetInSync, targetOf } from "../machine/reassignment.ts";
 import { hasLeader, isAlive, partitionOf, type State } from "../machine/state.ts";
 import type { ReplicaWaits } from "./replica-waits-state.ts";
 
@@ -58,6 +58,7 @@ export function* findDue(state: State, { waits, options, nowMs }: Circumstances)
     const brokers = expired.get(row) ?? [];
     if (!brokers.includes(broker)) expired.set(row, [...brokers, broker]);
   };
+  const unconfirmed = new Map<PartitionRow, Blocked>();
   let nextAtMs = Number.POSITIVE_INFINITY;
   let count = 0;
   for (const [broker, partitions] of [...waits.byBroker]) {
@@ -67,6 +68,7 @@ export function* findDue(state: State, { waits, options, nowMs }: Circumstances)
       const row = partitionOf(state, wait);
       if (row === null || row.isr.includes(broker)) continue;
       for (const target of row.adding) if (isOutOfSpace(state, row, target)) expire(row, target);
+      if (isTargetInSync(row) && awaitsUpgrade(state, row)) unconfirmed.set(row, { row, reason: "UpgradeRequired" });
       if (!targetOf(row).includes(broker)) continue;
       const isAdding = row.adding.includes(broker);
       const dueAtMs = wait.sinceMs + (isAdding && row.moveCause !== undefined ? retargetMs : afterMs);
@@ -75,7 +77,8 @@ export function* findDue(state: State, { waits, options, nowMs }: Circumstances)
       else if (!isAdding || lastDownMs >= dueAtMs) expire(row, broker);
     }
   }
-  return { ...(yield* classify(state, options, expired)), nextAtMs };
+  const due = yield* classify(state, options, expired);
+  return { ...due, blocked: [...due.blocked, ...unconfirmed.values()], nextAtMs };
 }
 
 /** Whether the disk of a substitute has filled up before its copy is complete. */

@@ -1,5 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, type Incarnation } from "#base/ids.ts";
+import { SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
+import type { Registration } from "#contract/control.ts";
 import { DEFAULT_BALANCING, DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
 import { type HealingStatus, REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import { clusterGuard } from "../machine/healing-guards.ts";
@@ -32,8 +34,14 @@ class HealingCluster extends TestCluster {
     await this.pass(forMs);
   }
 
-  async restart(id: number): Promise<void> {
-    await this.join(new FakeBroker(id, { incarnation: `${id}-${this.brokers.length}` as Incarnation }));
+  override async start(count: number): Promise<void> {
+    await super.start(0);
+    for (let id = 1; id <= count; id++) await this.restart(id);
+  }
+
+  async restart(id: number, different: Partial<Registration> = {}): Promise<void> {
+    const incarnation = `${id}-${this.brokers.length}` as Incarnation;
+    await this.join(new FakeBroker(id, { incarnation, abilities: [SYNCS_REASSIGNMENTS], ...different }));
   }
 
   async catchUp(id: number, partition = 0): Promise<void> {
@@ -43,7 +51,14 @@ class HealingCluster extends TestCluster {
       brokerEpoch: this.broker(broker).registered!.brokerEpoch,
     }));
     this.broker(row.leader).propose(row, isr);
-    await this.pass(1000);
+    await this.pass(900);
+    // One sync precedes the removal of a replica, and another the deletion of its data.
+    for (let count = 0; count < 2; count++) {
+      const { topicId, leader, leaderEpoch, partitionEpoch: syncedEpoch } = this.row(partition);
+      const partitions = [{ topicId, partition: row.partition, leaderEpoch, missing: [], syncedEpoch }];
+      this.broker(leader).say({ type: "copyProgress", partitions });
+      await this.pass(50);
+    }
   }
 
   async comeBack(id: number): Promise<void> {
@@ -118,6 +133,19 @@ describe("the replicas of a broker that is down", () => {
       await cluster.catchUp(1, 1);
     }
     expect([cluster.row(0).adding, cluster.row(1).adding]).toEqual([[4], []]);
+  });
+
+  test("stay assigned until the broker of their substitute can confirm a sync", async () => {
+    const cluster = await started(3);
+    await cluster.restart(4, { abilities: [] });
+    await cluster.lose([1]);
+    await cluster.catchUp(4);
+    await cluster.pass(1000);
+    expect([cluster.row().isr, cluster.row().removing, cluster.reasons]).toEqual([[4, 2, 3], [1], ["UpgradeRequired"]]);
+    await cluster.lose([4], 0);
+    await cluster.restart(4);
+    await cluster.catchUp(4);
+    expect([cluster.row().replicas, cluster.reasons]).toEqual([[4, 2, 3], []]);
   });
 
   test("wait in full under a new controller", async () => {

@@ -110,9 +110,14 @@ export const isTargetInSync = (row: PartitionRow): boolean =>
 /**
  * Whether replicas are removed only after the leader has reported that the target has synced its logs. Otherwise a
  * power loss on the target could lose records of any age. Brokers before version 0.3.0 cannot sync on request.
+ * Healing waits for their upgrade, because no administrator has asked for the removal.
  */
 export const awaitsTargetSync = (state: State, row: PartitionRow): boolean =>
-  row.removing.length > 0 && canSync(state, targetOf(row));
+  row.removing.length > 0 && (row.moveCause === "healing" || canSync(state, targetOf(row)));
+
+/** Whether a reassignment waits for a sync that a broker of its target is too old to confirm. */
+export const awaitsUpgrade = (state: State, row: PartitionRow): boolean =>
+  awaitsTargetSync(state, row) && !canSync(state, targetOf(row));
 
 const canSync = (state: State, brokers: readonly BrokerId[]): boolean =>
   brokers.every((id) => can(state.brokers.get(id) ?? {}, SYNCS_REASSIGNMENTS));
@@ -131,6 +136,7 @@ export function completed(
   const isDone =
     isTargetInSync(after) &&
     !after.removing.includes(after.leader) &&
+    !awaitsUpgrade(state, after) &&
     (isTargetSynced || !awaitsTargetSync(state, after));
   const left = isDone ? withoutReplicas(after, after.removing) : after;
   const next = isDone ? sized({ ...left, adding: [], removing: [] }, state) : left;
