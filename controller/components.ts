@@ -95,7 +95,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const reassigner = new Reassigner(ports, links);
   const damagedLeaders = new DamagedLeaders(ports, { ...links, silenceMs });
   const { moveOptions, onStatusChange, onFatal } = host;
-  const planner = new MovePlanner(ports.clock, {
+  const planner = new MovePlanner(ports, {
     state,
     moveOptions,
     loads,
@@ -110,7 +110,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
     automaticMoves,
     electPreferred: (partitions) => preferredLeaders.onReordered(partitions),
   });
-  const previews = new Previews(planner, ports.logger);
+  const previews = new Previews(planner);
   const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner, automaticMoves, balancer];
   return { ...shared, balancer, previews, sessions, reassigner, automaticMoves, tasks };
 }

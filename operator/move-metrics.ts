@@ -59,7 +59,7 @@ const trafficOf = ({ broker, bytesInPerSecond, bytesOutPerSecond }: BrokerLoad):
 function addBalanceGauges(gauge: Gauge): void {
   gauge(
     "tidemark_controller_balancing_state",
-    "1 for the current state of continuous balancing: disabled, measuring, balanced, moving, coolingDown, paused.",
+    "1 for the state of continuous balancing: disabled, measuring, balanced, moving, coolingDown, paused, blocked.",
     ({ balancing }) => balancing && samplesBy("state", { [balancing.state]: 1 }),
   );
   gauge(

@@ -60,7 +60,7 @@ export interface BrokerLoad {
 }
 
 export interface BalancingStatus {
-  readonly state: "disabled" | "measuring" | "balanced" | "moving" | "coolingDown" | "paused";
+  readonly state: "disabled" | "measuring" | "balanced" | "moving" | "coolingDown" | "paused" | "blocked";
   /** One line for administrators. */
   readonly message: string;
   /** Brokers that report no load are not listed. */

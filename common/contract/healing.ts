@@ -23,6 +23,7 @@ export type HealingBlock =
   | "NoDiskSpace"
   | "PartitionLimit"
   | "UpgradeRequired"
+  | "PlanningFailed"
   | "TopicExcluded"
   | "ReassignmentInProgress";
 

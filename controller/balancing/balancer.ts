@@ -37,6 +37,7 @@ const MEASURING: Phase = { state: "measuring", message: "measuring the brokers' 
 const CONFIRMING: Phase = { state: "measuring", message: "the load is uneven; measuring whether that persists" };
 const MOVING: Phase = { state: "moving", message: "moving partitions to balance the brokers' load and disk usage" };
 const COOLING_DOWN: Phase = { state: "coolingDown", message: "waiting for the cool-down after the last plan" };
+const FAILED: Phase = { state: "blocked", message: "the planner has failed; report the error in the controller's log" };
 
 /** Continuous balancing: decides when a plan by load is computed, and whether it runs (docs/adr/0056). */
 export class Balancer {
@@ -53,6 +54,8 @@ export class Balancer {
   #windowStartMs: number;
   #movedAtMs = Number.NEGATIVE_INFINITY;
   #scanned: { readonly sequence: number; readonly pause: string | null } | null = null;
+  /** Why the latest plan could not do what is needed. */
+  #obstacle: Phase | null = null;
   #isPlanning = false;
   #isStopped = false;
 
@@ -108,6 +111,7 @@ export class Balancer {
     if (isMoving) return MOVING;
     if (nowMs - this.#movedAtMs < balancing.cooldownMs) return COOLING_DOWN;
     if (!this.#isPlanning && this.#hasFullWindow()) this.#plan().catch((error: unknown) => this.#links.onFatal(error));
+    if (this.#obstacle !== null) return this.#obstacle;
     if (this.#proposal === null) return MEASURING;
     if (this.#proposal.moves.length > 0) return CONFIRMING;
     const message = `no plan lowers the busiest broker's load by ${balancing.minGainPercent} % or more`;
@@ -130,6 +134,7 @@ export class Balancer {
   #withdraw(): void {
     this.#links.automaticMoves.offer([]);
     this.#proposal = null;
+    this.#obstacle = null;
     this.#hotPartitions = [];
     this.#windowStartMs = this.#clock.monotonic();
   }
@@ -159,7 +164,7 @@ export class Balancer {
     const startMs = this.#windowStartMs;
     const earlier = this.#proposal !== null && this.#proposal.moves.length > 0 ? this.#proposal : null;
     this.#isPlanning = true;
-    const proposal = await planner.balance((model) =>
+    const proposal = await planner.balance("balancing", (model) =>
       earlier === null ? propose(model, minGainPercent) : confirm(model, earlier, minGainPercent),
     );
     this.#isPlanning = false;
@@ -167,6 +172,8 @@ export class Balancer {
     if (!this.#links.moveOptions().balancing.isEnabled || this.#pause() !== null) return;
     this.#windowStartMs = this.#clock.monotonic();
     this.#proposal = proposal;
+    this.#obstacle = proposal === null ? FAILED : null;
+    if (proposal === null) return;
     this.#noteHotPartitions(proposal);
     if (proposal.moves.length > 0 && (earlier !== null || proposal.scope === "disks")) this.#execute(proposal);
     else if (proposal.moves.length > 0) this.#links.loads.resetRates();

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
-import type { Logger } from "#base/logging.ts";
+import { Semaphore } from "#base/semaphore.ts";
 import { mapInSteps } from "#base/time-slices.ts";
 import type { AdminResponse } from "#contract/control.ts";
 import type { BrokerShare, MoveSelection } from "#contract/move-preview.ts";
@@ -30,13 +30,11 @@ const invalid = (errorMessage: string): AdminResponse => ({
 /** Computes the plan of a rebalance for `tidemark reassign plan`, and starts no move. */
 export class Previews {
   readonly #planner: MovePlanner;
-  readonly #logger: Logger;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #semaphore = new Semaphore(1);
   #count = 0;
 
-  constructor(planner: MovePlanner, logger: Logger) {
+  constructor(planner: MovePlanner) {
     this.#planner = planner;
-    this.#logger = logger;
   }
 
   /** Always resolves. */
@@ -46,22 +44,12 @@ export class Previews {
       return { kind: "failed", errorCode: kafkaErrors.THROTTLING_QUOTA_EXCEEDED, errorMessage };
     }
     this.#count++;
-    const response = this.#last.then(() => this.#plan(selection));
-    this.#last = response;
-    return response;
-  }
-
-  async #plan(selection: MoveSelection): Promise<AdminResponse> {
-    try {
-      return await this.#planner.balance((model, state) => preview(state, model, selection));
-    } catch (error) {
-      // A request that changes nothing must not stop the controller.
-      this.#logger.error("cannot compute a reassignment plan", { error: String(error) });
-      const errorMessage = "the controller cannot compute the plan; see the controller's log";
-      return { kind: "failed", errorCode: kafkaErrors.UNKNOWN_SERVER_ERROR, errorMessage };
-    } finally {
-      this.#count--;
-    }
+    const response = await this.#semaphore.pass(() =>
+      this.#planner.balance("preview", (model, state) => preview(state, model, selection)),
+    );
+    this.#count--;
+    const errorMessage = "the controller cannot compute the plan; see the controller's log";
+    return response ?? { kind: "failed", errorCode: kafkaErrors.UNKNOWN_SERVER_ERROR, errorMessage };
   }
 }
 

@@ -19,6 +19,7 @@ const ADVICE: Readonly<Record<HealingBlock, string>> = {
   UpgradeRequired:
     "a broker older than 0.3.0 cannot confirm that its replica is synced to disk. Restart those brokers with the new " +
     "version, one at a time.",
+  PlanningFailed: "the planner has failed. Report the error in the controller's log, and reassign the partitions.",
   TopicExcluded: "the topic is in spec.balancing.excludedTopics. Remove it from the list, or reassign its partitions.",
   ReassignmentInProgress:
     "an administrator's reassignment is in progress. Cancel the reassignment, or change its target to live brokers.",

@@ -118,7 +118,8 @@ export class Healer {
     const { replacements, reversals, blocked, nextAtMs } = await planner.run(findDue(state, circumstances));
     this.#nextDueAtMs = nextAtMs;
     this.#planAtMs = Math.min(this.#planAtMs, nextAtMs);
-    const plan = await planner.replace(state, replacements.length === 0 ? [] : [{ receivers: stable, replacements }]);
+    const groups = replacements.length === 0 ? [] : [{ receivers: stable, replacements }];
+    const plan = await planner.replace("healing", state, groups);
     const status = await planner.run(blockedStatus(state, [...blocked, ...plan.blocked]));
     for (const { reason, message } of status) {
       const isKnown = reason === "Disabled" || this.#blocked.some((one) => one.reason === reason);
@@ -148,7 +149,7 @@ export class Healer {
       groups.get(key)!.replacements.push(one);
     }
     if (returns.length > 0) this.#planAtMs = Math.min(this.#planAtMs, this.#clock.monotonic() + replanMs(state));
-    return (await planner.replace(state, [...groups.values()])).moves;
+    return (await planner.replace("returns", state, [...groups.values()])).moves;
   }
 
   #planWithin(delayMs: number): void {

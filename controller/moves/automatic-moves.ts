@@ -224,7 +224,7 @@ export class AutomaticMoves {
     const links = this.#links;
     const retryMs = replanMs(links.state());
     if (this.#drain.size === 0 && this.#isDraining() && this.#clock.monotonic() >= this.#drainPlanAtMs) {
-      this.#drain.replace(await links.planner.drain());
+      this.#drain.replace((await links.planner.drain()) ?? []);
       this.#drainPlanAtMs = this.#clock.monotonic() + retryMs;
     }
     await this.#startNext(this.#drain, links.reassigning());

@@ -1,5 +1,6 @@
 import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
 import { mapInSteps, TimeSlices } from "#base/time-slices.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
 import type { Loads } from "#contract/load.ts";
@@ -15,6 +16,10 @@ import type { State } from "../machine/state.ts";
 
 /** The time until a plan is repeated. It grows with the cost of a plan: 1 s, and 30 s for 100,000 partitions. */
 export const replanMs = (state: State): number => Math.max(1000, 0.3 * state.holdings.partitionCount);
+
+export const PLANNING_FAILED = "cannot compute a reassignment plan";
+
+type Purpose = "healing" | "returns" | "drain" | "rebalance" | "balancing" | "preview";
 
 export interface MovePlannerLinks {
   state(): State;
@@ -38,9 +43,13 @@ interface Replaced {
 export class MovePlanner {
   readonly #slices: TimeSlices;
   readonly #links: MovePlannerLinks;
+  readonly #logger: Logger;
+  /** The error of the latest plan, which retries do not log again. */
+  readonly #errors = new Map<Purpose, string>();
 
-  constructor(clock: Clock, links: MovePlannerLinks) {
-    this.#slices = new TimeSlices(clock);
+  constructor(ports: { clock: Clock; logger: Logger }, links: MovePlannerLinks) {
+    this.#slices = new TimeSlices(ports.clock);
+    this.#logger = ports.logger;
     this.#links = links;
   }
 
@@ -52,28 +61,55 @@ export class MovePlanner {
     return this.#links.refreshLoads();
   }
 
-  async drain(): Promise<PlannedMove[]> {
-    await this.#links.refreshLoads();
-    const state = this.#links.state();
-    return this.run(drainMoves(state, plannerLoads(state, this.#links.loads)));
+  drain(): Promise<PlannedMove[] | null> {
+    return this.#withLoads("drain", drainMoves);
   }
 
-  async rebalance(): Promise<PlannedMove[]> {
-    await this.#links.refreshLoads();
-    const state = this.#links.state();
-    return this.run(rebalanceMoves(state, plannerLoads(state, this.#links.loads), this.#links.moveOptions()));
+  rebalance(): Promise<PlannedMove[] | null> {
+    return this.#withLoads("rebalance", rebalanceMoves);
   }
 
   /** Runs another computation on the model of a rebalance. */
-  async balance<T>(plan: (model: ClusterModel<RowPartition>, state: State) => Planning<T>): Promise<T> {
-    await this.#links.refreshLoads();
-    const state = this.#links.state();
-    const loads = plannerLoads(state, this.#links.loads);
-    return this.run(plan(await this.run(balanceModel(state, loads, this.#links.moveOptions())), state));
+  balance<T>(
+    purpose: Purpose,
+    plan: (model: ClusterModel<RowPartition>, state: State) => Planning<T>,
+  ): Promise<T | null> {
+    return this.#withLoads(purpose, function* (state, loads, options) {
+      return yield* plan(yield* balanceModel(state, loads, options), state);
+    });
   }
 
-  replace(state: State, groups: readonly ReplacementGroup[]): Promise<Replaced> {
-    return this.run(replacementMoves(state, knownLoads(state, this.#links.loads), groups));
+  async replace(purpose: Purpose, state: State, groups: readonly ReplacementGroup[]): Promise<Replaced> {
+    const plan = await this.#attempt(purpose, () =>
+      replacementMoves(state, knownLoads(state, this.#links.loads), groups),
+    );
+    if (plan !== null) return plan;
+    const due = groups.flatMap(({ replacements }) => replacements);
+    return { moves: [], blocked: due.map(({ row }) => ({ row, reason: "PlanningFailed" })) };
+  }
+
+  async #withLoads<T>(
+    purpose: Purpose,
+    plan: (state: State, loads: ModelOptions, options: MoveOptions) => Planning<T>,
+  ): Promise<T | null> {
+    await this.#links.refreshLoads();
+    const state = this.#links.state();
+    return this.#attempt(purpose, () => plan(state, plannerLoads(state, this.#links.loads), this.#links.moveOptions()));
+  }
+
+  /** Null if the planner throws. It changes no state, and the next controller would fail on the same input. */
+  async #attempt<T>(purpose: Purpose, plan: () => Planning<T>): Promise<T | null> {
+    try {
+      const result = await this.run(plan());
+      this.#errors.delete(purpose);
+      return result;
+    } catch (cause) {
+      const error = String(cause);
+      const stack = Error.isError(cause) ? cause.stack : undefined;
+      if (this.#errors.get(purpose) !== error) this.#logger.error(PLANNING_FAILED, { purpose, error, stack });
+      this.#errors.set(purpose, error);
+      return null;
+    }
   }
 }
 

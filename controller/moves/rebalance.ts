@@ -42,8 +42,8 @@ export class Rebalance {
     if (this.#unstarted !== null) this.#unstarted -= moves;
   }
 
-  /** Ends the rebalance or plans it. Called while none of its moves is copying. */
-  async advance(plan: () => Promise<readonly PlannedMove[]>, retryMs: number): Promise<void> {
+  /** Ends the rebalance or plans it. Called while none of its moves is copying. A failed plan (null) is retried. */
+  async advance(plan: () => Promise<readonly PlannedMove[] | null>, retryMs: number): Promise<void> {
     if (!this.#isRunning || this.queue.size > 0) return;
     if (this.#unstarted === 0) {
       this.#isRunning = false;
@@ -53,6 +53,7 @@ export class Rebalance {
       this.#resultUntilMs = Number.NEGATIVE_INFINITY;
       const moves = await plan();
       this.#planAtMs = this.#clock.monotonic() + retryMs;
+      if (moves === null) return this.outdate();
       this.queue.replace(moves);
       if (this.#unstarted === null) return;
       this.#unstarted = moves.length;

@@ -64,7 +64,7 @@ export function balancingOptionsOf(spec: Static<typeof balancingSchema> = {}): B
 export const balancingStatusSchema = closed(
   {
     state: Type.Optional(
-      Type.String({ maxLength: 32, description: "Measuring, Balanced, Moving, CoolingDown or Paused." }),
+      Type.String({ maxLength: 32, description: "Measuring, Balanced, Moving, CoolingDown, Paused or Blocked." }),
     ),
     remainingPartitions: count("Number of partitions that the current plan is moving or has yet to move."),
   },

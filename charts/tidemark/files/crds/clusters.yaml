@@ -3512,7 +3512,7 @@ spec:
                   properties:
                     state:
                       type: string
-                      description: Measuring, Balanced, Moving, CoolingDown or Paused.
+                      description: Measuring, Balanced, Moving, CoolingDown, Paused or Blocked.
                       maxLength: 32
                     remainingPartitions:
                       type: integer

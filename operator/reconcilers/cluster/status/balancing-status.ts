@@ -24,6 +24,7 @@ export function balancingEvent(
       `Moving ${balancing.remainingPartitions} partitions to balance the brokers' load.`,
     );
   }
+  if (balancing.state === "blocked") return { ...event("BalancingBlocked", balancing.message), type: "Warning" };
   // A plan that moves only leaders can start and finish between two reconciles.
   const hasMoved = before === "Moving" || (before === "Balanced" && balancing.state === "coolingDown");
   if (!hasMoved) return null;
