@@ -87,6 +87,24 @@ describe("continuous balancing", () => {
     expect(cluster.rows[0]).toMatchObject({ removing: [1], moveCause: "diskUsage" });
   });
 
+  test("relieves a disk during the cool-down", async () => {
+    const cluster = await enabled().startWith(six(() => [1, 2]));
+    while (cluster.balancing.state === "measuring") await cluster.pass(500);
+    cluster.usedBytesOf = (broker) => (broker === 1 ? 805 : 100) * MB;
+    await cluster.pass(9000);
+    expect(cluster.rows.map(({ moveCause }) => moveCause)).toContain("diskUsage");
+  });
+
+  test("reports a disk that no move can relieve, while it is full", async () => {
+    const cluster = await enabled().startWith(EVEN);
+    cluster.usedBytesOf = (broker) => (broker === 1 ? 850 : 100) * MB;
+    await cluster.pass(PLAN_MS);
+    expect(cluster.balancing).toMatchObject({ state: "blocked", message: expect.stringContaining("broker 1,") });
+    cluster.usedBytesOf = () => 100 * MB;
+    await cluster.pass(6000);
+    expect(cluster.balancing.state).toBe("balanced");
+  });
+
   test.each([
     { assignments: UNREPLICATED, causes: [] },
     { assignments: [[1], [1], [2]], causes: ["load"] },
@@ -105,15 +123,17 @@ describe("continuous balancing", () => {
     expect(cluster.broker(3).received.map(({ type }) => type)).not.toContain("queryLoad");
   });
 
-  test("measures again after a takeover", async () => {
+  test("waits for a full cool-down after a takeover", async () => {
     const cluster = await enabled().startWith(ONE_LEADER);
     await cluster.pass(9000);
     await cluster.controller.stop();
     cluster.controller = cluster.newController();
     await cluster.controller.start();
     for (const broker of cluster.brokers) broker.dial(cluster.controller);
-    await cluster.pass(9000);
+    await cluster.pass(PLAN_MS);
     expect([cluster.balancing.state, cluster.assignments]).toEqual(["measuring", ONE_LEADER]);
+    await cluster.pass(5000);
+    expect(cluster.balancing.state).toBe("coolingDown");
   });
 
   const pauses: Record<string, (cluster: LoadedCluster) => unknown> = {

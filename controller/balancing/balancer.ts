@@ -9,7 +9,8 @@ import type { MovePlanner } from "../moves/move-planner.ts";
 import type { LoadQueries } from "./load-queries.ts";
 import { type LoadTable, windowMsOf } from "./load-table.ts";
 import { clusterPause, partitionPause } from "./pauses.ts";
-import { confirm, type Proposal, propose } from "./proposals.ts";
+import { fullDisks } from "./planner-loads.ts";
+import { confirm, type Proposal, propose, relieve } from "./proposals.ts";
 
 export interface BalancerLinks {
   readonly loads: LoadTable;
@@ -37,7 +38,15 @@ const MEASURING: Phase = { state: "measuring", message: "measuring the brokers' 
 const CONFIRMING: Phase = { state: "measuring", message: "the load is uneven; measuring whether that persists" };
 const MOVING: Phase = { state: "moving", message: "moving partitions to balance the brokers' load and disk usage" };
 const COOLING_DOWN: Phase = { state: "coolingDown", message: "waiting for the cool-down after the last plan" };
+const TAKING_OVER: Phase = { state: "measuring", message: "measuring for one cool-down after the controller's start" };
 const FAILED: Phase = { state: "blocked", message: "the planner has failed; report the error in the controller's log" };
+
+const unrelieved = (brokers: readonly BrokerId[]): Phase => ({
+  state: "blocked",
+  message:
+    `no move can relieve the disk of broker ${brokers.join(", ")}, which is more than 80 % full; ` +
+    "expand the volumes, add a broker, or lower retention",
+});
 
 /** Continuous balancing: decides when a plan by load is computed, and whether it runs (docs/adr/0056). */
 export class Balancer {
@@ -52,7 +61,7 @@ export class Balancer {
   #reordered: readonly PartitionName[] = [];
   /** The start of the window that the next plan waits for. */
   #windowStartMs: number;
-  #movedAtMs = Number.NEGATIVE_INFINITY;
+  #cooldown = { sinceMs: Number.NEGATIVE_INFINITY, phase: COOLING_DOWN };
   #scanned: { readonly sequence: number; readonly pause: string | null } | null = null;
   /** Why the latest plan could not do what is needed. */
   #obstacle: Phase | null = null;
@@ -67,7 +76,10 @@ export class Balancer {
   }
 
   start(): void {
-    if (this.#links.moveOptions().balancing.isEnabled) this.#phase = MEASURING;
+    if (!this.#links.moveOptions().balancing.isEnabled) return;
+    this.#phase = MEASURING;
+    // The previous controller may just have finished a plan, and its clock cannot be trusted.
+    if (this.#links.state().topics.size > 0) this.#cooldown = { sinceMs: this.#clock.monotonic(), phase: TAKING_OVER };
   }
 
   stop(): void {
@@ -109,9 +121,13 @@ export class Balancer {
       return { state: "paused", message: `balancing is paused: ${pause}` };
     }
     if (isMoving) return MOVING;
-    if (nowMs - this.#movedAtMs < balancing.cooldownMs) return COOLING_DOWN;
-    if (!this.#isPlanning && this.#hasFullWindow()) this.#plan().catch((error: unknown) => this.#links.onFatal(error));
+    const isCoolingDown = nowMs - this.#cooldown.sinceMs < balancing.cooldownMs;
+    if (!this.#isPlanning && this.#hasFullWindow()) {
+      if (isCoolingDown && this.#fullDisks().length === 0) this.#obstacle = null;
+      else this.#plan({ isCoolingDown }).catch((error: unknown) => this.#links.onFatal(error));
+    }
     if (this.#obstacle !== null) return this.#obstacle;
+    if (isCoolingDown) return this.#cooldown.phase;
     if (this.#proposal === null) return MEASURING;
     if (this.#proposal.moves.length > 0) return CONFIRMING;
     const message = `no plan lowers the busiest broker's load by ${balancing.minGainPercent} % or more`;
@@ -121,8 +137,8 @@ export class Balancer {
   /** Whether a plan is running. It may be the plan of the previous controller. */
   #trackMoves(): boolean {
     if (this.#links.automaticMoves.remainingOffered > 0) {
-      this.#movedAtMs = this.#clock.monotonic();
-      this.#windowStartMs = this.#movedAtMs;
+      this.#windowStartMs = this.#clock.monotonic();
+      this.#cooldown = { sinceMs: this.#windowStartMs, phase: COOLING_DOWN };
       return true;
     }
     if (this.#reordered.length > 0) this.#links.electPreferred(this.#reordered);
@@ -158,21 +174,31 @@ export class Balancer {
     );
   }
 
-  async #plan(): Promise<void> {
+  #fullDisks(): BrokerId[] {
+    return fullDisks(this.#links.state(), this.#links.loads);
+  }
+
+  /** A full disk waits neither for the cool-down nor for a confirmation. */
+  async #plan({ isCoolingDown }: { isCoolingDown: boolean }): Promise<void> {
     const { planner } = this.#links;
     const { minGainPercent } = this.#links.moveOptions().balancing;
     const startMs = this.#windowStartMs;
     const earlier = this.#proposal !== null && this.#proposal.moves.length > 0 ? this.#proposal : null;
     this.#isPlanning = true;
-    const proposal = await planner.balance("balancing", (model) =>
-      earlier === null ? propose(model, minGainPercent) : confirm(model, earlier, minGainPercent),
-    );
+    const full = this.#fullDisks();
+    const proposal = await planner.balance("balancing", function* (model) {
+      const relief = yield* relieve(model);
+      if (isCoolingDown || relief.moves.length > 0) return relief;
+      return yield* earlier === null ? propose(model, minGainPercent) : confirm(model, earlier, minGainPercent);
+    });
     this.#isPlanning = false;
     if (this.#isStopped || this.#windowStartMs !== startMs) return;
     if (!this.#links.moveOptions().balancing.isEnabled || this.#pause() !== null) return;
     this.#windowStartMs = this.#clock.monotonic();
-    this.#proposal = proposal;
-    this.#obstacle = proposal === null ? FAILED : null;
+    this.#proposal = isCoolingDown ? null : proposal;
+    // Reports arrive during a plan, so the planner may not have seen a disk that has just filled up.
+    const stillFull = this.#fullDisks().filter((broker) => full.includes(broker));
+    this.#obstacle = proposal === null ? FAILED : stillFull.length > 0 ? unrelieved(stillFull) : null;
     if (proposal === null) return;
     this.#noteHotPartitions(proposal);
     if (proposal.moves.length > 0 && (earlier !== null || proposal.scope === "disks")) this.#execute(proposal);
@@ -190,7 +216,8 @@ export class Balancer {
     this.#logger.info("balancing started", { scope, partitions: moves.length, gainPercent: Math.round(gainPercent) });
     this.#proposal = null;
     this.#reordered = moves.filter(({ from, target }) => from[0] !== target[0]).map(({ partition }) => partition);
-    this.#movedAtMs = this.#clock.monotonic();
+    this.#obstacle = null;
+    this.#cooldown = { sinceMs: this.#clock.monotonic(), phase: COOLING_DOWN };
     this.#links.automaticMoves.offer(moves);
   }
 }

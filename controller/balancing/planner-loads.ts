@@ -1,6 +1,8 @@
+import type { BrokerId } from "#base/ids.ts";
 import type { BrokerLoad } from "#contract/balancing.ts";
 import type { Loads } from "#contract/load.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { DISK_HIGH } from "#planner/constraints.ts";
 import type { PartitionLoad } from "#planner/model.ts";
 import type { ModelOptions } from "../machine/planner-model.ts";
 import type { State } from "../machine/state.ts";
@@ -21,6 +23,15 @@ export function knownLoads(state: State, loads: Loads): ModelOptions {
     brokerLoad: (id) => brokers.get(id),
     partitionLoad: (row) => partitionLoad(loads, row),
   };
+}
+
+/** The live brokers whose disks balancing should relieve. */
+export function fullDisks(state: State, loads: Loads): BrokerId[] {
+  const { brokerLoad } = knownLoads(state, loads);
+  return [...state.brokers.keys()].filter((id) => {
+    const { usedBytes = 0, totalBytes = 0 } = brokerLoad?.(id)?.disk ?? {};
+    return usedBytes > DISK_HIGH * totalBytes;
+  });
 }
 
 /** The planner assumes one disk per broker, so brokers that share a file system each get an equal part of it. */

@@ -17,13 +17,13 @@ export interface Proposal {
   readonly hotPartitions: BalancingStatus["hotPartitions"];
 }
 
-/** Full disks come first and need no gain. Then comes leadership, which copies nothing, and then replicas. */
+/** Moves replicas off disks above 80 %, whatever the gain. */
+export const relieve = (model: Model): Planning<Proposal> => proposalOf(model, "disks", 0);
+
+/** Leadership comes before replicas, because it copies nothing. */
 export function* propose(model: Model, minGainPercent: number): Planning<Proposal> {
-  for (const scope of ["disks", "leaders"] as const) {
-    const proposal = yield* proposalOf(model, scope, minGainPercent);
-    if (proposal.moves.length > 0) return proposal;
-  }
-  return yield* proposalOf(model, "all", minGainPercent);
+  const proposal = yield* proposalOf(model, "leaders", minGainPercent);
+  return proposal.moves.length > 0 ? proposal : yield* proposalOf(model, "all", minGainPercent);
 }
 
 /**
