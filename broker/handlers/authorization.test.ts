@@ -90,6 +90,16 @@ describe("a topic that a client may not see", () => {
     expect(broker.asked).toEqual([]);
   });
 
+  test("cannot be part of a reassignment plan", async () => {
+    allow("DESCRIBE", "CLUSTER", "kafka-cluster");
+    broker.admin = async () => ({ kind: "planReassignments", moves: [], copyBytes: 0, brokers: [] });
+    const plan = async (topics: string[] | null): Promise<number> =>
+      (await client.request(planReassignments, 0, { topics, brokers: null, removedBrokers: [], timeoutMs: 1 }))
+        .errorCode;
+    for (const denied of [null, [SECRET], ["none"]]) expect(await plan(denied)).toBe(TOPIC_DENIED);
+    expect(await plan(["open"])).toBe(0);
+  });
+
   test("is omitted from DescribeDamage", async () => {
     const damaged = [{ broker: 2 as BrokerId, ranges: [{ from: offset(1), to: offset(2) }] }];
     const changed = { damaged, partitionEpoch: 8 as PartitionEpoch };
