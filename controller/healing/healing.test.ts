@@ -1,12 +1,14 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, type Incarnation } from "#base/ids.ts";
-import { SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
+import { ABILITIES, SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
 import { DEFAULT_BALANCING, DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
 import { type HealingStatus, REASSIGN_AFTER_KEY } from "#contract/healing.ts";
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { clusterGuard } from "../machine/healing-guards.ts";
 import { targetOf } from "../machine/reassignment.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
+import { LoadedCluster, MB } from "../testing/loaded-cluster.ts";
 
 const AFTER_MS = 5000;
 const DUE_MS = AFTER_MS + 1500;
@@ -148,6 +150,15 @@ describe("the replicas of a broker that is down", () => {
     expect([cluster.row().replicas, cluster.reasons]).toEqual([[4, 2, 3], []]);
   });
 
+  test.each([OFFSETS_TOPIC, TRANSACTIONS_TOPIC])("are re-created for the internal topic %s", async (name) => {
+    const cluster = new HealingCluster({ config });
+    await cluster.start(0);
+    for (const id of [1, 2, 3, 4]) await cluster.restart(id, { abilities: ABILITIES });
+    await cluster.createTopic(name, [[1, 2, 3]]);
+    await cluster.lose([1]);
+    expect(cluster.healing.movingPartitions).toBeGreaterThan(0);
+  });
+
   test("wait in full under a new controller", async () => {
     const cluster = await started(4);
     await cluster.lose([1], 1000);
@@ -277,6 +288,22 @@ describe("healing does not start, and reports", () => {
     await cluster.createTopic("other", [[1, 2, 3, 4]]);
     await cluster.lose([1, 2]);
     expect([cluster.reasons, cluster.healing.movingPartitions]).toEqual([["TooManyBrokersDown"], 0]);
+  });
+
+  test("PartitionLimit", async () => {
+    const cluster = await started(3);
+    await cluster.restart(4, { heapLimitBytes: 48 * 2 ** 20 });
+    await cluster.lose([1]);
+    expect([cluster.reasons, cluster.row().adding]).toEqual([["PartitionLimit"], []]);
+  });
+
+  test("NoDiskSpace for the copies that would together fill a disk beyond 90 %", async () => {
+    const cluster = Object.assign(new LoadedCluster({ config }), { usedBytesOf: () => 885 * MB });
+    await cluster.startWith([...times(2, [2, 1]), [3]]);
+    cluster.broker(1).die();
+    await cluster.pass(2 * DUE_MS);
+    const blocked = [{ reason: "NoDiskSpace", partitions: 1 }];
+    expect(cluster.controller.status().healing).toMatchObject({ movingPartitions: 1, blocked });
   });
 
   test("a restore", async () => {
