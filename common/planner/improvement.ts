@@ -74,11 +74,8 @@ export function* improve(base: Search, partitions: readonly PartitionDraft[]): P
   }
   const sample = sampleOf(partitions);
   const kinds = scope === NO_REPLICAS ? (["leaders"] as const) : (["leaders", "replicas"] as const);
-  const rules: Pass[] = [
-    () => restoreSpread(search, partitions),
-    () => relieveDisks(search, partitions),
-    () => evenTopics(search, topics),
-  ];
+  const rules: Pass[] = [() => restoreSpread(search, partitions), () => relieveDisks(search, partitions)];
+  const even: Pass = () => evenTopics(search, topics);
   const fine = (isDirect: boolean): Pass[] =>
     kinds.map((of) => () => evenTotals(search, sample, { of, isDirect, isCoarse: false }));
   const coarse = (isDirect: boolean): Pass[] =>
@@ -88,12 +85,14 @@ export function* improve(base: Search, partitions: readonly PartitionDraft[]): P
   const pairs = kinds.map(
     (of) => () => exchange(of === "leaders" ? { ...search, scope: NO_REPLICAS } : search, sample),
   );
+  // It saves a few copies, which is not worth another pass over a large cluster.
+  const surplus: Pass[] = scope === ALL_REPLICAS && sample === partitions ? [() => moveSurplus(search, topics)] : [];
   const refine: Pass = () => settle(fine(false), pairs);
   let changes = 0;
-  for (const pass of [...rules, ...coarse(true)]) changes += yield* pass();
+  for (const pass of [...rules, ...surplus, even, ...coarse(true)]) changes += yield* pass();
   // Leadership first, because it copies nothing.
   for (const [kind, pass] of fine(true).entries()) changes += (yield* pass()) + (yield* settle([pairs[kind]!]));
-  return changes + (yield* settle([...coarse(false), refine], rules));
+  return changes + (yield* settle([...coarse(false), refine], [...rules, even]));
 }
 
 /** The heaviest partitions, and some of all weights. It does not depend on the assignments. */
@@ -105,6 +104,19 @@ function sampleOf(partitions: readonly PartitionDraft[]): readonly PartitionDraf
   const indexOf = (at: number): number =>
     heaviest + Math.floor((at - heaviest) * stride) + Math.floor(((at * Math.SQRT2) % 1) * Math.floor(stride));
   return Array.from({ length: SAMPLE_MAX }, (_, at) => partitions[at < heaviest ? at : indexOf(at)]!);
+}
+
+/**
+ * Moves the replicas beyond a broker's rounded-up share of a topic. These moves are unavoidable, so they precede those
+ * for which the totals choose a broker. Otherwise a broker could give too many replicas, and need others in return.
+ */
+function* moveSurplus(search: Search, topics: Iterable<TopicDraft>): Planning<number> {
+  let changes = 0;
+  for (const topic of topics) {
+    const count = topic.partitions.reduce((sum, { replicas }) => sum + replicas.length, 0);
+    changes += yield* evenTopicReplicas(search, topic, Math.ceil(count / search.layout.available.length));
+  }
+  return changes;
 }
 
 function* evenTopics(search: Search, topics: Iterable<TopicDraft>): Planning<number> {

@@ -32,6 +32,21 @@ const singles = (
 ): ClusterModel["partitions"] =>
   Array.from({ length: count }, (_, topic) => topicOf(`t${topic}`, [replicas(topic)], () => load)).flat();
 
+test("a broker that must give a replica of one topic does not also give one that another broker could give", () => {
+  const topics = [
+    "842 317 562 602 478 680 038 146 280 451 715 374 153 270",
+    "564 037",
+    "23 30 12 68 46 07 85 54 71 82",
+    "41 76 83 30 52 64 05",
+    "1 8 3 7 4 5",
+    "261 735",
+  ].map((text) => text.split(" ").map((ids) => [...ids].map(Number)));
+  const partitions = topics.flatMap((assignments, index) => topicOf(`t${index}`, assignments));
+  const { moves } = runAtOnce(planBalance({ brokers: brokersOf(10), partitions }));
+  const copies = moves.flatMap(({ partition, target }) => target.filter((id) => !partition.replicas.includes(id)));
+  expect(copies).toEqual(Array(9).fill(9));
+});
+
 describe("new partitions", () => {
   const placed = (brokers: PlannerBroker[], partitionCount: number): number[][] =>
     placePartitions(topicModelOf({ brokers, partitions: [] }, "t"), { partitionCount, replicationFactor: 3, start: 0 });

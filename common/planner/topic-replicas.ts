@@ -16,9 +16,9 @@ interface Donor {
 
 /**
  * Moves a topic's replicas from the brokers with the most to those with the fewest, while they differ by two or more.
- * Totals decide between equal brokers. Returns the number of changes.
+ * Totals decide between equal brokers. No broker goes below `keptMin` replicas. Returns the number of changes.
  */
-export function* evenTopicReplicas(search: Search, topic: TopicDraft): Planning<number> {
+export function* evenTopicReplicas(search: Search, topic: TopicDraft, keptMin = 0): Planning<number> {
   const { layout, objective } = search;
   const donors = yield* donorsOf(search, topic);
   const remaining = [...donors.keys()];
@@ -46,7 +46,7 @@ export function* evenTopicReplicas(search: Search, topic: TopicDraft): Planning<
     const donor = donors.get(from)!;
     const countMax = topic.replicasOn(from) - 2;
     const isLower = (to: BrokerDraft): boolean => topic.replicasOn(to) <= countMax;
-    if (!layout.available.some(isLower)) break;
+    if (topic.replicasOn(from) <= keptMin || !layout.available.some(isLower)) break;
     donor.receivers ??= layout.available.filter(isLower);
     for (;;) {
       const index = choose(donor.receivers, 1);
