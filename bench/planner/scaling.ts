@@ -13,11 +13,17 @@ const PARTITION_COUNTS = [1, 3, 6, 12, 24];
 
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
+/** The highest total, relative to what no placement at all can beat: the mean, or the largest leader. */
+function overAnyPlacement(model: ClusterModel, value: typeof TRAFFIC): number {
+  const totals = totalsOf(model, value);
+  return Math.max(...totals) / Math.max(sum(totals) / totals.length, ...model.partitions.map((one) => value(one, 0)));
+}
+
 /**
  * The highest total, relative to what no placement with evenly spread topics can beat: the mean, or a topic's largest
  * leader together with the smallest replicas and leaders that every broker must have of each topic.
  */
-function overBound(model: ClusterModel, value: typeof TRAFFIC): number {
+function overEvenTopics(model: ClusterModel, value: typeof TRAFFIC): number {
   const totals = totalsOf(model, value);
   const smallest = (values: number[], count: number): number =>
     sum(values.sort((a, b) => a - b).slice(0, Math.max(0, count)));
@@ -56,12 +62,15 @@ export function* scalingFigures(): Generator<[string, string]> {
       const plan = runAtOnce(count < previous ? planDrain(before) : planBalance(before));
       model = applied(before, plan);
       const figures = {
-        "bytes on the fullest broker": overBound(model, SIZE),
-        "traffic of the busiest broker": overBound(model, TRAFFIC),
-        "bytes moved": sum(plan.moves.map(({ copyBytes }) => copyBytes!)) / copyBytesMin(before, model),
+        "bytes on the fullest broker, relative to a lower bound for any placement": overAnyPlacement(model, SIZE),
+        "bytes on the fullest broker, relative to a lower bound for even topics": overEvenTopics(model, SIZE),
+        "traffic of the busiest broker, relative to a lower bound for any placement": overAnyPlacement(model, TRAFFIC),
+        "traffic of the busiest broker, relative to a lower bound for even topics": overEvenTopics(model, TRAFFIC),
+        "bytes moved, relative to a lower bound":
+          sum(plan.moves.map(({ copyBytes }) => copyBytes!)) / copyBytesMin(before, model),
       };
       for (const [figure, value] of Object.entries(figures)) {
-        const name = `${previous} → ${count} brokers: ${figure}, relative to a lower bound`;
+        const name = `${previous} → ${count} brokers: ${figure}`;
         samples.set(name, [...(samples.get(name) ?? []), value]);
       }
     }

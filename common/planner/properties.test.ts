@@ -118,6 +118,39 @@ function expectWithinLimits(model: ClusterModel, plan: Plan): void {
   }
 }
 
+const sumOf = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+
+/** What any plan with even topics and totals copies: a broker can keep only its rounded-up share of each topic. */
+function copiesMin({ brokers, partitions: all }: ClusterModel): number {
+  const topics = [...Map.groupBy(all, ({ topic }) => topic).values()].map((partitions) =>
+    totalsOf({ brokers, partitions }, REPLICAS),
+  );
+  const kept = brokers.map(({ id }) =>
+    sumOf(topics.map((counts) => Math.min(counts[id]!, Math.ceil(sumOf(counts) / brokers.length)))),
+  );
+  const total = sumOf(topics.flat());
+  const share = Math.floor(total / brokers.length);
+  const aboveShare = Math.min(total % brokers.length, kept.filter((count) => count > share).length);
+  return total - sumOf(kept.map((count) => Math.min(count, share))) - aboveShare;
+}
+
+/**
+ * False only if no placement of the added partitions leaves both leaders and replicas within 1 of even. For example,
+ * after [0, 3], [1, 3] and [2, 0], broker 3 must lead the fourth partition, and then has three of eight replicas. It
+ * tries every set of brokers that could lead one partition more than the others.
+ */
+function mayBeEven(older: ClusterModel, partitionCount: number, factor: number): boolean {
+  const [leaders, replicas] = [totalsOf(older, LEADERS), totalsOf(older, REPLICAS)];
+  const share = Math.floor((partitionCount * factor) / leaders.length);
+  for (let set = 0; set < 2 ** leaders.length; set++) {
+    const added = leaders.map((count, id) => Math.floor(partitionCount / leaders.length) + ((set >> id) & 1) - count);
+    if (Math.min(...added) < 0 || sumOf(added) + sumOf(leaders) !== partitionCount) continue;
+    const least = replicas.map((count, id) => Math.max(share, count + added[id]!));
+    if (Math.max(...least) <= share + 1 && sumOf(least) <= partitionCount * factor) return true;
+  }
+  return false;
+}
+
 describe("balancing", () => {
   property("spreads every partition over as many racks and nodes as possible", ["domains", "loads"], (model) => {
     expectWidestSpread(
@@ -148,7 +181,7 @@ describe("balancing", () => {
     const totals = totalsOf(applied(grown, plan), REPLICAS);
     expect(rangeOf(totals)).toBeLessThanOrEqual(1);
     expect(rangeOf(totalsOf(applied(grown, plan), LEADERS))).toBeLessThanOrEqual(2);
-    expect(copiesOf(plan).length).toBeLessThanOrEqual(totals.at(-1)! + 1);
+    expect(copiesOf(plan).length).toBeLessThanOrEqual(Math.max(totals.at(-1)! + 1, copiesMin(grown)));
   });
 
   property("moves nothing when it plans again", EVERYTHING, ({ brokers, partitions }) => {
@@ -236,6 +269,8 @@ describe("new partitions", () => {
     expect(rangeOf(totalsOf(grown, LEADERS))).toBeLessThanOrEqual(1);
     // A broker that lacks a leader gets that replica even if it already has its share, but gets no follower then.
     const replicas = totalsOf(grown, REPLICAS);
+    const optimum = mayBeEven({ ...model, partitions: first }, grown.partitions.length, factor) ? 1 : 2;
+    expect(rangeOf(replicas)).toBeLessThanOrEqual(optimum);
     const followers = second.flatMap((one) => one.replicas.slice(1));
     expect(followers.filter((id) => replicas[id]! > Math.min(...replicas) + 1)).toEqual([]);
   });
