@@ -1,9 +1,8 @@
 import type { BalancingStatus, BrokerLoad } from "#contract/balancing.ts";
 import type { HealingStatus } from "#contract/healing.ts";
 import { table } from "../terminal/table.ts";
-import { bytesText, spanText } from "../terminal/units.ts";
+import { bytesText, counted, spanText } from "../terminal/units.ts";
 
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
 const percent = (share: number): string => `${Math.round(share * 100)} %`;
 
 /** The lines of `tidemark status` about healing. None while there is nothing to heal. */

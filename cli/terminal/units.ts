@@ -28,3 +28,5 @@ export function barText(share: number): string {
   const percent = Math.floor(Math.min(1, Math.max(0, share)) * 100);
   return `[${"#".repeat(full)}${" ".repeat(BAR_WIDTH - full)}] ${String(percent).padStart(3)} %`;
 }
+
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;

@@ -12,7 +12,7 @@ import { JOURNAL, SNAPSHOT, verifyStoreFiles } from "../../controller/store/stor
 import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
 import { endWithReader, FAILED } from "../terminal/exit.ts";
 import { jsonText, type Output } from "../terminal/table.ts";
-import { bytesText } from "../terminal/units.ts";
+import { bytesText, counted } from "../terminal/units.ts";
 
 const BROKER_FILES = ["meta.properties", "checkpoints", "recovery-point-offset-checkpoint"];
 /** The directories in a data directory of `tidemark up`. */
@@ -122,5 +122,3 @@ function linesOf({ directory, role, partitions, sizeBytes, findings }: Verified)
     printable,
   );
 }
-
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
