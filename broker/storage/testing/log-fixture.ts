@@ -1,7 +1,6 @@
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { type LeaderEpoch, type Offset, offset, type TopicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
-import type { Random } from "#base/random.ts";
 import { endMarker, type TransactionEnd } from "../../wire/records/end-marker.ts";
 import { buildBatch } from "../../wire/records/record-batch-builder.ts";
 import { batchPositions, type CompressionName, lastOffsetOf } from "../../wire/records/record-batch.ts";
@@ -192,14 +191,4 @@ export function endOf(view: Uint8Array): Offset {
   return offset(end);
 }
 
-/** A small generator for tests: mulberry32. */
-export function seededRandom(seed: number): Random {
-  let state = seed;
-  const next = (): number => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296;
-  };
-  return { next, id: () => next().toString(16).padEnd(32, "0").slice(0, 32) };
-}
+export { seededRandom } from "#base/testing/seeded-random.ts";

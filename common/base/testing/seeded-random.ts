@@ -1,13 +1,13 @@
 import type { Random } from "../random.ts";
 
-/** A counter, mixed by the finalizer of MurmurHash3. */
+/** A small generator for tests: mulberry32. */
 export function seededRandom(seed: number): Random {
-  let counter = Math.imul(seed, 0x2545f491);
+  let state = seed;
   const next = (): number => {
-    counter = (counter + 0x9e3779b9) | 0;
-    const once = Math.imul(counter ^ (counter >>> 16), 0x85ebca6b);
-    const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);
-    return ((twice ^ (twice >>> 16)) >>> 0) / 2 ** 32;
+    state = (state + 0x6d2b79f5) | 0;
+    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
+    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
+    return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296;
   };
-  return { next, id: () => next().toString(16).slice(2).padEnd(32, "0") };
+  return { next, id: () => next().toString(16).padEnd(32, "0").slice(0, 32) };
 }
