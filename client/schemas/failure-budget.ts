@@ -3,8 +3,8 @@ import type { Clock } from "#base/clock.ts";
 const BUDGET_MS = 2000;
 /** The share of the elapsed time that failing requests may take in the long run. */
 const REFILL_SHARE = 0.1;
-/** A fast failure counts as this long, which limits the rate of requests too. */
-const COST_MIN_MS = 50;
+/** A fast failure counts as this long, which limits the rate of requests too. An unknown id takes two requests. */
+const COST_MIN_MS = 100;
 /** Requests that time out together must not add up to an hour without any request. */
 const DEBT_MS_MAX = 5000;
 

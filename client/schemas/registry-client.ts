@@ -19,25 +19,36 @@ const FORMATS = new Map<string, SchemaFormat>([
 ]);
 
 interface Reference {
+  readonly name?: string | null;
   readonly subject: string;
   readonly version: number;
 }
 
 interface SchemaResponse {
   readonly schema: string;
+  readonly subject?: string | null;
   readonly schemaType?: string | null;
   readonly references?: readonly Reference[] | null;
 }
 
 const isSchemaResponse = object({
   schema: text,
+  subject: optional(nullable(text)),
   schemaType: optional(nullable(text)),
-  references: optional(nullable(list(object({ subject: text, version: whole(-1) })))),
+  references: optional(nullable(list(object({ name: optional(nullable(text)), subject: text, version: whole(-1) })))),
 });
 
 export interface RegisteredSchema {
   readonly format: SchemaFormat;
   readonly texts: SchemaTexts;
+  /** The name under which each text is imported. */
+  readonly names: readonly string[];
+}
+
+/** Each context of a registry has its own ids. The registry finds the context by the subject. */
+export interface SchemaRequest {
+  readonly id: number | string;
+  readonly subject: string;
 }
 
 /**
@@ -46,7 +57,7 @@ export interface RegisteredSchema {
  * @throws TidemarkError with a message that names the schema, and neither credentials nor the registry's address.
  */
 export async function fetchSchema(
-  id: number | string,
+  request: SchemaRequest,
   { settings, clock }: { readonly settings: RegistrySettings; readonly clock: Pick<Clock, "after"> },
 ): Promise<RegisteredSchema> {
   const download = new Download(settings);
@@ -55,10 +66,10 @@ export async function fetchSchema(
     timeout.reject(new TidemarkError("PEER_UNREACHABLE", `the registry did not respond in ${TIMEOUT_MS / 1000} s`));
   });
   try {
-    return await Promise.race([download.withReferences(id), timeout.promise]);
+    return await Promise.race([download.withReferences(request), timeout.promise]);
   } catch (cause) {
     if (!isTidemarkError(cause)) throw cause;
-    throw new TidemarkError(cause.code, `cannot load schema ${id}: ${cause.message}`, { cause });
+    throw new TidemarkError(cause.code, `cannot load schema ${request.id}: ${cause.message}`, { cause });
   } finally {
     timer.cancel();
     download.close();
@@ -92,15 +103,17 @@ class Download {
   }
 
   /** Requests each version of a subject once, so a cycle of references ends. */
-  async withReferences(id: number | string): Promise<RegisteredSchema> {
-    const root = await this.#get(typeof id === "number" ? `/schemas/ids/${id}` : `/schemas/guids/${id}`, "it");
+  async withReferences(request: SchemaRequest): Promise<RegisteredSchema> {
+    const root = await this.#root(request);
     const format = FORMATS.get(root.schemaType ?? "AVRO");
     if (format === undefined) throw malformed(`its type ${root.schemaType} is not supported`);
     const texts: [string, ...string[]] = [root.schema];
+    const names = [""];
     const seen = new Set<string>();
     const queue: Reference[] = [];
-    const enqueue = ({ references }: SchemaResponse): void => {
-      for (const reference of references ?? []) {
+    const enqueue = ({ references, subject: parent }: SchemaResponse): void => {
+      for (const listed of references ?? []) {
+        const reference = { ...listed, subject: inContextOf(parent ?? "", listed.subject) };
         const key = `${reference.version} ${reference.subject}`;
         if (!seen.has(key)) queue.push(reference);
         if (seen.add(key).size > REFERENCES_MAX) throw malformed(`it has more than ${REFERENCES_MAX} references`);
@@ -109,12 +122,20 @@ class Download {
     // A JSON record can be read without the schemas that describe its parts.
     if (format !== "JSON Schema") enqueue(root);
     while (queue.length > 0) {
-      for (const response of await Promise.all(queue.splice(0, CONNECTIONS_MAX).map((one) => this.#version(one)))) {
+      const references = queue.splice(0, CONNECTIONS_MAX);
+      names.push(...references.map(({ name }) => name ?? ""));
+      for (const response of await Promise.all(references.map((one) => this.#version(one)))) {
         texts.push(response.schema);
         enqueue(response);
       }
     }
-    return { format, texts };
+    return { format, texts, names };
+  }
+
+  async #root({ id, subject }: SchemaRequest): Promise<SchemaResponse> {
+    if (typeof id === "string") return await this.#get(`/schemas/guids/${id}`, "it");
+    // With another subject name strategy, Confluent's registry falls back to the default context, but others may not.
+    return await this.#get(`/schemas/ids/${id}?subject=${encodeURIComponent(subject)}`, "it", `/schemas/ids/${id}`);
   }
 
   async #version({ subject, version }: Reference): Promise<SchemaResponse> {
@@ -124,11 +145,15 @@ class Download {
     return await this.#get(`${path}?deleted=true`, `version ${version} of the referenced subject ${subject}`);
   }
 
-  /** @param what  Names the schema in messages. */
-  async #get(path: string, what: string): Promise<SchemaResponse> {
+  /**
+   * @param what  Names the schema in messages.
+   * @param fallback  Is requested if `path` is not found.
+   */
+  async #get(path: string, what: string, fallback?: string): Promise<SchemaResponse> {
     let body: unknown;
     try {
       const response = await this.#request(path);
+      if (response.statusCode === 404 && fallback !== undefined) return await this.#get(fallback, what);
       if (response.statusCode !== 200) throw statusError(response.statusCode ?? 0, what);
       body = jsonOrNull(await this.#body(response));
     } catch (cause) {
@@ -170,6 +195,12 @@ class Download {
     return Buffer.concat(chunks).toString();
   }
 }
+
+const CONTEXT = /^:\.[^:]*:/;
+
+/** A referenced subject without a context is in the context of the schema that references it. */
+const inContextOf = (parent: string, subject: string): string =>
+  CONTEXT.test(subject) ? subject : (CONTEXT.exec(parent)?.[0] ?? "") + subject;
 
 function jsonOrNull(body: string): unknown {
   try {

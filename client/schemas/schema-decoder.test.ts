@@ -10,7 +10,7 @@ import type { RecordBytes } from "./wire-format.ts";
 
 const GUID = "01234567-89ab-cdef-0123-456789abcdef";
 const INT = { schema: '"int"' };
-const recordOf = (value: Buffer | null): RecordBytes => ({ key: null, value, headers: [] });
+const recordOf = (value: Buffer | null): RecordBytes => ({ topic: "t", key: null, value, headers: [] });
 const reference = (subject: string) => ({ name: subject, subject, version: 1 });
 
 let registry: FakeRegistry;
@@ -42,7 +42,7 @@ describe("decoding by schema", () => {
       expected,
     ]);
     expect(decoder.decodeCached(record, "value")).toEqual(expected);
-    expect(paths()).toEqual(["/schemas/ids/1"]);
+    expect(paths()).toEqual(["/schemas/ids/1?subject=t-value"]);
   });
 
   test.each([null, "", "7b7d", "00000001", "0000000000000007", "00ffffffff00"])("%j has no schema id", (hex) => {
@@ -54,13 +54,38 @@ describe("decoding by schema", () => {
     registry.add({ schemaType: "PROTOBUF", schema: "message M { optional int32 n = 1; }" }, { guid: GUID });
     const header = Buffer.from(`01${GUID.replaceAll("-", "")}00`, "hex");
     const bytes = Buffer.from([8, 5]);
-    const record: RecordBytes = { key: bytes, value: bytes, headers: [[Buffer.from("__key_schema_id"), header]] };
+    const record: RecordBytes = {
+      topic: "t",
+      key: bytes,
+      value: bytes,
+      headers: [[Buffer.from("__key_schema_id"), header]],
+    };
     expect(await decoder.decode(record, "key")).toEqual({
       kind: "decoded",
       json: '{"n":5}',
       schema: { id: GUID, format: "Protobuf", name: "M" },
     });
     expect(await decoder.decode(record, "value")).toEqual({ kind: "plain" });
+  });
+
+  test("each topic gets the schema of its context, with the references of that context", async () => {
+    const enumOf = (symbol: string) => ({ schema: { type: "enum", name: "E", symbols: [symbol] } });
+    registry.add(enumOf("DEFAULT"), { subject: "e" });
+    registry.add(enumOf("OTHER"), { subject: ":.other:e" });
+    registry.route("/schemas/ids/9", (response) => {
+      const subject = response.req.url!.endsWith("subject=u-value") ? ":.other:u-value" : "t-value";
+      response.end(JSON.stringify({ schema: '"E"', subject, references: [reference("e")] }));
+    });
+    expect(await outcome(9, [0])).toBe('"DEFAULT"');
+    const other = { ...recordOf(withSchemaId(9, [0])), topic: "u" };
+    expect(await decoder.decode(other, "value")).toMatchObject({ json: '"OTHER"' });
+  });
+
+  test("a schema that the registry does not find under the topic's subject is requested by its id alone", async () => {
+    registry.route("/schemas/ids/1", (response) => {
+      response.writeHead(response.req.url!.includes("?") ? 404 : 200).end(JSON.stringify(INT));
+    });
+    expect(await outcome(1)).toBe("1");
   });
 
   test("references are requested once each, even if they are deleted or form a cycle", async () => {
@@ -83,7 +108,7 @@ describe("decoding by schema", () => {
       json: '{"id":9223372036854775807,"a b":[1.0,"\\" \\\\"," "]}',
       schema: { id: "1", format: "JSON Schema", name: "Order" },
     });
-    expect(paths()).toEqual(["/schemas/ids/1"]);
+    expect(paths()).toEqual(["/schemas/ids/1?subject=t-value"]);
   });
 
   test.each([
@@ -114,7 +139,9 @@ describe("the registry", () => {
   test("gets the credentials, under the path of its URL", async () => {
     decoder = new SchemaDecoder({ url: `${registry.settings.url}/apis/v7`, authorization: "Bearer t", ca: null });
     await outcome(7);
-    expect(registry.requests).toEqual([{ path: "/apis/v7/schemas/ids/7", authorization: "Bearer t" }]);
+    expect(registry.requests).toEqual(
+      ["7?subject=t-value", "7"].map((id) => ({ path: `/apis/v7/schemas/ids/${id}`, authorization: "Bearer t" })),
+    );
   });
 
   test("is trusted over TLS only with its CA", async () => {
@@ -139,7 +166,7 @@ describe("the registry", () => {
   ])("responds with %i %s", async (status, body, problem) => {
     registry.route("/schemas/ids/1", (response) => response.writeHead(status, { location: "/other" }).end(body));
     expect(await outcome(1)).toBe(`cannot load schema 1: ${problem}`);
-    expect(paths()).toEqual(["/schemas/ids/1"]);
+    expect(paths()).toEqual(["/schemas/ids/1?subject=t-value", ...(status === 404 ? ["/schemas/ids/1"] : [])]);
   });
 
   test("may lack a reference, or list too many", async () => {

@@ -8,7 +8,7 @@ import { FailureBudget } from "./failure-budget.ts";
 import { compileJsonSchema } from "./json-schema.ts";
 import { MEBIBYTE, RECORD_BYTES_MAX, reject, SCHEMA_BYTES_MAX } from "./limits.ts";
 import { compileProtobuf } from "./protobuf/protobuf-decoder.ts";
-import { fetchSchema, type RegisteredSchema } from "./registry-client.ts";
+import { fetchSchema, type RegisteredSchema, type SchemaRequest } from "./registry-client.ts";
 import type { RegistrySettings } from "./registry-settings.ts";
 import { type Framed, framingOf, type RecordBytes, type RecordPart } from "./wire-format.ts";
 
@@ -19,7 +19,7 @@ const RETRY_AFTER_MS = 10_000;
 const ERROR_LENGTH_MAX = 400;
 const PLAIN: Decoding = { kind: "plain" };
 
-const COMPILERS: Readonly<Record<SchemaFormat, (texts: SchemaTexts) => CompiledSchema>> = {
+const COMPILERS: Readonly<Record<SchemaFormat, (texts: SchemaTexts, names: readonly string[]) => CompiledSchema>> = {
   Avro: compileAvro,
   Protobuf: compileProtobuf,
   "JSON Schema": compileJsonSchema,
@@ -48,9 +48,9 @@ export class SchemaDecoder {
   readonly #settings: RegistrySettings;
   readonly #clock: TimeSource;
   /** The oldest entry is evicted first. */
-  readonly #cache = new Map<SchemaId, Entry>();
+  readonly #cache = new Map<string, Entry>();
   #cacheWeight = 0;
-  readonly #loading = new Map<SchemaId, Promise<Entry>>();
+  readonly #loading = new Map<string, Promise<Entry>>();
   /** Separate, because binary keys often look like schema ids, and must not keep values from being decoded. */
   readonly #budgets: Readonly<Record<RecordPart, FailureBudget>>;
 
@@ -64,7 +64,7 @@ export class SchemaDecoder {
   decodeCached(record: RecordBytes, part: RecordPart): Decoding | null {
     const framed = framingOf(record, part);
     if (framed === null) return PLAIN;
-    const entry = this.#cache.get(framed.id);
+    const entry = this.#cache.get(keyOf(requestOf(record, part, framed)));
     if (entry !== undefined && ("decode" in entry || this.#clock.monotonic() < entry.retryAtMs)) {
       return decodeWith(entry, framed);
     }
@@ -79,39 +79,47 @@ export class SchemaDecoder {
     const cached = this.decodeCached(record, part);
     if (cached !== null) return cached;
     const framed = framingOf(record, part)!;
-    const { id } = framed;
-    const loading = this.#loading.get(id) ?? this.#load(id, part).finally(() => this.#loading.delete(id));
-    this.#loading.set(id, loading);
+    const request = requestOf(record, part, framed);
+    const key = keyOf(request);
+    const loading = this.#loading.get(key) ?? this.#load(request, part).finally(() => this.#loading.delete(key));
+    this.#loading.set(key, loading);
     return decodeWith(await loading, framed);
   }
 
-  async #load(id: SchemaId, part: RecordPart): Promise<Entry> {
+  async #load(request: SchemaRequest, part: RecordPart): Promise<Entry> {
     const startedAtMs = this.#clock.monotonic();
     let entry: Entry;
     try {
-      entry = compiled(id, await fetchSchema(id, { settings: this.#settings, clock: this.#clock }));
+      entry = compiled(request.id, await fetchSchema(request, { settings: this.#settings, clock: this.#clock }));
     } catch (cause) {
       const [error, nowMs] = [oneLine(messageOf(cause)), this.#clock.monotonic()];
       this.#budgets[part].spend(nowMs - startedAtMs, error);
       entry = { error, retryAtMs: nowMs + RETRY_AFTER_MS, weight: ENTRY_WEIGHT_MIN };
     }
-    this.#evict(id);
-    this.#cache.set(id, entry);
+    this.#evict(keyOf(request));
+    this.#cache.set(keyOf(request), entry);
     this.#cacheWeight += entry.weight;
     while (this.#cacheWeight > CACHE_WEIGHT_MAX) this.#evict(this.#cache.keys().next().value!);
     return entry;
   }
 
-  #evict(id: SchemaId): void {
-    this.#cacheWeight -= this.#cache.get(id)?.weight ?? 0;
-    this.#cache.delete(id);
+  #evict(key: string): void {
+    this.#cacheWeight -= this.#cache.get(key)?.weight ?? 0;
+    this.#cache.delete(key);
   }
 }
 
-function compiled(id: SchemaId, { format, texts }: RegisteredSchema): Entry {
+const requestOf = ({ topic }: RecordBytes, part: RecordPart, { id }: Framed): SchemaRequest => ({
+  id,
+  subject: `${topic}-${part}`,
+});
+
+const keyOf = ({ id, subject }: SchemaRequest): string => `${id} ${subject}`;
+
+function compiled(id: SchemaId, { format, texts, names }: RegisteredSchema): Entry {
   const weight = texts.reduce((sum, text) => sum + text.length, ENTRY_WEIGHT_MIN);
   try {
-    return { format, decode: COMPILERS[format](texts), weight };
+    return { format, decode: COMPILERS[format](texts, names), weight };
   } catch (cause) {
     return reject(`cannot use schema ${id} (${format}): ${messageOf(cause)}`);
   }

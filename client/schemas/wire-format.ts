@@ -2,7 +2,7 @@ import type { ReadRecord } from "../consumer/read-record.ts";
 import { uuidText } from "./json-values.ts";
 
 export type RecordPart = "key" | "value";
-export type RecordBytes = Pick<ReadRecord, "key" | "value" | "headers">;
+export type RecordBytes = Pick<ReadRecord, "topic" | "key" | "value" | "headers">;
 
 /** A key or value in one of Confluent's two wire formats. */
 export interface Framed {

@@ -116,7 +116,7 @@ describe("Avro", () => {
       '{"months":1,"days":2,"milliseconds":3}',
     ],
   ])("%j shows its value", (schema, hex, json) => {
-    expect(decoded(compiled(schema), Buffer.from(hex, "hex"))).toBe(json);
+    expect(decoded(compiled(recordOf("R", { f: schema })), Buffer.from(hex, "hex"))).toBe(`{"f":${json}}`);
   });
 
   test("a value of the schema bytes has no length, as Confluent's serializers write it", () => {

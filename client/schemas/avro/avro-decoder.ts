@@ -8,12 +8,10 @@ import { type AvroType, parseAvro } from "./avro-schema.ts";
 /** Decodes Avro's binary encoding. Unlike in Avro's JSON encoding, the value of a union is not wrapped in its type. */
 export function compileAvro(texts: SchemaTexts): CompiledSchema {
   const { type, name } = parseAvro(texts);
-  const [text] = texts;
-  const isBytes = text.length < 100 && /^\s*("bytes"|\{\s*"type"\s*:\s*"bytes"\s*\})\s*$/.test(text);
   return ({ afterId, payload }) => {
     const bytes = payload ?? afterId;
-    // Confluent's serializers write a value of the schema "bytes" without its length.
-    if (isBytes) return { json: `"${bytes.toString("base64")}"`, name };
+    // Confluent's serializers write a top-level `bytes` value without its length, whatever its logical type.
+    if (type.kind === "bytes") return { json: type.format(bytes), name };
     return { json: new Decoder(bytes).all(type), name };
   };
 }
@@ -38,6 +36,8 @@ class Decoder {
     switch (type.kind) {
       case "scalar":
         return this.#json.write(type.read(this.#reader));
+      case "bytes":
+        return this.#json.write(type.format(this.#reader.take(this.#reader.zigzag())));
       case "reference":
         return this.#value(type.target!, depth);
       case "union": {

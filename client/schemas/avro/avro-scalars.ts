@@ -28,7 +28,6 @@ const PRIMITIVES = new Map<string, Read>([
   ["long", (reader) => String(reader.zigzag())],
   ["float", (reader) => floatJson(reader.float())],
   ["double", (reader) => doubleJson(reader.double())],
-  ["bytes", (reader) => bytesJson(reader.take(reader.zigzag()))],
   ["string", readString],
 ]);
 
@@ -47,8 +46,8 @@ const timestamp = (digits: number, zone: string): Read =>
 const timeOfDay = (digits: number): Read =>
   temporal((ticks) => dateTimeText(ticks, digits)?.match(/^1970-01-01T(.*)/)?.[1]);
 
-function readBigDecimal(reader: ByteReader): string {
-  const inner = new ByteReader(reader.take(reader.zigzag()));
+function bigDecimalJson(bytes: Buffer): string {
+  const inner = new ByteReader(bytes);
   return decimalJson(inner.take(inner.zigzag()), readInt(inner));
 }
 
@@ -63,7 +62,6 @@ const LOGICAL_TYPES = new Map<string, Read>([
   ["long local-timestamp-millis", timestamp(3, "")],
   ["long local-timestamp-micros", timestamp(6, "")],
   ["long local-timestamp-nanos", timestamp(9, "")],
-  ["bytes big-decimal", readBigDecimal],
 ]);
 
 /** Null unless the type is a valid decimal. */
@@ -72,10 +70,15 @@ function decimalScale({ logicalType, precision, scale = 0 }: Definition): number
   return isValid ? Number(scale) : null;
 }
 
-/** Null if `type` is not a primitive type. */
+/** For the type `bytes`: converts a value, without its length, to JSON. */
+export function bytesFormatter(definition: Definition): (bytes: Buffer) => string {
+  const scale = decimalScale(definition);
+  if (scale !== null) return (bytes) => decimalJson(bytes, scale);
+  return definition["logicalType"] === "big-decimal" ? bigDecimalJson : bytesJson;
+}
+
+/** Null if `type` is `bytes`, or is not a primitive type. */
 export function primitiveReader(type: string, definition: Definition): Read | null {
-  const scale = type === "bytes" ? decimalScale(definition) : null;
-  if (scale !== null) return (reader) => decimalJson(reader.take(reader.zigzag()), scale);
   const { logicalType } = definition;
   const logical = typeof logicalType === "string" ? LOGICAL_TYPES.get(`${type} ${logicalType}`) : undefined;
   return logical ?? PRIMITIVES.get(type) ?? null;

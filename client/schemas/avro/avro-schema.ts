@@ -3,7 +3,7 @@ import type { ByteReader } from "../byte-reader.ts";
 import type { SchemaTexts } from "../compiled-schema.ts";
 import { parsedJson } from "../json-schema.ts";
 import { checkDepth, checkedName, reject } from "../limits.ts";
-import { enumReader, fixedReader, primitiveReader } from "./avro-scalars.ts";
+import { bytesFormatter, enumReader, fixedReader, primitiveReader } from "./avro-scalars.ts";
 
 interface AvroField {
   /** The JSON that precedes the value: a comma unless the field is the first, the quoted name and a colon. */
@@ -21,6 +21,7 @@ interface Reference {
 
 export type AvroType =
   | { readonly kind: "scalar"; readonly read: (reader: ByteReader) => string }
+  | { readonly kind: "bytes"; readonly format: (bytes: Buffer) => string }
   | { readonly kind: "record"; readonly fields: readonly AvroField[] }
   | { readonly kind: "array" | "map"; readonly items: AvroType }
   | { readonly kind: "union"; readonly branches: readonly AvroType[] }
@@ -64,6 +65,7 @@ class Parser {
     if (type === "array") return { kind: "array", items: this.type(definition["items"], inner) };
     if (type === "map") return { kind: "map", items: this.type(definition["values"], inner) };
     if (["record", "error", "enum", "fixed"].includes(type)) return this.#define(definition, inner);
+    if (type === "bytes") return { kind: "bytes", format: bytesFormatter(definition) };
     const read = primitiveReader(type, definition);
     if (read !== null) return { kind: "scalar", read };
     const reference: Reference = { kind: "reference", name: type, namespace, target: null };

@@ -7,6 +7,7 @@ export const BUILT_IN_FILES: readonly string[] = [
   message Timestamp { int64 seconds = 1; int32 nanos = 2; }
   message Empty {}
   message FieldMask { repeated string paths = 1; }
+  message SourceContext { string file_name = 1; }
   message Struct { map<string, Value> fields = 1; }
   message ListValue { repeated Value values = 1; }
   message Value {
@@ -43,7 +44,13 @@ export const BUILT_IN_FILES: readonly string[] = [
   message Fraction { int64 numerator = 1; int64 denominator = 2; }
   message Interval { google.protobuf.Timestamp start_time = 1; google.protobuf.Timestamp end_time = 2; }
   message LatLng { double latitude = 1; double longitude = 2; }
+  message LocalizedText { string text = 1; string language_code = 2; }
   message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; }
+  message PhoneNumber {
+    message ShortCode { string region_code = 1; string number = 2; }
+    oneof kind { string e164_number = 1; ShortCode short_code = 2; }
+    string extension = 3;
+  }
   message PostalAddress {
     int32 revision = 1; string region_code = 2; string language_code = 3; string postal_code = 4;
     string sorting_code = 5; string administrative_area = 6; string locality = 7; string sublocality = 8;

@@ -5,7 +5,7 @@ export interface FieldDefinition {
   readonly number: number;
   /** A scalar type such as `int64`, or the name of a message or an enum. */
   readonly type: string;
-  /** `implicit` is a proto3 field without a label: if it is absent, it has its type's default value. */
+  /** `implicit` is a field without presence: if it is absent, it has its type's default value. */
   readonly label: "implicit" | "optional" | "repeated";
   /** Identifies the field's oneof within its message. */
   readonly oneof: string | null;
@@ -31,4 +31,5 @@ export interface MessageDefinition extends Definitions {
 export interface ProtoFile extends Definitions {
   /** Empty if the file has no package. */
   readonly packageName: string;
+  readonly publicImports: readonly string[];
 }

@@ -13,33 +13,50 @@ interface Body extends Scope {
   readonly mapEntries: MessageDefinition[];
 }
 
-/**
- * Parses proto2, proto3 and editions. Options, services and extensions are skipped. Imports are skipped too, because
- * the registry lists them as references.
- */
-export const parseProtoText = (text: string): ProtoFile => new Parser(text).file();
+/** Parses proto2, proto3 and editions. Services, extensions and the options that change no value are skipped. */
+export function parseProtoText(text: string): ProtoFile {
+  const parser = new Parser(text, { isImplicit: false });
+  const file = parser.file();
+  // The option also applies to the messages before it.
+  return parser.hasImplicitOption ? new Parser(text, { isImplicit: true }).file() : file;
+}
+
+/** Whether the options select implicit presence; undefined if they do not set the feature. */
+function isImplicitIn(options: string): boolean | undefined {
+  const [, presence] = /(?:^|[[,])features(?:\.|=\{[^}]{0,500}?)field_presence[=:](\w+)/.exec(options) ?? [];
+  return presence?.startsWith("IMPLICIT");
+}
 
 class Parser {
+  hasImplicitOption = false;
   readonly #tokens: Tokens;
-  #isProto3 = false;
+  /** The presence of a field that has neither a label nor an option. */
+  #isImplicit: boolean;
 
-  constructor(text: string) {
+  constructor(text: string, { isImplicit }: { isImplicit: boolean }) {
     this.#tokens = new Tokens(text);
+    this.#isImplicit = isImplicit;
   }
 
   file(): ProtoFile {
     const tokens = this.#tokens;
     const scope: Scope = { messages: [], enums: [], depth: 0 };
     let packageName = "";
+    const publicImports: string[] = [];
     while (tokens.next !== "") {
       if (tokens.accept("syntax")) {
         tokens.expect("=");
-        this.#isProto3 = tokens.take().slice(1, -1) === "proto3";
+        this.#isImplicit = tokens.take().slice(1, -1) === "proto3";
       } else if (tokens.accept("package")) packageName = tokens.dottedName();
-      else if ([";", "edition", "import", "option", "service", "extend"].includes(tokens.next)) tokens.skipStatement();
+      else if (tokens.accept("option")) {
+        if (isImplicitIn(tokens.skipped("skipStatement")) === true) this.hasImplicitOption = true;
+      } else if (tokens.accept("import")) {
+        if (tokens.accept("public")) publicImports.push(tokens.take().slice(1, -1));
+        tokens.skipStatement();
+      } else if ([";", "edition", "service", "extend"].includes(tokens.next)) tokens.skipStatement();
       else if (!this.#definition(scope)) tokens.fail("expected a message or an enum");
     }
-    return { packageName, messages: scope.messages, enums: scope.enums };
+    return { packageName, publicImports, messages: scope.messages, enums: scope.enums };
   }
 
   /** Parses a message or an enum, if one is next. */
@@ -86,12 +103,13 @@ class Parser {
 
   #field(body: Body, oneof: string | null): void {
     const tokens = this.#tokens;
-    let label: FieldDefinition["label"] = this.#isProto3 && oneof === null ? "implicit" : "optional";
+    let label: FieldDefinition["label"] | null = oneof === null ? null : "optional";
     if (tokens.accept("repeated")) label = "repeated";
     else if (tokens.accept("optional") || tokens.accept("required")) label = "optional";
     const type = tokens.dottedName();
     if (type === "map" && tokens.accept("<")) return this.#mapField(body);
-    const { name, number } = this.#numberedName();
+    const { name, number, options } = this.#numberedName();
+    label ??= (isImplicitIn(options) ?? this.#isImplicit) ? "implicit" : "optional";
     if (type === "group" && tokens.next === "{") {
       body.messages.push(this.#message(name, body.depth + 1));
       body.fields.push({ name: name.toLowerCase(), number, type: name, label, oneof });
@@ -131,11 +149,10 @@ class Parser {
   }
 
   /** `name = number [options]` */
-  #numberedName(): { readonly name: string; readonly number: number } {
+  #numberedName(): { readonly name: string; readonly number: number; readonly options: string } {
     const name = this.#tokens.word();
     this.#tokens.expect("=");
     const number = this.#tokens.integer();
-    this.#tokens.skipOptions();
-    return { name, number };
+    return { name, number, options: this.#tokens.skipped("skipOptions") };
   }
 }

@@ -8,6 +8,7 @@ export class Tokens {
   readonly #pattern = /\s+|\/\/.*|\/\*[^]*?\*\/|(\w+|"[^"\\]*(?:\\.[^"\\]*)*"|'[^'\\]*(?:\\.[^'\\]*)*'|(?!\/\*)[^"'])/y;
   #at = 0;
   #next = "";
+  #recorded: string | null = null;
 
   constructor(text: string) {
     this.#text = text;
@@ -22,6 +23,7 @@ export class Tokens {
   take(): string {
     const token = this.#next;
     if (token === "") reject("it ends in the middle of a definition");
+    if (this.#recorded !== null && !/^["']/.test(token)) this.#recorded += token;
     this.#advance();
     return token;
   }
@@ -74,6 +76,15 @@ export class Tokens {
   /** Skips the options of a field or an enum value, if it has any. */
   skipOptions(): void {
     if (this.#next === "[") this.#skipNested("[", "]");
+  }
+
+  /** The tokens that `skip` skips, without strings and white space. */
+  skipped(skip: "skipStatement" | "skipOptions"): string {
+    this.#recorded = "";
+    this[skip]();
+    const text = this.#recorded;
+    this.#recorded = null;
+    return text;
   }
 
   fail(problem: string): never {

@@ -46,6 +46,7 @@ describe("Protobuf records", () => {
     ["map<string, M>", nested(1, nested(1, "__proto__")), '{"__proto__":{"a":{}}}'],
     ["confluent.type.Decimal", nested(1, nested(1, [4, 226]), integer(3, 2)), "12.50"],
     ["google.type.Money", nested(1, nested(1, "EUR"), integer(2, 3)), '{"currency_code":"EUR","units":3,"nanos":0}'],
+    ["google.type.PhoneNumber", nested(1, nested(1, "+1")), '{"e164_number":"+1","extension":""}'],
     ["not.Referenced", nested(1, [8, 1]), '"CAE="'],
   ])("%s is decoded (%#)", (type, bytes, json) => {
     const schema = proto3(`message M { ${type} a = 1; } enum E { NONE = 0; MINUS = -1; ALIAS = -1; }`);
@@ -222,4 +223,31 @@ describe("Protobuf schemas", () => {
     }
     expect([...outcomes].sort()).toEqual(["message", "object"]);
   });
+});
+
+describe("Protobuf files", () => {
+  const file = (fields: object): string => descriptorText(create(wkt.FileDescriptorProtoSchema, fields));
+  const field = (name: string, number: number, options?: object) => ({ name, number, label: 1, type: 5, options });
+  const presence = (fieldPresence: number) => ({ features: { fieldPresence } });
+
+  test.each([
+    "option features.field_presence = IMPLICIT;" +
+      "message M { int32 a = 1; int32 b = 2 [features.field_presence = EXPLICIT]; }",
+    "message M { int32 a = 1; oneof o { int32 b = 2; } } option features = { field_presence: IMPLICIT };",
+    "message M { int32 a = 1 [deprecated = true, features.field_presence = IMPLICIT]; int32 b = 2; }",
+    file({ options: presence(2), messageType: [{ name: "M", field: [field("a", 1), field("b", 2, presence(1))] }] }),
+  ])("in an edition, only an absent field with implicit presence has its default (%#)", (text) => {
+    expect(decoded(compileProtobuf([text]), FIRST_MESSAGE)).toBe('{"a":0}');
+  });
+
+  test.each(['import "x"; import public "y";', file({ dependency: ["x", "y"], publicDependency: [1] })])(
+    "a file without messages stands for its public import (%#)",
+    (text) => {
+      const schema = compileProtobuf(
+        [text, "message X { int32 x = 1; }", "message Y { int32 y = 1; }"],
+        ["", "x", "y"],
+      );
+      expect(decoded(schema, FIRST_MESSAGE, integer(1, 3))).toBe('{"y":3}');
+    },
+  );
 });

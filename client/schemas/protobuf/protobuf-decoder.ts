@@ -11,10 +11,20 @@ import { fullName, ProtoTypes } from "./proto-types.ts";
 const parseFile = (text: string): ProtoFile =>
   /[^A-Za-z0-9+/=]/.test(text.trim()) ? parseProtoText(text) : parseProtoDescriptor(Buffer.from(text, "base64"));
 
-export function compileProtobuf(texts: SchemaTexts): CompiledSchema {
+/** The file that message indexes refer to. A file without messages stands for its only public import. */
+function indexedFile(files: readonly ProtoFile[], names: readonly string[]): ProtoFile {
+  let file = files[0]!;
+  for (let left = files.length; left > 0 && file.messages.length === 0 && file.publicImports.length === 1; left--) {
+    file = files[names.indexOf(file.publicImports[0]!)] ?? file;
+  }
+  return file;
+}
+
+/** @param names  The name under which each text is imported. */
+export function compileProtobuf(texts: SchemaTexts, names: readonly string[] = []): CompiledSchema {
   const files = texts.map(parseFile);
   const types = ProtoTypes.of(files);
-  const root = files[0]!;
+  const root = indexedFile(files, names);
   return ({ afterId, payload }) => {
     const reader = new ByteReader(afterId);
     const name = messageName(root, readIndexes(reader));
