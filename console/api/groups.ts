@@ -81,6 +81,8 @@ export interface GroupDetail extends GroupSummary {
   readonly members: readonly GroupMember[];
   /** Sorted by topic and partition. Topics that the viewer may not describe are omitted. */
   readonly partitions: readonly GroupPartition[];
+  /** The partitions of the group's topics that have no committed offset, and about how many records they hold. */
+  readonly uncommitted: { readonly partitionCount: number; readonly records: number };
   /** The partition that shows `cause` best, and the number of partitions to which the cause applies. */
   readonly focus: { readonly partition: GroupPartition; readonly count: number } | null;
   /** The transaction that blocks the partition in focus; null if no coordinator shows it to the viewer. */

@@ -229,3 +229,11 @@ test("a user sees only the topics that its ACLs allow, and is shown the ACLs tha
   await page.goto(page.url().replace("audited", "billing"));
   await expectText(page, "allows DESCRIBE on group billing");
 });
+
+test("a group's page counts the partitions without a committed offset, which its lag omits", async () => {
+  await commit("partial", [30]);
+  await expectText(
+    await openGroup("partial"),
+    /no committed offset for 1 partition of its topics\. .* about \d+ records/,
+  );
+});

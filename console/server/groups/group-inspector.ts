@@ -82,9 +82,10 @@ class GroupInspector {
   }
 
   async describe(id: string): Promise<GroupDetail> {
-    const { detail, logs } = await this.#inspect(id, { type: this.#tracked.get(id)?.type, budget: PAGE_BUDGET });
+    const found = await this.#inspect(id, { type: this.#tracked.get(id)?.type, budget: PAGE_BUDGET });
+    const detail = { ...found.detail, uncommitted: await uncommittedOf(this.#viewer, found) };
     if (detail.cause !== "blocked") return detail;
-    const log = logs.get(topicPartitionKey(detail.focus!.partition))!;
+    const log = found.logs.get(topicPartitionKey(detail.focus!.partition))!;
     return { ...detail, blocker: await this.#blockerOf(log).catch(nullIfExpected) };
   }
 
@@ -159,7 +160,7 @@ async function inspect({ admin }: Viewer, inspection: Inspection) {
   const partitions = partitionsOf(inspection, { places: places.sort(byTopicAndNumber), logs, scans });
   const { kind: type, state, protocolType, protocol: assignor, authorizedOperations } = group;
   const facts = { state, protocolType, memberCount: group.members.length, partitions };
-  const detail: GroupDetail = {
+  const detail: Omit<GroupDetail, "uncommitted"> = {
     ...facts,
     ...lagCauseOf({ ...facts, hasStandaloneConsumers: progress.hasStandaloneConsumers }),
     ...totalsOf(partitions, atMs),
@@ -174,7 +175,22 @@ async function inspect({ admin }: Viewer, inspection: Inspection) {
     mayReset: allows(authorizedOperations, "READ"),
     mayDelete: allows(authorizedOperations, "DELETE"),
   };
-  return { detail, logs };
+  return { detail, logs, topics, committed };
+}
+
+/** Includes the partitions that no member owns, which the group's lag and its list of partitions omit. */
+async function uncommittedOf(
+  { admin }: Viewer,
+  { topics, committed }: Awaited<ReturnType<typeof inspect>>,
+): Promise<GroupDetail["uncommitted"]> {
+  const places = [...topics]
+    .flatMap(([topic, { leaders }]) => [...leaders.keys()].map((partition) => ({ topic, partition })))
+    .filter((place) => !committed.has(topicPartitionKey(place)));
+  const logs = await partitionLogs(admin, topics, places);
+  return {
+    partitionCount: places.length,
+    records: logs.values().reduce((sum, { start, end }) => sum + end - start, 0),
+  };
 }
 
 interface Logs {

@@ -120,6 +120,17 @@ function UnreadableNotice({ topic }: { topic: string }): VNode {
   return <ProblemNotice problem={{ ...problem, message: `The lag in time is incomplete. ${problem.message}` }} />;
 }
 
+function UncommittedNotice({ partitionCount, records }: GroupDetail["uncommitted"]): VNode {
+  return (
+    <Notice>
+      <p>
+        The group has no committed offset for {counted(partitionCount, "partition")} of its topics.
+        {records > 0 && ` The lag does not include about ${counted(records, "record")} there.`}
+      </p>
+    </Notice>
+  );
+}
+
 function Overview({ group, open }: PartProps): VNode {
   const { lagRecords, lagMs } = group;
   const atLeast = group.partitions.some(({ condition }) => condition === "unavailable") ? "At least " : "";
@@ -136,6 +147,7 @@ function Overview({ group, open }: PartProps): VNode {
       <Explanation group={group} open={open} />
       <UndoNotice group={group} open={open} />
       <Facts facts={facts} />
+      {group.uncommitted.partitionCount > 0 && <UncommittedNotice {...group.uncommitted} />}
       {group.unreadableTopic !== null && <UnreadableNotice topic={group.unreadableTopic} />}
       {group.cause !== "not-consumers" && <Partitions group={group} />}
       <Members group={group} />
