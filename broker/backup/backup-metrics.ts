@@ -1,11 +1,15 @@
 import type { Counter, Gauge, Metrics } from "#base/metrics.ts";
-import type { BackupWindow } from "#contract/backup.ts";
+import type { BackupProgress, BackupWindow } from "#contract/backup.ts";
+
+export type BackupFailures = Pick<BackupProgress, "failure" | "verificationFailure" | "expiryFailure">;
 
 export interface MeasuredBackup {
   /** Null while backup is disabled. */
   ageMs(): number | null;
   /** Null except on the backup coordinator. */
   window(): BackupWindow | null;
+  /** Null except on the backup coordinator. */
+  failures(): BackupFailures | null;
   uploadedBytes(): number;
 }
 
@@ -30,6 +34,19 @@ export function addBackupMetrics(metrics: Metrics, measured: MeasuredBackup): vo
     "tidemark_backup_window_end_timestamp_seconds",
     "Unix time of the newest complete restore point. Only the backup coordinator has it.",
     seconds(() => measured.window()?.toMs),
+  );
+  metrics.gauge(
+    "tidemark_backup_failing",
+    "1 while the `operation` fails: `backup`, `verification` or `expiry`. Only the backup coordinator has it.",
+    () => {
+      const failures = measured.failures();
+      if (failures === null) return [];
+      const { failure: backup, verificationFailure: verification, expiryFailure: expiry } = failures;
+      return Object.entries({ backup, verification, expiry }).map(([operation, problem]) => ({
+        labels: { operation },
+        value: Number(problem !== undefined),
+      }));
+    },
   );
   metrics.counterOf("tidemark_backup_uploaded_bytes_total", "Bytes of records that backup has uploaded.", () =>
     measured.uploadedBytes(),

@@ -110,7 +110,7 @@ function addStoreMetrics(metrics: Metrics): void {
     figures: () => ({ badObjects: 0, repairedObjects: 0, cachedBytes: 0 }),
   });
   const window = { fromMs: 0 as TimestampMs, toMs: 0 as TimestampMs };
-  addBackupMetrics(metrics, { ageMs: () => 0, window: () => window, uploadedBytes: () => 0 });
+  addBackupMetrics(metrics, { failures: () => ({}), ageMs: () => 0, window: () => window, uploadedBytes: () => 0 });
   new BackupFigures(metrics).onFailure("StoreUnavailable");
 }
 

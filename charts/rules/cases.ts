@@ -160,6 +160,14 @@ export const cases: readonly Case[] = [
     labels: cluster,
   },
   {
+    alert: "TidemarkBackupFailing",
+    series: { [`tidemark_backup_failing{${broker},operation="verification"}`]: "1x20 0x10" },
+    waitsAtMinute: 14,
+    firesAtMinute: 16,
+    clearAtMinute: 23,
+    labels: { ...cluster, operation: "verification" },
+  },
+  {
     alert: "TidemarkPartitionsAwaitObjectStore",
     series: { [`tidemark_tiering_partitions_awaiting_store{${broker}}`]: "2x5 0x10" },
     waitsAtMinute: 0,

@@ -43,12 +43,21 @@ export function backupLines(status: BackupStatus | undefined): string[] {
   const lines = [
     ...(waiting === null ? [] : [`not running: ${waiting.message}`]),
     window === null ? "no complete restore point is known yet" : `restore points from ${windowText(window)}`,
-    ...(progress === null ? [] : [ageLine(progress)]),
-    ...(progress?.failure === undefined ? [] : [`failing: ${progress.failure.message}`]),
+    ...(progress === null ? [] : progressLines(progress)),
     ...(conflict === null ? [] : [`warning: ${conflict.message}`]),
   ];
   const title = `backup every ${durationText(settings.intervalMs)}, window ${durationText(settings.windowMs)}`;
   return ["", title, ...lines.map((line) => `  ${line}`)];
+}
+
+function progressLines(progress: BackupProgress): string[] {
+  const { ageMs, verifiedMs, failure, verificationFailure, expiryFailure } = progress;
+  const isInDoubt = verificationFailure !== undefined;
+  return [
+    ...(isInDoubt && ageMs === 0 ? [] : [ageLine(progress)]),
+    ...(isInDoubt || verifiedMs === undefined ? [] : [`last verified at ${instantText(verifiedMs)}`]),
+    ...[failure, verificationFailure, expiryFailure].flatMap((one) => (one ? [`failing: ${one.message}`] : [])),
+  ];
 }
 
 function ageLine({ ageMs, coveredMs }: BackupProgress): string {

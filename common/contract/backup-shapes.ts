@@ -28,6 +28,9 @@ export const backupProgress = object({
   ageMs: (value) => typeof value === "number",
   coveredMs: optional(whole(0)),
   failure: optional(problem),
+  verifiedMs: optional(whole(0)),
+  verificationFailure: optional(problem),
+  expiryFailure: optional(problem),
 });
 
 export const restoreSource = {

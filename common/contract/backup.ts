@@ -73,6 +73,12 @@ export interface BackupProgress {
   readonly coveredMs?: number | undefined;
   /** Why the last attempts gave no complete restore point. */
   readonly failure?: Problem | undefined;
+  /** The Unix time at which the periodic verification last found no damage. Absent before the first one. */
+  readonly verifiedMs?: number | undefined;
+  /** `BackupDamaged`: the newest restore point cannot be restored. `VerificationFailed`: it cannot be checked. */
+  readonly verificationFailure?: Problem | undefined;
+  /** Why objects that have left the window are not deleted. */
+  readonly expiryFailure?: Problem | undefined;
 }
 
 /** Backup in the controller's status. */

@@ -33,6 +33,8 @@ export interface ExpiryContext {
 
 /** Deletes the restore points that have left the window, and the objects that only they needed (docs/adr/0049). */
 export class Expiry {
+  /** The damage that has kept the last pass from deleting objects, in one line. */
+  obstacle: string | null = null;
   readonly #context: ExpiryContext;
   #passMs: number;
   /** Until the next restore point, only a removed pin can free objects. */
@@ -61,6 +63,7 @@ export class Expiry {
     const { backup, clock, logger, windowMs } = this.#context;
     const current = this.#context.current();
     if (current === null) return null;
+    this.obstacle = null;
     const nowMs = clock.now();
     const cutoffMs = nowMs - windowMs();
     const oldest = await oldestKept(backup, { cutoffMs, current });
@@ -72,6 +75,7 @@ export class Expiry {
         await this.#deleteBefore(oldest, { current, settledMs });
       } catch (error) {
         if (!isBadObjectError(error)) throw error;
+        this.obstacle = error.message;
         logger.warn("no objects expire while a restore point or pin that needs them is damaged", { key: error.key });
       }
       this.#isExhausted = settledMs > oldest.modifiedMs && this.#context.current()?.pointId === oldest.id;
@@ -140,6 +144,7 @@ export class Expiry {
         for (const key of use === null ? [] : await garbage.among(objects, use)) await deleter.add(key);
       } catch (error) {
         if (!isBadObjectError(error)) throw error;
+        this.obstacle = error.message;
         logger.warn("no objects of a partition expire while one of them is missing or damaged", { key: error.key });
       }
     }

@@ -5,14 +5,21 @@ import type { MetadataVersion } from "#contract/rows.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
 import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
 import type { BackupHost } from "../backup-host.ts";
-import type { BackupFigures } from "../backup-metrics.ts";
+import type { BackupFailures, BackupFigures } from "../backup-metrics.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import { Expiry } from "../expiry/expiry.ts";
 import type { BackupAge } from "./backup-age.ts";
 import { backupMetadataOf } from "./metadata-snapshot.ts";
 import { type AttemptOutcome, attemptPoint } from "./point-attempt.ts";
 import { PointChain } from "./point-chain.ts";
-import { BACKUP_DELETED, brokersUnreachable, problemOf, STORE_UNAVAILABLE } from "./problems.ts";
+import {
+  BACKUP_DELETED,
+  brokersUnreachable,
+  expiryFailed,
+  FAILED_ATTEMPTS_MIN,
+  problemOf,
+  STORE_UNAVAILABLE,
+} from "./problems.ts";
 import { RoundPeers } from "./round-peers.ts";
 import { RoundSchedule } from "./round-schedule.ts";
 
@@ -61,6 +68,8 @@ export class BackupCoordinator {
   #confirmed: Confirmed | null = null;
   /** The problem that has lasted long enough to be reported. */
   #failure: Problem | null = null;
+  #expiryFailure: Problem | undefined;
+  #failedExpiries = 0;
   /** Monotonic times. */
   #unchangedAtMs: number;
   #checkedAtMs = Number.NEGATIVE_INFINITY;
@@ -96,6 +105,7 @@ export class BackupCoordinator {
       run: () => this.#expire(),
       onError: (error) => {
         const { message } = problemOf(error, host);
+        if (++this.#failedExpiries >= FAILED_ATTEMPTS_MIN) this.#expiryFailure = expiryFailed(message);
         if (!this.#isStopped) host.logger.warn("cannot delete expired backup objects; retrying", { why: message });
       },
     });
@@ -104,6 +114,10 @@ export class BackupCoordinator {
 
   get window(): BackupWindow | null {
     return this.#chain.window;
+  }
+
+  get failures(): BackupFailures {
+    return { failure: this.#failure ?? undefined, expiryFailure: this.#expiryFailure };
   }
 
   /** Another broker may have been the coordinator while this one had no session. */
@@ -266,6 +280,9 @@ export class BackupCoordinator {
     await this.#checkForConflict();
     if (!this.#mayDelete) return true;
     const fromMs = await this.#expiry.run();
+    const { obstacle } = this.#expiry;
+    this.#failedExpiries = 0;
+    this.#expiryFailure = obstacle === null ? undefined : expiryFailed(obstacle);
     const { window } = this.#chain;
     if (fromMs !== null && window !== null) this.#chain.window = { fromMs, toMs: window.toMs };
     return true;
@@ -291,7 +308,7 @@ export class BackupCoordinator {
       window: this.window,
       ageMs: this.#parts.age.ageMs,
       coveredMs: this.#confirmed?.isComplete === true ? this.#confirmed.atMs : undefined,
-      failure: this.#failure ?? undefined,
+      ...this.failures,
     };
     session.sendBackup({ type: "backupProgress", progress });
   }

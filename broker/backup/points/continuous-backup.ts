@@ -57,6 +57,7 @@ export class ContinuousBackup implements BackupPart {
     addBackupMetrics(metrics, {
       ageMs: () => this.#running?.ageMs ?? null,
       window: () => this.#running?.window ?? null,
+      failures: () => this.#running?.failures ?? null,
       uploadedBytes: () => this.#uploadedBytes + (this.#running?.uploadedBytes ?? 0),
     });
     return new BackupFigures(metrics);

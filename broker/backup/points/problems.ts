@@ -61,3 +61,11 @@ export function problemOf(error: unknown, host: Pick<BackupHost, "onBug">): Prob
   if (problem === null) host.onBug(error);
   return problem ?? { reason: "InternalError", message: String(error) };
 }
+
+/** A store fails single requests in normal operation, so a background task is failing only after this many in a row. */
+export const FAILED_ATTEMPTS_MIN = 3;
+
+export const expiryFailed = (cause: string): Problem => ({
+  reason: "ExpiryFailed",
+  message: `cannot delete expired objects: ${cause}`,
+});

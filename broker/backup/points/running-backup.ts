@@ -4,7 +4,7 @@ import type { BackupRow, BackupWindow } from "#contract/backup.ts";
 import type { TieringService } from "../../tiering/tiering-service.ts";
 import { backupRound } from "../../wire/apis/32005-backup-round.ts";
 import type { BackupHost } from "../backup-host.ts";
-import type { BackupFigures } from "../backup-metrics.ts";
+import type { BackupFailures, BackupFigures } from "../backup-metrics.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
 import type { BackupLimits } from "../upload/backup-limits.ts";
 import { BackupUploads } from "../upload/backup-uploads.ts";
@@ -70,6 +70,11 @@ export class RunningBackup {
   /** Null except on the coordinator. */
   get window(): BackupWindow | null {
     return this.#coordinator?.window ?? null;
+  }
+
+  /** Null except on the coordinator. */
+  get failures(): BackupFailures | null {
+    return this.#coordinator?.failures ?? null;
   }
 
   get uploadedBytes(): number {

@@ -19,11 +19,12 @@ import { clusterDenial } from "../shared/cluster-authorization.ts";
 type Result = Omit<DescribeBackupResponse, "throttleTimeMs">;
 
 function statusOf({ settings, waiting, conflict, progress }: BackupStatus): Result["status"] {
+  const failure = progress?.failure ?? progress?.verificationFailure ?? progress?.expiryFailure;
   return {
     ...settings,
     window: progress?.window ?? null,
     ageMs: Math.round(progress?.ageMs ?? -1),
-    problem: (waiting ?? progress?.failure ?? conflict)?.message ?? null,
+    problem: (waiting ?? failure ?? conflict)?.message ?? null,
   };
 }
 

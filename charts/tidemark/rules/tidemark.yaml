@@ -161,6 +161,16 @@ groups:
           summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: the backup is behind'
           description: 'Committed changes have had no complete restore point for ten minutes or more. A restore would lack them.'
           runbook_url: RUNBOOKS/tidemark-backup-behind.md
+      - alert: TidemarkBackupFailing
+        expr: |-
+          max by (namespace, tidemark_cluster, operation) (tidemark_backup_failing) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $labels.operation }} is failing'
+          description: 'Restore points cannot be written, verified or expired. The condition BackupReady says why.'
+          runbook_url: RUNBOOKS/tidemark-backup-failing.md
   - name: tidemark-brokers
     rules:
       - alert: TidemarkBrokerLost

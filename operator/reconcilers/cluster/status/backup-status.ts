@@ -15,7 +15,7 @@ const storedOf = ({ status }: ClusterResource): BackupStatusField | undefined =>
 
 function progressState(
   { settings, conflict }: BackupStatus,
-  { window, ageMs, failure }: BackupProgress,
+  { window, ageMs, failure, verificationFailure, expiryFailure }: BackupProgress,
 ): ConditionState {
   const failed = (says: string, problem: Problem): ConditionState =>
     reportedCondition("False", { ...problem, message: `${says} Cause: ${problem.message}` });
@@ -27,6 +27,8 @@ function progressState(
     const says = `Changes after ${timestamp(window.toMs)} are not backed up.`;
     return failure === undefined ? condition("False", "Behind", says) : failed(says, failure);
   }
+  if (verificationFailure !== undefined) return failed("A restore may fail.", verificationFailure);
+  if (expiryFailure !== undefined) return failed("Changes are backed up, but the bucket grows.", expiryFailure);
   if (conflict !== null) return reportedCondition("True", conflict);
   return condition("True", "BackingUp", "Committed changes are backed up; status.backup has the window.");
 }
