@@ -128,6 +128,14 @@ describe("enabling", () => {
     expect(site.topic()).toMatchObject({ config: {} });
   });
 
+  test("a broker's row remembers the store's marker when the broker restarts", async () => {
+    const site = await Site.of([withStore(PROBING)]);
+    await site.setStore(1, { location: LOCATION, isMarked: true });
+    await site.kill(1);
+    await site.join(new FakeBroker(1, { ...withStore(PROBING), incarnation: "again" as never }));
+    expect(site.controller.status().brokers[0]?.objectStore).toEqual({ ...PROBING, isMarked: true });
+  });
+
   test("a store that no broker has reached does not fix the location", async () => {
     const site = await Site.of([withStore({ ...PROBING, location: "s3://typo" })]);
     await site.createTopic("t", [[1]], TIERED);

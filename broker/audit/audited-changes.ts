@@ -79,6 +79,7 @@ const inPartitions = (what: string, topics: readonly PartitionAnswers[]): readon
 
 function backupChangeText({ operation, name, topic }: AlterBackupRequest): string {
   if (operation === ALTER_OPERATIONS.pin) return `pin ${name} created`;
+  if (operation === ALTER_OPERATIONS.acceptStore) return "object store accepted";
   if (operation === ALTER_OPERATIONS.unpin) return `pin ${name} deleted`;
   if (operation === ALTER_OPERATIONS.restoreTopic) return `topic ${topic} restored as ${name}`;
   if (operation !== ALTER_OPERATIONS.resumeRetention) return `unknown backup operation ${operation}`;

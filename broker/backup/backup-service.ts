@@ -2,6 +2,8 @@ import type { MetadataRows } from "#contract/rows.ts";
 import { BackupAdmin } from "./admin/backup-admin.ts";
 import type { BackupHost } from "./backup-host.ts";
 import type { BackupPart } from "./backup-part.ts";
+import { StoredBackup } from "./catalog/stored-backup.ts";
+import { DisabledBackup } from "./expiry/disabled-backup.ts";
 import { HistoryCopies } from "./history/history-copies.ts";
 import { SourceTier } from "./history/source-tier.ts";
 import { RestoreCoordinator } from "./restore/restore-coordinator.ts";
@@ -27,6 +29,10 @@ export class BackupService {
     const flush = (): Promise<void> | null => this.flush();
     this.admin = store === null ? null : new BackupAdmin({ clock, random, cluster, session, store, flush });
     this.sourceTier = host.tiering === null ? new SourceTier(host) : null;
+    if (host.tiering === null || store === null) return;
+    const disabled = new DisabledBackup();
+    host.tiering.backupNeeds = ({ generation }, objects) =>
+      disabled.neededAmong(new StoredBackup(store, { clusterId: session.clusterId, generation }), objects);
   }
 
   onSession(): void {

@@ -8,7 +8,7 @@ export interface StoreHealthOptions {
   readonly location: string;
   readonly limits: TieringLimits;
   /** Rejects with ObjectStoreError. */
-  probe(): Promise<void>;
+  probe(onPutFailed: () => void): Promise<void>;
   /** `report` has changed. */
   onChange(): void;
   onBug(error: unknown): void;
@@ -28,6 +28,8 @@ export class StoreHealth {
   #state: "new" | "idle" | "probing" | "stopped" = "new";
   #timer: Timer | null = null;
   #failures = 0;
+  /** The last probe could read and list, and failed at its put. */
+  #isOnlyPutFailing = false;
   #failingSinceMs = 0;
   #succeededAtMs = Number.NEGATIVE_INFINITY;
 
@@ -42,9 +44,14 @@ export class StoreHealth {
     return this.#failure === undefined ? { location } : { location, failure: this.#failure };
   }
 
-  /** While this is false, nothing is written or deleted: fencing is safe only in a store that passes the probe. */
+  /** While this is false, nothing is written: fencing is safe only in a store that passes the probe. */
   get isUsable(): boolean {
     return this.#failure === undefined && this.#state !== "stopped";
+  }
+
+  /** Lists can be trusted, so deletions that need no new object continue. Only they make room in a full bucket. */
+  get isReadable(): boolean {
+    return this.isUsable || (this.#isOnlyPutFailing && this.#state !== "stopped");
   }
 
   /** Does nothing after the first call. */
@@ -67,9 +74,11 @@ export class StoreHealth {
     this.#state = "probing";
     this.#timer = this.#clock.after(delayMs, () => {
       if (this.#failures === 0) this.#failingSinceMs = this.#clock.monotonic();
-      this.#options.probe().then(
+      let isPutFailing = false;
+      const probe = this.#options.probe(() => void (isPutFailing = true));
+      probe.then(
         () => this.#onSuccess(),
-        (error: unknown) => this.#onFailure(error),
+        (error: unknown) => this.#onFailure(error, { isPutFailing }),
       );
     });
   }
@@ -85,8 +94,9 @@ export class StoreHealth {
     this.#options.onChange();
   }
 
-  #onFailure(error: unknown): void {
+  #onFailure(error: unknown, { isPutFailing }: { isPutFailing: boolean }): void {
     if (this.#state === "stopped") return;
+    this.#isOnlyPutFailing = isPutFailing;
     const { limits, location } = this.#options;
     this.#probeAfter(backoffMs(++this.#failures, limits));
     if (!isObjectStoreError(error)) this.#options.onBug(error);

@@ -3,6 +3,7 @@ import { isObjectStoreError } from "#ports/object-store.ts";
 import type { CleanerFigures } from "../replication/cleanup/log-cleaner.ts";
 import { BackgroundTask } from "./background-task.ts";
 import { GarbageQueue } from "./cleanup/garbage-queue.ts";
+import { type BackupNeeds, type Released, unneededAmong } from "./cleanup/needed-objects.ts";
 import { Purger } from "./cleanup/purger.ts";
 import { RemoteCleaner } from "./compaction/remote-cleaner.ts";
 import { ObjectKeys } from "./format/object-keys.ts";
@@ -20,6 +21,14 @@ import { Uploads } from "./upload/uploads.ts";
 /** 64 random bits keep names short. */
 const WRITER_DIGITS = 16;
 
+interface PartsOptions {
+  readonly limits: TieringLimits;
+  readonly cleanerFigures: CleanerFigures;
+  readonly backupNeeds: BackupNeeds;
+  isStoreUsable(): boolean;
+  isStoreReadable(): boolean;
+}
+
 /** The components of tiering that exist from the broker's first registration on. */
 export class TieringParts {
   readonly reader: RemoteReader;
@@ -30,12 +39,9 @@ export class TieringParts {
   readonly #context: UploadContext;
   readonly #tasks: readonly BackgroundTask[];
 
-  constructor(
-    host: TieringHost,
-    options: { limits: TieringLimits; isStoreUsable: () => boolean; cleanerFigures: CleanerFigures },
-  ) {
-    const { limits, isStoreUsable } = options;
-    const context = contextOf(host, limits);
+  constructor(host: TieringHost, options: PartsOptions) {
+    const { limits, isStoreUsable, isStoreReadable } = options;
+    const context = contextOf(host, options);
     const { clock, logger, store, keys, manifests, garbage } = context;
     this.#host = host;
     this.#context = context;
@@ -55,7 +61,7 @@ export class TieringParts {
       admitDownload: (sizeBytes) => this.reader.admitDownload(sizeBytes),
     });
     // Without a controller the broker would not hear of a new generation, which inherits the objects.
-    const mayDelete = (): boolean => isStoreUsable() && host.session.isRegistered;
+    const mayDelete = (): boolean => isStoreReadable() && host.session.isRegistered;
     const task = (isDue: () => boolean, run: () => Promise<void>): BackgroundTask =>
       new BackgroundTask(clock, {
         limits,
@@ -63,7 +69,7 @@ export class TieringParts {
         run: () => run().then(() => true),
         onError: (error) => {
           if (!isObjectStoreError(error)) host.onBug(error);
-          if (isStoreUsable()) logger.warn("cannot delete objects; retrying", { why: String(error) });
+          if (isStoreReadable()) logger.warn("cannot delete objects; retrying", { why: String(error) });
         },
       });
     this.#tasks = [
@@ -121,19 +127,22 @@ export class TieringParts {
   }
 }
 
-function contextOf(host: TieringHost, limits: TieringLimits): UploadContext {
+function contextOf(host: TieringHost, { limits, backupNeeds }: PartsOptions): UploadContext {
   const { me, clock, session, cluster, config, sourcesOf, onBug } = host;
   const keys = new ObjectKeys(session.clusterId);
   const store = new OverlayStore({ own: host.store, source: host.source ?? null, keys, cluster });
   const isBackedUp = (): boolean => cluster.backup?.isEnabled === true;
+  const unneeded = (objects: readonly Released[]): Promise<string[]> =>
+    unneededAmong({ cluster, keys, location: store.location, backupNeeds }, objects);
   let sequence = 0;
   return {
-    ...{ me, clock, store, keys, limits, config, isBackedUp, sourcesOf, onBug },
+    ...{ me, clock, store, keys, limits, config, isBackedUp, unneeded, sourcesOf, onBug },
     logger: new LimitedLogger(host),
     manifests: new ManifestCache({ store, keys }),
     garbage: new GarbageQueue({
       clock,
       store,
+      unneeded,
       delayMs: () => config().remoteDeleteDelayMs,
       isOwned: ({ topicId, generation }) => !isBackedUp() && cluster.topic(topicId)?.tiering?.generation === generation,
     }),

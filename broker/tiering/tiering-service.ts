@@ -10,6 +10,8 @@ import type { RemoteRead, RemoteTier } from "../replication/remote-tier.ts";
 import type { Replica } from "../replication/replica.ts";
 import type { FoundOffset } from "../storage/read/log-times.ts";
 import type { RestartPoint } from "../storage/remote/remote-state.ts";
+import type { BackupNeeds } from "./cleanup/needed-objects.ts";
+import { MarkedStore } from "./marked-store.ts";
 import { MeasuredStore } from "./measured-store.ts";
 import type { RemoteAccess } from "./read/remote-access.ts";
 import { StoreHealth } from "./store-health.ts";
@@ -29,9 +31,11 @@ const AFTER_ROWS_MS = 10;
 /** Tiered storage on one broker (docs/adr/0048). A broker without an object store does not load this module. */
 export class TieringService implements RemoteTier<Replica> {
   readonly cleanerFigures = new CleanerFigures();
+  /** The backup service replaces it, because tiered storage cannot read restore points. */
+  backupNeeds: BackupNeeds = async (_backup, objects) => new Set(objects.map(({ key }) => key));
   readonly #host: TieringHost;
   readonly #limits: TieringLimits;
-  readonly #store: ObjectStore;
+  readonly #store: MarkedStore;
   readonly #health: StoreHealth;
   /** Null until the broker has registered: keys need the cluster id, and stored metadata may be a copy's. */
   #parts: TieringParts | null = null;
@@ -42,11 +46,16 @@ export class TieringService implements RemoteTier<Replica> {
   constructor(host: TieringHost, overrides: Partial<TieringLimits> = {}) {
     this.#host = host;
     this.#limits = { ...DEFAULT_TIERING_LIMITS, ...overrides };
-    this.#store = new MeasuredStore(host.store, { metrics: host.metrics, onError: () => this.#health.suspect() });
+    const measured = new MeasuredStore(host.store, { metrics: host.metrics, onError: () => this.#health.suspect() });
+    this.#store = new MarkedStore(measured, host, () => this.#health.suspect());
     this.#health = new StoreHealth(host, {
       location: host.store.location,
       limits: this.#limits,
-      probe: () => probeStore(this.#store, { clusterId: host.session.clusterId, name: host.random.id() }),
+      probe: async (onPutFailed) => {
+        const isMarked = await this.#store.check();
+        await probeStore(measured, { clusterId: host.session.clusterId, name: host.random.id(), onPutFailed });
+        if (!isMarked) await this.#store.mark();
+      },
       onChange: () => {
         host.session.hurryHeartbeat();
         this.#tickWithin(0);
@@ -70,6 +79,11 @@ export class TieringService implements RemoteTier<Replica> {
     return this.#health.isUsable;
   }
 
+  /** Also true while the store only rejects uploads, as a full bucket does. */
+  get isStoreReadable(): boolean {
+    return this.#health.isReadable;
+  }
+
   /** Only after the first registration. */
   get access(): RemoteAccess {
     return this.#started().access;
@@ -82,7 +96,8 @@ export class TieringService implements RemoteTier<Replica> {
 
   /** For the broker's registration and heartbeats. */
   get report(): BrokerStore {
-    return this.#health.report;
+    const { report, isUsable } = this.#health;
+    return isUsable ? { ...report, isMarked: true } : report;
   }
 
   /** The broker has registered. */
@@ -144,10 +159,15 @@ export class TieringService implements RemoteTier<Replica> {
   #started(): TieringParts {
     const host = this.#host;
     assert(host.session.clusterId !== "", "tiering starts after the first registration");
-    const isStoreUsable = (): boolean => this.#health.isUsable;
     this.#parts ??= new TieringParts(
       { ...host, store: this.#store },
-      { limits: this.#limits, isStoreUsable, cleanerFigures: this.cleanerFigures },
+      {
+        limits: this.#limits,
+        cleanerFigures: this.cleanerFigures,
+        backupNeeds: (backup, objects) => this.backupNeeds(backup, objects),
+        isStoreUsable: () => this.#health.isUsable,
+        isStoreReadable: () => this.#health.isReadable,
+      },
     );
     return this.#parts;
   }

@@ -39,6 +39,11 @@ export async function unpin(name: string, options: ChangeOptions & { force?: boo
   print(options.output, { json: { name, point }, rows: [[`removed the pin ${name} of ${describePoint(point)}`]] });
 }
 
+export async function acceptStore(options: ChangeOptions): Promise<void> {
+  await withAdmin(options, (client) => changeBackup(client, { operation: "acceptStore" }));
+  print(options.output, { json: { accepted: true }, rows: [["accepted the object store with its current content"]] });
+}
+
 export async function restoreTopic(
   topic: string,
   options: ChangeOptions & { as?: string; dryRun?: boolean },

@@ -32,6 +32,11 @@ export function backupCommand(): Command {
         .action(async (options) => (await import("./verify.ts")).verify(options)),
     )
     .addCommand(
+      command("accept-store", "resume tiered storage and backup in an object store that has lost its objects")
+        .description("Records that were only in the store stay unreadable until their objects return.")
+        .action(async (options) => (await changes()).acceptStore(options)),
+    )
+    .addCommand(
       selectingPoint("pin", "name a restore point, and keep it beyond the window")
         .argument("<name>", "name of the pin")
         .action(async (name: string, options) => (await changes()).pin(name, options)),

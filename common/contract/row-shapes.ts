@@ -39,7 +39,11 @@ export const topicOwner = resourceOwner;
 
 export const diskShortage = oneOf("slowed", "refused");
 
-export const brokerStore = object({ location: text, failure: optional(object({ reason: text, message: text })) });
+export const brokerStore = object({
+  location: text,
+  isMarked: optional(flag),
+  failure: optional(object({ reason: text, message: text })),
+});
 
 const mark = optional((value) => value === true);
 

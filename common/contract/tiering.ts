@@ -21,6 +21,8 @@ export interface TopicTiering {
 /** A broker's object store, in its registration, its heartbeats and its row. */
 export interface BrokerStore {
   readonly location: string;
+  /** The broker has seen the cluster's marker at `location`. The row keeps this when the broker restarts. */
+  readonly isMarked?: boolean | undefined;
   /** Absent: the probe succeeded, and requests succeed. `Probing`: the first probe has not ended. */
   readonly failure?: { readonly reason: string; readonly message: string } | undefined;
 }

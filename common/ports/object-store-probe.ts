@@ -9,14 +9,20 @@ const RANGE = { position: 9, sizeBytes: 16 };
  * same time, also in a copy of the cluster.
  * @throws ObjectStoreError
  */
-export async function probeStore(store: ObjectStore, probe: { clusterId: string; name: string }): Promise<void> {
+export async function probeStore(
+  store: ObjectStore,
+  probe: { clusterId: string; name: string; onPutFailed?: () => void },
+): Promise<void> {
   const key = `${probe.clusterId}/probes/${probe.name}`;
   const unsuitable = (fault: string): ObjectStoreError =>
     new ObjectStoreError("Unsuitable", `${store.location} ${fault}; use a store with strong consistency`);
   // Some servers create a missing bucket at the first put, which would hide a misspelled name.
   await store.list(key);
   const md5 = createHash("md5").update(CONTENT).digest();
-  await store.put(key, { sizeBytes: CONTENT.length, md5, chunks: () => [CONTENT] });
+  await store.put(key, { sizeBytes: CONTENT.length, md5, chunks: () => [CONTENT] }).catch((error: unknown) => {
+    probe.onPutFailed?.();
+    throw error;
+  });
   try {
     // Fencing relies on this.
     const { objects } = await store.list(key);

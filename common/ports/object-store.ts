@@ -16,6 +16,12 @@ export interface ByteRange {
   readonly sizeBytes: number;
 }
 
+export interface ListOptions {
+  readonly after?: string | undefined;
+  /** A key that the caller expects. A page with that key is not from an empty store in place of the cluster's. */
+  readonly witness?: string | undefined;
+}
+
 export interface ListedObject {
   readonly key: string;
   readonly sizeBytes: number;
@@ -52,7 +58,7 @@ export interface ObjectStore {
    */
   get(key: string, range?: ByteRange): Promise<Uint8Array | null>;
   /** The objects whose keys start with `prefix` and sort after `after`. */
-  list(prefix: string, options?: { readonly after?: string | undefined }): Promise<ObjectPage>;
+  list(prefix: string, options?: ListOptions): Promise<ObjectPage>;
   /** Deletes at most 1,000 objects. An object that does not exist is no error. */
   delete(keys: readonly string[]): Promise<void>;
   /** Rejects the calls in progress, and releases all connections. */
@@ -60,7 +66,7 @@ export interface ObjectStore {
 }
 
 /** `Unavailable` is transient. The other reasons need an administrator. They are also reasons of a condition. */
-export type ObjectStoreFailure = "Unavailable" | "AccessDenied" | "BucketNotFound" | "Unsuitable";
+export type ObjectStoreFailure = "Unavailable" | "AccessDenied" | "BucketNotFound" | "ContentMissing" | "Unsuitable";
 
 /** Not a TidemarkError, so that no code can mistake it for a failed disk. The message contains no credentials. */
 export class ObjectStoreError extends Error {

@@ -11,6 +11,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "BackupDamaged",
   "BrokerUnsupported",
   "BucketNotFound",
+  "ContentMissing",
   "CertManagerMissing",
   "CertificateUnusable",
   "CertificatesNotSigned",

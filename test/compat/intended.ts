@@ -55,6 +55,16 @@ export const corrected: readonly Corrected[] = [
     test: "controller/recovery/log-comparison.test.ts",
   },
   {
+    title: "An object store that has lost the cluster's objects is unavailable",
+    reason: "One start with an unmounted store made tiered records unreadable.",
+    test: "broker/tiering/marked-store.test.ts",
+  },
+  {
+    title: "Restore points and pins keep the objects of tiered topics while backup is off",
+    reason: "The next upload deleted a pinned manifest.",
+    test: "broker/backup/expiry/needed-objects.test.ts",
+  },
+  {
     title: "An unclean election elects the best running replica",
     reason: "It discarded records that a running replica had.",
     test: "controller/machine/scenarios.test.ts",

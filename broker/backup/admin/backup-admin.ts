@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { BackupListing, PointReport } from "#contract/backup-reports.ts";
 import { restorePinName } from "#contract/restore.ts";
+import { putMarker } from "../../tiering/marked-store.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";
 import { isPinName } from "../format/backup-keys.ts";
 import { catchUp } from "./catch-up.ts";
@@ -72,6 +73,12 @@ export class BackupAdmin {
     const delay = await catchUp(this.#host, request.target);
     const { point, warnings } = used(await restoreTopic(this.#host, this.#backups, request));
     return { point, warnings: delay === null ? warnings : [...warnings, delay] };
+  }
+
+  /** Accepts that the store has lost objects. Every broker's next probe then succeeds. */
+  async acceptStore(): Promise<object> {
+    await putMarker(this.#host.store, this.#host.session.clusterId);
+    return {};
   }
 
   /** For the handlers, which must not load this directory in a broker without an object store. */

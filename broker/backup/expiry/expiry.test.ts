@@ -62,6 +62,19 @@ test.each(["aa", "ee"])(
   },
 );
 
+test("a pin whose manifest is lost keeps only the remote segments that precede the manifest", async () => {
+  const scene = sceneOf();
+  const { first } = await withRetention(scene);
+  const { backup, store } = scene.written;
+  await backup.pin("keep", first);
+  const [pinned] = store.keys("/segments/");
+  store.remove(store.keys("/manifests/")[0]!);
+  await scene.after(WINDOW_MS);
+  await scene.written.point([]);
+  await scene.after(10 * WINDOW_MS);
+  expect(store.keys("/segments/")).toEqual([pinned]);
+});
+
 test("a pinned restore point keeps its objects until it is unpinned", async () => {
   const scene = sceneOf();
   const { first } = await withRetention(scene);

@@ -142,6 +142,8 @@ export class Expiry {
       const use = this.#useOf(objects[0]!);
       try {
         for (const key of use === null ? [] : await garbage.among(objects, use)) await deleter.add(key);
+        const [unreadable] = garbage.unreadable.splice(0);
+        if (unreadable !== undefined) throw unreadable;
       } catch (error) {
         if (!isBadObjectError(error)) throw error;
         this.obstacle = error.message;

@@ -1,9 +1,9 @@
 import { partitionKey } from "#base/ids.ts";
-import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import { BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
 import type { Manifest, RemoteSegment } from "../../tiering/format/manifest.ts";
-import { compareNames, type PartitionRef } from "../../tiering/format/object-keys.ts";
+import { compareNames } from "../../tiering/format/object-keys.ts";
 import type { FoundObject } from "../../tiering/list-all.ts";
+import { type NamedInPartition, NamedObjects } from "../catalog/named-objects.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
 import type { Retained } from "./retained.ts";
@@ -13,29 +13,29 @@ export type GenerationUse = "tiering" | "backup" | "purged";
 
 /** Finds the remote segments, manifests and claims that neither the window nor a pin needs. */
 export class HistoryGarbage {
+  /** The kept manifests that are missing or damaged. Each keeps the remote segments that precede it. */
+  readonly unreadable: BadObjectError[] = [];
   readonly #backup: StoredBackup;
   readonly #settledMs: number;
   readonly #oldest: ReadonlyMap<string, PartitionBackup>;
-  readonly #entries: ReadonlyMap<string, readonly PartitionBackup[]>;
+  readonly #named: NamedObjects;
 
   constructor(backup: StoredBackup, { oldest, points, settledMs }: Retained) {
     this.#backup = backup;
     this.#settledMs = settledMs;
     this.#oldest = new Map(oldest.partitions.map((entry) => [partitionKey(entry), entry]));
-    const entries = points.flatMap((point) => point.partitions);
-    this.#entries = Map.groupBy(entries, partitionKey);
+    this.#named = new NamedObjects(backup, points);
   }
 
   /**
    * The keys to delete among all `objects` of one partition and generation, manifests last: they explain the remote
-   * segments to the next pass after a crash. Rejects with BadObjectError if a manifest that must be kept is unreadable,
-   * or if a tiered partition lacks a remote segment.
+   * segments to the next pass after a crash. Rejects with BadObjectError if a tiered partition lacks a remote segment.
    */
   async among(objects: readonly FoundObject[], use: GenerationUse): Promise<string[]> {
     const partition = objects[0]!;
     const entry = this.#oldest.get(partitionKey(partition));
     const anchor = entry?.history?.manifest.generation === partition.generation ? entry.history.manifest : null;
-    const kept = this.#keptManifests(partition);
+    const kept = this.#named.manifestsOf(partition);
     if (anchor === null && use === "tiering")
       return entry === undefined ? [] : await this.#belowLogStart(objects, entry);
     const isSettled = ({ modifiedMs }: FoundObject): boolean => modifiedMs < this.#settledMs;
@@ -44,16 +44,17 @@ export class HistoryGarbage {
     const endedBelow = isAbandoned ? Infinity : (anchor ?? entry!).leaderEpoch;
     const isOfEndedTerm = (one: FoundObject): boolean => one.leaderEpoch < endedBelow && isSettled(one);
     const isExpired = (one: FoundObject): boolean => {
-      if (one.kind === "claim") return isOfEndedTerm(one);
+      // Only the purger knows when the claims of a purged generation no longer fence a leader.
+      if (one.kind === "claim") return use !== "purged" && isOfEndedTerm(one);
       return anchor === null ? isSettled(one) : compareNames(one, anchor) < 0;
     };
     const expired = objects.filter((one) => one.kind !== "segment" && !kept.has(one.key) && isExpired(one));
     if (expired.length === 0 && anchor !== null) return [];
     const unnamed = new Map(objects.filter(({ kind }) => kind === "segment").map((one) => [one.key, one]));
     if (expired.length === 0 && !unnamed.values().some(isOfEndedTerm)) return [];
-    const named = await this.#keptSegments(partition);
-    if (use === "tiering") this.#requireStored(partition, { named, stored: unnamed });
-    for (const key of named.keys()) unnamed.delete(key);
+    const named = await this.#readNamed(partition);
+    if (use === "tiering") this.#requireStored(partition, { named: named.segments, stored: unnamed });
+    for (const one of unnamed.values()) if (named.has(one)) unnamed.delete(one.key);
     const orphans = [...unnamed.values()].filter(isOfEndedTerm);
     const older = [...unnamed.values()].filter((one) => anchor === null || compareNames(one, anchor) < 0);
     const dropped = await this.#namedBy(
@@ -63,19 +64,9 @@ export class HistoryGarbage {
     return keysOf([...orphans, ...dropped, ...expired]);
   }
 
-  /** By key. */
-  #keptManifests(partition: PartitionRef): Map<string, ManifestId> {
-    const ids = (this.#entries.get(partitionKey(partition)) ?? []).flatMap(({ history }) => history?.manifest ?? []);
-    return new Map(ids.map((id) => [this.#backup.historyKeys.manifest(partition, id), id]));
-  }
-
-  /** By key. */
-  async #keptSegments(partition: PartitionRef): Promise<Map<string, RemoteSegment>> {
-    const named = new Map<string, RemoteSegment>();
-    for (const id of this.#keptManifests(partition).values()) {
-      const { segments } = await this.#backup.readManifest(partition, id);
-      for (const segment of segments) named.set(this.#backup.historyKeys.segment(partition, segment), segment);
-    }
+  async #readNamed(partition: FoundObject): Promise<NamedInPartition> {
+    const named = await this.#named.of(partition);
+    this.unreadable.push(...named.unreadable);
     return named;
   }
 
@@ -84,7 +75,7 @@ export class HistoryGarbage {
     partition: FoundObject,
     { named, stored }: { named: ReadonlyMap<string, RemoteSegment>; stored: ReadonlyMap<string, FoundObject> },
   ): void {
-    const logStart = Math.max(...(this.#entries.get(partitionKey(partition)) ?? []).map((entry) => entry.logStart));
+    const logStart = Math.max(...this.#named.entriesOf(partition).map((entry) => entry.logStart));
     for (const [key, { generation, endOffset, sizeBytes, footerBytes }] of named) {
       if (generation !== partition.generation || endOffset <= logStart) continue;
       if (stored.get(key)?.sizeBytes !== sizeBytes + footerBytes)
@@ -98,7 +89,7 @@ export class HistoryGarbage {
    */
   async #belowLogStart(objects: readonly FoundObject[], entry: PartitionBackup): Promise<string[]> {
     const settled = objects.filter(({ kind, modifiedMs }) => kind === "manifest" && modifiedMs < this.#settledMs);
-    const kept = this.#keptManifests(entry);
+    const kept = this.#named.manifestsOf(entry);
     const segmentKeys = new Set<string>();
     const manifestKeys: string[] = [];
     // The highest manifest stays, and decides: the leader may not have removed its expired remote segments yet.
@@ -111,8 +102,9 @@ export class HistoryGarbage {
       for (const segment of deleted) segmentKeys.add(this.#backup.historyKeys.segment(entry, segment));
       if (deleted.length === segments.length && !kept.has(id.key)) manifestKeys.push(id.key);
     }
-    if (segmentKeys.size > 0) for (const key of (await this.#keptSegments(entry)).keys()) segmentKeys.delete(key);
-    return [...keysOf(objects).filter((key) => segmentKeys.has(key)), ...manifestKeys];
+    if (segmentKeys.size === 0) return manifestKeys;
+    const named = await this.#readNamed(objects[0]!);
+    return [...keysOf(objects.filter((one) => segmentKeys.has(one.key) && !named.has(one))), ...manifestKeys];
   }
 
   /** Those of `segments` that one of the manifests names. The oldest manifest usually names them all. */

@@ -33,6 +33,7 @@ export interface CoordinatorParts {
   readonly figures: BackupFigures;
   row(): BackupRow;
   isStoreUsable(): boolean;
+  isStoreReadable(): boolean;
   /** Unique within the cluster. */
   newAttemptId(): string;
 }
@@ -95,8 +96,9 @@ export class BackupCoordinator {
       windowMs: () => parts.row().windowMs,
       current: () => {
         const { newest } = this.#chain;
-        if (newest === null || this.#confirmed === null) return null;
-        return { pointId: newest.id, confirmedMs: this.#confirmed.isComplete ? this.#confirmed.atMs : newest.timeMs };
+        // A coordinator that starts on a full bucket confirms nothing until expiry has made room.
+        if (newest === null || (this.#confirmed === null && this.#failure === null)) return null;
+        return { pointId: newest.id, confirmedMs: this.#confirmed?.isComplete ? this.#confirmed.atMs : newest.timeMs };
       },
     });
     this.#expiryTask = new BackgroundTask(clock, {
@@ -155,7 +157,7 @@ export class BackupCoordinator {
 
   get #mayDelete(): boolean {
     const { isRegistered } = this.#host.session;
-    return !this.#isStopped && this.#chain.conflict === null && isRegistered && this.#parts.isStoreUsable();
+    return !this.#isStopped && this.#chain.conflict === null && isRegistered && this.#parts.isStoreReadable();
   }
 
   async #run(): Promise<void> {
@@ -183,8 +185,8 @@ export class BackupCoordinator {
     const { brokers, silent, hasChanges } = await this.#observe();
     if (chain.conflict !== null) return chain.conflict;
     if (!hasChanges) return null;
+    if (this.#parts.isStoreReadable()) await this.#load();
     if (!this.#parts.isStoreUsable()) return STORE_UNAVAILABLE;
-    await this.#load();
     const { pauseMs, isFailing: allowsPartial } = this.#schedule;
     if (silent.length > 0 && !allowsPartial) return brokersUnreachable(silent);
     const attempt = this.#parts.newAttemptId();

@@ -291,13 +291,16 @@ describe("failures", () => {
     expect(await scene.stored.readMetadata(await scene.newest())).toMatchObject({ name: "log" });
   });
 
-  test.each([false, true])("an emptied prefix needs a new generation (new coordinator: %s)", async (isNew) => {
+  test.each([false, true])("an accepted empty prefix needs a new generation (new coordinator: %s)", async (isNew) => {
     const scene = await PointsScene.start();
     await backUp(scene, OFFSETS_TOPIC);
     scene.bucket.objects.clear();
     if (isNew) scene.lose(1);
     await scene.run(100);
     await backUp(scene);
+    expect(scene.reports("backupConflict")).toEqual([]);
+    await scene.processes.get(2)!.backup.admin!.acceptStore();
+    await scene.run(5 * INTERVAL_MS);
     expect(await scene.points()).toEqual([]);
     expect(scene.reports("backupConflict")).not.toEqual([]);
     expect(scene.progress).toMatchObject({ failure: { reason: "BackupDamaged" } });

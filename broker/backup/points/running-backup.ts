@@ -128,6 +128,7 @@ export class RunningBackup {
       age: this.#age,
       row: () => this.#row,
       isStoreUsable: () => tiering.isStoreUsable,
+      isStoreReadable: () => tiering.isStoreReadable,
       newAttemptId: () => `${writer}-${++this.#attempts}`,
     });
   }

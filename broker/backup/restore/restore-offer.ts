@@ -31,7 +31,8 @@ export async function prepareOffer(
   const isPinned = await backup.pin(options.pinName, point).then(
     () => true,
     (error: unknown) => {
-      if (!isAccessDenied(error)) throw error;
+      // Read-only credentials or a full bucket must not prevent a restore.
+      if (!isObjectStoreError(error) || error.reason === "Unavailable") throw error;
       return false;
     },
   );

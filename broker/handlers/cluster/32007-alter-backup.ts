@@ -46,6 +46,8 @@ async function resultOf(request: AlterBackupRequest, broker: BrokerContext): Pro
     }
     case ALTER_OPERATIONS.resumeRetention:
       return await resumeRetention(request, broker);
+    case ALTER_OPERATIONS.acceptStore:
+      return await withBackupAdmin(broker, limits, (admin) => admin.acceptStore());
     default:
       return invalid(`the operation ${operation} is unknown`);
   }

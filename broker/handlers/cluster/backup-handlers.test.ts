@@ -38,9 +38,13 @@ test("every change requires ALTER on the cluster, and a denied one is audited to
   expect(broker.asked).toEqual([]);
   const audited = broker.lines.filter(({ message }) => message === "audit: change").map(({ fields }) => fields);
   expect(audited).toMatchObject(
-    ["pin copy created", "pin copy deleted", "topic orders restored as copy", "retention resumed for topic orders"].map(
-      (what) => ({ what, outcome: "CLUSTER_AUTHORIZATION_FAILED" }),
-    ),
+    [
+      "pin copy created",
+      "pin copy deleted",
+      "topic orders restored as copy",
+      "retention resumed for topic orders",
+      "object store accepted",
+    ].map((what) => ({ what, outcome: "CLUSTER_AUTHORIZATION_FAILED" })),
   );
 });
 

@@ -155,6 +155,34 @@ describe("a purge", () => {
     expect(scene.reports("storePurged")).toEqual([]);
   });
 
+  test("keeps the claims that fence a deposed leader until that leader has stopped", async () => {
+    const scene = await TieredScene.start({ brokers: [1, 2] });
+    await scene.produce(4);
+    const late = scene.store(1).hold({ operation: "put", key: "/manifests/" });
+    await scene.produce(4);
+    scene.isolate(1);
+    scene.setBroker(1, { isFenced: true });
+    await scene.elect(2, [2]);
+    await scene.run(1000);
+    await scene.setTopic({ tiering: { isEnabled: false, epoch: 1, generation: "b2", purges: ["a1"] } });
+    await scene.run(2 * DELETE_DELAY_MS);
+    expect(scene.keysOf("segment")).toEqual([]);
+    late.end();
+    await scene.run(1000);
+    expect(scene.replica(1).log.remote?.endOffset).toBe(4);
+  });
+
+  test("continues while the store rejects uploads", async () => {
+    const scene = await TieredScene.start();
+    await scene.produce(4);
+    scene.store().fail({ operation: "put" });
+    await scene.produce(4);
+    await scene.run(3000);
+    expect(scene.metric("tidemark_object_store_available")).toBe(0);
+    await scene.deleteTopic({ waitingFor: [], purges: ["a1"] });
+    expect(scene.bucket.keys("/topics/")).toEqual([]);
+  });
+
   test("after tiering was disabled and enabled again leaves the new generation", async () => {
     const scene = await TieredScene.start({ topic: NO_LOCAL_RETENTION });
     await scene.produce(4);

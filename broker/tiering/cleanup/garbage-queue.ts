@@ -1,6 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import type { TopicId } from "#base/ids.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
+import type { Released } from "./needed-objects.ts";
 
 const DELETE_KEYS_MAX = 1000;
 /** A deletion waits for this further fraction of the delay, so that one request deletes many objects. */
@@ -18,6 +19,7 @@ export interface GarbageQueueOptions {
   delayMs(): number;
   /** False once the topic has left the generation, whose objects are then inherited or purged; also with backup. */
   isOwned(owner: Owner): boolean;
+  unneeded(objects: readonly Released[]): Promise<string[]>;
 }
 
 /**
@@ -54,7 +56,7 @@ export class GarbageQueue {
 
   /** Deletes one batch of the objects whose delay has passed. Rejects with ObjectStoreError. */
   async deleteDue(): Promise<void> {
-    const { clock, store, delayMs, isOwned } = this.#options;
+    const { clock, store, delayMs, isOwned, unneeded } = this.#options;
     const dueSinceMs = clock.monotonic() - delayMs();
     const keys: string[] = [];
     for (const [key, { owner, sinceMs }] of this.#queued) {
@@ -62,7 +64,12 @@ export class GarbageQueue {
       if (isOwned(owner)) keys.push(key);
       else this.#queued.delete(key);
     }
-    if (keys.length > 0) await store.delete(keys);
+    // Meanwhile a rebuilt manifest may take an object back, or the topic may leave the generation.
+    const deleted = (await unneeded(keys.map((key) => ({ key })))).filter((key) => {
+      const entry = this.#queued.get(key);
+      return entry !== undefined && isOwned(entry.owner);
+    });
+    if (deleted.length > 0) await store.delete(deleted);
     for (const key of keys) this.#queued.delete(key);
   }
 }

@@ -2,6 +2,9 @@ import type { TopicId } from "#base/ids.ts";
 import type { TieringView } from "../tiering-host.ts";
 import type { UploadContext } from "../upload/upload-context.ts";
 
+/** A pass lists all objects of its generation, so it is rare while a disabled backup keeps them. */
+const KEPT_PERIOD_MS_MAX = 3_600_000;
+
 interface Purge {
   readonly topicId: TopicId;
   readonly generation: string;
@@ -11,11 +14,13 @@ interface Purge {
   /** When a pass that began after the writers had stopped last deleted objects, or first found none. */
   quietSinceMs: number | null;
   isDone: boolean;
+  /** The last pass has left objects that a restore point or pin may need. */
+  isKept?: boolean;
 }
 
 type PurgeContext = Pick<
   UploadContext,
-  "me" | "clock" | "logger" | "store" | "keys" | "config" | "report" | "isBackedUp"
+  "me" | "clock" | "logger" | "store" | "keys" | "config" | "report" | "isBackedUp" | "unneeded"
 >;
 
 /**
@@ -51,8 +56,8 @@ export class Purger {
     for (const { topicId, tiering } of cluster.topics()) {
       if (tiering === undefined || tiering.purges.length === 0) continue;
       if (tiering.location !== this.#context.store.location) continue;
-      const replicas = cluster.partitions(topicId).flatMap((row) => row.replicas);
-      const areLive = replicas.every((id) => cluster.broker(id)?.isFenced !== true);
+      // A deposed leader may no longer be a replica.
+      const areLive = cluster.brokers().every(({ isFenced }) => !isFenced);
       const unused = tiering.purges.filter((one) => one !== tiering.generation && !tiering.inherits.includes(one));
       for (const generation of unused) add(topicId, generation, areLive);
     }
@@ -71,21 +76,11 @@ export class Purger {
 
   /** One pass over a generation that is due. Rejects with ObjectStoreError. */
   async purgeNext(): Promise<void> {
-    const { store, keys, clock } = this.#context;
+    const { clock } = this.#context;
     const purge = this.#purges.values().find((one) => this.#isDue(one));
     if (purge === undefined) return;
     const { topicId, generation, areWritersStopped } = purge;
-    const prefix = keys.generationPrefix(topicId, generation);
-    let wasEmpty = true;
-    for (let after: string | undefined; ; ) {
-      const { objects, isTruncated } = await store.list(prefix, { after });
-      after = objects.at(-1)?.key;
-      if (after === undefined) break;
-      wasEmpty = false;
-      if (this.#context.isBackedUp()) break;
-      await store.delete(objects.map(({ key }) => key));
-      if (!isTruncated) break;
-    }
+    const wasEmpty = await this.#deleteObjects(purge);
     purge.isDeleted = true;
     if (!areWritersStopped || !purge.areWritersStopped) return;
     purge.isDone = wasEmpty && purge.quietSinceMs !== null;
@@ -95,9 +90,32 @@ export class Purger {
     this.#context.report({ type: "storePurged", topicId, generation });
   }
 
-  #isDue({ isDone, isDeleted, areWritersStopped, quietSinceMs }: Purge): boolean {
+  /** Resolves to true if the generation had no objects but claims. */
+  async #deleteObjects(purge: Purge): Promise<boolean> {
+    const { store, keys, unneeded, isBackedUp } = this.#context;
+    const prefix = keys.generationPrefix(purge.topicId, purge.generation);
+    let wasEmpty = true;
+    purge.isKept = false;
+    for (let after: string | undefined; ; ) {
+      const { objects, isTruncated } = await store.list(prefix, { after });
+      const data = objects.filter(({ key }) => keys.parse(key)?.kind !== "claim");
+      // Without its successor's claim, a deposed leader would confirm a manifest, and drop its local records.
+      const needsClaims = purge.quietSinceMs === null && this.#cluster.topic(purge.topicId) !== undefined;
+      const released = needsClaims ? data : objects;
+      const deleted = await unneeded(released);
+      if (deleted.length > 0) await store.delete(deleted);
+      wasEmpty &&= data.length === 0;
+      purge.isKept ||= deleted.length < released.length;
+      after = objects.at(-1)?.key;
+      if (!isTruncated || after === undefined || (purge.isKept && isBackedUp())) return wasEmpty;
+    }
+  }
+
+  #isDue({ isDone, isDeleted, isKept, areWritersStopped, quietSinceMs }: Purge): boolean {
     if (isDone || (isDeleted && !areWritersStopped)) return false;
-    const { clock, config } = this.#context;
-    return quietSinceMs === null || clock.monotonic() - quietSinceMs >= config().remoteDeleteDelayMs;
+    const { clock, config, isBackedUp } = this.#context;
+    const { remoteDeleteDelayMs, remoteOrphanCheckIntervalMs } = config();
+    const keptMs = isKept && !isBackedUp() ? Math.min(remoteOrphanCheckIntervalMs, KEPT_PERIOD_MS_MAX) : 0;
+    return quietSinceMs === null || clock.monotonic() - quietSinceMs >= Math.max(remoteDeleteDelayMs, keptMs);
   }
 }

@@ -23,7 +23,8 @@ export async function sweep(
   { manifest, reserved }: { manifest: Manifest | null; reserved: ReadonlySet<string> },
 ): Promise<Findings> {
   const { context, replica, tiering, leaderEpoch } = term;
-  const listed = await listAll(context, { prefix: context.keys.partitionPrefix(replica, tiering.generation) });
+  const witness = manifest === null ? undefined : context.keys.manifest(replica, manifest.id);
+  const listed = await listAll(context, { prefix: context.keys.partitionPrefix(replica, tiering.generation), witness });
   term.check();
   // Rule 3: the objects of a higher epoch are never deleted.
   rejectRivals(term, listed);
@@ -48,8 +49,10 @@ export async function sweep(
     if (one.kind === "claim") return !isCurrent(one) && one.leaderEpoch < leaderEpoch;
     return !spared.manifests.has(one.key) && !(isCurrent(one) && one.sequence === manifest?.id.sequence);
   };
+  const garbage = await context.unneeded(listed.filter(isGarbage));
+  term.check();
   return {
-    garbage: listed.filter(isGarbage).map(({ key }) => key),
+    garbage,
     missing,
     isManifestMissing:
       manifest !== null && !listed.some((one) => one.kind === "manifest" && isSameManifest(one, manifest.id)),

@@ -16,6 +16,7 @@ import type { BrokerPorts } from "../../broker-setup.ts";
 import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { EMPTY, TOPIC } from "../../testing/played-controller.ts";
 import { brokerRow, partitionRow } from "../../testing/test-broker.ts";
+import { markerKeyOf } from "../marked-store.ts";
 import type { TieringHost } from "../tiering-host.ts";
 import { TieringService } from "../tiering-service.ts";
 
@@ -65,6 +66,8 @@ export class PlayedCluster {
 
   constructor({ brokers = [1], partitions = 1, topic = {}, config = {}, objects }: PlayedOptions) {
     this.bucket = new MemoryObjectStore({ clock: this.clock, ...(objects && { objects }) });
+    // A real controller enables tiering and backup only after a probe, which writes the marker.
+    this.bucket.objects.set(markerKeyOf("c"), { bytes: new Uint8Array(1), modifiedMs: 0 });
     const { location } = this.bucket;
     const tiering: TopicTiering = { isEnabled: true, epoch: 0, location, generation: "a1", inherits: [], purges: [] };
     this.topic = { topicId: TOPIC, name: "orders", config: topic, partitionCount: partitions, tiering };

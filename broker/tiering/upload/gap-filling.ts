@@ -83,7 +83,11 @@ function chain(
 }
 
 /** `maxTimestampMs` is that of later records, so retention passes the entry no earlier than it would the lost ones. */
-const hole = (term: LeaderTerm, { from, to }: { from: Offset; to: Offset }, maxTimestampMs: number): RemoteSegment => ({
+export const hole = (
+  term: LeaderTerm,
+  { from, to }: { from: Offset; to: Offset },
+  maxTimestampMs: number,
+): RemoteSegment => ({
   ...term.newSegmentName(),
   baseOffset: from,
   endOffset: to,
@@ -92,3 +96,5 @@ const hole = (term: LeaderTerm, { from, to }: { from: Offset; to: Offset }, maxT
   maxTimestampMs,
   uploadedMs: term.context.clock.now(),
 });
+
+export const isHole = ({ sizeBytes, footerBytes }: RemoteSegment): boolean => sizeBytes === 1 && footerBytes === 1;

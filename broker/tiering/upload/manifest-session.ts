@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { isObjectStoreError } from "#ports/object-store.ts";
 import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
 import type { Manifest, RemoteSegment } from "../format/manifest.ts";
 import { remoteStateOf } from "../format/manifest-codec.ts";
@@ -59,6 +60,11 @@ export class ManifestSession {
     this.#accept(await fillGaps(this.#term, draft));
   }
 
+  /** Like `edit`, for a draft that names objects which have returned to the store. */
+  recover(filled: FilledDraft): void {
+    this.#accept(filled);
+  }
+
   #accept({ draft, holes }: FilledDraft): Draft {
     const { context, replica } = this.#term;
     // A draft that replaces a lost manifest may name objects that were released.
@@ -114,9 +120,11 @@ export class ManifestSession {
       tieringEpoch: tiering.epoch,
     };
     try {
-      await putAndConfirm(this.#term, manifest);
+      await putAndConfirm(this.#term, manifest, this.#confirmed ?? this.#term.idOf(0));
     } catch (error) {
       this.#released.push(context.keys.manifest(replica, manifest.id));
+      // The draft's new remote segments may have gone to an empty store in place of the cluster's.
+      if (isObjectStoreError(error) && error.reason === "ContentMissing") this.close();
       throw error;
     }
     this.#term.check();

@@ -4,14 +4,18 @@ import type { Source } from "../../storage/repair/supply.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
 import { type BatchSource, SuppliedLog } from "./batch-source.ts";
 import { type Draft, isSameSegment, withReplaced } from "./draft-state.ts";
+import { isHole } from "./gap-filling.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import type { ManifestSession } from "./manifest-session.ts";
+import { ReturnedSegments } from "./returned-segments.ts";
 import type { SegmentUploader } from "./segment-uploader.ts";
 
 /** More are reported and counted, but are repaired only when they are found again. */
 const SEGMENTS_MAX = 1000;
-/** The other replicas are asked at least this often. */
+/** The other replicas are asked, and the store is searched, at least this often. */
 const ASK_BACKOFF_MS_MAX = 60_000;
+/** A download may be damaged while the object is intact, so unchanged objects are read this often. */
+const SEARCHES_MAX = 3;
 
 interface RepairParts {
   readonly session: ManifestSession;
@@ -29,6 +33,7 @@ export class SegmentRepair {
   #bad: RemoteSegment[] = [];
   /** Those that are replaced only in a manifest that is not published yet. */
   #replaced: RemoteSegment[] = [];
+  readonly #searches = new WeakMap<RemoteSegment, { readonly listing: string; readonly count: number }>();
   #askAtMs = 0;
   #askBackoffMs = 0;
 
@@ -72,14 +77,17 @@ export class SegmentRepair {
     });
   }
 
-  /** Replaces in the draft what the log or another replica can supply. */
+  /** Replaces in the draft what the log, another replica or an object that has returned can supply. */
   async run(parts: RepairParts): Promise<void> {
     const { context, replica } = this.#term;
     const isAsking = this.#mayAsk;
     const peers = new Set(isAsking ? context.sourcesOf(replica) : []);
+    const returned = new ReturnedSegments(this.#term, parts.segments);
     try {
       for (const bad of this.#needed().sort((one, other) => one.baseOffset - other.baseOffset)) {
-        if (await this.#repair(parts, bad, peers)) this.#bad = this.#bad.filter((one) => one !== bad);
+        const isRepaired =
+          (await this.#repair(parts, bad, peers)) || (isAsking && (await this.#search(parts, bad, returned)));
+        if (isRepaired) this.#bad = this.#bad.filter((one) => one !== bad);
       }
     } finally {
       if (isAsking) {
@@ -111,6 +119,27 @@ export class SegmentRepair {
     return true;
   }
 
+  /** Resolves to true if the store has records of the remote segment again. */
+  async #search({ session }: RepairParts, bad: RemoteSegment, returned: ReturnedSegments): Promise<boolean> {
+    const draft = await session.load();
+    const source = draft.segments.find((one) => isSameSegment(one, bad));
+    if (source === undefined) return true;
+    const listing = await returned.listingOf(draft, source);
+    const last = this.#searches.get(bad);
+    const count = last?.listing === listing ? last.count : 0;
+    if (count === SEARCHES_MAX) return false;
+    const outputs = isHole(source) ? await returned.fill(draft, source) : null;
+    if (outputs !== null) {
+      session.recover({ draft: withReplaced(draft, { sources: [source], outputs })!, holes: outputs.filter(isHole) });
+    } else if (isHole(source) || !(await returned.isIntact(source))) {
+      this.#searches.set(bad, { listing, count: count + 1 });
+      return false;
+    }
+    const { context, names } = this.#term;
+    context.logger.info("remote segment has returned to the object store", { ...names, offset: source.baseOffset });
+    return true;
+  }
+
   /** Removes from `peers` the replicas that do not respond. */
   async #uploadFromPeers(parts: RepairParts, target: Target, peers: Set<Source>): Promise<RemoteSegment[] | null> {
     const { replica } = this.#term;
@@ -131,11 +160,7 @@ export class SegmentRepair {
   }
 
   get #mayAsk(): boolean {
-    const { context, replica } = this.#term;
-    if (this.#bad.length === 0 || replica.row.replicas.length === 1) return false;
-    const cleanedEnd = replica.log.remote?.cleanedEnd ?? 0;
-    const isWanted = this.#needed().some(({ baseOffset }) => baseOffset >= cleanedEnd);
-    return isWanted && context.clock.monotonic() >= this.#askAtMs;
+    return this.#term.context.clock.monotonic() >= this.#askAtMs && this.count > 0;
   }
 
   #needed(): RemoteSegment[] {

@@ -7,6 +7,7 @@ import type { ObjectStore } from "#ports/object-store.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { Source } from "../../storage/repair/supply.ts";
 import type { GarbageQueue } from "../cleanup/garbage-queue.ts";
+import type { Released } from "../cleanup/needed-objects.ts";
 import type { ObjectKeys } from "../format/object-keys.ts";
 import type { ManifestCache } from "../read/manifest-cache.ts";
 import type { TieringLimits } from "../tiering-limits.ts";
@@ -34,6 +35,8 @@ export interface UploadContext {
   config(): BrokerConfig;
   /** Restore points may name released objects, so only the expiry of backup deletes any (docs/adr/0049). */
   isBackedUp(): boolean;
+  /** See `unneededAmong`. Every deletion asks it first. */
+  unneeded(objects: readonly Released[]): Promise<string[]>;
   report(report: TieringReport): void;
   sourcesOf(replica: Replica): readonly Source[];
   onBug(error: unknown): void;

@@ -8,7 +8,7 @@ import { point, target } from "./32006-describe-backup.ts";
  * Tidemark's own API.
  */
 
-export const ALTER_OPERATIONS = { pin: 0, unpin: 1, restoreTopic: 2, resumeRetention: 3 } as const;
+export const ALTER_OPERATIONS = { pin: 0, unpin: 1, restoreTopic: 2, resumeRetention: 3, acceptStore: 4 } as const;
 
 const request = {
   operation: int8,
@@ -29,7 +29,7 @@ const response = {
   throttleTimeMs: int32,
   errorCode: int16,
   errorMessage: string.nullable(),
-  /** Null after an error, and for `resumeRetention`. */
+  /** Null after an error, and for `resumeRetention` and `acceptStore`. */
   point: struct(point).nullable().default(null),
   /** The topics whose retention has been resumed. */
   topics: array(string).default([]),

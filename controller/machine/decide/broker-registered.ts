@@ -96,7 +96,9 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
     ...(known?.setAside === undefined ? {} : { setAside: known.setAside }),
     ...(registration.abilities === undefined ? {} : { abilities: registration.abilities }),
     ...(registration.heapLimitBytes === undefined ? {} : { heapLimitBytes: registration.heapLimitBytes }),
-    ...(registration.objectStore === undefined ? {} : { objectStore: recordedStore(registration.objectStore) }),
+    ...(registration.objectStore === undefined
+      ? {}
+      : { objectStore: recordedStore(registration.objectStore, known?.objectStore) }),
   };
 }
 

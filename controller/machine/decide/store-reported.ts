@@ -9,5 +9,5 @@ export function decideStoreReported(state: State, event: Extract<Event, { kind: 
   const record = state.brokers.get(broker);
   if (record?.epoch !== epoch || record.objectStore?.location !== store.location) return decided([]);
   if (isStoreRecorded(record.objectStore, store)) return decided([]);
-  return decided([{ kind: "broker", broker: { ...record, objectStore: recordedStore(store) } }]);
+  return decided([{ kind: "broker", broker: { ...record, objectStore: recordedStore(store, record.objectStore) } }]);
 }

@@ -7,6 +7,7 @@ import { type ConditionState, condition } from "../../conditions.ts";
 const NEXT_STEPS = {
   AccessDenied: "Check spec.objectStore.credentials and the bucket's policy.",
   BucketNotFound: "Create the bucket, or correct spec.objectStore.",
+  ContentMissing: "Restore the bucket's objects, or accept their loss with `tidemark backup accept-store`.",
   Unsuitable: "Check the endpoint and the other fields of spec.objectStore.",
   Unavailable: "Brokers retry, and keep records on their disks until these are uploaded.",
 } as const;

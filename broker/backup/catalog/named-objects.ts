@@ -1,0 +1,68 @@
+import { partitionKey } from "#base/ids.ts";
+import type { ManifestId } from "../../storage/remote/remote-state.ts";
+import { type BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
+import type { RemoteSegment } from "../../tiering/format/manifest.ts";
+import { compareNames, type ParsedKey, type PartitionRef } from "../../tiering/format/object-keys.ts";
+import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
+import type { StoredBackup } from "./stored-backup.ts";
+
+export interface NamedInPartition {
+  /** By key: the remote segments of the readable manifests. */
+  readonly segments: ReadonlyMap<string, RemoteSegment>;
+  /** One error for each manifest that is missing or damaged. */
+  readonly unreadable: readonly BadObjectError[];
+  /** An unreadable manifest may return, so every remote segment that it may name counts. */
+  has(object: ParsedKey & { readonly key: string }): boolean;
+}
+
+/** A manifest names only objects that were uploaded before it. Sequences are comparable only within a generation. */
+export const mayPrecede = (object: ManifestId, manifest: ManifestId): boolean =>
+  object.generation === manifest.generation
+    ? compareNames(object, manifest) <= 0
+    : object.leaderEpoch <= manifest.leaderEpoch;
+
+/** The manifests and remote segments that restore points name. Neither expiry nor tiered storage deletes these. */
+export class NamedObjects {
+  readonly #backup: StoredBackup;
+  readonly #entries: ReadonlyMap<string, readonly PartitionBackup[]>;
+
+  constructor(backup: StoredBackup, points: readonly RestorePoint[]) {
+    const entries = points.flatMap((point) => point.partitions);
+    this.#backup = backup;
+    this.#entries = Map.groupBy(entries, partitionKey);
+  }
+
+  entriesOf(partition: PartitionRef): readonly PartitionBackup[] {
+    return this.#entries.get(partitionKey(partition)) ?? [];
+  }
+
+  /** By key. */
+  manifestsOf(partition: PartitionRef): Map<string, ManifestId> {
+    const ids = this.entriesOf(partition).flatMap(({ history }) => history?.manifest ?? []);
+    return new Map(ids.map((id) => [this.#backup.historyKeys.manifest(partition, id), id]));
+  }
+
+  /** Downloads the partition's manifests. Rejects with ObjectStoreError. */
+  async of(partition: PartitionRef): Promise<NamedInPartition> {
+    const manifests = this.manifestsOf(partition);
+    const segments = new Map<string, RemoteSegment>();
+    const unreadable = new Map<ManifestId, BadObjectError>();
+    for (const id of manifests.values()) {
+      try {
+        const manifest = await this.#backup.readManifest(partition, id);
+        for (const one of manifest.segments) segments.set(this.#backup.historyKeys.segment(partition, one), one);
+      } catch (error) {
+        if (!isBadObjectError(error)) throw error;
+        unreadable.set(id, error);
+      }
+    }
+    return {
+      segments,
+      unreadable: [...unreadable.values()],
+      has: (object) =>
+        object.kind === "segment"
+          ? segments.has(object.key) || unreadable.keys().some((id) => mayPrecede(object, id))
+          : manifests.has(object.key),
+    };
+  }
+}

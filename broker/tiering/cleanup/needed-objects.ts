@@ -1,0 +1,39 @@
+import type { BackupRow } from "#contract/backup.ts";
+import type { ObjectKeys } from "../format/object-keys.ts";
+import type { TieringView } from "../tiering-host.ts";
+
+/** An object that no live manifest names. */
+export interface Released {
+  readonly key: string;
+  /** By the store's clock, if the caller has listed the object. */
+  readonly modifiedMs?: number;
+}
+
+/** The keys of those objects that a restore point or pin of a disabled backup may name. */
+export type BackupNeeds = (backup: BackupRow, objects: readonly Released[]) => Promise<ReadonlySet<string>>;
+
+export interface NeedsContext {
+  readonly cluster: Pick<TieringView, "backup">;
+  readonly keys: ObjectKeys;
+  readonly location: string;
+  readonly backupNeeds: BackupNeeds;
+}
+
+/**
+ * The keys that tiered storage may delete. An object is needed while a live manifest, a restore point or a pin names
+ * it, whether backup is on or off. While it is on, only its expiry knows which restore points are being written, so
+ * expiry deletes in place of tiered storage. Rejects with ObjectStoreError.
+ */
+export async function unneededAmong(context: NeedsContext, objects: readonly Released[]): Promise<string[]> {
+  const { cluster, keys, location, backupNeeds } = context;
+  const { backup } = cluster;
+  const all = objects.map(({ key }) => key);
+  if (backup?.location !== location) return all;
+  const nameable = objects.filter(({ key }) => keys.parse(key)?.kind !== "claim");
+  let needed: ReadonlySet<string> = new Set(nameable.map(({ key }) => key));
+  if (!backup.isEnabled && nameable.length > 0) {
+    const found = await backupNeeds(backup, nameable);
+    if (cluster.backup === backup) needed = found;
+  }
+  return all.filter((key) => !needed.has(key));
+}
