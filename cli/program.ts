@@ -59,7 +59,7 @@ function upCommand(): Command {
     .option(
       "--store <directory|url>",
       "use this object store for tiered storage and backup, for this and later starts: a directory, or " +
-        "s3://BUCKET/PREFIX?endpoint=URL with credentials from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+        "s3://BUCKET/PREFIX?endpoint=URL with credentials from AWS_ACCESS_KEY_ID, an AWS profile or pod identity",
     )
     .option("--no-store", "stop using the object store; rejected while a topic has data in it")
     .addOption(

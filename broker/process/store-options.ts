@@ -72,6 +72,6 @@ function encryptionOf(reader: OptionsReader, value: unknown, path: string): S3Se
 function credentialsOf(reader: OptionsReader, value: unknown, path: string): StoreCredentials {
   const { source, directory } = reader.object(value, path, ["source", "directory"]);
   if (source === "files") return { source, directory: reader.text(directory, `${path}.directory`) };
-  if (source === "environment" || source === "podIdentity") return { source };
-  return reader.fail(`${path}.source must be files, environment or podIdentity`);
+  if (source === "environment" || source === "podIdentity" || source === "instanceMetadata") return { source };
+  return reader.fail(`${path}.source must be files, environment, podIdentity or instanceMetadata`);
 }

@@ -3,7 +3,16 @@ import { fileURLToPath } from "node:url";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { ObjectStoreSettings, S3Settings } from "#contract/object-store-settings.ts";
 
-const PARAMETERS = ["endpoint", "region", "forcePathStyle", "encryption", "kmsKeyId", "caFile", "credentialsDirectory"];
+const PARAMETERS = [
+  "endpoint",
+  "region",
+  "forcePathStyle",
+  "encryption",
+  "kmsKeyId",
+  "caFile",
+  "credentialsDirectory",
+  "credentials",
+];
 const BUCKET = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 const PREFIX = /^([\w-][\w.-]*(\/[\w-][\w.-]*)*)?$/;
 const EXAMPLE = "s3://BUCKET/PREFIX?endpoint=http://HOST:PORT";
@@ -65,8 +74,14 @@ function s3Settings(url: URL, env: NodeJS.ProcessEnv): S3Settings {
     forcePathStyle: pathStyle === "true",
     encryption: encryptionOf(given("encryption"), given("kmsKeyId")),
     caFile,
-    credentials: directory === undefined ? { source: "environment" } : { source: "files", directory },
+    credentials: credentialsOf(given("credentials"), directory),
   };
+}
+
+function credentialsOf(source: string | undefined, directory: string | undefined): S3Settings["credentials"] {
+  if (source === undefined) return directory === undefined ? { source: "environment" } : { source: "files", directory };
+  if (directory !== undefined) reject("has both credentials and credentialsDirectory; remove one");
+  return source === "instanceMetadata" ? { source } : reject("credentials must be instanceMetadata");
 }
 
 function endpointOf(value: string | undefined): string | undefined {

@@ -2,8 +2,10 @@
 export type StoreCredentials =
   /** The directory has the files AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. */
   | { readonly source: "files"; readonly directory: string }
-  /** The environment variables of those names. */
+  /** The environment variables of those names; without them AWS_PROFILE, pod identity or the default profile. */
   | { readonly source: "environment" }
+  /** The role of the EC2 instance. */
+  | { readonly source: "instanceMetadata" }
   /** A web identity token (IRSA) or a container credentials endpoint (EKS Pod Identity); never the node's role. */
   | { readonly source: "podIdentity" };
 

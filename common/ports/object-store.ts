@@ -35,7 +35,10 @@ export const PAGE_OBJECTS_MAX = 1000;
 export const isObjectKey = (key: string): boolean => key.split("/").every((part) => /^(?!\.\.?$)[\w.-]+$/.test(part));
 
 export interface ObjectPage {
-  /** At most PAGE_OBJECTS_MAX, in ascending order of their keys. */
+  /**
+   * At most PAGE_OBJECTS_MAX, in ascending order of their keys. Some stores list directory by directory, so `a/` may
+   * precede or follow `a-2/`.
+   */
   readonly objects: readonly ListedObject[];
   /** More objects follow the last one. */
   readonly isTruncated: boolean;
@@ -66,7 +69,13 @@ export interface ObjectStore {
 }
 
 /** `Unavailable` is transient. The other reasons need an administrator. They are also reasons of a condition. */
-export type ObjectStoreFailure = "Unavailable" | "AccessDenied" | "BucketNotFound" | "ContentMissing" | "Unsuitable";
+export type ObjectStoreFailure =
+  | "Unavailable"
+  | "AccessDenied"
+  | "BucketNotFound"
+  | "ContentMissing"
+  | "QuotaExceeded"
+  | "Unsuitable";
 
 /** Not a TidemarkError, so that no code can mistake it for a failed disk. The message contains no credentials. */
 export class ObjectStoreError extends Error {

@@ -12,6 +12,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "BrokerUnsupported",
   "BucketNotFound",
   "ContentMissing",
+  "QuotaExceeded",
   "CertManagerMissing",
   "CertificateUnusable",
   "CertificatesNotSigned",

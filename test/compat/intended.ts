@@ -45,6 +45,16 @@ export interface Corrected {
 
 export const corrected: readonly Corrected[] = [
   {
+    title: "Requests to an object store honour `HTTPS_PROXY` and `HTTP_PROXY`",
+    reason: "A store behind a mandatory proxy was unreachable.",
+    test: "common/adapters/object-store/s3-store.test.ts",
+  },
+  {
+    title: "Only its owner can read the objects in a store directory",
+    reason: "Every user of the machine could read SCRAM verifiers.",
+    test: "common/adapters/object-store/directory-store.test.ts",
+  },
+  {
     title: "A crashed replica leads only after its log was compared",
     reason: "A replica that had lost its log end overwrote the intact copy.",
     test: "controller/recovery/log-comparison.test.ts",

@@ -22,7 +22,7 @@ export async function* listedDirectories(store: ObjectStore, prefix: string): As
     }
     const directory = inside.key.slice(0, inside.key.indexOf("/", prefix.length));
     yield directory.slice(prefix.length);
-    // "0" is the character after "/".
-    after = `${directory}0`;
+    // "~" follows every character of a key.
+    after = `${directory}/~`;
   }
 }

@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from "node:crypto";
-import { type FileHandle, mkdir, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
+import { chmod, type FileHandle, mkdir, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import path from "node:path";
 import { releaseBlock } from "../../base/memory-pool.ts";
 import { assert } from "../../base/assert.ts";
@@ -26,6 +26,8 @@ const ABANDONED_UPLOAD_MS = 60 * 60_000;
 /** Half of libuv's threads: a store on a hanging network file system must leave threads for the broker's own disk. */
 const SYSTEM_CALLS_MAX = 2;
 const RENAME_ATTEMPTS = 5;
+/** Objects contain records and SCRAM verifiers. */
+const [FILE_MODE, DIRECTORY_MODE] = [0o600, 0o700];
 
 const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException | null)?.code;
 const isMissing = (error: unknown): boolean => codeOf(error) === "ENOENT" || codeOf(error) === "ENOTDIR";
@@ -36,6 +38,8 @@ export class DirectoryStore implements ObjectStore {
   readonly #root: string;
   readonly #calls: StoreCalls;
   readonly #threads = new Semaphore(SYSTEM_CALLS_MAX);
+  /** The top-level directories whose mode this process has set. */
+  readonly #restricted = new Set<string>();
   #sweptAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(settings: DirectorySettings) {
@@ -52,6 +56,7 @@ export class DirectoryStore implements ObjectStore {
         await this.#withFile(upload, "wx", (file) => this.#write(file, body, call));
         call.signal.throwIfAborted();
         await this.#publish(upload, target);
+        await this.#restrict([...this.#ancestors(path.dirname(target))].at(-1));
       } catch (error) {
         await this.#io(() => rm(upload, { force: true })).catch(() => undefined);
         throw error;
@@ -117,7 +122,10 @@ export class DirectoryStore implements ObjectStore {
     if (["EACCES", "EPERM", "EROFS"].includes(code)) {
       return new ObjectStoreError("AccessDenied", `${this.#root} denies access (${code}); make it writable`);
     }
-    return new ObjectStoreError("Unavailable", `${this.#root} failed with ${code}; check its disk and free space`);
+    if (code === "ENOSPC" || code === "EDQUOT") {
+      return new ObjectStoreError("QuotaExceeded", `${this.#root} is full (${code}); free space, or shorten retention`);
+    }
+    return new ObjectStoreError("Unavailable", `${this.#root} failed with ${code}; check its disk`);
   }
 
   /** Null if the file is missing. A missing root is an error, because it says nothing about the object. */
@@ -132,7 +140,7 @@ export class DirectoryStore implements ObjectStore {
   }
 
   async #withFile<T>(name: string, flags: string, use: (file: FileHandle) => Promise<T>): Promise<T> {
-    const file = await this.#io(() => open(name, flags));
+    const file = await this.#io(() => open(name, flags, FILE_MODE));
     try {
       return await use(file);
     } finally {
@@ -170,7 +178,7 @@ export class DirectoryStore implements ObjectStore {
   /** Creates it, but never the root: a store that is not mounted must not fill the disk below its mount point. */
   async #uploadsDirectory(): Promise<string> {
     const directory = path.join(this.#root, UPLOADS);
-    await this.#io(() => mkdir(directory)).catch((error: unknown) => {
+    await this.#io(() => mkdir(directory, DIRECTORY_MODE)).catch((error: unknown) => {
       if (codeOf(error) !== "EEXIST") throw error;
     });
     const nowMs = nodeClock.now();
@@ -188,7 +196,7 @@ export class DirectoryStore implements ObjectStore {
   async #publish(upload: string, target: string): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
-        await this.#io(() => mkdir(path.dirname(target), { recursive: true }));
+        await this.#io(() => mkdir(path.dirname(target), { recursive: true, mode: DIRECTORY_MODE }));
         await this.#io(() => rename(upload, target));
         break;
       } catch (error) {
@@ -200,6 +208,13 @@ export class DirectoryStore implements ObjectStore {
     for (const directory of [...this.#ancestors(path.dirname(target)), this.#root]) {
       await this.#unlessMissing(this.#withFile(directory, "r", (file) => this.#io(() => file.sync())));
     }
+  }
+
+  /** Version 0.2.0 left a cluster's objects readable by every user. Some mounts have no modes, and reject chmod. */
+  async #restrict(directory: string | undefined): Promise<void> {
+    if (directory === undefined || this.#restricted.has(directory)) return;
+    this.#restricted.add(directory);
+    await this.#io(() => chmod(directory, DIRECTORY_MODE)).catch(() => undefined);
   }
 
   /** `directory` and its parents below the root, deepest first. */

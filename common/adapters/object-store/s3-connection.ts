@@ -1,17 +1,13 @@
-import http from "node:http";
-import https from "node:https";
 import { S3Client } from "@aws-sdk/client-s3";
 import type { Clock } from "../../base/clock.ts";
 import type { S3Settings } from "../../contract/object-store-settings.ts";
-import { intoOneBuffer } from "../receive-buffer.ts";
+import { newAgents } from "./s3-agents.ts";
 import { readSecrets, type S3Secrets } from "./s3-credentials.ts";
+import { credentialProvider } from "./s3-identity.ts";
 import { CALL_TIMEOUT_MS } from "./store-calls.ts";
 
 /** Credentials and CA are reread at most this often, and only when there is a request to send. */
 const REREAD_MS = 1000;
-const SOCKETS_MAX = 64;
-/** Shorter than the 20 s after which Amazon S3 closes an idle connection. */
-const IDLE_SOCKET_MS = 15_000;
 
 /** The SDK's client for the current credentials and CA. */
 export class S3Connection {
@@ -53,16 +49,12 @@ export class S3Connection {
 
   async #newClient({ accessKey, ca }: S3Secrets): Promise<S3Client> {
     const { endpoint, region, forcePathStyle } = this.#settings;
-    const pool = { keepAlive: true, maxSockets: SOCKETS_MAX, timeout: IDLE_SOCKET_MS };
     return new S3Client({
       ...(endpoint === undefined ? {} : { endpoint }),
       region,
       forcePathStyle,
-      credentials: accessKey === null ? (await import("./pod-identity.ts")).podIdentity(region) : { ...accessKey },
-      requestHandler: {
-        httpAgent: withOneBuffer(new http.Agent(pool)),
-        httpsAgent: withOneBuffer(new https.Agent({ ...pool, ...(ca === null ? {} : { ca }) })),
-      },
+      credentials: accessKey === null ? await credentialProvider(this.#settings) : { ...accessKey },
+      requestHandler: newAgents({ endpoint, ca }),
       // The SDK cannot repeat a streamed body, so the adapter retries.
       maxAttempts: 1,
       // Other vendors' stores reject the SDK's default checksums. Uploads have Content-MD5, and objects their own CRCs.
@@ -75,20 +67,6 @@ export class S3Connection {
       logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
     });
   }
-}
-
-/**
- * Makes the agent's sockets read into the shared buffer, instead of allocating 64 KiB for each read (docs/adr/0012).
- * Node's HTTP parser takes each chunk synchronously, and copies what it passes on.
- */
-function withOneBuffer<Agent extends http.Agent>(agent: Agent): Agent {
-  const connect = agent.createConnection.bind(agent);
-  agent.createConnection = (options, callback) => {
-    const onread = intoOneBuffer((chunk) => socket?.emit("data", chunk));
-    const socket = connect({ ...options, onread } as typeof options, callback);
-    return socket;
-  };
-  return agent;
 }
 
 /** The SDK would print warnings to the console. Every failure reaches the broker's log as an error instead. */

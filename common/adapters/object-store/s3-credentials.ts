@@ -11,7 +11,7 @@ export interface AccessKey {
 
 /** What may change while a broker runs. */
 export interface S3Secrets {
-  /** Null with pod identity. */
+  /** Null if one of the SDK's providers supplies the credentials. */
   readonly accessKey: AccessKey | null;
   /** PEM; null for the system's CAs. */
   readonly ca: string | null;
@@ -32,7 +32,8 @@ async function textOf(file: string): Promise<string> {
 }
 
 async function accessKeyOf({ credentials }: S3Settings): Promise<AccessKey | null> {
-  if (credentials.source === "podIdentity") return null;
+  const hasVariables = Boolean(process.env["AWS_ACCESS_KEY_ID"] || process.env["AWS_SECRET_ACCESS_KEY"]);
+  if (credentials.source !== "files" && !(credentials.source === "environment" && hasVariables)) return null;
   const directory = credentials.source === "files" ? credentials.directory : null;
   const read = async (name: string, { isRequired }: { isRequired: boolean }): Promise<string> => {
     const source = directory === null ? `the environment variable ${name}` : path.join(directory, name);

@@ -1,9 +1,9 @@
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import http, { type IncomingMessage, type RequestListener } from "node:http";
 import https from "node:https";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, connect } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
@@ -25,8 +25,8 @@ let ends: (() => void)[];
 beforeEach(() => {
   directory = mkdtempSync(path.join(tmpdir(), "tidemark-s3-"));
   [clock, requests, ends] = [new FakeClock(), [], []];
-  process.env["AWS_EC2_METADATA_DISABLED"] = "true";
-  for (const name of Object.keys(process.env)) if (/^AWS_(CONTAINER|WEB|ROLE)/.test(name)) delete process.env[name];
+  for (const name of Object.keys(process.env)) if (/^AWS_|_PROXY$/i.test(name)) delete process.env[name];
+  Object.assign(process.env, { HOME: directory, AWS_EC2_METADATA_DISABLED: "true" });
   writeKey("first");
 });
 afterEach(() => {
@@ -59,7 +59,8 @@ function storeAt(endpoint: string, settings: Partial<S3Settings> = {}) {
 
 const ok: RequestListener = (_, response) => void response.end("body");
 const listing = (...keys: string[]) =>
-  `<ListBucketResult>${keys.map((key) => `<Contents><Key>p/${key}</Key></Contents>`).join("")}</ListBucketResult>`;
+  "<ListBucketResult><IsTruncated>false</IsTruncated>" +
+  `${keys.map((key) => `<Contents><Key>p/${key}</Key></Contents>`).join("")}</ListBucketResult>`;
 const keyIdOf = (request: IncomingMessage) => /Credential=(\w+)\//.exec(request.headers.authorization ?? "")?.[1];
 
 test("an upload has Content-MD5 and the encryption headers, but no checksums of the SDK", async () => {
@@ -167,4 +168,110 @@ test("pod identity gets credentials from the endpoint that the platform names", 
 test("a pod without an identity is told so", async () => {
   const store = storeAt(await serve(ok), { credentials: { source: "podIdentity" } });
   await expect(store.get("a")).rejects.toThrow(/the pod has no identity/);
+});
+
+/** The result or the error, after the delays between attempts. */
+async function afterRetries(call: Promise<unknown>): Promise<unknown> {
+  const after = clock.after.bind(clock);
+  clock.after = (delayMs, fn) => {
+    if (delayMs < IDLE_TIMEOUT_MS) setImmediate(() => clock.advance(delayMs));
+    return after(delayMs, fn);
+  };
+  return await call.catch((error) => `${error.reason}: ${error.message}`);
+}
+
+const errorXml = (code: string) => `<Error><Code>${code}</Code><Message>-</Message></Error>`;
+
+test("a store may list directory by directory", async () => {
+  const store = storeAt(await serve((_, response) => response.end(listing("a/x", "a-2/x"))));
+  expect((await store.list("")).objects).toHaveLength(2);
+});
+
+test.each(["", "<html><body>Sign in</body></html>", "<html><br></html>"])("the list %j is an error", async (body) => {
+  const store = storeAt(await serve((_, response) => response.end(body)));
+  expect(await afterRetries(store.list(""))).toMatch(/^Unavailable: .* malformed/);
+});
+
+test.each([
+  [301, "PermanentRedirect", /^Unsuitable: .* set the region to eu-west-1$/, 1],
+  [302, "", /^Unsuitable: .* redirects/, 1],
+  [307, "TemporaryRedirect", /^Unavailable: .* redirects/, 3],
+  [503, "SlowDown", /^Unavailable: .* throttles/, 4],
+  [409, "OperationAborted", /^Unavailable/, 3],
+  [403, "QuotaExceeded", /^QuotaExceeded: .* is full/, 1],
+  [507, "XMinioStorageFull", /^QuotaExceeded/, 1],
+  [403, "InvalidObjectState", /^Unsuitable: .* archived/, 1],
+])("the error %d %s names its cause", async (status, code, message, attempts) => {
+  const headers = { "x-amz-bucket-region": "eu-west-1" };
+  const store = storeAt(await serve((_, response) => response.writeHead(status, headers).end(errorXml(code))));
+  expect(await afterRetries(store.get("a"))).toMatch(message);
+  expect(requests).toHaveLength(attempts);
+});
+
+test.each([
+  ["InvalidIdentityToken", /^AccessDenied: .* STS .* trust policy/],
+  ["Throttling", /^Unavailable: .* STS/],
+  ["IDPCommunicationError", /^Unavailable: .* STS/],
+])("the error %s of STS does not blame the bucket", async (code, message) => {
+  const body = `<ErrorResponse>${errorXml(code)}</ErrorResponse>`;
+  Object.assign(process.env, {
+    AWS_ENDPOINT_URL_STS: await serve((_, response) => response.writeHead(400).end(body)),
+    AWS_ROLE_ARN: "arn:aws:iam::111122223333:role/test",
+    AWS_WEB_IDENTITY_TOKEN_FILE: path.join(directory, "AWS_SECRET_ACCESS_KEY"),
+  });
+  const store = storeAt(await serve(ok), { credentials: { source: "environment" } });
+  expect(await afterRetries(store.get("a"))).toMatch(message);
+});
+
+test.each([
+  ["static", "aws_access_key_id=static\naws_secret_access_key=s"],
+  ["sso", "sso_start_url=start\nsso_region=eu-west-1\nsso_account_id=1\nsso_role_name=r"],
+])("without an access key, the %s profile supplies the credentials", async (name, profile) => {
+  const cache = path.join(directory, ".aws/sso/cache");
+  mkdirSync(cache, { recursive: true });
+  writeFileSync(path.join(directory, ".aws/config"), `[profile ${name}]\n${profile}\n`);
+  const token = JSON.stringify({ accessToken: "t", expiresAt: "2999-01-01T00:00:00Z" });
+  writeFileSync(path.join(cache, `${createHash("sha1").update("start").digest("hex")}.json`), token);
+  const roleCredentials = { accessKeyId: "sso", secretAccessKey: "s", sessionToken: "t", expiration: 2 ** 45 };
+  const portal = await serve((_, response) => response.end(JSON.stringify({ roleCredentials })));
+  Object.assign(process.env, { AWS_PROFILE: name, AWS_ENDPOINT_URL: portal });
+  await storeAt(await serve(ok), { credentials: { source: "environment" } }).get("a");
+  expect(keyIdOf(requests.at(-1)!)).toBe(name);
+});
+
+test("the instance metadata service is queried only by explicit option", async () => {
+  const role = { AccessKeyId: "node", SecretAccessKey: "s", Token: "t", Expiration: "2999-01-01T00:00:00Z" };
+  const service = await serve(({ url }, response) => response.end(url!.endsWith("/r") ? JSON.stringify(role) : "r"));
+  Object.assign(process.env, { AWS_EC2_METADATA_SERVICE_ENDPOINT: service, AWS_EC2_METADATA_DISABLED: "false" });
+  const endpoint = await serve(ok);
+  await expect(storeAt(endpoint, { credentials: { source: "environment" } }).get("a")).rejects.toThrow(/AWS_PROFILE/);
+  expect(requests).toEqual([]);
+  await storeAt(endpoint, { credentials: { source: "instanceMetadata" } }).get("a");
+  expect(keyIdOf(requests.at(-1)!)).toBe("node");
+});
+
+test("requests pass through HTTPS_PROXY unless NO_PROXY names the store, and errors omit its password", async () => {
+  const ca = authorityOf("own");
+  const { certificate, key } = newCertificate(ca, { name: "s3", hosts: ["127.0.0.1"], validity: thisHour() });
+  const caFile = path.join(directory, "ca.crt");
+  writeFileSync(caFile, ca.certificate);
+  const endpoint = await serve(ok, { cert: certificate, key });
+  let tunnels = 0;
+  const proxy = http.createServer().on("connect", ({ headers }, socket) => {
+    socket.on("error", () => undefined);
+    if (headers["proxy-authorization"]) return void socket.end("HTTP/1.1 407 No\r\n\r\n");
+    tunnels++;
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    socket.pipe(connect(Number(new URL(endpoint).port), "127.0.0.1").on("error", () => undefined)).pipe(socket);
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  ends.push(() => proxy.close());
+  const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  for (const NO_PROXY of ["127.0.0.1", ""]) {
+    Object.assign(process.env, { HTTPS_PROXY: address, NO_PROXY });
+    expect(await storeAt(endpoint, { caFile }).get("a")).toHaveLength(4);
+    expect(tunnels).toBe(NO_PROXY === "" ? 1 : 0);
+  }
+  process.env["HTTPS_PROXY"] = `http://user:secret@${address}`;
+  expect(await afterRetries(storeAt(endpoint, { caFile }).get("a"))).toMatch(/^(?!.*secret).* through the proxy/);
 });

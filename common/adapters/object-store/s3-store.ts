@@ -21,11 +21,9 @@ import {
 } from "../../ports/object-store.ts";
 import { nodeClock } from "../node-clock.ts";
 import { S3Connection } from "./s3-connection.ts";
-import { failureOf, statusOf } from "./s3-failures.ts";
+import { failureOf, retryDelayMs, statusOf } from "./s3-failures.ts";
 import { type StoreCall, StoreCalls } from "./store-calls.ts";
 
-/** Before the second and third attempt. They hide a closed keep-alive connection, not an outage. */
-const RETRY_DELAYS_MS = [20, 200];
 const DELETES_IN_FLIGHT = 8;
 /** Only manifests are read whole. */
 const WHOLE_OBJECT_BYTES_MAX = 256 * 1024 * 1024;
@@ -116,17 +114,24 @@ export class S3Store implements ObjectStore {
       for (let token: string | undefined; ; call.onProgress()) {
         const command = new ListObjectsV2Command({ ...fields, ContinuationToken: token });
         const page = await client.send(command, { abortSignal: call.signal });
+        // The SDK parses an empty body or an HTML page as a list without objects.
+        if (page.IsTruncated === undefined) {
+          throw new ObjectStoreError(
+            "Unavailable",
+            `${this.location} sent a malformed list; check the endpoint and the proxy`,
+          );
+        }
         const objects = (page.Contents ?? []).map(({ Key = "", Size = 0, LastModified }) => ({
           key: Key.slice(this.#prefix.length),
           sizeBytes: Size,
           modifiedMs: LastModified?.getTime() ?? this.#clock.now(),
         }));
+        const own = objects.filter(({ key }) => isObjectKey(key));
         // Paging by key would skip objects.
-        if (objects.some(({ key }, index) => key <= (objects[index - 1]?.key ?? after ?? "") && key !== "")) {
+        if (!isInOrder([after ?? "", ...own.map(({ key }) => key)])) {
           throw new ObjectStoreError("Unsuitable", `${this.location} does not list keys in order; use another store`);
         }
-        const isTruncated = page.IsTruncated === true;
-        const own = objects.filter(({ key }) => isObjectKey(key));
+        const isTruncated = page.IsTruncated;
         if (own.length > 0 || !isTruncated) return { objects: own, isTruncated };
         token = page.NextContinuationToken;
         if (token === undefined) throw new Error("a truncated list has no continuation token");
@@ -169,7 +174,7 @@ export class S3Store implements ObjectStore {
         } catch (error) {
           if (error instanceof BodyFailure) throw error.cause;
           const failure = failureOf(error, this.location);
-          const delayMs = RETRY_DELAYS_MS[attempt];
+          const delayMs = retryDelayMs(error, attempt);
           if (failure.reason !== "Unavailable" || delayMs === undefined || call.signal.aborted) throw failure;
           await sleep(this.#clock, delayMs);
         }
@@ -177,6 +182,12 @@ export class S3Store implements ObjectStore {
     });
   }
 }
+
+/** See `ObjectPage.objects`. */
+const isInOrder = (keys: readonly string[]): boolean =>
+  [keys, keys.map((key) => key.replaceAll("/", "\0"))].some((sorted) =>
+    sorted.every((key, at) => at === 0 || key > sorted[at - 1]!),
+  );
 
 /**
  * When the stream asks for another chunk, it may hold one, and the socket another. A pooled chunk fills the socket's

@@ -6,6 +6,7 @@ import { type ConditionState, condition } from "../../conditions.ts";
 /** The next step for each reason of `ObjectStoreError`. Those that need an administrator come first. */
 const NEXT_STEPS = {
   AccessDenied: "Check spec.objectStore.credentials and the bucket's policy.",
+  QuotaExceeded: "Raise the bucket's quota, or shorten retention.",
   BucketNotFound: "Create the bucket, or correct spec.objectStore.",
   ContentMissing: "Restore the bucket's objects, or accept their loss with `tidemark backup accept-store`.",
   Unsuitable: "Check the endpoint and the other fields of spec.objectStore.",

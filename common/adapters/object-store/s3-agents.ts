@@ -1,0 +1,74 @@
+import http from "node:http";
+import https from "node:https";
+import tls from "node:tls";
+import { intoOneBuffer } from "../receive-buffer.ts";
+
+const SOCKETS_MAX = 64;
+/** Shorter than the 20 s after which Amazon S3 closes an idle connection. */
+const IDLE_SOCKET_MS = 15_000;
+
+interface AgentOptions {
+  readonly endpoint?: string | undefined;
+  /** PEM. It replaces the system's CAs. */
+  readonly ca?: string | null;
+}
+
+let systemContext: tls.SecureContext | undefined;
+
+/** The connection pools of an SDK client. They honour HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
+export function newAgents({ endpoint, ca = null }: AgentOptions): { httpAgent: http.Agent; httpsAgent: https.Agent } {
+  const pool = { keepAlive: true, maxSockets: SOCKETS_MAX, timeout: IDLE_SOCKET_MS };
+  // Parsing the system's CAs takes time and memory, which plain HTTP does not need.
+  const trust = ca !== null ? { ca } : endpoint?.startsWith("http:") ? {} : { secureContext: systemTrust() };
+  const [HTTP_PROXY, HTTPS_PROXY, NO_PROXY] = [proxyUrl("HTTP_PROXY"), proxyUrl("HTTPS_PROXY"), variable("NO_PROXY")];
+  // A proxy cannot reach a development server on this machine.
+  const plain = { HTTP_PROXY, NO_PROXY: `localhost,127.0.0.1,::1,${NO_PROXY}` };
+  return {
+    httpAgent: HTTP_PROXY === "" ? withOneBuffer(new http.Agent(pool)) : new http.Agent({ ...pool, proxyEnv: plain }),
+    httpsAgent:
+      HTTPS_PROXY === ""
+        ? withOneBuffer(new https.Agent({ ...pool, ...trust }))
+        : closingDeniedTunnels(new https.Agent({ ...pool, ...trust, proxyEnv: { HTTPS_PROXY, NO_PROXY } })),
+  };
+}
+
+/** By default Node trusts only its own CAs and those of NODE_EXTRA_CA_CERTS. */
+function systemTrust(): tls.SecureContext {
+  systemContext ??= tls.createSecureContext({ ca: [...tls.getCACertificates(), ...tls.getCACertificates("system")] });
+  return systemContext;
+}
+
+const variable = (name: string): string => (process.env[name.toLowerCase()] || process.env[name] || "").trim();
+
+/** As for curl, the scheme is optional. */
+function proxyUrl(name: string): string {
+  const value = variable(name);
+  return value === "" || value.includes("://") ? value : `http://${value}`;
+}
+
+/** Node keeps the connection open when a proxy denies the tunnel. */
+function closingDeniedTunnels(agent: https.Agent): https.Agent {
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (options, callback) => {
+    const socket = connect(options, (error, tunnel) => {
+      callback?.(error, tunnel);
+      if (error) socket?.destroy();
+    });
+    return socket;
+  };
+  return agent;
+}
+
+/**
+ * Makes the agent's sockets read into the shared buffer, instead of allocating 64 KiB for each read (docs/adr/0012).
+ * Node's HTTP parser takes each chunk synchronously, and copies what it passes on.
+ */
+function withOneBuffer<Agent extends http.Agent>(agent: Agent): Agent {
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (options, callback) => {
+    const onread = intoOneBuffer((chunk) => socket?.emit("data", chunk));
+    const socket = connect({ ...options, onread } as typeof options, callback);
+    return socket;
+  };
+  return agent;
+}
