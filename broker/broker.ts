@@ -311,6 +311,7 @@ export class Broker {
   #onDirective(directive: Directive): void {
     if (directive.type === "shutdownReady") this.#departure?.onReady();
     else if (directive.type === "queryLoad") this.#running?.load.report();
+    else if (directive.type === "flushBackup") void this.#running?.backup?.onFlushRequest(directive);
     else if (directive.type === "skipDamaged") this.#running?.repair.onSkip(directive);
     else if (directive.type === "queryLogEnds" && directive.extendFrom !== undefined) {
       void this.#running?.repair.extendLogs(directive).then(() => this.#running?.replicas.onDirective(directive));

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { partitionIndex, type TopicId, topicId } from "#base/ids.ts";
+import { type BrokerId, partitionIndex, type TopicId, topicId } from "#base/ids.ts";
 import { below, type Random } from "#base/random.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse, ToBroker } from "#contract/control.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { BackupReports } from "./backup/backup-reports.ts";
 import type { Balancer } from "./balancing/balancer.ts";
@@ -27,6 +27,7 @@ export interface AdminLinks extends SkipLinks {
   readonly previews: Previews;
   readonly backupReports: BackupReports;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
+  send(broker: BrokerId, message: ToBroker): boolean;
   review(): void;
   reviewStoreUse(): void;
   knownEnds(): PartitionEnds[];
@@ -41,6 +42,8 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
     return { kind: "listReassignments", reassignments: links.reassigner.list(request.partitions) };
   }
   if (request.kind === "skipDamaged") return skipDamaged(request, links);
+  const needsPoint = request.kind === "deleteTopics" || (request.kind === "describeBackup" && request.flush === true);
+  if (needsPoint && links.state().backup?.isEnabled === true) await links.backupReports.flushes.run(links);
   if (request.kind === "describeBackup") {
     const { backup = null, restore = null } = links.backupReports.status();
     return { kind: "describeBackup", backup, restore };

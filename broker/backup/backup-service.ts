@@ -1,3 +1,4 @@
+import type { FlushBackup } from "#contract/backup-control.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import { BackupAdmin } from "./admin/backup-admin.ts";
 import type { BackupHost } from "./backup-host.ts";
@@ -54,6 +55,15 @@ export class BackupService {
   /** Asks for a restore point now, and resolves after the attempt or a timeout. Null while backup is disabled. */
   flush(): Promise<void> | null {
     return this.#continuous.flush();
+  }
+
+  async onFlushRequest({ call }: FlushBackup): Promise<void> {
+    const { session } = this.#host;
+    const { controllerEpoch } = this.#host.cluster.version!;
+    const isCovered = await this.#continuous.cover();
+    // Another controller has not asked, and may not know the message.
+    if (this.#host.cluster.version?.controllerEpoch !== controllerEpoch) return;
+    session.sendBackup({ type: "backupFlushed", call, isCovered });
   }
 
   stop(): void {

@@ -8,7 +8,7 @@ import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
 import { TIERED_STORAGE } from "#contract/abilities.ts";
-import type { BackupReport } from "#contract/backup-control.ts";
+import type { BackupReport, FlushBackup } from "#contract/backup-control.ts";
 import {
   type AdminCall,
   type AdminRequest,
@@ -51,6 +51,7 @@ export type Directive =
   | IsrRefused
   | QueryLogEnds
   | QueryLoad
+  | FlushBackup
   | HandOver
   | HandOverVoid
   | ShutdownReady

@@ -120,6 +120,7 @@ const messages: Readonly<Record<ToBroker["type"], Check>> = {
   }),
   queryMetadata: object({}),
   queryLoad: object({}),
+  flushBackup: object({ call: whole(0) }),
   handOver: object({ ...partitionName, leaderEpoch: whole(-1), target: whole(0), attempt: whole(0) }),
   handOverVoid: object({ ...partitionName, attempt: whole(0) }),
   shutdownReady: object({}),

@@ -58,10 +58,28 @@ export interface RestoreUnpinned {
   readonly name: string;
 }
 
+/** A slow store must delay neither a rolling restart nor a deletion for longer than this. */
+export const FLUSH_MS_MAX = 3000;
+
+/** To the backup coordinator: write a restore point now. Brokers of 0.2.0 ignore it, so the wait for them times out. */
+export interface FlushBackup {
+  readonly type: "flushBackup";
+  readonly call: number;
+}
+
+/** The response to `flushBackup`. It is sent only once. */
+export interface BackupFlushed {
+  readonly type: "backupFlushed";
+  readonly call: number;
+  /** A complete restore point has everything that was committed before the request. */
+  readonly isCovered: boolean;
+}
+
 /** Brokers repeat these messages until the rows show their effect, because a new controller knows none of them. */
 export type BackupReport =
   | BackupProgressReport
   | BackupConflict
+  | BackupFlushed
   | RestoreLoaded
   | HistoryCopied
   | RestoreProgress
@@ -96,7 +114,8 @@ export type BackupRequest =
   | RestoreTopic
   /** `topic` null: all topics. */
   | { readonly kind: "resumeRetention"; readonly topic: string | null }
-  | { readonly kind: "describeBackup" };
+  /** `flush`: the controller first tries, for `FLUSH_MS_MAX`, to have a restore point written. */
+  | { readonly kind: "describeBackup"; readonly flush?: true };
 
 interface Outcome {
   readonly errorCode: number;

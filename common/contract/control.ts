@@ -14,7 +14,7 @@ import type { OffsetRanges } from "../base/offset-ranges.ts";
 import type { Able } from "./abilities.ts";
 import type { DiskShortage, Endpoint, MetadataRows, MetadataVersion, ProcessAddress, TopicOwner } from "./rows.ts";
 import type { AclFilter, AclRow } from "./acls.ts";
-import type { BackupReport, BackupRequest, BackupResponse } from "./backup-control.ts";
+import type { BackupReport, BackupRequest, BackupResponse, FlushBackup } from "./backup-control.ts";
 import type { MoveCause } from "./balancing.ts";
 import type { ClusterEventMessage } from "./cluster-events.ts";
 import type { DamageReport, SkipDamaged } from "./damage.ts";
@@ -394,6 +394,7 @@ export type ToBroker =
   | QueryLogEnds
   | QueryMetadata
   | QueryLoad
+  | FlushBackup
   | HandOver
   | HandOverVoid
   | ShutdownReady

@@ -9,10 +9,12 @@ import type { DecisionQueue } from "../commits/decision-queue.ts";
 import type { CopiedHistory } from "../machine/backup/restore-end.ts";
 import type { Event } from "../machine/events.ts";
 import type { SessionHolder } from "../sessions/session.ts";
+import { BackupFlushes } from "./backup-flushes.ts";
 import { type BackupStatuses, backupStatusOf, type Reported, restoreStatusOf } from "./backup-status.ts";
 
 /** Receives the brokers' reports of backup and restore. It stores none of them: brokers repeat them. */
 export class BackupReports {
+  readonly flushes: BackupFlushes;
   readonly #ports: { readonly clock: Clock; readonly logger: Logger };
   readonly #queue: DecisionQueue;
   readonly #stages = new Map<string, { broker: BrokerId; epoch: BrokerEpoch; report: RestoreProgress }>();
@@ -21,12 +23,14 @@ export class BackupReports {
   #rejection: Problem | null = null;
 
   constructor(ports: { clock: Clock; logger: Logger }, queue: DecisionQueue) {
+    this.flushes = new BackupFlushes(ports);
     this.#ports = ports;
     this.#queue = queue;
   }
 
   onReport({ broker, epoch }: SessionHolder, report: BackupReport): void {
     if (report.type === "backupProgress") this.#onProgress(report.progress);
+    else if (report.type === "backupFlushed") this.flushes.onFlushed(report);
     else if (report.type === "restoreProgress") {
       this.#stages.set(`${broker} ${report.stage}`, { broker, epoch, report });
     } else if (report.type === "historyCopied") {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { brokerId, controllerEpoch, type Incarnation, topicId } from "#base/ids.ts";
-import type { RestoreTopic } from "#contract/backup-control.ts";
+import { FLUSH_MS_MAX, type RestoreTopic } from "#contract/backup-control.ts";
 import { restorePinName } from "#contract/restore.ts";
 import { apply } from "../machine/apply.ts";
 import { backupAtTakeover, raisedProducerIdBound } from "../machine/backup/backup-row.ts";
@@ -16,6 +16,18 @@ const OFF = { ...BACKED_UP, settings: null };
 
 const backedUp = (): Promise<BackupCluster> => BackupCluster.of(BACKED_UP, [WITH_STORE, WITH_STORE]);
 const statusOf = (cluster: BackupCluster) => cluster.controller.status().backup;
+
+test.each(["a restore point", "a timeout"])("the deletion of a topic waits for %s", async (end) => {
+  const cluster = await backedUp();
+  await cluster.createTopic("t", [[1]]);
+  cluster.broker(1).flushesBackup = false;
+  const deletion = cluster.admin({ kind: "deleteTopics", topics: [{ name: "t", topicId: null }] });
+  await cluster.pass(100);
+  expect(cluster.state.topicIds.has("t")).toBe(true);
+  if (end === "a timeout") await cluster.pass(FLUSH_MS_MAX);
+  else await cluster.report(1, { type: "backupFlushed", call: 1, isCovered: true });
+  expect(await deletion).toMatchObject({ topics: [{ errorCode: 0 }] });
+});
 
 describe("enabling", () => {
   test("brokers receive the row, which is stored in a format that earlier controllers reject", async () => {

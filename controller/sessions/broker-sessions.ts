@@ -229,6 +229,7 @@ export class BrokerSessions {
         return queue.submit({ kind: "tieringReported", broker, report: message });
       case "backupProgress":
       case "backupConflict":
+      case "backupFlushed":
       case "restoreLoaded":
       case "historyCopied":
       case "restoreProgress":

@@ -271,6 +271,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
   storeConflict: object({ ...partitionName, generation, leaderEpoch: whole(0), claimedEpoch: whole(0) }),
   storePurged: object({ topicId, generation }),
   backupProgress: object({ progress: backupProgress }),
+  backupFlushed: object({ call: whole(0), isCovered: flag }),
   backupConflict: object({ generation }),
   restoreLoaded: partitionsInEpoch,
   historyCopied: partitionsInEpoch,

@@ -57,6 +57,7 @@ export class FakeBroker {
   logEnd: number | null = null;
   #isRegistered = false;
   #stream: ByteStream | null = null;
+  flushesBackup = true;
 
   constructor(id: number, different: Partial<Registration> = {}) {
     this.registration = registrationOf(id, different);
@@ -137,6 +138,8 @@ export class FakeBroker {
   }
 
   #onMessage(message: ToBroker): void {
+    if (message.type === "flushBackup" && this.flushesBackup)
+      return this.say({ type: "backupFlushed", call: message.call, isCovered: true });
     if (message.type === "queryLoad" && this.load !== null) return this.say(this.load());
     if (message.type === "clusterEvent") this.events.push(message.event);
     else this.received.push(message);

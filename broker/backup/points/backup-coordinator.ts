@@ -77,7 +77,7 @@ export class BackupCoordinator {
   /** Null during a round. */
   #timer: Timer | null = null;
   /** Null unless a flush waits for the next round. */
-  #nextRound: PromiseWithResolvers<void> | null = null;
+  #nextRound: PromiseWithResolvers<boolean> | null = null;
   /** All unfenced brokers have responded to the last probe of this session, so their writers are known. */
   #knowsAllWriters = false;
   #isStopped = false;
@@ -122,6 +122,10 @@ export class BackupCoordinator {
     return { failure: this.#failure ?? undefined, expiryFailure: this.#expiryFailure };
   }
 
+  get isFailing(): boolean {
+    return this.#schedule.isFailing;
+  }
+
   /** Another broker may have been the coordinator while this one had no session. */
   onSession(): void {
     this.#chain.invalidate();
@@ -129,8 +133,8 @@ export class BackupCoordinator {
     this.#report();
   }
 
-  /** Starts the next round without delay. Resolves when it has ended in any way, or the coordinator has stopped. */
-  flush(): Promise<void> {
+  /** Starts the next round without delay. Resolves when it has ended, to true if a restore point covers everything. */
+  flush(): Promise<boolean> {
     this.#nextRound ??= Promise.withResolvers();
     if (this.#timer !== null) this.#runAfter(0);
     return this.#nextRound.promise;
@@ -147,7 +151,7 @@ export class BackupCoordinator {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    this.#nextRound?.resolve();
+    this.#nextRound?.resolve(false);
   }
 
   #runAfter(delayMs: number): void {
@@ -167,7 +171,7 @@ export class BackupCoordinator {
     this.#nextRound = null;
     this.#timer = null;
     const problem = await this.#round().catch((error: unknown) => problemOf(error, this.#host));
-    flushed?.resolve();
+    flushed?.resolve(problem === null);
     if (this.#isStopped) return;
     const delayMs = this.#schedule.onRound({ problem, startedAtMs, nowMs: clock.monotonic() });
     if (problem !== null) this.#parts.figures.onFailure(problem.reason);

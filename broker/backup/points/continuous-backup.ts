@@ -46,6 +46,10 @@ export class ContinuousBackup implements BackupPart {
     return this.#running?.flush() ?? null;
   }
 
+  async cover(): Promise<boolean> {
+    return (await this.#running?.cover()) ?? false;
+  }
+
   stop(): void {
     this.#uploadedBytes += this.#running?.uploadedBytes ?? 0;
     this.#running?.stop();

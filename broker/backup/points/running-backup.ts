@@ -1,6 +1,7 @@
-import { every, type Timer, within } from "#base/clock.ts";
+import { every, sleep, type Timer, within } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { BackupRow, BackupWindow } from "#contract/backup.ts";
+import { FLUSH_MS_MAX } from "#contract/backup-control.ts";
 import type { TieringService } from "../../tiering/tiering-service.ts";
 import { backupRound } from "../../wire/apis/32005-backup-round.ts";
 import type { BackupHost } from "../backup-host.ts";
@@ -15,8 +16,7 @@ import { RoundParticipant } from "./round-participant.ts";
 
 /** Brokers also look for changes by themselves, so that the age is right while no coordinator runs. */
 const CHECK_MS = 5000;
-/** A slow store must not hold up a rolling restart. */
-const FLUSH_MS_MAX = 3000;
+const COVER_RETRY_MS = 200;
 
 export interface RunningOptions {
   readonly row: BackupRow;
@@ -110,6 +110,21 @@ export class RunningBackup {
     const body = { message: encodeMessage(request) };
     const question = { api: backupRound, version: 0, body, timeoutMs: FLUSH_MS_MAX, lane: "backup-flush" };
     await within(this.#host.clock, FLUSH_MS_MAX, this.#host.ask(coordinator, question));
+  }
+
+  /**
+   * On the coordinator: resolves to true once a complete restore point covers everything. It retries for a limited
+   * time, because any election or deletion can fail a round, but not while backup keeps failing.
+   */
+  async cover(): Promise<boolean> {
+    const { clock } = this.#host;
+    const untilMs = clock.monotonic() + FLUSH_MS_MAX;
+    while (this.#coordinator !== null && clock.monotonic() < untilMs) {
+      if (await this.#coordinator.flush()) return true;
+      if (this.#coordinator?.isFailing === true) break;
+      await sleep(clock, COVER_RETRY_MS);
+    }
+    return false;
   }
 
   stop(): void {
