@@ -9,6 +9,7 @@ import { withAdmin } from "../client/with-admin.ts";
 import { parseStoreOption } from "../local/store-option.ts";
 import { warn } from "../terminal/exit.ts";
 import { jsonText, type Output, table } from "../terminal/table.ts";
+import { clockLine } from "./status-report.ts";
 import { withStore } from "./stored-backups.ts";
 
 interface ListOptions extends ClientOptions {
@@ -52,6 +53,7 @@ export function listLines(backups: readonly BackupListing[]): string[] {
   const partial = backups.filter(({ newest }) => newest.isPartial);
   return [
     ...table([["CLUSTER ID", "NAME", "FROM", "TO", "RESTORED FROM"], ...rows]),
+    ...backups.flatMap(({ window }) => clockLine(window)),
     ...(pins.length === 0 ? [] : ["", ...table([["PIN", "TIME", "RESTORE POINT", "CLUSTER ID"], ...pins])]),
     ...(partial.length === 0 ? [] : [""]),
     ...partial.map((one) => `${idOf(one)} has partial restore points up to ${instantText(one.newest.timeMs)}`),

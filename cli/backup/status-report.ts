@@ -1,6 +1,12 @@
 import { instantText } from "#base/instant.ts";
 import { shellCommand } from "#base/shell-command.ts";
-import type { BackupProgress, BackupStatus, BackupWindow, Problem } from "#contract/backup.ts";
+import {
+  type BackupProgress,
+  type BackupStatus,
+  type BackupWindow,
+  CLOCK_SKEW_MS_MAX,
+  type Problem,
+} from "#contract/backup.ts";
 import type { PointReport } from "#contract/backup-reports.ts";
 import type { RestoreStatus } from "#contract/restore.ts";
 import { durationText } from "../terminal/durations.ts";
@@ -9,6 +15,13 @@ import { bytesText, spanText } from "../terminal/units.ts";
 /* Backup and restore in the output of `tidemark status` and `tidemark up`. */
 
 const windowText = ({ fromMs, toMs }: BackupWindow): string => `${instantText(fromMs)} to ${instantText(toMs)}`;
+
+/** No line unless the window ends in the future. */
+export function clockLine(window: BackupWindow | null): string[] {
+  if (window === null || window.toMs <= Date.now() + CLOCK_SKEW_MS_MAX) return [];
+  const effect = "the newest restore points carry later times than those of their data, and expire late";
+  return [`warning: a clock was ahead, up to ${instantText(window.toMs)}; ${effect}`];
+}
 
 export const pointText = ({ clusterId, pointId, timeMs }: PointReport): string =>
   `cluster ${clusterId} as of ${instantText(timeMs)} (restore point ${pointId})`;
@@ -43,6 +56,7 @@ export function backupLines(status: BackupStatus | undefined): string[] {
   const lines = [
     ...(waiting === null ? [] : [`not running: ${waiting.message}`]),
     window === null ? "no complete restore point is known yet" : `restore points from ${windowText(window)}`,
+    ...clockLine(window),
     ...(progress === null ? [] : progressLines(progress)),
     ...(conflict === null ? [] : [`warning: ${conflict.message}`]),
   ];

@@ -12,6 +12,9 @@ export interface BackupSettings {
 
 export const DEFAULT_BACKUP_SETTINGS: BackupSettings = { windowMs: 86_400_000, intervalMs: 5000 };
 
+/** Clocks that differ by more than this are reported, because restore points are selected by time. */
+export const CLOCK_SKEW_MS_MAX = 5000;
+
 /** `reason` is also the reason of a condition. `message` is one line. */
 export interface Problem {
   readonly reason: string;

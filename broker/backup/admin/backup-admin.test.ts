@@ -78,6 +78,7 @@ test("a cluster reaches its ancestors' backups, but not those of other clusters 
   await new WrittenBackup({ clusterId: "neighbour", beside: written }).point();
   expect((await admin.list()).map(({ clusterId }) => clusterId)).toEqual(["parent", "c"]);
   const afterFork = await parent.point();
+  expect((await admin.list())[0]!.window?.toMs).toBe(ancestors[0]!.timeMs);
   expect((await restore({ target: { clusterId: "parent" } })).point).toEqual(ancestors[0]);
   expect(await failureOf(restore({ target: { clusterId: "parent", name: afterFork.id } }))).toContain("is newer than");
   const changes = [admin.pin("p", { clusterId: "parent" }), admin.unpin("p", { clusterId: "parent", isForced: true })];

@@ -27,7 +27,8 @@ export class OwnBackups {
   /** Ancestors first. */
   async list(): Promise<BackupSummary[]> {
     const { store } = this.#host;
-    return (await Promise.all(this.#clusterIds().map((clusterId) => backupsOf(store, clusterId)))).flat();
+    const backups = (await Promise.all(this.#clusterIds().map((clusterId) => backupsOf(store, clusterId)))).flat();
+    return backups.map((backup) => this.#untilFork(backup));
   }
 
   /** `clusterId` is `ID` or `ID/GENERATION`. Without it, the backup that the cluster writes to. */
@@ -58,7 +59,11 @@ export class OwnBackups {
     const fork = this.#ancestors().find(({ clusterId }) => clusterId === backup.id.clusterId);
     if (fork === undefined) return await resolveIn(backup, target, nowMs);
     const isLatest = target.timeMs === undefined && target.name === undefined;
-    const resolved = await resolveIn(backup, isLatest ? { ...target, timeMs: fork.timeMs } : target, nowMs);
+    const allowPartial = target.allowPartial === true;
+    // By id, because the fork's time may be that of a wrong clock.
+    const last = isLatest ? await backup.newestPoint({ timeMs: fork.timeMs, allowPartial }) : null;
+    const atFork = last === null ? { timeMs: fork.timeMs } : { name: last.id };
+    const resolved = await resolveIn(backup, isLatest ? { ...target, ...atFork } : target, nowMs);
     if (resolved.point.timeMs <= fork.timeMs) return resolved;
     const later = `restore point ${resolved.point.id} is newer than the one that this cluster descends from`;
     throw invalid(`${later}; choose an earlier one, or restore it as a new cluster`);
@@ -68,6 +73,16 @@ export class OwnBackups {
   requireOwn(clusterId: string | undefined): void {
     if (clusterId === undefined || clusterId.split("/")[0] === this.#host.session.clusterId) return;
     throw invalid("a cluster changes only the pins of its own backups; run the command against the other cluster");
+  }
+
+  /** The listed window and pins are only those that `resolve` accepts. */
+  #untilFork(backup: BackupSummary): BackupSummary {
+    const forkMs = this.#ancestors().find(({ clusterId }) => clusterId === backup.clusterId)?.timeMs;
+    if (forkMs === undefined) return backup;
+    const { window } = backup;
+    const pins = backup.pins.filter(({ timeMs }) => timeMs <= forkMs);
+    if (window === null || window.toMs <= forkMs) return { ...backup, pins };
+    return { ...backup, pins, window: window.fromMs > forkMs ? null : { ...window, toMs: forkMs } };
   }
 
   #current(): BackupId | null {

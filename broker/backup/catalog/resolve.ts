@@ -8,6 +8,7 @@ import { gapsOf } from "../format/coverage.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 import { BackupError } from "./backup-error.ts";
 import { type BackupSummary, listBackups, noBackupError } from "./backups.ts";
+import { timeBoundOf } from "./point-at-time.ts";
 import { StoredBackup } from "./stored-backup.ts";
 
 const NAMED_MAX = 5;
@@ -30,7 +31,6 @@ const listOf = (names: readonly string[]): string =>
 
 /** Finds the target among all backups of the store. Rejects with an error that `failureOf` describes. */
 export async function resolveTarget(store: ObjectStore, target: RestoreTarget, nowMs: number): Promise<ResolvedPoint> {
-  rejectImpossible(target, nowMs);
   const all = await listBackups(store);
   if (all.length === 0) throw await noBackupError(store);
   const summary = await chosenGeneration(store, chosenCluster(store, all, target), target);
@@ -49,9 +49,11 @@ export async function resolveTarget(store: ObjectStore, target: RestoreTarget, n
 
 /** Finds the target in one backup, whatever `target.clusterId` is. */
 export async function resolveIn(backup: StoredBackup, target: RestoreTarget, nowMs: number): Promise<ResolvedPoint> {
-  rejectImpossible(target, nowMs);
-  const { name, timeMs, allowPartial = false } = target;
-  const warnings: string[] = [];
+  await rejectImpossible(backup, target, nowMs);
+  const { name, allowPartial = false } = target;
+  const bound = target.timeMs === undefined ? null : await timeBoundOf(backup, { timeMs: target.timeMs, nowMs });
+  const timeMs = bound?.timeMs;
+  const warnings = [...(bound?.warnings ?? [])];
   let id = name === undefined ? undefined : ((await backup.pins(name))[0]?.id ?? name);
   if (id === undefined) {
     const newest = await backup.newestPoint({ timeMs, allowPartial: true });
@@ -88,10 +90,11 @@ export async function openPoint(backup: StoredBackup, pointId: string): Promise<
   return { backup, ref: backup.refOf(point), point, metadata, keptUntilMs, warnings };
 }
 
-function rejectImpossible({ timeMs, name }: RestoreTarget, nowMs: number): void {
+async function rejectImpossible(backup: StoredBackup, { timeMs, name }: RestoreTarget, nowMs: number): Promise<void> {
   if (timeMs === undefined) return;
   if (name !== undefined) throw notFound("a restore point is selected by its time or by its name; give only one");
-  if (timeMs > nowMs)
+  // After a clock was ahead, the listed window ends in the future.
+  if (timeMs > nowMs && timeMs > ((await backup.newestPoint({ allowPartial: true }))?.timeMs ?? 0))
     throw notFound(`${instantText(timeMs)} is in the future; omit the time to use the latest restore point`);
 }
 

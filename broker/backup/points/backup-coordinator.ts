@@ -195,9 +195,11 @@ export class BackupCoordinator {
     if (silent.length > 0 && !allowsPartial) return brokersUnreachable(silent);
     const attempt = this.#parts.newAttemptId();
     const context = { host: this.#host, peers: this.#peers, chain, isStopped: () => this.#isStopped };
+    // The restore point's own time is later than this after a clock was ahead.
+    const atMs = Math.floor(clock.now());
     const outcome = await attemptPoint(context, { attempt, brokers, pauseMs, allowsPartial });
     if (outcome.kind === "failed" || this.#isStopped) return outcome.problem;
-    this.#confirm(outcome, { attempt, brokers });
+    this.#confirm(outcome, { attempt, brokers, atMs });
     if (outcome.problem === null) this.#unchangedAtMs = startedAtMs;
     await this.#probe();
     const checkMs = INTERVALS_BETWEEN_CHECKS * this.#parts.row().intervalMs;
@@ -218,7 +220,7 @@ export class BackupCoordinator {
       return { ...probed, hasChanges: true };
     }
     this.#unchangedAtMs = startedAtMs;
-    if (!probed.hasChanges) confirmed.atMs = Math.max(confirmed.atMs, nowMs);
+    if (!probed.hasChanges) confirmed.atMs = nowMs;
     return probed;
   }
 
@@ -265,11 +267,14 @@ export class BackupCoordinator {
     }
   }
 
-  #confirm(outcome: Extract<AttemptOutcome, { kind: "stored" }>, plan: Pick<Confirmed, "attempt" | "brokers">): void {
+  #confirm(
+    outcome: Extract<AttemptOutcome, { kind: "stored" }>,
+    plan: Pick<Confirmed, "attempt" | "brokers" | "atMs">,
+  ): void {
     const { age, figures } = this.#parts;
     const { timeMs, metadata, isWritten, problem } = outcome;
     const isComplete = problem === null;
-    this.#confirmed = { ...plan, isComplete, metadataJson: JSON.stringify(metadata), version: null, atMs: timeMs };
+    this.#confirmed = { ...plan, isComplete, metadataJson: JSON.stringify(metadata), version: null };
     if (isComplete) age.merge({ coveredMs: Math.max(timeMs, age.shared.coveredMs + 1), ageMs: null });
     if (!isWritten) return;
     figures.onPoint({ isComplete });

@@ -24,6 +24,15 @@ async function putForeign(scene: PointsScene, change: Partial<RestorePoint> = {}
 }
 
 describe("restore points", () => {
+  test("do not claim to cover later changes after a clock was ahead", async () => {
+    const scene = await PointsScene.start();
+    await putForeign(scene, { timeMs: (scene.clock.now() + 600_000) as TimestampMs });
+    scene.lose(1);
+    await scene.run(3 * INTERVAL_MS);
+    expect(scene.progress?.window?.toMs).toBeGreaterThan(scene.clock.now());
+    expect(scene.progress?.coveredMs).toBeLessThanOrEqual(scene.clock.now());
+  });
+
   test("have the committed records of every leader, and new metadata only when it has changed", async () => {
     const scene = await PointsScene.start();
     for (const topic of [ORDERS, ORDERS, OFFSETS_TOPIC, TRANSACTIONS_TOPIC]) await backUp(scene, topic);

@@ -84,7 +84,7 @@ test("the window in the status moves once a minute, ends at the last point, and 
   }
   expect(shown.size).toBe(2);
   await world.clock.advance(90_000);
-  expect(statusOf(world).backup?.to).toBe(timestamp(lastMs));
+  expect(statusOf(world).backup?.to).toBe(timestamp(Math.ceil(lastMs / 1000) * 1000));
   const writes = world.kubernetes.writes.length;
   await world.clock.advance(120_000);
   expect(world.kubernetes.writes).toHaveLength(writes);

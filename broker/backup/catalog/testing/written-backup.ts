@@ -71,10 +71,15 @@ export class WrittenBackup {
   /** Writes a restore point with its own metadata, a second from now. */
   async point(
     partitions: readonly PartitionBackup[] = [entryOf([])],
-    { isPartial = false, metadata = {} as Partial<BackupMetadata>, previous = this.newest?.id ?? null } = {},
+    {
+      isPartial = false,
+      metadata = {} as Partial<BackupMetadata>,
+      previous = this.newest?.id ?? null,
+      aheadMs = 0,
+    } = {},
   ): Promise<RestorePoint> {
     this.clock.jump(1000);
-    const timeMs = this.clock.now() as TimestampMs;
+    const timeMs = Math.max(this.clock.now() + aheadMs, (this.newest?.timeMs ?? 0) + 1) as TimestampMs;
     const id = pointIdOf({ timeMs, writer: "bb", isPartial });
     const topic = { topicId: TOPIC_ID, name: "orders", config: {}, replicationFactor: 1, isTiered: false };
     await this.backup.putMetadata(id, {

@@ -20,7 +20,8 @@ function BackupFacts({
   return (
     <Facts
       facts={[
-        ["Oldest restore point", <Time key="from" atMs={window?.fromMs ?? null} />],
+        // Times are shown in seconds, and the second before the restore point cannot be restored.
+        ["Oldest restore point", <Time key="from" atMs={window && Math.ceil(window.fromMs / 1000) * 1000} />],
         ["Newest restore point", <Time key="to" atMs={window?.toMs ?? null} />],
         ["Window", <Duration key="window" ms={windowMs} />],
         ["Oldest change not backed up", ageMs === 0 ? "None" : <Duration key="age" ms={ageMs} />],

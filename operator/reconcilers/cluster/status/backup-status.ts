@@ -10,6 +10,9 @@ const UPDATE_INTERVAL_MS = 60_000;
 /** Elections and rolling restarts delay restore points by less than this. */
 const TOLERATED_DELAY_MS = 60_000;
 
+/** Rounds up to a second: as `spec.restore.time`, an earlier time would not select the restore point. */
+const restorableTime = (timeMs: number): string => timestamp(Math.ceil(timeMs / 1000) * 1000);
+
 const storedOf = ({ status }: ClusterResource): BackupStatusField | undefined =>
   status?.["backup"] as BackupStatusField | undefined;
 
@@ -59,7 +62,7 @@ export function backupStatusOf(
   if (progress === null) return stored;
   const { window, ageMs } = progress;
   const current = {
-    ...(window && { from: timestamp(window.fromMs), to: timestamp(window.toMs) }),
+    ...(window && { from: restorableTime(window.fromMs), to: restorableTime(window.toMs) }),
     ageSeconds: Math.floor(ageMs / 1000),
     updatedAt: timestamp(nowMs),
   };
