@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
+import type { TopicId } from "#base/ids.ts";
 import type { PointRef } from "#contract/backup.ts";
 import type { RestoreTopic } from "#contract/backup-control.ts";
 import type { AdminResponse } from "#contract/control.ts";
@@ -141,6 +142,26 @@ describe("restoring a topic", () => {
     expect((await restore()).point.pointId).toBe(last.id);
     expect(await failureOf(restore({ target: { timeMs } }))).toContain("has no topic orders");
     expect(await failureOf(restore({ topic: "never" }))).toContain("has no topic never");
+  });
+
+  test("prefers the deleted topic with records to those that were created again, and names them", async () => {
+    const [original] = (await written.backup.readMetadata(first)).topics;
+    const recreate = (topicId: TopicId) =>
+      written.point([{ ...entryOf([]), topicId }], { metadata: { topics: [{ ...original!, topicId }] } });
+    const [deletedAgain, live] = ["2", "3"].map((digit) => digit.repeat(32) as TopicId);
+    const others = [await recreate(deletedAgain!)];
+    for (let change = 0; change < 200; change++) others[1] = await recreate(live!);
+    topics.push({ topicId: live! });
+    const { point, warnings } = await restore({ validateOnly: true });
+    expect(point.pointId).toBe(first.id);
+    for (const { id } of others) expect(warnings).toEqual([expect.stringContaining(`--point ${id}`)]);
+    expect((await restore({ target: { name: others[1]!.id } })).warnings).toEqual([]);
+  });
+
+  test("says that only a partial restore point has a deleted topic's last records", async () => {
+    const partial = await written.point(undefined, { isPartial: true });
+    await written.point([], { metadata: { topics: [] } });
+    expect((await restore()).warnings).toEqual([expect.stringContaining(`${partial.id}, needs --allow-partial`)]);
   });
 
   test("leaves no pin after a dry run, a rejection or a missing object", async () => {

@@ -3,18 +3,14 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { RestoreTopic } from "#contract/backup-control.ts";
-import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { restorePinName } from "#contract/restore.ts";
 import { BackupError } from "../catalog/backup-error.ts";
-import { listed } from "../catalog/listed.ts";
-import { openPoint, type ResolvedPoint } from "../catalog/resolve.ts";
+import type { ResolvedPoint } from "../catalog/resolve.ts";
 import { verifyPresence } from "../catalog/verify.ts";
-import { parsePointId } from "../format/backup-keys.ts";
 import type { AdminHost, OwnBackups } from "./own-backups.ts";
-import { notFound, Rejection } from "./rejection.ts";
+import { Rejection } from "./rejection.ts";
+import { pointWith, topicIn } from "./topic-search.ts";
 
-/** How many changes of the metadata are searched for a deleted topic. Each takes one request. */
-const SEARCHED_CHANGES_MAX = 50;
 const CONTROLLER_ATTEMPTS = 3;
 const RETRY_MS = 500;
 
@@ -26,16 +22,13 @@ export interface TopicRestoreRequest {
   readonly validateOnly: boolean;
 }
 
-const topicIn = ({ topics }: BackupMetadata, name: string): BackupMetadata["topics"][number] | undefined =>
-  topics.find((one) => one.name === name);
-
 /** Pins a restore point, and has the controller create a topic from it. Rejects with an error for `outcomeOf`. */
 export async function restoreTopic(
   host: AdminHost,
   backups: OwnBackups,
   request: TopicRestoreRequest,
 ): Promise<ResolvedPoint> {
-  const resolved = await pointWith(await backups.resolve(request.target), request);
+  const resolved = await pointWith(await backups.resolve(request.target), request, host.cluster.topics());
   const topic = topicIn(resolved.metadata, request.topic)!;
   const entries = resolved.point.partitions.filter(({ topicId }) => topicId === topic.topicId);
   const restore: RestoreTopic = {
@@ -81,37 +74,4 @@ async function create({ session, clock }: AdminHost, restore: RestoreTopic): Pro
   const pin = restorePinName(restore.newTopicId);
   const remedy = `if ${restore.newName} does not appear, retry, and remove the pin ${pin}`;
   throw new Rejection(kafkaErrors.REQUEST_TIMED_OUT, `the controller has not confirmed the restore; ${remedy}`);
-}
-
-/** Without a time or a name, a deleted topic is restored from the last restore point that has it. */
-async function pointWith(resolved: ResolvedPoint, { topic, target }: TopicRestoreRequest): Promise<ResolvedPoint> {
-  if (topicIn(resolved.metadata, topic) !== undefined) return resolved;
-  const isLatest = target.timeMs === undefined && target.name === undefined;
-  const earlier = isLatest
-    ? await lastPointWith(resolved, { topic, allowPartial: target.allowPartial === true })
-    : null;
-  if (earlier !== null) return earlier;
-  const searched = isLatest ? `, nor do those of the last ${SEARCHED_CHANGES_MAX} metadata changes` : "";
-  const lacks = `restore point ${resolved.point.id} has no topic ${topic}${searched}`;
-  throw notFound(`${lacks}; choose a time or a pin that has it`);
-}
-
-async function lastPointWith(
-  { backup }: ResolvedPoint,
-  { topic, allowPartial }: { topic: string; allowPartial: boolean },
-): Promise<ResolvedPoint | null> {
-  // A metadata object has the id of the first restore point that uses it, so the names ascend with time.
-  const { metadataPrefix } = backup.keys;
-  const names: string[] = [];
-  for await (const { key } of listed(backup.store, metadataPrefix)) {
-    if (parsePointId(key.slice(metadataPrefix.length)) !== null) names.push(key.slice(metadataPrefix.length));
-    if (names.length > SEARCHED_CHANGES_MAX) names.shift();
-  }
-  for (let index = names.length - 2; index >= 0; index--) {
-    if (topicIn(await backup.readMetadata({ metadata: names[index]! }), topic) === undefined) continue;
-    const last = await backup.newestPoint({ timeMs: parsePointId(names[index + 1]!)!.timeMs - 1, allowPartial });
-    const resolved = last === null ? null : await openPoint(backup, last.id);
-    return resolved !== null && topicIn(resolved.metadata, topic) !== undefined ? resolved : null;
-  }
-  return null;
 }
