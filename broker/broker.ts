@@ -185,12 +185,8 @@ export class Broker {
     const running = this.#running;
     if (running === null) return this.#session.stop();
     // If the whole cluster stops, no later restore point gets the last records.
-    const flushed = running.backup?.flush() ?? null;
-    if (flushed !== null) await flushed;
-    if (this.#session.isRegistered || this.#isNeeded()) {
-      this.#departure = new Departure(this.#ports, this.#session);
-      await this.#departure.end;
-    }
+    const departed = running.backup?.flushAround(() => this.#depart() ?? Promise.resolve()) ?? this.#depart();
+    if (departed !== null) await departed;
     this.#isServing = false;
     await running.stop();
     this.#session.stop();
@@ -199,6 +195,13 @@ export class Broker {
     if (this.#failure !== null) await this.#failure;
     else await running.folder.markCleanStop(this.incarnation, logs);
     await running.folder.close();
+  }
+
+  /** Resolves when the controller has moved the broker's leaderships. Null if there is nothing to wait for. */
+  #depart(): Promise<void> | null {
+    if (!this.#session.isRegistered && !this.#isNeeded()) return null;
+    this.#departure = new Departure(this.#ports, this.#session);
+    return this.#departure.end;
   }
 
   /** The broker leads a partition that another replica could lead as well. */

@@ -66,6 +66,11 @@ export class BackupService {
     session.sendBackup({ type: "backupFlushed", call, isCovered });
   }
 
+  /** Runs a stopping broker's `depart` between its last restore points. Null, without a call, if backup is disabled. */
+  flushAround(depart: () => Promise<void>): Promise<void> | null {
+    return this.#continuous.flushAround(depart);
+  }
+
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;

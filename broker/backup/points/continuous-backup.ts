@@ -50,6 +50,10 @@ export class ContinuousBackup implements BackupPart {
     return (await this.#running?.cover()) ?? false;
   }
 
+  flushAround(depart: () => Promise<void>): Promise<void> | null {
+    return this.#running?.flushAround(depart) ?? null;
+  }
+
   stop(): void {
     this.#uploadedBytes += this.#running?.uploadedBytes ?? 0;
     this.#running?.stop();

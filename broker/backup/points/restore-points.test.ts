@@ -80,6 +80,16 @@ describe("restore points", () => {
     expect(endsOf(await scene.newest())).toEqual([0, 1, 0]);
   });
 
+  test("brokers also back up what they accept while they wait in vain for the controller", async () => {
+    const scene = await PointsScene.start();
+    await scene.setBackup({ intervalMs: 600_000 });
+    for (const { broker } of scene.processes.values()) void broker.stop();
+    await scene.run(1000);
+    void scene.write(ORDERS);
+    await scene.run(15_000);
+    expect(endsOf(await scene.newest())).toEqual([1, 0, 0]);
+  });
+
   test("with a long interval, the controller learns of a change long before its restore point", async () => {
     const scene = await PointsScene.start();
     await scene.setBackup({ intervalMs: 600_000 });

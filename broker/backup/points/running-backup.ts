@@ -2,6 +2,8 @@ import { every, sleep, type Timer, within } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { BackupRow, BackupWindow } from "#contract/backup.ts";
 import { FLUSH_MS_MAX } from "#contract/backup-control.ts";
+import { isInternalTopic } from "#contract/internal-topics.ts";
+import type { Replica } from "../../replication/replica.ts";
 import type { TieringService } from "../../tiering/tiering-service.ts";
 import { backupRound } from "../../wire/apis/32005-backup-round.ts";
 import type { BackupHost } from "../backup-host.ts";
@@ -17,6 +19,8 @@ import { RoundParticipant } from "./round-participant.ts";
 /** Brokers also look for changes by themselves, so that the age is right while no coordinator runs. */
 const CHECK_MS = 5000;
 const COVER_RETRY_MS = 200;
+/** A round fails if another broker stops during it. */
+const LAST_FLUSH_DELAYS_MS = [0, 100, 200, 400, 800];
 
 export interface RunningOptions {
   readonly row: BackupRow;
@@ -127,7 +131,33 @@ export class RunningBackup {
     return false;
   }
 
+  /**
+   * Asks for a restore point before `depart`, while all brokers may still run. Clients write during `depart`, for many
+   * seconds if the controller was deleted, so the partitions that no other broker took over then get another one.
+   */
+  async flushAround(depart: () => Promise<void>): Promise<void> {
+    const replicas = (): Replica[] => [...this.#host.replicas()];
+    const committed = (): number => replicas().reduce((sum, { highWatermark }) => sum + highWatermark, 0);
+    const before = committed();
+    await this.flush();
+    const wasCovered = this.ageMs === 0;
+    await depart();
+    const led = replicas().filter(({ isLeading }) => isLeading);
+    if (led.length === 0 || (wasCovered && committed() === before)) return;
+    for (const replica of led) if (!isInternalTopic(replica.topic)) replica.pauseAppends();
+    await within(this.#host.clock, FLUSH_MS_MAX, this.#flushUntilCovered());
+  }
+
+  async #flushUntilCovered(): Promise<void> {
+    for (const delayMs of LAST_FLUSH_DELAYS_MS) {
+      await sleep(this.#host.clock, delayMs);
+      await this.flush();
+      if (this.#coordinatorId === undefined || this.#participant.check() !== "records") return;
+    }
+  }
+
   stop(): void {
+    this.#coordinatorId = undefined;
     this.#timer.cancel();
     this.#stopCoordinator();
     this.#participant.stop();
