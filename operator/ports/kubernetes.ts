@@ -175,6 +175,8 @@ export interface Kubernetes {
    * when it cannot be told.
    */
   isEstablished(kind: Kind): Promise<boolean>;
+  /** False if the namespace is terminating or gone, or if the API server does not respond. */
+  isNamespaceActive(namespace: string): Promise<boolean>;
   /**
    * The public keys by which tokens of service accounts are checked: a JWKS document that also has `issuer`, the name
    * of whoever issues the tokens.

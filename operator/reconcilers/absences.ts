@@ -1,6 +1,6 @@
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { Kind, KubernetesObject } from "../ports/kubernetes.ts";
-import { isLive } from "./ownership.ts";
+import { acceptsDeletions } from "./ownership.ts";
 import type { ReconcilerPorts } from "./ports.ts";
 
 /** A definition that is being deleted takes its objects along first, and says so a moment later. */
@@ -9,7 +9,7 @@ export const CONFIRM_MS = 1500;
 /**
  * Whether resources are gone whose topics or users are still there. There are no finalizers, so their deletion may be
  * noticed days later. It is proven when the API server says twice that a resource does not exist while others of its
- * kind can be created and its Cluster still exists: a deleted namespace takes both. Any other answer proves nothing.
+ * kind can be created and neither its Cluster nor that namespace is being deleted. Any other answer proves nothing.
  */
 export class Absences {
   readonly #ports: Pick<ReconcilerPorts, "kubernetes" | "clock">;
@@ -35,7 +35,7 @@ export class Absences {
     const isProven =
       (await kubernetes.isEstablished(this.#kind)) &&
       (await this.#isGone(owner)) &&
-      (await isLive(kubernetes, cluster)) &&
+      (await acceptsDeletions(kubernetes, cluster)) &&
       (await kubernetes.isEstablished(this.#kind));
     if (!isProven) {
       this.forget(key);

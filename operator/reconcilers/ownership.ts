@@ -61,3 +61,10 @@ export async function isLive(kubernetes: Kubernetes, object: KubernetesObject): 
   const { uid, deletionTimestamp } = outcome.value.metadata;
   return uid === object.metadata.uid && deletionTimestamp === undefined;
 }
+
+/**
+ * Whether topics and users may be deleted from the Cluster. A terminating namespace deletes its Cluster only after its
+ * pods, and the last restore point must still have every topic and user.
+ */
+export const acceptsDeletions = async (kubernetes: Kubernetes, cluster: KubernetesObject): Promise<boolean> =>
+  (await kubernetes.isNamespaceActive(objectNameOf(cluster).namespace)) && (await isLive(kubernetes, cluster));

@@ -150,6 +150,14 @@ export class KubernetesObjects implements Kubernetes {
     return resources.some(({ name, verbs = [] }) => name === plural && verbs.includes("create"));
   }
 
+  /** A dry run needs no permission to read Namespaces. Admission checks the namespace before quotas and webhooks. */
+  async isNamespaceActive(namespace: string): Promise<boolean> {
+    const path = `${collectionPath("ConfigMap", namespace)}?dryRun=All`;
+    const body = { apiVersion: "v1", kind: "ConfigMap", metadata: { generateName: "tidemark-" } };
+    const answer = await this.#ask({ method: "POST", path, body });
+    return isDone(answer) || (failedOf(answer).kind === "refused" && !answer.message.includes("is being terminated"));
+  }
+
   async accountKeys(): Promise<Outcome<string>> {
     const [about, found] = await Promise.all(
       ["/.well-known/openid-configuration", "/openid/v1/jwks"].map((path) =>

@@ -155,6 +155,11 @@ export class FakeKubernetes implements Kubernetes {
     return Promise.resolve(kind !== "Topic" || this.isTopicEstablished);
   }
 
+  readonly terminatingNamespaces = new Set<string>();
+  isNamespaceActive(namespace: string): Promise<boolean> {
+    return Promise.resolve(!this.terminatingNamespaces.has(namespace));
+  }
+
   /** What `accountKeys` answers. */
   accountKeysDocument: Outcome<string> = done('{"issuer":"kubernetes","keys":[]}');
   accountKeys(): Promise<Outcome<string>> {

@@ -6,7 +6,7 @@ import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import type { KeyedMutex } from "../keyed-mutex.ts";
-import { isLive, isOwnerUnread, lineageOf } from "../ownership.ts";
+import { acceptsDeletions, isLive, isOwnerUnread, lineageOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { askToMove } from "../reassignment-requests.ts";
 import { awaitsRecord, clusterWithLimits } from "../recorded-security.ts";
@@ -84,6 +84,8 @@ export class ReconciledTopic {
     if (status !== null && isOwnerUnread(this.#links.caches.topics, status.row?.owner, status.lineage)) return null;
     const changesOwner = requests.some(({ key }) => key === "own" || key === "bind" || key === "delete");
     if (changesOwner && !(await isLive(this.#ports.kubernetes, topic))) return null;
+    const isDeleting = cluster !== null && requests.some(({ key }) => key === "delete");
+    if (isDeleting && !(await acceptsDeletions(this.#ports.kubernetes, cluster))) return null;
     const refusals = await this.#ask(requests, topic, clusterNameOf(topic));
     // The status tells of what was just done, which spares the API server a second write.
     return { ...(await this.#observe(topic, cluster)), refusals };

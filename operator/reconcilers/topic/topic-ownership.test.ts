@@ -49,6 +49,19 @@ async function restarted(world: World, meanwhile: () => void): Promise<void> {
   await world.pass(6000);
 }
 
+test("no tenant's topic is deleted while the Cluster's namespace is terminating", async () => {
+  const world = await started();
+  put(world, "team/orders");
+  await world.pass(1000);
+  world.kubernetes.terminatingNamespaces.add("apps");
+  drop(world, "team/orders");
+  await world.pass(6000);
+  put(world, "team/orders");
+  await world.pass(6000);
+  expect(rows(world)).toHaveLength(1);
+  expect(world.control.requests.map(({ kind }) => kind)).not.toContain("deleteTopics");
+});
+
 const restores: Readonly<Record<string, (world: World, row: TopicRow) => void>> = {
   "MetadataShards with new uids"(world) {
     world.control.storeUid = "root-2";

@@ -15,7 +15,7 @@ import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { condition } from "../conditions.ts";
-import { holderOf, isLive, isOwnerUnread, lineageOf, ownerOf } from "../ownership.ts";
+import { acceptsDeletions, holderOf, isLive, isOwnerUnread, lineageOf, ownerOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { awaitsRecord, clusterWithLimits, isSecurityRemoved } from "../recorded-security.ts";
 import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
@@ -207,6 +207,7 @@ export class ReconciledUser {
     }
     if (blocker.reason === "TooManyRights") await this.#keepWithinLimits(observed, plan);
     if (blocker.reason !== "NamespaceNotAllowed" || holderOf([user], owner, lineage) === undefined) return unchanged;
+    if (!(await acceptsDeletions(this.#ports.kubernetes, cluster))) return unchanged;
     const name = kafkaNameOf(user);
     const problem = problemOf(await control.admin({ kind: "removeManagedUser", name, uid: owner.uid }));
     const where = { cluster: objectKey(clusterNameOf(user)), user: name };
