@@ -1,4 +1,5 @@
 # Restores the Cluster of examples/backup.yaml from its bucket, and backs the new cluster up under its own cluster id.
+# This is for a copy or an earlier restore point. After a disaster, just apply examples/backup.yaml again.
 # Create the Secret s3-credentials and the Secrets that you saved (docs/how-to/backup.md), then apply this file:
 #   kubectl wait --for=condition=Ready --timeout=5m cluster.tidemark.dev/shop       # clients are served
 #   kubectl wait --for=condition=Restored --timeout=1h cluster.tidemark.dev/shop    # the source is no longer needed
@@ -31,3 +32,5 @@ spec:
       secretName: s3-credentials
   backup:
     window: 7d
+    # After the next disaster, restore this cluster's own backup instead of the source.
+    autoRestore: true

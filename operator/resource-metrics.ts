@@ -38,6 +38,13 @@ export function addResourceMetrics(metrics: Metrics, resources: CachedResources)
       yield { labels: clusterLabelsOf(cluster), value: hasFailed ? 1 : 0 };
     }
   });
+  metrics.gauge("tidemark_cluster_newer_backup_exists", "1 while a Cluster reports NewerBackupExists.", function* () {
+    for (const cluster of resources("Cluster")) {
+      const types = conditionsOf(cluster).map(({ type }) => type);
+      if (!types.includes("BackupReady")) continue;
+      yield { labels: clusterLabelsOf(cluster), value: types.includes("NewerBackupExists") ? 1 : 0 };
+    }
+  });
   // Brokers export the backup's age only while backup runs.
   metrics.gauge(
     "tidemark_cluster_backup_waiting",

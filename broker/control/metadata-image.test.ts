@@ -1,5 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { BackupRow } from "#contract/backup.ts";
 import { isNewer, type MetadataRows, type MetadataVersion, type PartitionRow, type TopicRow } from "#contract/rows.ts";
 import { MetadataImage } from "./metadata-image.ts";
 
@@ -26,6 +27,13 @@ const partition = (digit: string, partitionEpoch: number, leader = 1): Partition
   }) as unknown as PartitionRow;
 
 describe("metadata image", () => {
+  test("the start of backup ends a pending restore", () => {
+    const image = new MetadataImage();
+    image.applySnapshot({ ...none, restore: { phase: "resolving" } }, version(1));
+    image.applyDelta({ ...none, backup: { isEnabled: true } as BackupRow }, version(2));
+    expect(image.restore).toBeNull();
+  });
+
   test("a partition row replaces an older one and an older one changes nothing", () => {
     const image = new MetadataImage();
     image.applySnapshot({ ...none, topics: [topic("a", "t")], partitions: [partition("a", 3)] }, version(1));

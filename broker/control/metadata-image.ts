@@ -4,7 +4,7 @@ import { canAll, CONSUMER_GROUPS, SHARE_GROUPS, TRANSACTIONS } from "#contract/a
 import type { BackupRow } from "#contract/backup.ts";
 import { type GroupConfigs, NO_GROUP_CONFIGS, withGroupConfigRows } from "#contract/group-settings.ts";
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
-import type { RestoreRow } from "#contract/restore.ts";
+import { isPending, type RestoreRow } from "#contract/restore.ts";
 import { NO_SECURITY, type Security, securityRowsOf, withSecurityRows } from "#contract/security.ts";
 import type {
   BrokerRow,
@@ -282,6 +282,8 @@ export class MetadataImage {
     if (rows.groupConfigs !== undefined) this.#groupConfigs = withGroupConfigRows(this.groupConfigs, rows.groupConfigs);
     this.#backup = rows.backup ?? this.#backup;
     this.#restore = rows.restore ?? this.#restore;
+    // Backup never starts while a restore is pending, so the controller has found nothing to restore.
+    if (rows.backup !== undefined && isPending(this.#restore)) this.#restore = null;
     return { brokers, topics, partitions, deletions: rows.deletions, brokerConfigs: rows.brokerConfigs };
   }
 

@@ -1,4 +1,3 @@
-import type { TopicRestore } from "#contract/backup.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import {
   type ByteRange,
@@ -31,13 +30,13 @@ export function isSourceGeneration(
 export function sourceObjectOf(
   key: string,
   { keys, cluster }: Pick<OverlayOptions, "keys" | "cluster">,
-): { readonly key: string; readonly scope: TopicRestore["scope"] } | null {
+): { readonly key: string; readonly isInOwnStore: boolean } | null {
   const parsed = keys.parse(key);
   const topic = parsed === null ? undefined : cluster.topic(parsed.topicId);
   if (parsed === null || topic?.restore === undefined || !isSourceGeneration(topic, parsed.generation)) return null;
-  const { point, topicId, scope } = topic.restore;
+  const { point, topicId, scope, isInOwnStore = scope === "topic" } = topic.restore;
   const prefix = new ObjectKeys(point.clusterId).generationPrefix(topicId, parsed.generation);
-  return { key: prefix + key.slice(keys.generationPrefix(parsed.topicId, parsed.generation).length), scope };
+  return { key: prefix + key.slice(keys.generationPrefix(parsed.topicId, parsed.generation).length), isInOwnStore };
 }
 
 /**
@@ -57,7 +56,7 @@ export class OverlayStore implements ObjectStore {
   get(key: string, range?: ByteRange): Promise<Uint8Array | null> {
     const { own, source } = this.#options;
     const found = sourceObjectOf(key, this.#options);
-    if (found?.scope === "cluster") return source?.get(found.key, range) ?? noSource();
+    if (found?.isInOwnStore === false) return source?.get(found.key, range) ?? noSource();
     return own?.get(found?.key ?? key, range) ?? noStore();
   }
 

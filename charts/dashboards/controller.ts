@@ -72,11 +72,12 @@ const cluster = [
 const reconciling = [
   graph({
     title: "Stalled resources",
-    description: "Resources whose Stalled condition is True, and 1 while a roll has failed or backup waits.",
+    description: "Resources whose Stalled condition is True, and 1 while a roll has failed or backup needs action.",
     lines: [
       { query: `sum by (kind, reason) (tidemark_stalled_resources${c})`, legend: "{{kind}} {{reason}}" },
       { query: `max(tidemark_cluster_roll_failed${c})`, legend: "roll failed" },
       { query: `max(tidemark_cluster_backup_waiting${c})`, legend: "backup waiting" },
+      { query: `max(tidemark_cluster_newer_backup_exists${c})`, legend: "newer backup exists" },
     ],
   }),
   graph({

@@ -379,6 +379,14 @@ export const cases: readonly Case[] = [
     labels: managed,
   },
   {
+    alert: "TidemarkNewerBackupExists",
+    series: { [`tidemark_cluster_newer_backup_exists{${controller}}`]: "1x5 0x10" },
+    waitsAtMinute: 1,
+    firesAtMinute: 3,
+    clearAtMinute: 8,
+    labels: managed,
+  },
+  {
     alert: "TidemarkResourceStalled",
     series: {
       [`tidemark_stalled_resources{${controller},kind="Topic",resource_namespace="a",reason="NotCreated"}`]:

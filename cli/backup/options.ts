@@ -73,6 +73,7 @@ export const backupAndRestoreOptions = (): Option[] => [
     "--backup-interval <duration>",
     `write a restore point this often (default: ${durationText(DEFAULT_BACKUP_SETTINGS.intervalMs)})`,
   ).argParser(durationIn("100ms", "1h")),
+  new Option("--auto-restore", "if the data directory has no data, restore this cluster's newest backup from --store"),
   new Option(
     "--restore <directory|url>",
     "create the cluster from a backup in this object store, written as for --store; needs a new data directory",

@@ -58,6 +58,7 @@ export function backupLines(status: BackupStatus | undefined): string[] {
     window === null ? "no complete restore point is known yet" : `restore points from ${windowText(window)}`,
     ...clockLine(window),
     ...(progress === null ? [] : progressLines(progress)),
+    ...(progress?.newerBackup === undefined ? [] : [`warning: ${progress.newerBackup.message}`]),
     ...(conflict === null ? [] : [`warning: ${conflict.message}`]),
   ];
   const title = `backup every ${durationText(settings.intervalMs)}, window ${durationText(settings.windowMs)}`;

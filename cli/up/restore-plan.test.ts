@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
+import { DEFAULT_BACKUP_SETTINGS } from "#contract/backup.ts";
 import { WrittenBackup } from "../../broker/backup/catalog/testing/written-backup.ts";
 import type { Identity } from "../local/cluster-file.ts";
 import { planRestore } from "./restore-plan.ts";
@@ -10,6 +11,9 @@ const restore = mkdtempSync(path.join(tmpdir(), "tidemark-store-"));
 const start = {
   directory: null,
   identity: null,
+  name: "main",
+  store: null,
+  backup: null,
   isSecured: true,
   isExplicitlyOpen: false,
   hasRestoreSpec: false,
@@ -51,4 +55,30 @@ test("an option of a restore is rejected without --restore", async () => {
 
 test("a file with spec.restore does not start an empty cluster", async () => {
   await expect(planRestore({}, { ...start, hasRestoreSpec: true })).rejects.toThrow("add --restore");
+});
+
+const automatic = { autoRestore: true };
+const withStore = (path: string) => ({
+  ...start,
+  store: { kind: "directory", path } as const,
+  backup: DEFAULT_BACKUP_SETTINGS,
+});
+
+test("--auto-restore selects the backup of the cluster's name, unless a broker has data", async () => {
+  const own = withStore(restore);
+  expect(await planRestore(automatic, own)).toMatchObject({ source: own.store, target: { name: pointId } });
+  expect(await planRestore(automatic, { ...own, name: "other" })).toBeNull();
+  const directory = path.join(restore, "data");
+  mkdirSync(path.join(directory, "broker-1"), { recursive: true });
+  expect(await planRestore(automatic, { ...own, directory })).toBeNull();
+  await expect(planRestore(automatic, start)).rejects.toThrow("needs --store and --backup");
+});
+
+test("--auto-restore does not take a bare mount point for an empty store", async () => {
+  const own = withStore(path.join(restore, "mount"));
+  await expect(planRestore(automatic, own)).rejects.toThrow("may not be mounted");
+  mkdirSync(path.join(own.store.path, "c", "probes"), { recursive: true });
+  await expect(planRestore(automatic, own)).rejects.toThrow("may not be mounted");
+  writeFileSync(path.join(own.store.path, ".keep"), "");
+  expect(await planRestore(automatic, own)).toBeNull();
 });

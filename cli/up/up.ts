@@ -15,6 +15,7 @@ import type { ConsoleStart } from "../local/console-messages.ts";
 import { FAILED, lineFor } from "../terminal/exit.ts";
 import { shellCommand } from "#base/shell-command.ts";
 import { ConsoleProcess } from "./console-process.ts";
+import { CLUSTER_NAME_DEFAULT } from "./directory-identity.ts";
 import { recoverRunning } from "./live-recovery.ts";
 import { LocalCluster, type Ready } from "./local-cluster.ts";
 import { restrictsAccess } from "./local-access.ts";
@@ -123,12 +124,16 @@ async function storageOf(
   const restore = await planRestore(options, {
     directory: options.temporary === true ? null : path.resolve(options.data),
     identity,
+    name: identity?.name ?? resources?.cluster?.metadata.name ?? CLUSTER_NAME_DEFAULT,
+    store: (store ?? identity?.objectStore) || null,
+    backup,
     isSecured: restrictsAccess(resources, { isSecure: options.secure === true }),
     isExplicitlyOpen: resources?.cluster?.spec.security === "Open",
     hasRestoreSpec: resources?.cluster?.spec.restore !== undefined,
     say,
   });
-  return { store, backup, restore: { restore, isRequested: options.restore !== undefined } };
+  const isRequested = restore !== null && (options.restore !== undefined || options.autoRestore === true);
+  return { store, backup, restore: { restore, isRequested } };
 }
 
 /** Returns a function that removes all that is written to a new directory. Null if it has other files already. */
@@ -159,7 +164,7 @@ export async function up(options: UpOptions): Promise<never> {
     process.stdout.write("recovered the metadata; the cluster keeps running\n");
     process.exit(0);
   }
-  const undo = options.restore === undefined ? null : undoerOf(folder);
+  const undo = storage.restore.isRequested ? undoerOf(folder) : null;
   const cluster = new LocalCluster(
     { clock: nodeClock, say },
     {

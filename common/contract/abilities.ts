@@ -28,6 +28,9 @@ export const BACKUP = "backup";
 /** A broker has the object store that its cluster is restored from. */
 export const RESTORE_SOURCE = "restore-source";
 
+/** A broker can restore its cluster from the cluster's own object store (docs/adr/0058). */
+export const AUTO_RESTORE = "auto-restore";
+
 /**
  * What a broker of this version can do beyond those of the first release, as far as it takes the whole cluster: clients
  * are told of it only once every broker can.
@@ -44,8 +47,8 @@ export const ABILITIES: readonly string[] = [
 
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */
 export function abilitiesOf({ hasStore, hasSource }: { hasStore: boolean; hasSource: boolean }): readonly string[] {
-  if (hasSource) return [...ABILITIES, BACKUP, RESTORE_SOURCE];
-  return hasStore ? [...ABILITIES, BACKUP] : ABILITIES;
+  if (!hasStore && !hasSource) return ABILITIES;
+  return [...ABILITIES, BACKUP, ...(hasSource ? [RESTORE_SOURCE] : []), ...(hasStore ? [AUTO_RESTORE] : [])];
 }
 
 /** Absent in what a broker of an earlier version says of itself, and in what an earlier controller says of any. */

@@ -75,6 +75,12 @@ export interface BackupFlushed {
   readonly isCovered: boolean;
 }
 
+/** For a pending automatic restore: the object store at `location` works, and has no backup of this cluster. */
+export interface NothingToRestore {
+  readonly type: "nothingToRestore";
+  readonly location: string;
+}
+
 /** Brokers repeat these messages until the rows show their effect, because a new controller knows none of them. */
 export type BackupReport =
   | BackupProgressReport
@@ -83,6 +89,7 @@ export type BackupReport =
   | RestoreLoaded
   | HistoryCopied
   | RestoreProgress
+  | NothingToRestore
   | RestoreUnpinned;
 
 /** Creates the topics, users, ACLs, quotas and settings of a restore point in a cluster whose restore is pending. */

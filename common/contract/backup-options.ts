@@ -23,6 +23,13 @@ export interface RestoreOptions {
   readonly isSecured: boolean;
   /** The administrator has asked explicitly for an open cluster, so the source may be a secured one. */
   readonly allowOpen: boolean;
+  /**
+   * Brokers look for the cluster's newest backup in its own object store. `only`: they have no other source, so a
+   * cluster that has data, or has no backup, runs without a restore.
+   */
+  readonly automatic?: "only" | "withSource" | undefined;
+  /** A broker may still run with an earlier source or target, so no restore point is imported. */
+  readonly hasOutdatedBrokers?: boolean | undefined;
 }
 
 export const NO_BACKUP_OPTIONS: BackupOptions = { name: "", settings: null, restore: null };

@@ -25,6 +25,7 @@ export const backupRow = object({
 export const backupProgress = object({
   generation,
   window: nullable(object({ fromMs: whole(0), toMs: whole(0) })),
+  newerBackup: optional(object({ clusterId: text, message: text })),
   ageMs: (value) => typeof value === "number",
   coveredMs: optional(whole(0)),
   failure: optional(problem),
@@ -36,11 +37,15 @@ export const backupProgress = object({
 export const restoreSource = {
   point: pointRef,
   isPartial: flag,
+  isInOwnStore: optional(flag),
   unpinnedUntilMs: nullable(whole(0)),
   warnings: list(text),
 };
 
-const pendingRestore = object({ phase: oneOf("awaitingBrokers", "resolving") });
+const pendingRestore = object({
+  phase: oneOf("awaitingBrokers", "resolving"),
+  automatic: optional(object({ name: text, namespace: optional(text), intervalMs: whole(1) })),
+});
 const importedRestore = object({
   ...restoreSource,
   phase: oneOf("restoring", "unpinning", "done"),

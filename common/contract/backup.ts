@@ -43,6 +43,8 @@ export interface ClusterDescription {
   readonly ancestors: readonly PointRef[];
 }
 
+export type ClusterName = Pick<ClusterDescription, "name" | "namespace">;
+
 /** The cluster's backup, from the first time that it is enabled. Brokers back up only while `isEnabled`. */
 export interface BackupRow extends BackupSettings, ClusterDescription {
   readonly isEnabled: boolean;
@@ -65,11 +67,19 @@ export interface BackupWindow {
   readonly toMs: TimestampMs;
 }
 
+/** The backup of another cluster of the same name, with records that this cluster lacks. */
+export interface NewerBackup {
+  readonly clusterId: string;
+  /** One line. */
+  readonly message: string;
+}
+
 /** From the backup coordinator to the controller, which keeps only the latest report, in memory. */
 export interface BackupProgress {
   readonly generation: string;
   /** Null until the first complete restore point exists. */
   readonly window: BackupWindow | null;
+  readonly newerBackup?: NewerBackup | undefined;
   /** The age of the oldest committed change that no complete restore point covers; 0 if there is none. */
   readonly ageMs: number;
   /** A complete restore point has everything that was committed before this Unix time. Absent: unknown. */
@@ -116,6 +126,8 @@ export interface TopicRestore {
   readonly partitionCount: number;
   /** `cluster`: the point is in the store of the brokers' option `restore`. `topic`: it is in the cluster's own. */
   readonly scope: "cluster" | "topic";
+  /** The point is in the cluster's own store although the scope is `cluster`. */
+  readonly isInOwnStore?: boolean | undefined;
   /**
    * Where history is copied to. With `disks`, the topic is tiered only until then, and uploads nothing. A topic without
    * history has `disks`, and is not tiered.

@@ -1,4 +1,4 @@
-import type { PointRef, Problem } from "./backup.ts";
+import type { ClusterName, PointRef, Problem } from "./backup.ts";
 
 /* The restore of a cluster, as the controller stores and reports it (docs/adr/0049). */
 
@@ -9,15 +9,24 @@ export const restorePinName = (id: string): string => `restore-${id}`;
 export interface RestoreSource {
   readonly point: PointRef;
   readonly isPartial: boolean;
+  /** The point is in the cluster's own object store, not in that of the brokers' option `restore`. */
+  readonly isInOwnStore?: boolean | undefined;
   /** Null: the point is pinned. Otherwise the source may delete the point's objects after this Unix time. */
   readonly unpinnedUntilMs: number | null;
   /** One line each. */
   readonly warnings: readonly string[];
 }
 
+/** Asks for the newest backup of this name in the cluster's own object store (docs/adr/0058). */
+export interface AutoRestore extends ClusterName {
+  /** The time between the source's restore points, if it still runs. */
+  readonly intervalMs: number;
+}
+
 /** The cluster has no topics yet. In `resolving`, the live broker with the lowest id sends `offerRestore`. */
 export interface PendingRestore {
   readonly phase: "awaitingBrokers" | "resolving";
+  readonly automatic?: AutoRestore | undefined;
 }
 
 /**

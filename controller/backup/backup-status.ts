@@ -74,6 +74,7 @@ export function restoreStatusOf(state: State, reported: Reported): RestoreStatus
     source: imported && {
       point: imported.point,
       isPartial: imported.isPartial,
+      ...(imported.isInOwnStore && { isInOwnStore: true }),
       unpinnedUntilMs: imported.unpinnedUntilMs,
       warnings: imported.warnings,
     },
@@ -135,7 +136,8 @@ function phaseOf(
   { restore, backupOptions }: State,
   { isLoading, isDone }: { isLoading: boolean; isDone: boolean },
 ): RestorePhase | null {
-  if (restore === null) return backupOptions.restore === null ? null : "Rejected";
+  if (restore === null)
+    return backupOptions.restore === null || backupOptions.restore.automatic === "only" ? null : "Rejected";
   if (isPending(restore)) return "Pending";
   if (isDone) return "Completed";
   return isLoading ? "Loading" : "CopyingHistory";

@@ -1,5 +1,5 @@
 import type { BrokerEpoch, BrokerId, Incarnation, LeaderEpoch, PartitionEpoch, TopicId } from "#base/ids.ts";
-import type { BackupConflict, RestoreLoaded, RestoreUnpinned } from "#contract/backup-control.ts";
+import type { BackupConflict, NothingToRestore, RestoreLoaded, RestoreUnpinned } from "#contract/backup-control.ts";
 import type { EventCause } from "#contract/cluster-events.ts";
 import type { AdminRequest, IsrProposal, LogTail, PartitionName, Registration } from "#contract/control.ts";
 import type { DamageReport } from "#contract/damage.ts";
@@ -105,7 +105,7 @@ export type Event =
   | {
       readonly kind: "backupReported";
       readonly broker: BrokerId;
-      readonly report: BackupConflict | RestoreLoaded | RestoreUnpinned;
+      readonly report: BackupConflict | NothingToRestore | RestoreLoaded | RestoreUnpinned;
       readonly nowMs: number;
     }
   | { readonly kind: "historyCopied"; readonly copied: CopiedHistory }

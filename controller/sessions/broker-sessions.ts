@@ -233,6 +233,7 @@ export class BrokerSessions {
       case "restoreLoaded":
       case "historyCopied":
       case "restoreProgress":
+      case "nothingToRestore":
       case "restoreUnpinned":
         return this.#options.backupReports.onReport(holder, message);
       case "metadataReport":

@@ -281,6 +281,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     totalBytes: optional(whole(0)),
     failure: optional(problem),
   }),
+  nothingToRestore: object({ location: text }),
   restoreUnpinned: object({ name: text }),
   metadataReport: object({
     version: metadataVersion,

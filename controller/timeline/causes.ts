@@ -97,7 +97,7 @@ function backupCause(event: Event): Cause | null {
     case "topicRestoreRequested":
       return because("restore-started");
     case "backupReported":
-      if (event.report.type === "restoreUnpinned") return null;
+      if (event.report.type === "restoreUnpinned" || event.report.type === "nothingToRestore") return null;
       return because(event.report.type === "restoreLoaded" ? "restore-loaded" : "backup-conflict", event.broker);
     case "backupReviewed":
     case "historyCopied":

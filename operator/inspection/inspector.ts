@@ -49,7 +49,7 @@ export class Inspector implements ClusterQuestions {
   /** @param rows  of one commit; null: the whole state may be another one. */
   onChange(rows: MetadataRows | null): void {
     this.#spread = null;
-    if (rows === null || rows.restore !== undefined) this.#awaitsRestore = null;
+    if (rows === null || (rows.restore ?? rows.backup) !== undefined) this.#awaitsRestore = null;
     if (rows === null || rows.security !== undefined) this.#aclsByPrincipal = null;
     if (rows === null) this.#idAcls = null;
     if (rows?.security !== undefined) this.#idAcls?.update(rows.security);

@@ -13,7 +13,7 @@ export class PendingUpdate {
 
   /** @param rows  the rows of one commit; null if anything may have changed. */
   add(rows: MetadataRows | null): void {
-    this.#isEverything ||= rows === null || rows.restore !== undefined;
+    this.#isEverything ||= rows === null || (rows.restore ?? rows.backup) !== undefined;
     if (rows === null) return;
     this.#hasBrokers ||= rows.brokers.length > 0 || rows.removedBrokers !== undefined;
     this.#hasAccess ||= rows.security !== undefined || rows.quotas !== undefined;

@@ -33,12 +33,15 @@ const RESTORE_AND_BACKUP_STEPS: ReadonlySet<string> = new Set([
   "CopyingHistory",
   "NoRestorePoint",
   "WaitingForRestore",
+  "WaitingForBrokers",
+  // ObjectStoreReady has the Warning if the probe fails.
+  "WaitingForStore",
+  "Restoring",
 ]);
 
 /** Whether the Event about a condition is a Warning. */
 export function isWarning({ type, status, reason }: Pick<Condition, "type" | "status" | "reason">): boolean {
   if (USUAL.has(reason) || RESTORE_AND_BACKUP_STEPS.has(reason) || type === "RetentionPaused") return false;
-  if (type === "BackupReady" || type === "Restored") return status === "False" && reason !== "WaitingForBrokers";
   if (type === "Healing") return status === "False" && reason !== "Healed" && reason !== "NotNeeded";
   if (type === "Degraded") return status === "True";
   if (type === "Progressing") return status === "False" && isStuck({ reason });

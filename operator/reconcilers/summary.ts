@@ -60,6 +60,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "SecretMissing",
   "SecurityRemoved",
   "SourceIsSecured",
+  "SourceStillWriting",
   "TokensNotTaken",
   "TooFewBrokers",
   "TooManyRights",

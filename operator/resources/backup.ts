@@ -28,7 +28,18 @@ export const backupSchema = closed(
         description:
           "Time between restore points while the cluster changes. A shorter interval loses less data in a disaster, " +
           "and makes more requests.",
-        ...matching("^([1-9][0-9]{2,3}ms|[1-9][0-9]{0,2}s)$", "be from 100ms to 999s, such as 500ms or 5s"),
+        ...matching(
+          "^([1-9][0-9]{2,3}ms|[1-9][0-9]{0,2}s|([1-9]|[1-5][0-9]|60)m|1h)$",
+          "be 100ms to 9999ms, 1s to 999s, or 1m to 60m, such as 5s or 1m",
+        ),
+      }),
+    ),
+    autoRestore: Type.Optional(
+      Type.Boolean({
+        "x-tidemark-default": false,
+        description:
+          "If the Cluster has neither metadata nor data on any volume, restores the newest backup of its namespace " +
+          "and name from spec.objectStore, if there is one. It has no effect on a Cluster that has data.",
       }),
     ),
   },
@@ -50,6 +61,16 @@ export const backupNeedsStore: Rule = {
 export function backupSettingsOf(spec: Static<typeof backupSchema>): BackupSettings {
   const { window = DEFAULT_WINDOW, interval = DEFAULT_INTERVAL } = spec;
   return { windowMs: millisecondsOf(window), intervalMs: millisecondsOf(interval) };
+}
+
+/** Null unless the interval is longer than the window. */
+export function intervalWarningOf(spec: Static<typeof backupSchema> = {}): string | null {
+  const { window = DEFAULT_WINDOW, interval = DEFAULT_INTERVAL } = spec;
+  if (millisecondsOf(interval) <= millisecondsOf(window)) return null;
+  return (
+    `spec.backup.interval (${interval}) is longer than spec.backup.window (${window}), so usually only the newest ` +
+    "restore point exists. Shorten the interval, or lengthen the window."
+  );
 }
 
 export const backupStatusSchema = closed(

@@ -24,7 +24,7 @@ import { advertisedPortsFit, listenersSchema } from "./listeners.ts";
 import { objectStoreSchema } from "./object-store.ts";
 import { podFields } from "./pod-fields.ts";
 import { ENTRIES_MAX, grantSchema } from "./permissions.ts";
-import { restoreIsImmutable, restoreSchema } from "./restore.ts";
+import { restoreSchema } from "./restore.ts";
 import { authorizationSchema } from "./security.ts";
 import { storageSchema, volumesStay } from "./storage.ts";
 import { adoptionSchema, limitsSchema } from "./tenants.ts";
@@ -193,7 +193,6 @@ const specSchema = closed(
       { ...secretsAreEncrypted },
       backupNeedsStore,
       healingDelayIsValid,
-      ...restoreIsImmutable,
       {
         rule: `${numberIn("self.config", DEFAULT_FACTOR, "0")} <= self.replicas`,
         message: `must have at least as many replicas as config ${DEFAULT_FACTOR}; lower that key or raise replicas`,

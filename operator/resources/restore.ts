@@ -1,6 +1,6 @@
 import Type, { type Static } from "typebox";
 import type { RestoreTarget } from "#contract/backup.ts";
-import { matching, type Rule, rules } from "./cel.ts";
+import { matching, rules } from "./cel.ts";
 import { closed, count, dateTime, onKubernetes, wholeNumber } from "./fields.ts";
 import { bucketFields } from "./object-store.ts";
 import { momentOf } from "./timestamp.ts";
@@ -50,8 +50,8 @@ export const restoreSchema = closed(
   },
   {
     description:
-      "Creates the cluster from a backup. It can be set only in a new Cluster, and is immutable but removable. It " +
-      "has no effect on the cluster that it created.",
+      "Creates the cluster from a backup. It can be corrected until the restore has started. It never changes a " +
+      "cluster that has data. For disaster recovery, use spec.backup.autoRestore.",
     ...onKubernetes,
     ...rules({
       rule: "!has(self.time) || !has(self.name)",
@@ -62,20 +62,6 @@ export const restoreSchema = closed(
 );
 
 export type RestoreSpec = Static<typeof restoreSchema>;
-
-/** Rules of spec, because a rule of the field is not evaluated when the field is added. */
-export const restoreIsImmutable: readonly Rule[] = [
-  {
-    rule: "!has(self.restore) || has(oldSelf.restore)",
-    message:
-      "must not add restore after the Cluster was created; create a new Cluster, or restore one topic with " +
-      "`tidemark backup restore-topic`",
-  },
-  {
-    rule: "!has(self.restore) || !has(oldSelf.restore) || self.restore == oldSelf.restore",
-    message: "must not change restore, which can only be removed; to restore something else, create a new Cluster",
-  },
-];
 
 /** Keeps the milliseconds, with which `tidemark backup list` shows a restore point. */
 function timeMsOf(time: string): number {

@@ -1,6 +1,6 @@
 import { isObject } from "#base/shape.ts";
 import { brokerConfigKeys } from "#contract/config-keys.ts";
-import { type S3Settings, storeLocation } from "#contract/object-store-settings.ts";
+import { storeLocation } from "#contract/object-store-settings.ts";
 import { processHostOf } from "#contract/process-host.ts";
 import { ADMIN_PRINCIPAL } from "#contract/users.ts";
 import type { KubernetesObject } from "../ports/kubernetes.ts";
@@ -22,7 +22,7 @@ import {
   namesOf,
   ownerOf,
 } from "./naming.ts";
-import { objectStoreJson, serviceAccountMetadataOf } from "./object-store.ts";
+import { objectStoreJson, type StoresJson, serviceAccountMetadataOf } from "./object-store.ts";
 
 const OPERATOR_PORT = 8080;
 export const OPERATOR_SERVICE = "tidemark-operator";
@@ -178,12 +178,19 @@ function listenerJson(listener: Listener, { advertised, cluster }: SpecContext):
 export const configKeyOf = (hash: string): string => `broker-${hash}.json`;
 
 /** The object store of brokers that start with this version of the configuration; null: none, or unknown. */
-export function storeLocationAt(configMap: KubernetesObject | null, hash: string | null): string | null {
+export const storeLocationAt = (configMap: KubernetesObject | null, hash: string | null): string | null =>
+  storesAt(configMap, hash)?.location ?? null;
+
+/** Like `storeLocationAt`, with the option `restore`. */
+export function storesAt(
+  configMap: KubernetesObject | null,
+  hash: string | null,
+): { readonly location: string | null; readonly restore: StoresJson["restore"] } | null {
   const data = configMap?.["data"];
   const text = isObject(data) && hash !== null ? data[configKeyOf(hash)] : undefined;
   try {
-    const { objectStore } = JSON.parse(typeof text === "string" ? text : "{}") as { objectStore?: S3Settings };
-    return objectStore === undefined ? null : storeLocation(objectStore);
+    const { objectStore, restore } = JSON.parse(typeof text === "string" ? text : "{}") as StoresJson;
+    return { location: objectStore === undefined ? null : storeLocation(objectStore), restore };
   } catch {
     // Edited by hand: a broker cannot start with it either.
     return null;

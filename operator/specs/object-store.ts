@@ -44,7 +44,7 @@ function settingsOf(spec: ObjectStoreSpec, role: StoreRole): S3Settings {
   };
 }
 
-interface StoresJson {
+export interface StoresJson {
   readonly objectStore?: S3Settings;
   readonly restore?: { readonly source: S3Settings; readonly target: RestoreTarget };
 }

@@ -2,7 +2,13 @@ import { isObjectStoreError } from "#ports/object-store.ts";
 import { isBadObjectError } from "../../tiering/format/bad-object.ts";
 
 /** They are also reasons of a condition. */
-export type BackupFailure = "NoBackup" | "ClusterIdRequired" | "PointNotFound" | "PinRejected" | "BackupDamaged";
+export type BackupFailure =
+  | "NoBackup"
+  | "ClusterIdRequired"
+  | "PointNotFound"
+  | "PinRejected"
+  | "BackupDamaged"
+  | "SourceStillWriting";
 
 /** The object store works, but it has nothing that fits the request. The message is one line with a remedy. */
 export class BackupError extends Error {

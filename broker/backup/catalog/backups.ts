@@ -1,6 +1,10 @@
+import { instantText } from "#base/instant.ts";
 import type { BackupId, BackupWindow, ClusterDescription } from "#contract/backup.ts";
+import type { BackupMetadata } from "#contract/backup-metadata.ts";
+import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import type { RestorePoint } from "../format/restore-point.ts";
 import { BackupError } from "./backup-error.ts";
 import { listedDirectories } from "./listed.ts";
 import { type ListedPoint, type Pin, StoredBackup } from "./stored-backup.ts";
@@ -8,9 +12,18 @@ import { type ListedPoint, type Pin, StoredBackup } from "./stored-backup.ts";
 /** Each takes two requests, and the prefix may be one that holds something else. */
 const DIRECTORIES_MAX = 500;
 
+/** Of a restore point, without internal topics. */
+interface BackupContents {
+  readonly topicCount: number;
+  readonly hasRecords: boolean;
+  readonly sizeBytes: number;
+}
+
 export interface BackupSummary extends BackupId {
   /** Null if the newest restore point or its metadata is damaged. */
   readonly cluster: ClusterDescription | null;
+  /** Of the newest restore point; absent if `cluster` is null. */
+  readonly contents?: BackupContents;
   /** Null if no restore point is complete. */
   readonly window: BackupWindow | null;
   /** May be partial. */
@@ -53,20 +66,47 @@ export async function summaryOf(backup: StoredBackup): Promise<BackupSummary | n
   ]);
   const newest = point ?? pins.toSorted((one, other) => other.timeMs - one.timeMs)[0];
   if (newest === undefined) return null;
-  return { ...backup.id, cluster: await descriptionOf(backup, newest), window, newest, pins };
+  return { ...backup.id, cluster: null, ...(await descriptionOf(backup, newest)), window, newest, pins };
 }
 
-async function descriptionOf(backup: StoredBackup, newest: ListedPoint): Promise<ClusterDescription | null> {
+async function descriptionOf(
+  backup: StoredBackup,
+  newest: ListedPoint,
+): Promise<Pick<BackupSummary, "cluster" | "contents"> | null> {
   try {
     const point = await backup.readListed(newest);
     if (point === null) return null;
-    const { name, namespace, ancestors } = await backup.readMetadata(point);
-    return { name, namespace, ancestors };
+    const metadata = await backup.readMetadata(point);
+    const { name, namespace, ancestors } = metadata;
+    return { cluster: { name, namespace, ancestors }, contents: contentsOf(point, metadata) };
   } catch (error) {
     if (isBadObjectError(error)) return null;
     throw error;
   }
 }
+
+function contentsOf({ partitions }: RestorePoint, { topics }: BackupMetadata): BackupContents {
+  const topicIds = new Set(topics.filter(({ name }) => !isInternalTopic(name)).map(({ topicId }) => topicId));
+  const entries = partitions.filter(({ topicId, endOffset }) => topicIds.has(topicId) && endOffset > 0);
+  const parts = entries.flatMap(({ history, tail }) => [history, ...tail]);
+  const sizeBytes = parts.reduce((sum, part) => sum + (part?.sizeBytes ?? 0), 0);
+  return { topicCount: topicIds.size, hasRecords: entries.length > 0, sizeBytes };
+}
+
+/** What an administrator needs to choose between backups. */
+export function backupText({ clusterId, cluster, contents, newest }: BackupSummary): string {
+  const until = `until ${instantText(newest.timeMs)}`;
+  if (cluster === null || contents === undefined) return `${clusterId} (${until}, damaged)`;
+  const name = `${cluster.namespace === undefined ? "" : `${cluster.namespace}/`}${cluster.name}`;
+  const size = contents.hasRecords
+    ? `${(Math.ceil((contents.sizeBytes / 2 ** 20) * 100) / 100).toFixed(2)} MiB`
+    : "no records";
+  const origin = cluster.ancestors[0] === undefined ? "" : `, restored from ${cluster.ancestors[0].clusterId}`;
+  return `${clusterId} (${name}, ${until}, ${size}${origin})`;
+}
+
+export const newestFirst = (backups: Iterable<BackupSummary>): BackupSummary[] =>
+  [...backups].sort((one, other) => other.newest.timeMs - one.newest.timeMs);
 
 /** For a store in which `listBackups` has found nothing. */
 export async function noBackupError(store: ObjectStore): Promise<BackupError> {

@@ -80,7 +80,7 @@ test("several clusters need a cluster id, and a descendant with newer restore po
   await new WrittenBackup({ clusterId: "c0", beside: source }).point(undefined, {
     metadata: { name: "new", ancestors },
   });
-  expect(await rejectionOf(source)).toMatch(/^ClusterIdRequired: .*: c \(main\), c0 \(new\)$/);
+  expect(await rejectionOf(source)).toMatch(/^ClusterIdRequired: .*: c0 \(new, until .*, c \(main, until .*/);
   expect(await rejectionOf(source, { clusterId: "d" })).toMatch(/^NoBackup/);
   expect((await resolve(source, { clusterId: "c" })).warnings).toEqual([
     expect.stringContaining("c0 (new) was restored"),

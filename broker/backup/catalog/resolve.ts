@@ -7,8 +7,8 @@ import { parsePointId } from "../format/backup-keys.ts";
 import { gapsOf } from "../format/coverage.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 import { BackupError } from "./backup-error.ts";
-import { type BackupSummary, listBackups, noBackupError } from "./backups.ts";
 import { timeBoundOf } from "./point-at-time.ts";
+import { type BackupSummary, backupText, listBackups, newestFirst, noBackupError } from "./backups.ts";
 import { StoredBackup } from "./stored-backup.ts";
 
 const NAMED_MAX = 5;
@@ -26,7 +26,7 @@ export interface ResolvedPoint {
 
 const notFound = (message: string): BackupError => new BackupError("PointNotFound", message);
 
-const listOf = (names: readonly string[]): string =>
+export const listOf = (names: readonly string[]): string =>
   names.slice(0, NAMED_MAX).join(", ") + (names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "");
 
 /** Finds the target among all backups of the store. Rejects with an error that `failureOf` describes. */
@@ -121,7 +121,7 @@ function describe({ clusterId, cluster }: BackupSummary): string {
 
 /** The backups of one cluster, from oldest to newest. */
 function chosenCluster(store: ObjectStore, all: readonly BackupSummary[], target: RestoreTarget): BackupSummary[] {
-  const clusters = [...new Map(all.map((one) => [one.clusterId, describe(one)])).values()];
+  const clusters = newestFirst(new Map(all.map((one) => [one.clusterId, one])).values()).map(backupText);
   if (target.clusterId === undefined) {
     if (clusters.length === 1) return [...all];
     const has = `${store.location} has backups of ${clusters.length} clusters`;
@@ -133,9 +133,9 @@ function chosenCluster(store: ObjectStore, all: readonly BackupSummary[], target
   throw new BackupError("NoBackup", `${lacks}; choose one of ${listOf(clusters)}`);
 }
 
-const qualifiedId = ({ clusterId, generation }: BackupSummary): string => `${clusterId}/${generation}`;
+export const qualifiedId = ({ clusterId, generation }: BackupSummary): string => `${clusterId}/${generation}`;
 
-const startOf = ({ window, newest }: BackupSummary): number => window?.fromMs ?? newest.timeMs;
+export const startOf = ({ window, newest }: BackupSummary): number => window?.fromMs ?? newest.timeMs;
 
 /** Generations that follow each other are one cluster's history. Generations that overlap belong to copies. */
 async function chosenGeneration(

@@ -10,6 +10,7 @@ import type { StoredBackup } from "../catalog/stored-backup.ts";
 import { Expiry } from "../expiry/expiry.ts";
 import type { BackupAge } from "./backup-age.ts";
 import { backupMetadataOf } from "./metadata-snapshot.ts";
+import { NewerBackupCheck } from "./newer-backup-check.ts";
 import { type AttemptOutcome, attemptPoint } from "./point-attempt.ts";
 import { PointChain } from "./point-chain.ts";
 import {
@@ -63,6 +64,7 @@ export class BackupCoordinator {
   readonly #parts: CoordinatorParts;
   readonly #peers: RoundPeers;
   readonly #chain: PointChain;
+  readonly #newerBackup: NewerBackupCheck;
   readonly #schedule: RoundSchedule;
   readonly #expiry: Expiry;
   readonly #expiryTask: BackgroundTask;
@@ -88,6 +90,7 @@ export class BackupCoordinator {
     this.#parts = parts;
     this.#peers = new RoundPeers(host, parts.stored.id.generation);
     this.#chain = new PointChain(host, { ...parts, windowMs: () => parts.row().windowMs });
+    this.#newerBackup = new NewerBackupCheck(host, parts.stored.store);
     this.#schedule = new RoundSchedule(() => parts.row().intervalMs);
     this.#unchangedAtMs = clock.monotonic();
     this.#expiry = new Expiry({
@@ -174,6 +177,7 @@ export class BackupCoordinator {
     flushed?.resolve(problem === null);
     if (this.#isStopped) return;
     const delayMs = this.#schedule.onRound({ problem, startedAtMs, nowMs: clock.monotonic() });
+    if (this.#confirmed !== null) void this.#newerBackup.runIfDue(this.#parts.row());
     if (problem !== null) this.#parts.figures.onFailure(problem.reason);
     this.#setFailure(this.#chain.conflict ?? (this.#schedule.isFailing ? problem : null));
     this.#report();
@@ -317,6 +321,7 @@ export class BackupCoordinator {
     const progress: BackupProgress = {
       generation,
       window: this.window,
+      newerBackup: this.#newerBackup.found,
       ageMs: this.#parts.age.ageMs,
       coveredMs: this.#confirmed?.isComplete === true ? this.#confirmed.atMs : undefined,
       ...this.failures,

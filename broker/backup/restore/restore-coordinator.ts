@@ -1,17 +1,22 @@
 import type { Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { PointRef, Problem } from "#contract/backup.ts";
-import { restorePinName } from "#contract/restore.ts";
+import { type AutoRestore, isPending, restorePinName } from "#contract/restore.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
+import type { RestoreSource } from "../backup-host.ts";
 import type { BackupPart } from "../backup-part.ts";
+import { findOwnBackup, quietMsOf } from "../catalog/auto-restore.ts";
 import { failureOf } from "../catalog/backup-error.ts";
+import { resolveTarget } from "../catalog/resolve.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
 import { missingStoreError, type RestoreHost } from "./restore-host.ts";
 import { isAccessDenied, prepareOffer } from "./restore-offer.ts";
 
 /** A rejection lasts until an administrator acts, and every offer takes requests to the source for each partition. */
 const AFTER_REJECTION = { ...DEFAULT_TIERING_LIMITS, backoffMsMin: 2000, backoffMsMax: 30_000 };
+/** A source that was seen writing may only be idle for a moment. */
+const QUIET_AFTER_WRITES_MS = 300_000;
 
 interface ObsoletePin {
   readonly name: string;
@@ -86,12 +91,37 @@ export class RestoreCoordinator implements BackupPart {
     const pins = (cluster.backup?.unpins ?? []).map((pin) => ({ ...pin, store }));
     if (cluster.restore?.phase !== "unpinning") return pins;
     const name = restorePinName(session.clusterId);
-    return [...pins, { name, point: cluster.restore.point, store: restore?.store ?? null }];
+    const { point, isInOwnStore } = cluster.restore;
+    return [...pins, { name, point, store: isInOwnStore ? store : (restore?.store ?? null) }];
+  }
+
+  /** Null if the cluster's own object store has no backup to restore. */
+  async #ownBackup(automatic: AutoRestore): Promise<RestoreSource | null> {
+    const { store, restore, clock, logger } = this.#host;
+    if (store === null) throw missingStoreError(this.#host);
+    const leastMs = this.#failure?.reason === "SourceStillWriting" ? QUIET_AFTER_WRITES_MS : 0;
+    const quietMs = Math.max(leastMs, quietMsOf(automatic.intervalMs));
+    const requested =
+      restore === null
+        ? undefined
+        : { target: restore.target, point: (await resolveTarget(restore.store, restore.target, clock.now())).ref };
+    const onWait = (): void => logger.info("checking that the source of the restore has stopped writing", { quietMs });
+    const target = await findOwnBackup(store, { clock, cluster: automatic, quietMs, requested, onWait });
+    return target && { store, target };
   }
 
   async #offer(): Promise<void> {
-    const { restore, session, clock, logger, cluster } = this.#host;
-    if (restore === null) throw missingStoreError(this.#host);
+    const { store, session, clock, logger, cluster } = this.#host;
+    const row = cluster.restore;
+    const automatic = isPending(row) ? row.automatic : undefined;
+    const own = automatic === undefined ? null : await this.#ownBackup(automatic);
+    if (this.#isStopped || cluster.restore !== row) return;
+    const restore = own ?? this.#host.restore;
+    if (restore === null) {
+      if (automatic === undefined || store === null) throw missingStoreError(this.#host);
+      logger.info("found no backup to restore; the cluster starts empty", { location: store.location });
+      return session.sendBackup({ type: "nothingToRestore", location: store.location });
+    }
     const pinName = restorePinName(session.clusterId);
     const { offer, backup } = await prepareOffer(restore.store, {
       target: restore.target,
@@ -100,7 +130,7 @@ export class RestoreCoordinator implements BackupPart {
     });
     if (this.#isStopped) return;
     this.#setFailure(null);
-    const response = await session.admin(offer);
+    const response = await session.admin(own === null ? offer : { ...offer, isInOwnStore: true });
     if (response.kind !== "offerRestore" && response.kind !== "failed") return;
     if (response.errorCode === 0) {
       logger.info("restoring the cluster", { ...offer.point, isPinned: offer.unpinnedUntilMs === null });
@@ -109,7 +139,9 @@ export class RestoreCoordinator implements BackupPart {
     // A restore that is given up must not leave a pin that keeps the source's objects.
     const isRejected = response.errorCode === kafkaErrors.POLICY_VIOLATION && cluster.restore?.phase === "resolving";
     this.#isRejected = isRejected;
-    if (isRejected && offer.unpinnedUntilMs === null) await this.#deletePin(backup, pinName);
+    // The request may be corrected while the controller waits, and the pin would take precedence over the new target.
+    const isDeferred = response.errorCode === kafkaErrors.BROKER_NOT_AVAILABLE && isPending(cluster.restore);
+    if ((isRejected || isDeferred) && offer.unpinnedUntilMs === null) await this.#deletePin(backup, pinName);
   }
 
   async #unpin(pins: readonly ObsoletePin[]): Promise<void> {

@@ -1,6 +1,6 @@
 import type { Timer } from "#base/clock.ts";
 import type { Offset } from "#base/ids.ts";
-import type { PointRef, Problem } from "#contract/backup.ts";
+import type { TopicRestore, Problem } from "#contract/backup.ts";
 import type { PartitionInEpoch } from "#contract/backup-control.ts";
 import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Replica } from "../../replication/replica.ts";
@@ -152,8 +152,8 @@ export class RestoreLoader implements BackupPart {
 
   async #run(job: Job, awaited: readonly AwaitedReplica[]): Promise<readonly unknown[]> {
     try {
-      const { scope, point } = awaited[0]!.topic.restore!;
-      job.load ??= await this.#open(scope, point);
+      const restore = awaited[0]!.topic.restore!;
+      job.load ??= await this.#open(restore);
       // Elections may have ended leader epochs meanwhile.
       return await job.load.run(awaited.filter(({ replica }) => replica.mustLoad));
     } catch (error) {
@@ -161,9 +161,9 @@ export class RestoreLoader implements BackupPart {
     }
   }
 
-  async #open(scope: "cluster" | "topic", point: PointRef): Promise<PointLoad> {
+  async #open({ scope, point, isInOwnStore = scope === "topic" }: TopicRestore): Promise<PointLoad> {
     const { clock, logger, restore, store: own } = this.#host;
-    const store = scope === "cluster" ? (restore?.store ?? null) : own;
+    const store = isInOwnStore ? own : (restore?.store ?? null);
     if (store === null) throw missingStoreError(this.#host);
     const onLoaded = (replica: Replica, { logStart }: { readonly logStart: Offset }): void => {
       this.#loaded.set(replica, { logStart, commit: null, reportedAtMs: Number.NEGATIVE_INFINITY });

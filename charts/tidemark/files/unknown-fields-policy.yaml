@@ -37,35 +37,35 @@ spec:
         '\\n').join('') : '') + ('encryption' in one.spec['objectStore'] ?
         one.spec['objectStore']['encryption'].filter(key, !(key in ['type', 'kmsKeyId'])).map(key,
         'spec.objectStore.encryption.' + key + '\\n').join('') : '') : '') + ('backup' in one.spec ?
-        one.spec['backup'].filter(key, !(key in ['window', 'interval'])).map(key, 'spec.backup.' + key + '\\n').join('')
-        : '') + ('restore' in one.spec ? one.spec['restore'].filter(key, !(key in ['source', 'clusterId', 'time',
-        'name', 'allowPartial'])).map(key, 'spec.restore.' + key + '\\n').join('') + ('source' in one.spec['restore'] ?
-        one.spec['restore']['source'].filter(key, !(key in ['bucket', 'prefix', 'endpoint', 'region', 'forcePathStyle',
-        'credentials', 'caSecretName', 'encryption'])).map(key, 'spec.restore.source.' + key + '\\n').join('') +
-        ('credentials' in one.spec['restore']['source'] ? one.spec['restore']['source']['credentials'].filter(key, !(key
-        in ['secretName', 'podIdentity', 'serviceAccountAnnotations'])).map(key, 'spec.restore.source.credentials.' +
-        key + '\\n').join('') : '') + ('encryption' in one.spec['restore']['source'] ?
-        one.spec['restore']['source']['encryption'].filter(key, !(key in ['type', 'kmsKeyId'])).map(key,
-        'spec.restore.source.encryption.' + key + '\\n').join('') : '') : '') : '') + ('listeners' in one.spec ?
-        one.spec['listeners'].map(item1, item1.filter(key, !(key in ['name', 'port', 'type', 'tls', 'authentication',
-        'security', 'advertisedHost', 'advertisedPort', 'nodePort', 'serviceAnnotations', 'brokerServiceAnnotations',
-        'loadBalancerClass'])).map(key, 'spec.listeners[].' + key + '\\n').join('') + ('tls' in item1 ?
-        item1['tls'].filter(key, !(key in ['secretName', 'issuerRef', 'hosts'])).map(key, 'spec.listeners[].tls.' + key
-        + '\\n').join('') + ('issuerRef' in item1['tls'] ? item1['tls']['issuerRef'].filter(key, !(key in ['name',
-        'kind', 'group'])).map(key, 'spec.listeners[].tls.issuerRef.' + key + '\\n').join('') : '') : '') +
-        ('authentication' in item1 ? item1['authentication'].filter(key, !(key in ['mechanisms', 'oauth',
-        'certificates', 'plainWithoutTls', 'serviceAccounts'])).map(key, 'spec.listeners[].authentication.' + key +
-        '\\n').join('') + ('oauth' in item1['authentication'] ? item1['authentication']['oauth'].filter(key, !(key in
-        ['issuer', 'audience', 'allowMissingAudience', 'usernameClaim', 'jwksUrl', 'proxyUrl', 'localUrl',
-        'authorities', 'jwks'])).map(key, 'spec.listeners[].authentication.oauth.' + key + '\\n').join('') : '') +
-        ('certificates' in item1['authentication'] ? item1['authentication']['certificates'].filter(key, !(key in
-        ['mode', 'authorities', 'mappingRules'])).map(key, 'spec.listeners[].authentication.certificates.' + key +
-        '\\n').join('') : '') + ('serviceAccounts' in item1['authentication'] ?
-        item1['authentication']['serviceAccounts'].filter(key, !(key in [])).map(key,
-        'spec.listeners[].authentication.serviceAccounts.' + key + '\\n').join('') : '') : '')).join('') : '') + ('http'
-        in one.spec ? one.spec['http'].filter(key, !(key in ['port', 'tls', 'security'])).map(key, 'spec.http.' + key +
-        '\\n').join('') + ('tls' in one.spec['http'] ? one.spec['http']['tls'].filter(key, !(key in ['secretName',
-        'issuerRef', 'hosts'])).map(key, 'spec.http.tls.' + key + '\\n').join('') + ('issuerRef' in
+        one.spec['backup'].filter(key, !(key in ['window', 'interval', 'autoRestore'])).map(key, 'spec.backup.' + key +
+        '\\n').join('') : '') + ('restore' in one.spec ? one.spec['restore'].filter(key, !(key in ['source',
+        'clusterId', 'time', 'name', 'allowPartial'])).map(key, 'spec.restore.' + key + '\\n').join('') + ('source' in
+        one.spec['restore'] ? one.spec['restore']['source'].filter(key, !(key in ['bucket', 'prefix', 'endpoint',
+        'region', 'forcePathStyle', 'credentials', 'caSecretName', 'encryption'])).map(key, 'spec.restore.source.' + key
+        + '\\n').join('') + ('credentials' in one.spec['restore']['source'] ?
+        one.spec['restore']['source']['credentials'].filter(key, !(key in ['secretName', 'podIdentity',
+        'serviceAccountAnnotations'])).map(key, 'spec.restore.source.credentials.' + key + '\\n').join('') : '') +
+        ('encryption' in one.spec['restore']['source'] ? one.spec['restore']['source']['encryption'].filter(key, !(key
+        in ['type', 'kmsKeyId'])).map(key, 'spec.restore.source.encryption.' + key + '\\n').join('') : '') : '') : '') +
+        ('listeners' in one.spec ? one.spec['listeners'].map(item1, item1.filter(key, !(key in ['name', 'port', 'type',
+        'tls', 'authentication', 'security', 'advertisedHost', 'advertisedPort', 'nodePort', 'serviceAnnotations',
+        'brokerServiceAnnotations', 'loadBalancerClass'])).map(key, 'spec.listeners[].' + key + '\\n').join('') + ('tls'
+        in item1 ? item1['tls'].filter(key, !(key in ['secretName', 'issuerRef', 'hosts'])).map(key,
+        'spec.listeners[].tls.' + key + '\\n').join('') + ('issuerRef' in item1['tls'] ?
+        item1['tls']['issuerRef'].filter(key, !(key in ['name', 'kind', 'group'])).map(key,
+        'spec.listeners[].tls.issuerRef.' + key + '\\n').join('') : '') : '') + ('authentication' in item1 ?
+        item1['authentication'].filter(key, !(key in ['mechanisms', 'oauth', 'certificates', 'plainWithoutTls',
+        'serviceAccounts'])).map(key, 'spec.listeners[].authentication.' + key + '\\n').join('') + ('oauth' in
+        item1['authentication'] ? item1['authentication']['oauth'].filter(key, !(key in ['issuer', 'audience',
+        'allowMissingAudience', 'usernameClaim', 'jwksUrl', 'proxyUrl', 'localUrl', 'authorities', 'jwks'])).map(key,
+        'spec.listeners[].authentication.oauth.' + key + '\\n').join('') : '') + ('certificates' in
+        item1['authentication'] ? item1['authentication']['certificates'].filter(key, !(key in ['mode', 'authorities',
+        'mappingRules'])).map(key, 'spec.listeners[].authentication.certificates.' + key + '\\n').join('') : '') +
+        ('serviceAccounts' in item1['authentication'] ? item1['authentication']['serviceAccounts'].filter(key, !(key in
+        [])).map(key, 'spec.listeners[].authentication.serviceAccounts.' + key + '\\n').join('') : '') : '')).join('') :
+        '') + ('http' in one.spec ? one.spec['http'].filter(key, !(key in ['port', 'tls', 'security'])).map(key,
+        'spec.http.' + key + '\\n').join('') + ('tls' in one.spec['http'] ? one.spec['http']['tls'].filter(key, !(key in
+        ['secretName', 'issuerRef', 'hosts'])).map(key, 'spec.http.tls.' + key + '\\n').join('') + ('issuerRef' in
         one.spec['http']['tls'] ? one.spec['http']['tls']['issuerRef'].filter(key, !(key in ['name', 'kind',
         'group'])).map(key, 'spec.http.tls.issuerRef.' + key + '\\n').join('') : '') : '') : '') + ('console' in
         one.spec ? one.spec['console'].filter(key, !(key in ['listener', 'anonymous', 'readOnly', 'tls', 'plaintext',

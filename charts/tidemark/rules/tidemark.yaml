@@ -363,6 +363,16 @@ groups:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: backup is not running'
           description: 'The Cluster has spec.backup, but its brokers write no restore points. The condition BackupReady says why.'
           runbook_url: RUNBOOKS/tidemark-backup-not-running.md
+      - alert: TidemarkNewerBackupExists
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster) (tidemark_cluster_newer_backup_exists) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: a newer backup was not restored'
+          description: 'The cluster started empty or from an older backup, so records may be missing. The condition NewerBackupExists names the backup.'
+          runbook_url: RUNBOOKS/tidemark-newer-backup-exists.md
       - alert: TidemarkResourceStalled
         expr: |-
           max by (tidemark_namespace, tidemark_cluster, kind, resource_namespace, reason) (tidemark_stalled_resources{reason!="RollFailed"}) > 0

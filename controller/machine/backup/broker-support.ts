@@ -1,4 +1,4 @@
-import { type Able, BACKUP, can, RESTORE_SOURCE } from "#contract/abilities.ts";
+import { type Able, AUTO_RESTORE, BACKUP, can, RESTORE_SOURCE } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
 import type { State } from "../state.ts";
@@ -16,7 +16,7 @@ export const hasBackupStore = (broker: Able & { readonly objectStore?: BrokerSto
 export function backupMismatch(state: State, registration: Registration): string | null {
   const { backup, restore, backupOptions } = state;
   const broker = `broker ${registration.brokerId}`;
-  if (restore?.phase === "restoring" && !can(registration, RESTORE_SOURCE)) {
+  if (restore?.phase === "restoring" && !can(registration, restore.isInOwnStore ? AUTO_RESTORE : RESTORE_SOURCE)) {
     const has = `${broker} has no restore source, or runs a version without restore`;
     return `${has}, but the cluster has not copied its history yet; start it with the source and this version`;
   }

@@ -22,7 +22,7 @@ export const leaderEpochProblem = (leaderEpochMax: number): string | null =>
 export interface TopicToRestore {
   /** With the id, name and ownership that it gets in this cluster. */
   readonly topic: BackedUpTopic;
-  readonly from: Pick<TopicRestore, "point" | "topicId" | "scope">;
+  readonly from: Pick<TopicRestore, "point" | "topicId" | "scope" | "isInOwnStore">;
   readonly hasHistory: boolean;
   readonly leaderEpochMax: number;
   /** Where placement begins to rotate. */

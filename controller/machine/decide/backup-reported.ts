@@ -4,6 +4,7 @@ import { restorePinName } from "#contract/restore.ts";
 import { apply } from "../apply.ts";
 import { cancelledPurges, inheritedGenerations } from "../backup/abandoned-backup.ts";
 import { withNewBackupGeneration } from "../backup/backup-row.ts";
+import { emptyStart, importObstacle } from "../backup/pending-restore.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
@@ -18,9 +19,17 @@ export function decideBackupReported(state: State, event: Extract<Event, { kind:
       return decided(afterLoad(state, broker, report));
     case "restoreUnpinned":
       return decided(afterUnpin(state, report.name));
+    case "nothingToRestore":
+      return decided(afterEmptySearch(state, report.location));
     case "backupConflict":
       return decided(state.backup?.generation === report.generation ? afterConflict(state, nowMs) : []);
   }
+}
+
+function afterEmptySearch(state: State, searched: string): Change[] {
+  const { restore, location = searched } = state.backupOptions;
+  const isCurrent = restore?.automatic === "only" && location === searched && importObstacle(state) === null;
+  return isCurrent ? emptyStart(state) : [];
 }
 
 function afterConflict(state: State, nowMs: number): Change[] {

@@ -1,7 +1,7 @@
 import { isPending, type RestoreRow } from "#contract/restore.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import { wantedBackupRow } from "../backup/backup-row.ts";
-import { importObstacle } from "../backup/pending-restore.ts";
+import { emptyStart, wantedPendingRow } from "../backup/pending-restore.ts";
 import { type CopiedHistory, endedRestores } from "../backup/restore-end.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -14,6 +14,8 @@ const NOTHING_COPIED: CopiedHistory = new Map();
  * options and the brokers.
  */
 export function decideBackupReviewed(state: State, copied: CopiedHistory = NOTHING_COPIED): Decision {
+  const cancelled = state.backupOptions.restore === null ? emptyStart(state) : [];
+  if (cancelled.length > 0) return decided(cancelled);
   const changes: Change[] = endedRestores(state, copied);
   const draft = draftOf(state);
   applyAll(draft, changes);
@@ -26,10 +28,7 @@ export function decideBackupReviewed(state: State, copied: CopiedHistory = NOTHI
 
 function wantedRestoreRow(state: State): RestoreRow | null {
   const { restore: row } = state;
-  if (isPending(row)) {
-    const phase = importObstacle(state) === null ? "resolving" : "awaitingBrokers";
-    return phase === row.phase ? row : { phase };
-  }
+  if (isPending(row)) return wantedPendingRow(state, row);
   if (row?.phase !== "restoring" || state.topics.values().some(({ restore }) => restore?.scope === "cluster"))
     return row;
   return { ...row, phase: row.unpinnedUntilMs === null ? "unpinning" : "done" };

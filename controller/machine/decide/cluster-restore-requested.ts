@@ -32,7 +32,7 @@ export function decideClusterRestoreRequested(
   state: State,
   { request, start }: Extract<Event, { kind: "clusterRestoreRequested" }>,
 ): Decision {
-  const { point, leaderEpochMax } = request;
+  const { point, leaderEpochMax, isInOwnStore } = request;
   if (!isPending(state.restore)) {
     const imported = state.restore?.point;
     const isRepeated = imported?.generation === point.generation && imported.pointId === point.pointId;
@@ -61,7 +61,7 @@ export function decideClusterRestoreRequested(
       return reject("BackupDamaged", `choose another restore point than ${point.pointId}: ${defect}`);
     const changes = restoredTopic(draft, {
       topic: withRestoredOwnership(topic, mapped),
-      from: { point, topicId: topic.topicId, scope: "cluster" },
+      from: { point, topicId: topic.topicId, scope: "cluster", ...(isInOwnStore && { isInOwnStore }) },
       hasHistory: withHistory.has(topic.topicId),
       leaderEpochMax,
       start: start + index,
@@ -74,7 +74,7 @@ export function decideClusterRestoreRequested(
   return respond(kafkaErrors.NONE, null, [...settings, ...topics.flat(), ...rows]);
 }
 
-function importedRows({ point, isPartial, unpinnedUntilMs, warnings, metadata }: OfferRestore): Change[] {
+function importedRows({ point, isPartial, isInOwnStore, unpinnedUntilMs, warnings, metadata }: OfferRestore): Change[] {
   const firstProducerId = metadata.producerIdBound + PRODUCER_IDS_AHEAD;
   const omitted =
     warnings.length > WARNINGS_MAX ? [`${warnings.length - WARNINGS_MAX} more warnings are not shown`] : [];
@@ -83,6 +83,7 @@ function importedRows({ point, isPartial, unpinnedUntilMs, warnings, metadata }:
     phase: "restoring",
     point,
     isPartial,
+    ...(isInOwnStore && { isInOwnStore }),
     unpinnedUntilMs,
     warnings: [...shown, ...omitted],
     ancestors: [point, ...metadata.ancestors].slice(0, ANCESTORS_MAX),

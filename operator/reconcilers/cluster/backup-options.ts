@@ -1,11 +1,12 @@
-import type { BackupOptions } from "#contract/backup-options.ts";
+import type { BackupOptions, RestoreOptions } from "#contract/backup-options.ts";
 import { objectNameOf } from "../../ports/kubernetes.ts";
 import { backupSettingsOf } from "../../resources/backup.ts";
-import { storeLocationAt } from "../../specs/broker-json.ts";
+import { storeLocationAt, storesAt } from "../../specs/broker-json.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
-import { objectStoreLocationOf } from "../../specs/object-store.ts";
+import { canonical } from "../../specs/hash.ts";
+import { objectStoreJson, objectStoreLocationOf } from "../../specs/object-store.ts";
 import { isEnforced, type Protection, protectionOf } from "../../specs/protection.ts";
-import { acceptedRestoreOf } from "./plans/restore-plan.ts";
+import { acceptedRestoreOf, withRestore } from "./plans/restore-plan.ts";
 import { configHashOf, templateOf } from "./plans/stateful-set-plan.ts";
 import { type RunningBrokers, runningProtectionOf } from "./security/running-protection.ts";
 
@@ -24,24 +25,42 @@ function isSecuredThroughout(cluster: ClusterResource, observed: BackupObserved)
   return observed.areBrokersKnown && [protectionOf(cluster), ...running].every(isSecured);
 }
 
+/** A broker that has not restarted since the spec was corrected would offer the wrong restore point, or none. */
+function hasOutdatedBrokers(cluster: ClusterResource, { pods, configMap, areBrokersKnown }: BackupObserved): boolean {
+  const wanted = canonical([objectStoreLocationOf(cluster), objectStoreJson(cluster).restore ?? null]);
+  const hashes = new Set(pods.map(({ configHash }) => configHash ?? null));
+  const running = Array.from(hashes, (hash) => storesAt(configMap, hash));
+  return !areBrokersKnown || running.some((one) => canonical([one?.location ?? null, one?.restore ?? null]) !== wanted);
+}
+
+function restoreOptionsOf(cluster: ClusterResource, observed: BackupObserved): RestoreOptions | null {
+  const { backup, replicas, security, restore = acceptedRestoreOf(cluster, observed.configMap) } = cluster.spec;
+  const isAutomatic = backup?.autoRestore === true;
+  if (restore === null && !isAutomatic) return null;
+  return {
+    brokerCount: replicas,
+    isSecured: isSecuredThroughout(cluster, observed),
+    allowOpen: security === "Open",
+    ...(isAutomatic && { automatic: restore === null ? "only" : "withSource" }),
+    ...(hasOutdatedBrokers(withRestore(cluster, restore), observed) && { hasOutdatedBrokers: true }),
+  };
+}
+
 /**
  * What `spec.backup` and `spec.restore` ask of the controller.
  * @param cluster  with `security` written out.
  */
 export function backupOptionsOf(cluster: ClusterResource, observed: BackupObserved): BackupOptions {
-  const { backup, restore, replicas, security } = cluster.spec;
+  const { backup } = cluster.spec;
   const { configMap, statefulSet } = observed;
   // The pod template counts, so that backup continues while another store is not applied or its roll has failed.
   const locationOf = (): string | null =>
     storeLocationAt(configMap, configHashOf(templateOf(statefulSet))) ?? objectStoreLocationOf(cluster);
   const location = backup === undefined ? null : locationOf();
-  const isRestoring = restore !== undefined || acceptedRestoreOf(cluster, configMap) !== null;
   return {
     ...objectNameOf(cluster),
     settings: backup === undefined ? null : backupSettingsOf(backup),
     ...(location === null ? {} : { location }),
-    restore: isRestoring
-      ? { brokerCount: replicas, isSecured: isSecuredThroughout(cluster, observed), allowOpen: security === "Open" }
-      : null,
+    restore: restoreOptionsOf(cluster, observed),
   };
 }

@@ -100,3 +100,40 @@ test("backup follows another store only once the operator applies it", async () 
   await world.pass(1000);
   expect(world.control.options.backup?.location).toBe("s3://other/kafka");
 });
+
+const warnings = (world: World): string[] =>
+  world.kubernetes.events.filter(({ type }) => type === "Warning").map(({ reason }) => reason);
+
+test("autoRestore is added to a live Cluster without a restart", async () => {
+  const world = await started();
+  world.edit({ backup: { autoRestore: true } });
+  await world.pass(2000);
+  expect(world.control.options.backup?.restore).toEqual({
+    brokerCount: 3,
+    isSecured: false,
+    allowOpen: false,
+    automatic: "only",
+  });
+  expect([world.condition("Ready")?.status, world.condition("Restored")]).toEqual(["True", undefined]);
+  expect(world.kubernetes.writes.filter((one) => one.startsWith("delete Pod"))).toEqual([]);
+});
+
+test("a newer backup is a condition and one Warning, until the annotation names it", async () => {
+  const world = await started();
+  report(world, { newerBackup: { clusterId: "old", message: "there is a newer backup" } });
+  await world.pass(6000);
+  expect([world.condition("NewerBackupExists")?.status, warnings(world)]).toEqual(["True", ["NewerBackupExists"]]);
+  world.edit({}, { "tidemark.dev/ignore-backup": "old" });
+  await world.pass(500);
+  expect(world.condition("NewerBackupExists")).toBeUndefined();
+});
+
+test("an interval that is longer than the window applies, with a Warning", async () => {
+  const world = await started();
+  world.edit({ backup: { interval: "2m", window: "1m" } });
+  await world.pass(500);
+  expect([world.control.options.backup?.settings?.intervalMs, warnings(world)]).toEqual([
+    120_000,
+    ["IntervalExceedsWindow"],
+  ]);
+});

@@ -2,6 +2,7 @@ import { controllerEpoch } from "#base/ids.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";
 import type { ClusterOverview, ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type Kind, objectNameOf } from "../../ports/kubernetes.ts";
+import { intervalWarningOf } from "../../resources/backup.ts";
 import { type ClusterResource, isPaused } from "../../specs/custom-resources.ts";
 import { hasUsers } from "../../specs/admin-user.ts";
 import { mountedEndpoints } from "../../specs/listener-endpoints.ts";
@@ -21,6 +22,7 @@ import { ClusterCertificates } from "./certificates/certificates.ts";
 import { ClientCa } from "./certificates/client-ca.ts";
 import type { ConsoleStatus } from "./console/console-status.ts";
 import { ReconciledConsole } from "./console/reconciled-console.ts";
+import { newerBackupExistsOf } from "./status/backup-status.ts";
 import { balancingEvent, hotPartitionWarning } from "./status/balancing-status.ts";
 import { clusterStatus } from "./status/cluster-conditions.ts";
 import type { ClusterObserved, OperatorSettings } from "./observation/cluster-observed.ts";
@@ -140,6 +142,8 @@ export class ReconciledCluster {
     let hasFailed = (!isControlled && !isPreceded) || lacksCertificate;
     this.#answer(cluster, "RecordsSetAside", setAsideWarning(observed.status?.brokers ?? []));
     this.#answer(cluster, "HotPartition", hotPartitionWarning(observed.status?.balancing));
+    this.#answer(cluster, "NewerBackupExists", newerBackupExistsOf(cluster, observed.status)?.message ?? null);
+    this.#answer(cluster, "IntervalExceedsWindow", intervalWarningOf(cluster.spec.backup));
     if (!isPaused(cluster) && control !== null) {
       await this.#recoverIfAsked(observed, control);
       this.#answer(cluster, "ReplaceRefused", facts.replace.kind === "refused" ? facts.replace.message : null);

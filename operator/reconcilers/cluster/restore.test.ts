@@ -159,8 +159,44 @@ test("volumes that a restore filled serve the same request again, but do not pas
   const running = template(world);
   world.edit({ restore: { ...RESTORE, time: "1970-01-01T00:00:05Z" } });
   await world.pass(1000);
-  expect(["Ready", "Restored"].map((type) => stateOf(world, type))).toEqual(Array(2).fill("False ClusterHasData"));
+  expect(["Ready", "Restored"].map((type) => stateOf(world, type))).toEqual(["True Serving", "False ClusterHasData"]);
   expect(template(world)).toEqual(running);
+  const { metadata, status: _, ...cluster } = world.kubernetes.see("Cluster", "shop")!;
+  world.kubernetes.remove({ kind: "Cluster", namespace: "apps", name: "shop" });
+  world.kubernetes.put({ ...cluster, metadata: { name: metadata.name, namespace: "apps" } });
+  await world.pass(1000);
+  expect(stateOf(world, "Ready")).toBe("False ClusterHasData");
+});
+
+test("a pending restore is corrected in place, and waits until every broker has the correction", async () => {
+  const world = await started();
+  const isHeld = () => world.control.options.backup?.restore?.hasOutdatedBrokers;
+  await report(world, { waiting: { reason: "WaitingForBrokers", message: "1 of 3 brokers are running" } });
+  world.edit({ restore: { ...RESTORE, clusterId: "old" } });
+  await world.pass(250);
+  expect(isHeld()).toBe(true);
+  await world.pass(10_000);
+  expect([isHeld(), brokerSettings(world)["restore"]]).toMatchObject([undefined, { target: { clusterId: "old" } }]);
+  expect(world.kubernetes.events.filter(({ type }) => type === "Warning")).toEqual([]);
+});
+
+test("the removal of a completed spec.restore can be reverted", async () => {
+  const world = await started();
+  await report(world, COMPLETED);
+  world.replaceSpec(BARE);
+  await world.pass(10_000);
+  world.edit({ restore: RESTORE });
+  await world.pass(10_000);
+  expect([stateOf(world, "Restored"), stateOf(world, "Reconciled")]).toEqual(["True Completed", "True InForce"]);
+});
+
+test("an automatic restore does not pass for a spec.restore that is added later", async () => {
+  const world = new World();
+  await world.start({ objectStore: RESTORE.source, backup: { autoRestore: true } });
+  await report(world, { ...COMPLETED, source: { ...source, isInOwnStore: true } });
+  world.edit({ restore: RESTORE });
+  await world.pass(1000);
+  expect(stateOf(world, "Restored")).toBe("False ClusterHasData");
 });
 
 test("the annotation in the message resumes retention, but not that of a topic that is restored later", async () => {

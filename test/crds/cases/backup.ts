@@ -19,7 +19,8 @@ export const backupCases: readonly CreateCase[] = [
   ofBackup({}),
   ofBackup({ window: "90m", interval: "500ms" }),
   ...["0d", "30s", "1.5h", "7"].map((window) => ofBackup({ window }, "minutes, hours or days")),
-  ...["99ms", "0s", "1m"].map((interval) => ofBackup({ interval }, "must be from 100ms to 999s")),
+  ofBackup({ interval: "1m", autoRestore: true }),
+  ...["99ms", "0s", "61m"].map((interval) => ofBackup({ interval }, "or 1m to 60m")),
   ofRestore({}),
   ofRestore({ time: "2026-05-01T12:00:00.5+02:00", clusterId: "a-B_1/0f" }),
   ofRestore({ name: "before-upgrade" }),
@@ -29,24 +30,18 @@ export const backupCases: readonly CreateCase[] = [
   ofRestore({ name: "a/b" }, "must be the name of a pin"),
 ];
 
-const update = (says: string, before: Value, after: Value, refused?: string): UpdateCase => ({
+const update = (says: string, before: Value, after: Value): UpdateCase => ({
   says,
   kind: "Cluster",
   before: cluster(before),
   after: { spec: cluster(after) },
-  ...refusal(refused),
 });
 const restore = { source, time: "2026-05-01T12:00:00Z" };
 
 export const restoreUpdateCases: readonly UpdateCase[] = [
   update("a restore stays while other fields change", { restore }, { restore, replicas: 5 }),
   update("a restore is removed", { restore }, {}),
-  update("a restore is added", {}, { restore }, "must not add restore after the Cluster was created"),
-  update("a restore loses its time", { restore }, { restore: { source } }, "must not change restore"),
-  update(
-    "a restore gets another source",
-    { restore },
-    { restore: { ...restore, source: { ...source, prefix: "a" } } },
-    "must not change restore",
-  ),
+  update("a restore is added", {}, { restore }),
+  update("a restore loses its time", { restore }, { restore: { source } }),
+  update("a restore gets another source", { restore }, { restore: { ...restore, source: { ...source, prefix: "a" } } }),
 ];

@@ -78,6 +78,8 @@ async function removeEarlier(kube: Kube): Promise<void> {
     OPERATOR_NAMESPACE,
     CLUSTER.namespace,
     "quickstart",
+    "disasters",
+    "disasters-team",
     "doomed",
     "drained",
     "applied-again",

@@ -156,6 +156,7 @@ const TO_CONTROLLER: Readonly<Record<ToController["type"], readonly object[]>> =
   restoreLoaded: [{ partitions: [{ ...partition, leaderEpoch: 2 }] }],
   historyCopied: [{ partitions: [{ ...partition, leaderEpoch: 2 }] }],
   restoreProgress: [{ stage: "copy", copiedBytes: 1, totalBytes: 2, failure }],
+  nothingToRestore: [{ location: "s3://bucket" }],
   restoreUnpinned: [{ name: "restore-id" }],
   metadataReport: [{ version, rows: ROWS }],
   admin: calls("request", REQUESTS),

@@ -93,11 +93,6 @@ spec:
                 - rule: "!has(self.config) || !has(self.config.replica__dot__reassign__dot__after__dot__ms) ||
                     string(self.config.replica__dot__reassign__dot__after__dot__ms).matches('^(-1|[+]?[0-9]{1,18})$')"
                   message: must have a config replica.reassign.after.ms of 0 or more milliseconds, or -1 to turn healing off
-                - rule: "!has(self.restore) || has(oldSelf.restore)"
-                  message: must not add restore after the Cluster was created; create a new Cluster, or restore one topic with `tidemark
-                    backup restore-topic`
-                - rule: "!has(self.restore) || !has(oldSelf.restore) || self.restore == oldSelf.restore"
-                  message: must not change restore, which can only be removed; to restore something else, create a new Cluster
                 - rule: "(has(self.config) && has(self.config.default__dot__replication__dot__factor) &&
                     string(self.config.default__dot__replication__dot__factor).matches('^[+]?[0-9]{1,18}$') ?
                     int(string(self.config.default__dot__replication__dot__factor)) : 0) <= self.replicas"
@@ -333,12 +328,16 @@ spec:
                       minLength: 1
                       maxLength: 6
                       x-kubernetes-validations:
-                        - rule: self.matches(r'^([1-9][0-9]{2,3}ms|[1-9][0-9]{0,2}s)$')
-                          message: must be from 100ms to 999s, such as 500ms or 5s
+                        - rule: self.matches(r'^([1-9][0-9]{2,3}ms|[1-9][0-9]{0,2}s|([1-9]|[1-5][0-9]|60)m|1h)$')
+                          message: must be 100ms to 9999ms, 1s to 999s, or 1m to 60m, such as 5s or 1m
+                    autoRestore:
+                      type: boolean
+                      description: If the Cluster has neither metadata nor data on any volume, restores the newest backup of its namespace and
+                        name from spec.objectStore, if there is one. It has no effect on a Cluster that has data.
                 restore:
                   type: object
-                  description: Creates the cluster from a backup. It can be set only in a new Cluster, and is immutable but removable. It
-                    has no effect on the cluster that it created.
+                  description: Creates the cluster from a backup. It can be corrected until the restore has started. It never changes a
+                    cluster that has data. For disaster recovery, use spec.backup.autoRestore.
                   required:
                     - source
                   x-kubernetes-validations:

@@ -34,7 +34,9 @@ export function acceptedRestoreOf(cluster: ClusterResource, configMap: Kubernete
 
 /** A `spec.restore` that was removed, and that brokers keep because the source may have the only copy of records. */
 export function keptRestoreOf({ cluster, configMap, status }: Omit<RestoreInput, "claims">): RestoreSpec | null {
-  const isNeeded = status === null || status.restore?.dependsOnSource === true;
+  const restore = status?.restore;
+  const isAbandoned = restore?.phase === "Pending" && restore.failure !== null;
+  const isNeeded = status === null || (restore?.dependsOnSource === true && !isAbandoned);
   return cluster.spec.restore === undefined && isNeeded ? acceptedRestoreOf(cluster, configMap) : null;
 }
 
@@ -45,22 +47,40 @@ export const HAS_DATA_NEXT_STEP =
   "To use that data, remove spec.restore. To restore, choose another name, or delete the Cluster and then its PVCs " +
   "and MetadataShards.";
 
+/** In place of a hash: the data comes from `spec.backup.autoRestore` alone. */
+const AUTOMATIC = "automatic";
+
+/** The request that the imported restore point came from; null if none is imported, or the request is unknown. */
+function originOf({ cluster, configMap, claims, status }: RestoreInput): string | null {
+  const source = status?.restore?.source ?? null;
+  if (source === null) return null;
+  const recorded = claims.find(({ restoredFrom }) => restoredFrom !== undefined)?.restoredFrom;
+  // The spec may have changed since the import.
+  const accepted = acceptedRestoreOf(cluster, configMap);
+  return (
+    recorded ?? (accepted === null && source.isInOwnStore ? AUTOMATIC : restoreHashOf(withRestore(cluster, accepted)))
+  );
+}
+
 /**
  * The controller ignores the request of a cluster that a restore created. So retained volumes of an earlier restore
  * would pass for the result of this one, unless the operator compares the requests.
  */
-export function otherRestoreHold({ cluster, claims }: Pick<RestoreInput, "cluster" | "claims">): ConditionState | null {
-  const hash = restoreHashOf(cluster);
-  const other = claims.find(({ restoredFrom = hash }) => restoredFrom !== hash);
-  if (hash === null || other === undefined) return null;
-  const says = `Nothing was restored: PVC ${other.name} has the data of another source or restore point.`;
+export function otherRestoreHold(input: RestoreInput): ConditionState | null {
+  const hash = restoreHashOf(input.cluster);
+  if (hash === null) return null;
+  const other = input.claims.find(({ restoredFrom = hash }) => restoredFrom !== hash);
+  if (other === undefined && (originOf(input) ?? hash) === hash) return null;
+  const holder = other === undefined ? "the cluster" : `PVC ${other.name}`;
+  const says = `Nothing was restored: ${holder} has the data of another source or restore point.`;
   return condition("False", "ClusterHasData", `${says} ${HAS_DATA_NEXT_STEP}`);
 }
 
 /** Notes on the PVCs which request their data comes from, once the controller has imported the restore point. */
-function claimActions({ cluster, claims, status }: RestoreInput): Action[] {
-  const hash = restoreHashOf(cluster);
-  if (hash === null || (status?.restore?.source ?? null) === null) return [];
+function claimActions(input: RestoreInput): Action[] {
+  const { cluster, claims } = input;
+  const hash = originOf(input);
+  if (hash === null) return [];
   return claims
     .filter(({ restoredFrom }) => restoredFrom === undefined)
     .map((claim) => ({

@@ -2,7 +2,8 @@ import type { BackupProgress, BackupStatus, Problem } from "#contract/backup.ts"
 import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
 import type { BackupStatusField } from "../../../resources/backup.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
-import { type ConditionState, condition, reportedCondition } from "../../conditions.ts";
+import { IGNORE_BACKUP_ANNOTATION } from "../../../specs/naming.ts";
+import { type ConditionState, condition, conditionOf, reportedCondition } from "../../conditions.ts";
 import { momentOf, timestamp } from "../../../resources/timestamp.ts";
 
 /** Every write of the status goes to etcd and to all watchers, and the window moves with every restore point. */
@@ -49,6 +50,20 @@ export function backupReadyOf(cluster: ClusterResource, status: ClusterOverview 
   // A controller that has taken over knows nothing until the next report.
   if (storedOf(cluster)?.to !== undefined) return condition("Unknown", "NotReported", "No broker has reported yet.");
   return condition("False", "NoRestorePoint", "There is no complete restore point yet.");
+}
+
+/** The condition `NewerBackupExists`; null unless one exists that the administrator has not chosen to ignore. */
+export function newerBackupExistsOf(cluster: ClusterResource, status: ClusterOverview | null): ConditionState | null {
+  if (cluster.spec.backup === undefined) return null;
+  const progress = status?.backup?.progress ?? null;
+  if (progress === null) return conditionOf(cluster, "NewerBackupExists") ?? null;
+  const { newerBackup: newer } = progress;
+  if (newer === undefined || cluster.metadata.annotations?.[IGNORE_BACKUP_ANNOTATION] === newer.clusterId) return null;
+  const message =
+    `Records may be missing: ${newer.message}. To restore that backup, delete the Cluster with its PVCs and ` +
+    "MetadataShards, and apply it with spec.backup.autoRestore. To keep this cluster's data instead, annotate the " +
+    `Cluster with ${IGNORE_BACKUP_ANNOTATION}=${newer.clusterId}.`;
+  return condition("True", "NewerBackupExists", message);
 }
 
 /** `status.backup`. It changes at most once a minute, and never in an idle cluster. */

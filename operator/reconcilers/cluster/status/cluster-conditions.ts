@@ -26,7 +26,7 @@ import { bootstrapOf } from "../listeners/advertised.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import type { ClusterFacts } from "../plans/cluster-plan.ts";
 import type { RestoreInput } from "../plans/restore-plan.ts";
-import { backupReadyOf, backupStatusOf } from "./backup-status.ts";
+import { backupReadyOf, backupStatusOf, newerBackupExistsOf } from "./backup-status.ts";
 import { balancingFieldOf } from "./balancing-status.ts";
 import { healingFieldOf, healingOf, withHealing } from "./healing-status.ts";
 import { nextStepsFor } from "./lost-broker.ts";
@@ -111,7 +111,14 @@ function lost({ problem, reason }: ClusterOverview, cluster: ClusterResource): C
 }
 
 /** Reasons of `Ready` while no broker has served yet. */
-const STARTING: ReadonlySet<string> = new Set(["Starting", "BrokersStarting", "Resolving", "Loading"]);
+const STARTING: ReadonlySet<string> = new Set([
+  "Starting",
+  "BrokersStarting",
+  "WaitingForBrokers",
+  "WaitingForStore",
+  "Resolving",
+  "Loading",
+]);
 
 function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   const blocker = unready(observed);
@@ -365,6 +372,7 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
   const status = activeControllerStatus(observed);
   const objectStore = objectStoreReadyOf(observed.cluster, status);
   const backup = backupReadyOf(observed.cluster, status);
+  const newerBackup = newerBackupExistsOf(observed.cluster, status);
   const restored = restoredOf(restoreInputOf(observed));
   const retention = retentionPausedOf(observed.cluster, status);
   const healing = healingOf(status, facts.replace);
@@ -384,6 +392,7 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
     ...(facts.console && { ConsoleReady: facts.console.ready }),
     ...(objectStore && { ObjectStoreReady: objectStore }),
     ...(backup && { BackupReady: backup }),
+    ...(newerBackup && { NewerBackupExists: newerBackup }),
     ...(restored && { Restored: restored }),
     ...(retention && { RetentionPaused: retention }),
     OperatorMemorySufficient: operatorMemoryOf(observed.host),

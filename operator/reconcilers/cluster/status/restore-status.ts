@@ -17,8 +17,8 @@ const NOT_DECIDING = condition("Unknown", "NotDeciding", "The controller is not 
 const NEXT_STEPS: Readonly<Record<string, string>> = {
   AccessDenied: "Check the credentials of the source and the bucket's policy.",
   ClusterHasData: HAS_DATA_NEXT_STEP,
-  ClusterIdRequired: "Create the Cluster again with spec.restore.clusterId.",
-  RestoreNotRequested: "Create the Cluster again with spec.restore.",
+  ClusterIdRequired: "Set spec.restore with that clusterId.",
+  RestoreNotRequested: "Set spec.restore, or spec.backup.autoRestore.",
   SourceIsSecured: "Set spec.security to Secure, or explicitly to Open.",
 };
 
@@ -39,7 +39,9 @@ function dependenceOf({ source, dependsOnSource }: RestoreStatus, { spec }: Clus
       : "The cluster depends on the source, and could not pin its restore point there: the source may delete it " +
         `after ${timestamp(source.unpinnedUntilMs)}. If the source runs, pin it there: ` +
         `\`tidemark backup pin NAME --point ${source.point.pointId}\`.`;
-  return spec.restore === undefined ? `${until} The removal of spec.restore is applied afterwards.` : until;
+  return spec.restore === undefined && source.isInOwnStore !== true
+    ? `${until} The removal of spec.restore is applied afterwards.`
+    : until;
 }
 
 function progressOf(restore: RestoreStatus): ConditionState {
@@ -82,7 +84,10 @@ export function restoredOf(input: RestoreInput): ConditionState | null {
 
 /** `Ready` of a Cluster whose restore has not loaded every partition; null otherwise, also while one topic loads. */
 export function unrestoredOf(input: RestoreInput): ConditionState | null {
+  // A spec.restore that is added to a serving Cluster, as by a reverted commit, does not stop it from serving.
+  const isServing = conditionOf(input.cluster, "Ready")?.status === "True";
   const phase = input.status?.restore?.phase ?? null;
+  if (isServing && phase !== "Pending" && phase !== "Loading") return null;
   if (phase === null && input.cluster.spec.restore === undefined) return null;
   return phase === "CopyingHistory" || phase === "Completed" ? otherRestoreHold(input) : restoredOf(input);
 }

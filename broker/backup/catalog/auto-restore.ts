@@ -1,0 +1,65 @@
+import { type Clock, sleep } from "#base/clock.ts";
+import type { ClusterName, PointRef, RestoreTarget } from "#contract/backup.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
+import { BackupError } from "./backup-error.ts";
+import { type BackupSummary, backupText, listBackups } from "./backups.ts";
+import { hasName, newestOfLineage } from "./lineage.ts";
+import { qualifiedId } from "./resolve.ts";
+
+/** The source's clock may be behind by this much. */
+const CLOCK_SKEW_MS = 60_000;
+
+/** A running cluster that receives records writes a restore point within this time. */
+export const quietMsOf = (intervalMs: number): number => 2 * intervalMs + 2000;
+
+export interface BackupSearch {
+  readonly clock: Clock;
+  readonly cluster: ClusterName;
+  /** A recent backup must get no restore point for this long. */
+  readonly quietMs: number;
+  /** An explicit restore and its restore point. Only the clusters that it has created, and their descendants, count. */
+  readonly requested?: { readonly target: RestoreTarget; readonly point: PointRef } | undefined;
+  onWait(): void;
+}
+
+/**
+ * What an automatic restore selects in the cluster's own object store; null if the store has no backup of the cluster.
+ * Rejects with an error that `failureOf` describes.
+ */
+export async function findOwnBackup(store: ObjectStore, search: BackupSearch): Promise<RestoreTarget | null> {
+  const { clock, quietMs } = search;
+  const list = async (): Promise<BackupSummary[]> =>
+    (await listBackups(store)).filter((one) => isCandidate(one, search));
+  const backups = await list();
+  const chosen = newestOfLineage(backups);
+  if (chosen === null) return null;
+  if (backups.some(({ newest }) => clock.now() - newest.timeMs < quietMs + CLOCK_SKEW_MS)) {
+    search.onWait();
+    await sleep(clock, quietMs);
+    const known = new Set(backups.map(({ newest }) => newest.key));
+    const writing = (await list()).find(({ newest }) => !known.has(newest.key));
+    if (writing !== undefined) {
+      const remedy = "stop that cluster, or give this one another name or prefix";
+      throw new BackupError(
+        "SourceStillWriting",
+        `cluster ${backupText(writing)} is still writing its backup; ${remedy}`,
+      );
+    }
+  }
+  return { clusterId: qualifiedId(chosen) };
+}
+
+function isCandidate(backup: BackupSummary, { cluster, requested }: BackupSearch): boolean {
+  // The name of a damaged backup is unknown. Only a request that names a cluster id overrides it.
+  if (backup.cluster === null) {
+    return requested?.target.clusterId === undefined && requested?.point.clusterId !== backup.clusterId;
+  }
+  if (!hasName(backup, cluster)) return false;
+  if (requested === undefined) return true;
+  const { target, point } = requested;
+  // The latest restore point of a source that still runs is another one each time.
+  const isAnyPoint = (target.clusterId ?? target.timeMs ?? target.name) === undefined;
+  const isRequested = ({ clusterId, pointId }: PointRef): boolean =>
+    clusterId === point.clusterId && (isAnyPoint || pointId === point.pointId);
+  return backup.window !== null && backup.cluster.ancestors.some(isRequested);
+}
