@@ -479,8 +479,8 @@ spec:
                           message: must be the name of a pin or the id of a restore point
                     allowPartial:
                       type: boolean
-                      description: Also accepts a partial restore point, in which some partitions are older than the rest. Transactions and
-                        group offsets may then be inconsistent.
+                      description: Also accepts a partial restore point, in which some partitions are older than the rest, and skips damaged
+                        objects. Transactions and group offsets may then be inconsistent.
                 security:
                   type: string
                   description: "Secure: TLS, client authentication and ACL authorization are on, unless a listener overrides them. Open:

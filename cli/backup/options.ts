@@ -59,7 +59,10 @@ export const clusterIdOption = (flag: string): Option =>
   );
 
 export const allowPartialOption = (): Option =>
-  new Option("--allow-partial", "also accept a restore point in which some partitions are older than the rest");
+  new Option(
+    "--allow-partial",
+    "accept a restore point with outdated partitions or damaged objects: restore what is intact, and list what is not",
+  );
 
 /** For `tidemark up`. */
 export const backupAndRestoreOptions = (): Option[] => [

@@ -5,6 +5,7 @@ import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { failureOf } from "../../broker/backup/catalog/backup-error.ts";
 import { type ResolvedPoint, resolveTarget } from "../../broker/backup/catalog/resolve.ts";
+import { checkRestorable } from "../../broker/backup/catalog/restorable.ts";
 import { StoredBackup } from "../../broker/backup/catalog/stored-backup.ts";
 
 /* Backups in an object store, read without a cluster. */
@@ -23,7 +24,7 @@ export async function withStore<T>(settings: ObjectStoreSettings, use: (store: O
 }
 
 export const findPoint = (source: ObjectStoreSettings, target: RestoreTarget): Promise<Omit<ResolvedPoint, "backup">> =>
-  withStore(source, (store) => resolveTarget(store, target, Date.now()));
+  withStore(source, async (store) => checkRestorable(await resolveTarget(store, target, Date.now()), target));
 
 /** `backupId` is `CLUSTER-ID/GENERATION`. */
 export function removePin(source: ObjectStoreSettings, pin: { backupId: string; name: string }): Promise<boolean> {

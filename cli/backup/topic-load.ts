@@ -43,6 +43,6 @@ export async function whenLoaded(client: AdminClient, name: string): Promise<voi
 }
 
 function blocked(name: string, cause: string): TidemarkError {
-  const remedy = `${name} stays offline until that is fixed; delete it to restore another point`;
+  const remedy = `${name} stays offline until that is fixed; delete it to retry with --point or --allow-partial`;
   return new TidemarkError("REFUSED", `${cause.replace(/\.$/, "")}; ${remedy}`);
 }

@@ -52,6 +52,6 @@ export async function verify(options: VerifyOptions): Promise<void> {
   print(options.output, { json: report, rows });
   if (problemCount === 0) return;
   const count = `${problemCount} ${problemCount === 1 ? "problem" : "problems"}`;
-  const remedy = "recover the objects, or verify another restore point";
+  const remedy = "recover the objects, choose an intact restore point, or restore with --allow-partial";
   throw new TidemarkError("REFUSED", `restore point ${point.pointId} cannot be restored: ${count}; ${remedy}`);
 }

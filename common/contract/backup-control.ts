@@ -1,6 +1,6 @@
 import type { LeaderEpoch, PartitionIndex, TopicId } from "../base/ids.ts";
 import type { BackedUpTopic, BackupMetadata } from "./backup-metadata.ts";
-import type { BackupProgress, BackupStatus, PointRef, Problem } from "./backup.ts";
+import type { BackupProgress, BackupStatus, LostRange, PointRef, Problem } from "./backup.ts";
 import type { RestoreSource, RestoreStatus } from "./restore.ts";
 
 /*
@@ -100,6 +100,8 @@ export interface OfferRestore extends RestoreSource {
   readonly leaderEpochMax: number;
   /** The topics in which at least one partition's entry has `history`. */
   readonly topicsWithHistory: readonly TopicId[];
+  /** See `TopicRestore`. */
+  readonly lost?: readonly LostRange[] | undefined;
 }
 
 /** Restores one topic from the cluster's own store. A repetition with the same `newTopicId` succeeds. */
@@ -113,6 +115,8 @@ export interface RestoreTopic {
   readonly newTopicId: TopicId;
   readonly leaderEpochMax: number;
   readonly hasHistory: boolean;
+  /** See `TopicRestore`. */
+  readonly lost?: readonly LostRange[] | undefined;
   readonly validateOnly: boolean;
 }
 

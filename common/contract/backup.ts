@@ -1,4 +1,4 @@
-import type { TimestampMs, TopicId } from "../base/ids.ts";
+import type { Offset, PartitionIndex, TimestampMs, TopicId } from "../base/ids.ts";
 
 /* Backup (docs/adr/0049). */
 
@@ -113,8 +113,16 @@ export interface RestoreTarget {
   readonly timeMs?: number | undefined;
   /** The name of a pin, or the id of a restore point. */
   readonly name?: string | undefined;
-  /** Also considers restore points in which some partitions are older than the rest. */
+  /** Also considers restore points in which some partitions are older than the rest, and skips damaged objects. */
   readonly allowPartial?: boolean | undefined;
+}
+
+/** The offsets in `[from, to)` of a partition in a restore point, whose objects are missing or damaged. */
+export interface LostRange {
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+  readonly from: Offset;
+  readonly to: Offset;
 }
 
 /** The field `restore` of a topic's row, until the topic no longer needs the restore point's objects. */
@@ -133,6 +141,11 @@ export interface TopicRestore {
    * history has `disks`, and is not tiered.
    */
   readonly history: "store" | "disks";
+  /**
+   * What leaders skip, ascending in each partition. It is stored because every leader must load the same records, also
+   * if an object returns. Absent if the restore point is intact; empty if only other topics are damaged.
+   */
+  readonly lost?: readonly LostRange[] | undefined;
 }
 
 /** The reasons of `BackupStatus.waiting` and `BackupStatus.conflict`. */

@@ -13,7 +13,7 @@ import {
   whole,
 } from "../base/shape.ts";
 import { operations, patternTypes, permissions, resourceTypes } from "./acls.ts";
-import { backupRow, clusterDescription, generation, pointRef, restoreRow } from "./backup-shapes.ts";
+import { backupRow, clusterDescription, generation, lostRanges, pointRef, restoreRow } from "./backup-shapes.ts";
 import { groupConfigRowShape } from "./group-settings.ts";
 import { quotaRowShape } from "./quotas.ts";
 import { scramMechanismNames } from "./users.ts";
@@ -85,6 +85,7 @@ const topicRestore = object({
   partitionCount: whole(0),
   scope: oneOf("cluster", "topic"),
   history: oneOf("store", "disks"),
+  lost: lostRanges,
 });
 export const topicRow = object({
   ...topicFields,

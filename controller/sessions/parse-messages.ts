@@ -12,7 +12,7 @@ import {
   whole,
 } from "#base/shape.ts";
 import { patternTypes } from "#contract/acls.ts";
-import { backupProgress, generation, pointRef, problem, restoreSource } from "#contract/backup-shapes.ts";
+import { backupProgress, generation, lostRanges, pointRef, problem, restoreSource } from "#contract/backup-shapes.ts";
 import type { AdminRequest, ToController } from "#contract/control.ts";
 import { quotaEntityShape, quotaValuesShape } from "#contract/quotas.ts";
 import {
@@ -135,6 +135,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
     metadata: backupMetadata,
     leaderEpochMax: whole(-1),
     topicsWithHistory: list(topicId),
+    lost: lostRanges,
   }),
   restoreTopic: object({
     point: pointRef,
@@ -143,6 +144,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
     newTopicId: topicId,
     leaderEpochMax: whole(-1),
     hasHistory: flag,
+    lost: lostRanges,
     validateOnly: flag,
   }),
   resumeRetention: object({ topic: nullable(text) }),

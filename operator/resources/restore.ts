@@ -43,8 +43,8 @@ export const restoreSchema = closed(
       Type.Boolean({
         "x-tidemark-default": false,
         description:
-          "Also accepts a partial restore point, in which some partitions are older than the rest. Transactions " +
-          "and group offsets may then be inconsistent.",
+          "Also accepts a partial restore point, in which some partitions are older than the rest, and skips " +
+          "damaged objects. Transactions and group offsets may then be inconsistent.",
       }),
     ),
   },

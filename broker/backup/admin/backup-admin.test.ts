@@ -73,6 +73,19 @@ const pins = async (): Promise<string[]> => (await written.backup.pins()).map(({
 const restore = (fields: object = {}) =>
   admin.restoreTopic({ topic: "orders", newName: "copy", target: {}, validateOnly: false, ...fields });
 
+test("a listed pin or time of an earlier generation is found without its cluster id", async () => {
+  const earlier = new WrittenBackup({ generation: "99", beside: written });
+  const point = await earlier.point();
+  await earlier.backup.pin("old", point);
+  written.store.remove(written.backup.keys.point(first.id));
+  await written.point();
+  for (const target of [{ name: "old" }, { name: point.id }, { timeMs: point.timeMs }]) {
+    expect((await restore({ target, validateOnly: true })).point.pointId).toBe(point.id);
+  }
+  await admin.unpin("old", { isForced: false });
+  expect(await earlier.backup.pins()).toEqual([]);
+});
+
 test("a cluster reaches its ancestors' backups, but not those of other clusters in its prefix", async () => {
   const parent = new WrittenBackup({ clusterId: "parent", beside: written });
   ancestors.push(parent.backup.refOf(await parent.point()));

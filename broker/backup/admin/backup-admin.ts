@@ -52,13 +52,15 @@ export class BackupAdmin {
       throw new Rejection(kafkaErrors.REQUEST_TIMED_OUT, `${delay}; ${remedy}`);
     }
     const resolved = await this.#backups.resolve(target);
+    this.#backups.requireOwn(resolved.ref.clusterId);
     await resolved.backup.pin(name, resolved.point);
     return used(resolved);
   }
 
   async unpin(name: string, options: { clusterId?: string | undefined; isForced: boolean }): Promise<UsedPoint> {
     this.#backups.requireOwn(options.clusterId);
-    const backup = await this.#backups.select(options.clusterId);
+    const backup = await this.#backups.locate({ clusterId: options.clusterId, name });
+    this.#backups.requireOwn(backup.id.clusterId);
     const [pin] = await backup.pins(name);
     if (pin === undefined) {
       throw notFound(`there is no pin ${isPinName(name) ? name : "of that name"}; see \`tidemark backup list\``);

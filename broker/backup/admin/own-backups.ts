@@ -4,7 +4,10 @@ import type { BackupHost } from "../backup-host.ts";
 import { type BackupSummary, backupsOf } from "../catalog/backups.ts";
 import { type ResolvedPoint, resolveIn } from "../catalog/resolve.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
+import { parsePointId } from "../format/backup-keys.ts";
 import { invalid, notFound } from "./rejection.ts";
+
+const FIRST_BYTE = { position: 0, sizeBytes: 1 };
 
 export type AdminHost = Pick<BackupHost, "clock" | "random" | "cluster"> & {
   readonly store: ObjectStore;
@@ -52,9 +55,29 @@ export class OwnBackups {
     throw notFound(`the object store has no such backup of cluster ${id}; ${remedy}`);
   }
 
+  /** Like `select`, but without a cluster id, a name or time that only another listed backup has selects that one. */
+  async locate({ clusterId, name, timeMs }: RestoreTarget): Promise<StoredBackup> {
+    if (clusterId !== undefined || (name === undefined && timeMs === undefined)) return await this.select(clusterId);
+    const { store } = this.#host;
+    const has = async (id: BackupId): Promise<boolean> => {
+      const backup = new StoredBackup(store, id);
+      if (name === undefined) return (await backup.newestPoint({ timeMs, allowPartial: true })) !== null;
+      if (parsePointId(name) !== null && (await store.get(backup.keys.point(name), FIRST_BYTE)) !== null) return true;
+      return (await backup.pins()).some((pin) => pin.name === name || pin.id === name);
+    };
+    const current = this.#current();
+    if (current !== null && (await has(current))) return new StoredBackup(store, current);
+    const found: BackupId[] = [];
+    for (const one of await this.list()) if ((timeMs ?? 0) <= one.newest.timeMs && (await has(one))) found.push(one);
+    if (found.length === 0) return await this.select(undefined);
+    if (found.length === 1) return new StoredBackup(store, found[0]!);
+    const ids = found.slice(-5).map(qualifiedId).join(", ");
+    throw invalid(`several backups have that restore point; use one of these as the cluster id: ${ids}`);
+  }
+
   /** An ancestor may have run on under other ACLs, so its restore points after the fork are out of reach. */
   async resolve(target: RestoreTarget): Promise<ResolvedPoint> {
-    const backup = await this.select(target.clusterId);
+    const backup = await this.locate(target);
     const nowMs = this.#host.clock.now();
     const fork = this.#ancestors().find(({ clusterId }) => clusterId === backup.id.clusterId);
     if (fork === undefined) return await resolveIn(backup, target, nowMs);

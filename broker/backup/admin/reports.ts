@@ -26,7 +26,7 @@ export function listingOf({ clusterId, generation, cluster, window, newest, pins
 
 export function verificationReportOf(
   { ref, point, warnings }: ResolvedPoint,
-  { partitionCount, verifiedBytes, problems }: Verification,
+  { partitionCount, verifiedBytes, problems, remedy }: Verification,
 ): VerificationReport {
   return {
     point: pointReportOf(ref),
@@ -35,6 +35,6 @@ export function verificationReportOf(
     verifiedBytes,
     problemCount: problems.length,
     problems: problems.slice(0, PROBLEMS_MAX),
-    warnings,
+    warnings: remedy === undefined ? warnings : [...warnings, `restore point ${point.id} is damaged; ${remedy}`],
   };
 }

@@ -4,9 +4,8 @@ import type { TopicId } from "#base/ids.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { RestoreTopic } from "#contract/backup-control.ts";
 import { restorePinName } from "#contract/restore.ts";
-import { BackupError } from "../catalog/backup-error.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";
-import { verifyPresence } from "../catalog/verify.ts";
+import { checkRestorable } from "../catalog/restorable.ts";
 import type { AdminHost, OwnBackups } from "./own-backups.ts";
 import { Rejection } from "./rejection.ts";
 import { pointWith, topicIn } from "./topic-search.ts";
@@ -47,16 +46,12 @@ export async function restoreTopic(
     throw new Rejection(checked.errorCode, `topic ${request.newName} already exists; choose another name with --as`);
   }
   if ("errorCode" in checked && checked.errorCode !== kafkaErrors.NONE) throw rejectionOf(checked);
-  const [problem] = await verifyPresence({ ...resolved, point: { ...resolved.point, partitions: entries } });
-  if (problem !== undefined) {
-    const cause = `restore point ${resolved.point.id} cannot restore ${topic.name}-${problem.partition}`;
-    throw new BackupError("BackupDamaged", `${cause}: ${problem.message}; choose another restore point`);
-  }
-  if (request.validateOnly) return resolved;
+  const restorable = await checkRestorable(resolved, { ...request.target, topicId: topic.topicId });
+  if (request.validateOnly) return restorable;
   const pin = restorePinName(restore.newTopicId);
   await resolved.backup.pin(pin, resolved.point);
-  const rejection = await create(host, { ...restore, validateOnly: false });
-  if (rejection === null) return resolved;
+  const rejection = await create(host, { ...restore, lost: restorable.lost, validateOnly: false });
+  if (rejection === null) return restorable;
   await resolved.backup.unpin(pin);
   throw rejection;
 }

@@ -7,7 +7,7 @@ import { listed } from "./listed.ts";
 import type { StoredBackup } from "./stored-backup.ts";
 
 /** The table of several thousand chunks fits, and so does the whole bundle of a quiet broker. */
-const HEAD_BYTES = 256 * 1024;
+export const HEAD_BYTES = 256 * 1024;
 
 export type ListedBundle = BundleName & ListedObject;
 

@@ -66,9 +66,9 @@ describe("one line says what is wrong with", () => {
 
   test("a damaged or incomplete restore point, instead of using an older one", async () => {
     const written = new WrittenBackup();
-    await written.point();
+    const intact = await written.point();
     written.store.damage(written.backup.keys.point((await written.point()).id), -2);
-    expect(await rejectionOf(written)).toMatch(/^BackupDamaged: .* is damaged; .* choose a time before \S+Z$/);
+    expect(await rejectionOf(written)).toMatch(new RegExp(`^BackupDamaged: .* is damaged; .* ${intact.id} `));
     await written.point([entryOf([runOf([1, 2], [1, 1])])]);
     expect(await rejectionOf(written)).toMatch(/^BackupDamaged: .* partition orders-0 lacks offsets 0 to 0; /);
   });

@@ -1,3 +1,4 @@
+import { partitionKey } from "#base/ids.ts";
 import { instantText } from "#base/instant.ts";
 import type { PointRef, RestoreTarget } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
@@ -7,8 +8,9 @@ import { parsePointId } from "../format/backup-keys.ts";
 import { gapsOf } from "../format/coverage.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 import { BackupError } from "./backup-error.ts";
+import { ancestorAdvice, intactPointAdvice } from "./intact-point.ts";
 import { timeBoundOf } from "./point-at-time.ts";
-import { type BackupSummary, backupText, listBackups, newestFirst, noBackupError } from "./backups.ts";
+import { type BackupSummary, backupText, listBackups, newestFirst, noBackupError, summaryOf } from "./backups.ts";
 import { StoredBackup } from "./stored-backup.ts";
 
 const NAMED_MAX = 5;
@@ -64,9 +66,11 @@ export async function resolveIn(backup: StoredBackup, target: RestoreTarget, now
       warnings.push(`newer restore points exist, up to ${instantText(newest.timeMs)}, but they are partial`);
     id = chosen.id;
   }
-  const resolved = await openPoint(backup, id).catch((error: unknown) => {
+  const resolved = await openPoint(backup, id).catch(async (error: unknown) => {
     if (!isBadObjectError(error)) throw error;
-    const remedy = `recover the object, or choose a time before ${instantText(parsePointId(id)!.timeMs)}`;
+    const other = (await intactPointAdvice(backup, id, { losses: [] })) ?? (await ancestorAdviceOf(backup));
+    const remedy =
+      other === null ? "recover the object; no intact restore point was found" : `recover the object, or ${other}`;
     throw new BackupError("BackupDamaged", `${error.message}; ${remedy}`);
   });
   if (resolved.point.outdated.length > 0 && !allowPartial) {
@@ -82,12 +86,27 @@ export async function openPoint(backup: StoredBackup, pointId: string): Promise<
   const metadata = await backup.readMetadata(point);
   const [gap] = gapsOf(point, metadata);
   if (gap !== undefined) throw new BadObjectError(backup.keys.point(point.id), `is incomplete: ${gap}`);
-  const names = new Map(metadata.topics.map(({ topicId, name }) => [topicId, name]));
-  const outdated = point.outdated.map(({ topicId, partition }) => `${names.get(topicId)}-${partition}`);
-  const warning = `restore point ${point.id} is partial: it lacks the latest records of ${listOf(outdated)}`;
   const keptUntilMs = point.timeMs + metadata.windowMs;
-  const warnings = outdated.length === 0 ? [] : [warning];
+  const warnings = point.outdated.length === 0 ? [] : [partialWarning(point, metadata)];
   return { backup, ref: backup.refOf(point), point, metadata, keptUntilMs, warnings };
+}
+
+function partialWarning({ id, partitions, outdated }: RestorePoint, metadata: BackupMetadata): string {
+  const names = new Map(metadata.topics.map(({ topicId, name }) => [topicId, name]));
+  const entries = new Set(partitions.map(partitionKey));
+  const { older, empty } = Object.groupBy(outdated, (one) => (entries.has(partitionKey(one)) ? "older" : "empty"));
+  const named = (some: RestorePoint["outdated"]): string =>
+    listOf(some.map(({ topicId, partition }) => `${names.get(topicId)}-${partition}`));
+  const parts = [
+    older && `it lacks the latest records of ${named(older)}`,
+    empty && `it has no records of ${named(empty)}, which will be empty and start at offset 0`,
+    empty && ancestorAdvice(metadata),
+  ];
+  return `restore point ${id} is partial: ${parts.filter(Boolean).join("; ")}`;
+}
+
+async function ancestorAdviceOf(backup: StoredBackup): Promise<string | null> {
+  return ancestorAdvice((await summaryOf(backup))?.cluster ?? { ancestors: [] });
 }
 
 async function rejectImpossible(backup: StoredBackup, { timeMs, name }: RestoreTarget, nowMs: number): Promise<void> {
@@ -107,7 +126,9 @@ async function beforeWindowError(
 ): Promise<BackupError> {
   const window = await backup.window();
   if (window === null || timeMs === undefined) {
-    const remedy = hasPartial ? "allow a partial one" : "wait for the first one, or name a pin";
+    const own = hasPartial ? "allow a partial one" : "wait for the first one, or name a pin";
+    const ancestor = await ancestorAdviceOf(backup);
+    const remedy = ancestor === null ? own : `${ancestor}, or ${own}`;
     return notFound(`cluster ${backup.id.clusterId} has no complete restore point; ${remedy}`);
   }
   const span = `${instantText(window.fromMs)} to ${instantText(window.toMs)}`;

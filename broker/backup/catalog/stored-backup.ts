@@ -2,7 +2,7 @@ import type { BackupId, BackupWindow, PointRef } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import type { ListedObject, ObjectStore } from "#ports/object-store.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import { BadObjectError } from "../../tiering/format/bad-object.ts";
+import { BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
 import type { Manifest } from "../../tiering/format/manifest.ts";
 import { decodeManifest } from "../../tiering/format/manifest-codec.ts";
 import { bodyOf } from "../../tiering/format/object-body.ts";
@@ -88,15 +88,23 @@ export class StoredBackup {
     }
   }
 
-  /** From the window, or from a pin. Null if it has expired or never existed. */
+  /** Any intact copy, from the window or from a pin. Null if it has expired or never existed. */
   async readPoint(id: string): Promise<RestorePoint | null> {
     if (parsePointId(id) === null) return null;
-    const point = await this.readListed({ id, key: this.keys.point(id) });
+    let damage: unknown = null;
+    const read = (key: string): Promise<RestorePoint | null> =>
+      this.readListed({ id, key }).catch((error: unknown) => {
+        if (!isBadObjectError(error)) throw error;
+        damage = error;
+        return null;
+      });
+    const point = await read(this.keys.point(id));
     if (point !== null) return point;
     for (const pin of await this.pins()) {
-      const pinned = pin.id === id ? await this.readListed(pin) : null;
+      const pinned = pin.id === id ? await read(pin.key) : null;
       if (pinned !== null) return pinned;
     }
+    if (damage !== null) throw damage;
     return null;
   }
 

@@ -1,4 +1,4 @@
-import { type Offset, partitionKey, plusRecords } from "#base/ids.ts";
+import { lowerOffset, type Offset, partitionKey, plusRecords } from "#base/ids.ts";
 import { BadObjectError } from "../../tiering/format/bad-object.ts";
 import { baseOffsetOf, batchEnd, lastOffsetOf } from "../../wire/records/record-batch.ts";
 import type { ChunkBounds } from "../format/bundle-codec.ts";
@@ -19,7 +19,14 @@ export type TailEvent =
       readonly endOffset: Offset;
     }
   | { readonly kind: "end"; readonly entry: PartitionBackup }
-  | { readonly kind: "failed"; readonly entry: PartitionBackup; readonly error: BadObjectError };
+  /** No intact chunk has the offsets in `[from, to)`. */
+  | {
+      readonly kind: "failed";
+      readonly entry: PartitionBackup;
+      readonly error: BadObjectError;
+      readonly from: Offset;
+      readonly to: Offset;
+    };
 
 interface Cursor {
   readonly entry: PartitionBackup;
@@ -29,6 +36,8 @@ interface Cursor {
   usedSequence: number;
   /** A bundle after that one whose table or chunk is damaged. */
   damagedKey: string | null;
+  /** The first offsets of the intact chunks that did not continue the run. */
+  readonly unused: Offset[];
 }
 
 /**
@@ -44,14 +53,21 @@ export async function* readTails(backup: StoredBackup, entries: readonly Partiti
     for (const entry of open) {
       const run = entry.tail[index];
       if (run === undefined) yield { kind: "end", entry };
-      else cursors.push({ entry, run, nextOffset: run.from, usedSequence: run.firstSequence - 1, damagedKey: null });
+      else cursors.push(cursorAt(entry, run));
     }
     yield* readRuns(backup, cursors, bundles);
     for (const cursor of cursors) {
-      if (!isDone(cursor)) yield { kind: "failed", entry: cursor.entry, error: gapError(backup, cursor, bundles) };
+      if (isDone(cursor)) continue;
+      const { entry, run, nextOffset: from, unused } = cursor;
+      const to = unused.filter((offset) => offset > from).reduce(lowerOffset, run.to);
+      yield { kind: "failed", entry, error: gapError(backup, cursor, bundles), from, to };
     }
     open = cursors.filter(isDone).map(({ entry }) => entry);
   }
+}
+
+function cursorAt(entry: PartitionBackup, run: BundleRun): Cursor {
+  return { entry, run, nextOffset: run.from, usedSequence: run.firstSequence - 1, damagedKey: null, unused: [] };
 }
 
 const isDone = ({ nextOffset, run }: Cursor): boolean => nextOffset >= run.to;
@@ -80,6 +96,7 @@ async function* readRuns(
       const cursor = byPartition.get(partitionKey(chunk))!;
       if (chunk.batches === null) cursor.damagedKey ??= bundle.key;
       const batches = chunk.batches === null ? null : advance(cursor, chunk.batches);
+      if (batches === null && chunk.batches !== null) cursor.unused.push(chunk.from);
       if (batches === null) continue;
       cursor.usedSequence = bundle.sequence;
       cursor.damagedKey = null;

@@ -1,18 +1,21 @@
 import type { Timer } from "#base/clock.ts";
-import type { BrokerId } from "#base/ids.ts";
+import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { BackupProgress, BackupRow, BackupWindow, Problem } from "#contract/backup.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
 import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { BackupFailures, BackupFigures } from "../backup-metrics.ts";
+import type { Loss } from "../catalog/losses.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import { Expiry } from "../expiry/expiry.ts";
+import type { DamagedPart } from "../upload/object-check.ts";
 import type { BackupAge } from "./backup-age.ts";
 import { backupMetadataOf } from "./metadata-snapshot.ts";
 import { NewerBackupCheck } from "./newer-backup-check.ts";
 import { type AttemptOutcome, attemptPoint } from "./point-attempt.ts";
 import { PointChain } from "./point-chain.ts";
+import { PointVerifier } from "./point-verifier.ts";
 import {
   BACKUP_DELETED,
   brokersUnreachable,
@@ -68,6 +71,9 @@ export class BackupCoordinator {
   readonly #schedule: RoundSchedule;
   readonly #expiry: Expiry;
   readonly #expiryTask: BackgroundTask;
+  readonly #verifier: PointVerifier;
+  /** For the next probe. */
+  #damaged: readonly DamagedPart[] | undefined;
   #confirmed: Confirmed | null = null;
   /** The problem that has lasted long enough to be reported. */
   #failure: Problem | null = null;
@@ -114,6 +120,11 @@ export class BackupCoordinator {
         if (!this.#isStopped) host.logger.warn("cannot delete expired backup objects; retrying", { why: message });
       },
     });
+    this.#verifier = new PointVerifier(host, {
+      stored: parts.stored,
+      newest: () => (this.#isStopped || this.#chain.conflict !== null ? null : this.#chain.newest),
+      onDamage: (losses) => this.#repair(losses),
+    });
     this.#runAfter(0);
   }
 
@@ -122,7 +133,11 @@ export class BackupCoordinator {
   }
 
   get failures(): BackupFailures {
-    return { failure: this.#failure ?? undefined, expiryFailure: this.#expiryFailure };
+    return {
+      failure: this.#failure ?? undefined,
+      verificationFailure: this.#verifier.failure,
+      expiryFailure: this.#expiryFailure,
+    };
   }
 
   get isFailing(): boolean {
@@ -145,6 +160,7 @@ export class BackupCoordinator {
 
   /** Keeps the controller's age current during a slow round, and between rounds more than `periodMs` apart. */
   async updateAge(periodMs: number): Promise<void> {
+    this.#verifier.poke();
     const isInRound = this.#timer === null;
     if (!isInRound && this.#parts.row().intervalMs <= periodMs) return;
     if (!isInRound) await this.#observe();
@@ -182,6 +198,7 @@ export class BackupCoordinator {
     this.#setFailure(this.#chain.conflict ?? (this.#schedule.isFailing ? problem : null));
     this.#report();
     this.#expiryTask.poke();
+    this.#verifier.poke();
     this.#runAfter(this.#nextRound === null ? delayMs : 0);
   }
 
@@ -232,7 +249,8 @@ export class BackupCoordinator {
   async #probe(): Promise<Probed> {
     const { age } = this.#parts;
     const unfenced = this.#host.cluster.brokers().flatMap(({ id, isFenced }) => (isFenced ? [] : [id]));
-    const request = { confirmed: this.#confirmed?.attempt ?? null, age: age.shared };
+    const request = { confirmed: this.#confirmed?.attempt ?? null, age: age.shared, damaged: this.#damaged };
+    this.#damaged = undefined;
     const responses = await this.#peers.askAll(unfenced, "probe", request);
     for (const response of responses.values()) {
       age.merge(response.age);
@@ -303,6 +321,21 @@ export class BackupCoordinator {
     return true;
   }
 
+  /** Has the next round replace the damaged objects, even in an idle cluster. */
+  #repair(losses: readonly Loss[]): void {
+    if (losses.length === 0) {
+      this.#chain.invalidate();
+      this.#confirmed = null;
+    }
+    // Tiered storage repairs its own objects.
+    const { generation } = this.#parts.stored.id;
+    const own = losses.filter(
+      ({ part, entry }) => part === "tail" || entry.history?.manifest.generation === generation,
+    );
+    const parts = own.map(({ part, entry: { topicId, partition } }) => ({ topicId, partition, part }));
+    this.#damaged = [...new Map(parts.map((one) => [`${partitionKey(one)} ${one.part}`, one])).values()];
+  }
+
   #setFailure(failure: Problem | null): void {
     const { logger } = this.#host;
     if (failure !== null && failure.reason !== this.#failure?.reason) {
@@ -324,6 +357,7 @@ export class BackupCoordinator {
       newerBackup: this.#newerBackup.found,
       ageMs: this.#parts.age.ageMs,
       coveredMs: this.#confirmed?.isComplete === true ? this.#confirmed.atMs : undefined,
+      verifiedMs: this.#verifier.verifiedMs,
       ...this.failures,
     };
     session.sendBackup({ type: "backupProgress", progress });

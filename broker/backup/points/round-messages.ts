@@ -3,6 +3,7 @@ import type { Problem } from "#contract/backup.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import type { PartitionRef } from "../../tiering/format/object-keys.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
+import type { DamagedPart } from "../upload/object-check.ts";
 import type { SharedAge } from "./backup-age.ts";
 
 /* The messages of BackupRound. Brokers of two versions exchange them, so fields may only be added. */
@@ -26,7 +27,12 @@ export interface Covered {
 export interface Steps {
   readonly probe: {
     /** `confirmed`: the latest attempt whose end offsets are in a stored restore point. */
-    readonly request: { readonly confirmed: string | null; readonly age: SharedAge };
+    readonly request: {
+      readonly confirmed: string | null;
+      readonly age: SharedAge;
+      /** What the verification has found. Leaders upload it again. */
+      readonly damaged?: readonly DamagedPart[] | undefined;
+    };
     readonly response: { readonly writer: string; readonly hasChanges: boolean; readonly age: SharedAge };
   };
   /** Pauses appends to `__transaction_state`. */

@@ -13,7 +13,10 @@ import { COVER_POLL_MS, type RequestOf, type ResponseOf, type RoundRequest } fro
 import { TransactionPause } from "./transaction-pause.ts";
 
 export interface ParticipantParts {
-  readonly uploads: Pick<BackupUploads, "position" | "cover" | "writer" | "lastSequence" | "hasNewHistory">;
+  readonly uploads: Pick<
+    BackupUploads,
+    "position" | "cover" | "writer" | "lastSequence" | "hasNewHistory" | "onDamaged"
+  >;
   readonly stored: Pick<StoredBackup, "readListed" | "keys">;
   readonly age: BackupAge;
 }
@@ -110,7 +113,8 @@ export class RoundParticipant {
     return hasNewManifest ? "manifests" : "none";
   }
 
-  #probe({ confirmed, age }: RequestOf<"probe">): ResponseOf<"probe"> {
+  #probe({ confirmed, age, damaged }: RequestOf<"probe">): ResponseOf<"probe"> {
+    if (damaged !== undefined) this.#parts.uploads.onDamaged(damaged);
     const attempt = this.#attempt;
     if (attempt !== null && attempt.id === confirmed) {
       this.#confirmed = attempt;

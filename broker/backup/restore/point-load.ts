@@ -11,6 +11,7 @@ import type { PartitionBackup } from "../format/restore-point.ts";
 import { restartPointOf } from "../history/restart-point.ts";
 import { closingBatches } from "./closing-batches.ts";
 import { historyBatches } from "./history-batches.ts";
+import { doubtfulProducers } from "./holes.ts";
 import { type PreparedCommits, readPreparedCommits } from "./prepared-commits.ts";
 import { ReplicaLoad } from "./replica-load.ts";
 
@@ -144,6 +145,7 @@ export class PointLoad {
     const { clock, logger } = this.#host;
     const { replica, entry } = load;
     const { log, topic } = replica;
+    await load.skipHole();
     if (!load.isWanted) return;
     if (!load.hasAllRecords) throw load.errorOf("records are missing");
     const { scope } = load.topic.restore!;
@@ -154,9 +156,11 @@ export class PointLoad {
     });
   }
 
-  async #committedIn({ replica, entry }: ReplicaLoad): Promise<ReadonlySet<number>> {
+  async #committedIn({ replica, entry, topic }: ReplicaLoad): Promise<ReadonlySet<number>> {
     if (!replica.log.producers.hasOpenTransaction) return NO_PRODUCERS;
-    this.#commits ??= readPreparedCommits(this.#resolved);
-    return (await this.#commits).get(partitionKey(entry)) ?? NO_PRODUCERS;
+    this.#commits ??= readPreparedCommits(this.#resolved, { skipsDamage: topic.restore!.lost !== undefined });
+    const prepared = (await this.#commits).get(partitionKey(entry)) ?? NO_PRODUCERS;
+    const doubtful = doubtfulProducers(replica.log, entry.holes);
+    return new Set([...prepared].filter((producerId) => !doubtful.has(producerId)));
   }
 }

@@ -6,7 +6,9 @@ import { isValidPoint } from "../../replication/tiered/remote-states.ts";
 import { restartAtPoint } from "../../replication/tiered/tiered-replica.ts";
 import type { RestartPoint } from "../../storage/remote/remote-state.ts";
 import { baseOffsetOf } from "../../wire/records/record-batch.ts";
+import { hasHoleInHistory, type IntactEntry, intactPartOf } from "../format/intact-entry.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
+import { nextPlaceholder, withDoubtfulAborted } from "./holes.ts";
 
 /** The batches of a restore point cannot be appended to a log. */
 class LoadError extends Error {
@@ -23,18 +25,20 @@ export class ReplicaLoad {
   readonly replica: Replica;
   /** It has `restore`. */
   readonly topic: TopicRow;
-  readonly entry: PartitionBackup;
+  readonly entry: IntactEntry;
   /** The history stays in the object store. Otherwise its batches are appended like the tail. */
   readonly isTiered: boolean;
   readonly #leaderEpoch: LeaderEpoch;
   #hasStart: boolean;
 
-  constructor(replica: Replica, topic: TopicRow, entry: PartitionBackup) {
+  constructor(replica: Replica, topic: TopicRow, stored: PartitionBackup) {
+    const entry = intactPartOf(stored, topic.restore!.lost?.filter((one) => one.partition === stored.partition) ?? []);
     this.replica = replica;
     this.topic = topic;
     this.entry = entry;
     this.#leaderEpoch = replica.leaderEpoch;
-    this.isTiered = topic.tiering?.isEnabled === true && (entry.history?.endOffset ?? 0) > entry.logStart;
+    this.isTiered =
+      topic.tiering?.isEnabled === true && (entry.history?.endOffset ?? 0) > entry.logStart && !hasHoleInHistory(entry);
     this.#hasStart = this.#canContinueLog();
   }
 
@@ -84,8 +88,23 @@ export class ReplicaLoad {
     });
   }
 
-  /** Appends whole batches unchanged; the log may keep their memory. Rejects with LoadError. */
+  /** Appends whole batches; the log may keep their memory. Rejects with LoadError. */
   async append(batches: Uint8Array): Promise<void> {
+    await this.skipHole();
+    await this.#append(this.#hasStart ? withDoubtfulAborted(this.replica.log, this.entry.holes, batches) : batches);
+  }
+
+  /** Covers the lost offsets at the log end, if there are any. Rejects with LoadError. */
+  async skipHole(): Promise<void> {
+    // A disk error ends a step without an append.
+    for (let end = -1; this.#hasStart && this.isWanted && this.next > end; ) {
+      end = this.next;
+      const placeholder = nextPlaceholder(this.replica.log, this.entry.holes);
+      if (placeholder !== null) await this.#append(placeholder);
+    }
+  }
+
+  async #append(batches: Uint8Array): Promise<void> {
     const { log, producerLimit } = this.replica;
     let fault: string | null = null;
     await this.#step(async () => {

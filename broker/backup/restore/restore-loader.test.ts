@@ -6,6 +6,7 @@ import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { batchOf } from "../../storage/testing/log-fixture.ts";
 import { stamped } from "../../tiering/read/testing/stored-partition.ts";
 import { transactionRecord } from "../../transactions/transaction-records.ts";
+import { endMarker } from "../../wire/records/end-marker.ts";
 import { buildBatch } from "../../wire/records/record-batch-builder.ts";
 import { chunkOf, entryOf, runOf, TOPIC_ID } from "../catalog/testing/written-backup.ts";
 import { RestoringCluster } from "./testing/restoring-cluster.ts";
@@ -62,6 +63,31 @@ test("a topic that is not tiered is loaded with its history", async () => {
   expect(await scene.consumed()).toEqual(["1:b", "2:c", "3:d"]);
   expect(scene.leader.log.remote).toBeNull();
 });
+
+test.each([
+  { lost: [0], logStart: 1, local: ["3:d", "4:e", "5:f"] },
+  { lost: [1, 4], logStart: 0, local: ["0:a", "2:c", "3:d", "5:f"] },
+  { lost: [2, 3, 5], logStart: 0, local: ["0:a", "1:b", "4:e"] },
+  { lost: [3], logStart: 0, local: ["4:e", "5:f"] },
+  { lost: [0, 1, 2, 3, 4, 5], logStart: 6, local: [] },
+])(
+  "a partial restore without offsets $lost keeps all others, and the end offset",
+  async ({ lost, logStart, local }) => {
+    const { source } = scene;
+    for (const [from, value] of [..."abcdef"].entries()) {
+      if (from < 3) source.partition.append([batchOf([value])]);
+      else await source.bundle(from, [chunkOf([value], { from })]);
+      const key = from < 3 ? source.partition.keyOf(from) : source.backup.keys.bundle({ writer: "bb", sequence: from });
+      if (lost.includes(from)) source.store.remove(key);
+    }
+    const point = await source.point([entryOf([runOf([3, 6], [3, 5])], { history: source.history })]);
+    await scene.start(point, { isTiered: true, allowPartial: true });
+    await scene.elect(2, [1, 2, 3]);
+    await scene.serve();
+    expect([scene.loadedEpochs, scene.bounds()]).toEqual([[100, 101], thrice([logStart, 6])]);
+    expect(await scene.consumed()).toEqual(local);
+  },
+);
 
 test("an empty partition keeps its end offset", async () => {
   await scene.start(await scene.source.point([entryOf([], { logStart: 7 })]));
@@ -157,6 +183,25 @@ describe("with open transactions", () => {
     await scene.serve();
     expect(await scene.consumed()).toEqual(["0:yes"]);
     expect(scene.leader.log.producers.size).toBe(2);
+  });
+
+  test("a partial restore with a damaged transaction state aborts them all", async () => {
+    const point = await transactions();
+    scene.source.store.damage(scene.source.store.keys("bundles/")[0]!, -1);
+    await scene.start(point, { allowPartial: true });
+    await scene.serve();
+    expect([await scene.consumed(), scene.leader.lastStableOffset]).toEqual([[], 4]);
+  });
+
+  test("a lost abort marker does not let the next commit expose the aborted records", async () => {
+    const { source } = scene;
+    const commit = () => endMarker({ producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, isCommit: true }, 0);
+    const later = [batchOf(["next"], producer(1)), commit(), batchOf(["last"], producer(1)), commit()];
+    await source.bundle(1, [{ ...chunkOf([""]), pieces: stamped([batchOf(["aborted"], producer(1))]) }]);
+    await source.bundle(3, [{ ...chunkOf([..."1234"], { from: 2 }), pieces: stamped(later, { baseOffset: 2 }) }]);
+    await scene.start(await source.point([entryOf([runOf([0, 6], [1, 3])])]), { allowPartial: true });
+    await scene.serve();
+    expect(await scene.consumed()).toEqual(["4:last"]);
   });
 
   test("an outdated partition aborts them all", async () => {

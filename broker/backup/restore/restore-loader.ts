@@ -4,6 +4,7 @@ import type { TopicRestore, Problem } from "#contract/backup.ts";
 import type { PartitionInEpoch } from "#contract/backup-control.ts";
 import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Replica } from "../../replication/replica.ts";
+import { isBadObjectError } from "../../tiering/format/bad-object.ts";
 import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
 import type { BackupPart } from "../backup-part.ts";
 import { failureOf } from "../catalog/backup-error.ts";
@@ -173,6 +174,12 @@ export class RestoreLoader implements BackupPart {
   }
 
   #problemOf(error: unknown): Problem {
+    if (isBadObjectError(error)) {
+      return {
+        reason: "BackupDamaged",
+        message: `${error.message}; \`tidemark backup verify\` finds an intact restore point`,
+      };
+    }
     const problem = isLoadError(error) ? { reason: "BackupDamaged", message: error.message } : failureOf(error);
     if (problem === null) this.#host.onBug(error);
     return problem ?? { reason: "BackupDamaged", message: `cannot load the restore point: ${String(error)}` };

@@ -1,10 +1,10 @@
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { OfferRestore } from "#contract/backup-control.ts";
 import { isObjectStoreError, type ObjectStore } from "#ports/object-store.ts";
-import { BackupError, isBackupError } from "../catalog/backup-error.ts";
+import { isBackupError } from "../catalog/backup-error.ts";
 import { type ResolvedPoint, resolveTarget } from "../catalog/resolve.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
-import { verifyPresence } from "../catalog/verify.ts";
+import { checkRestorable } from "../catalog/restorable.ts";
 
 export interface OfferOptions {
   readonly target: RestoreTarget;
@@ -21,13 +21,7 @@ export async function prepareOffer(
   options: OfferOptions,
 ): Promise<{ readonly offer: OfferRestore; readonly backup: StoredBackup }> {
   const resolved = await pinnedOrResolved(store, options);
-  const { backup, ref, point, metadata, warnings, keptUntilMs } = resolved;
-  const problems = await verifyPresence(resolved);
-  if (problems.length > 0) {
-    const { topic, partition, message } = problems[0]!;
-    const cause = `restore point ${point.id} cannot restore ${topic}-${partition}: ${message}`;
-    throw new BackupError("BackupDamaged", `${cause}; choose another restore point`);
-  }
+  const { backup, ref, point, metadata, warnings, keptUntilMs, lost } = await checkRestorable(resolved, options.target);
   const isPinned = await backup.pin(options.pinName, point).then(
     () => true,
     (error: unknown) => {
@@ -40,12 +34,13 @@ export async function prepareOffer(
   const offer: OfferRestore = {
     kind: "offerRestore",
     point: ref,
-    isPartial: point.outdated.length > 0,
+    isPartial: point.outdated.length > 0 || lost !== undefined,
     unpinnedUntilMs: isPinned ? null : keptUntilMs,
     warnings,
     metadata,
     leaderEpochMax: point.partitions.reduce((max, { leaderEpoch }) => Math.max(max, leaderEpoch), 0),
     topicsWithHistory: [...new Set(withHistory.map(({ topicId }) => topicId))],
+    lost,
   };
   return { offer, backup };
 }

@@ -17,7 +17,7 @@ import { type BackupTerm, isTermEnded } from "./backup-term.ts";
 import { renewOldTails, type Target, withoutBacklogs } from "./bundle-plan.ts";
 import { BundleWriter } from "./bundle-writer.ts";
 import { entriesOf, LedPartitions } from "./led-partitions.ts";
-import { ObjectCheck } from "./object-check.ts";
+import { type DamagedPart, ObjectCheck } from "./object-check.ts";
 import { type Position, positionOf } from "./position.ts";
 import type { BackupContext, UploadHost } from "./upload-context.ts";
 
@@ -107,6 +107,10 @@ export class BackupUploads {
   /** One more restore point would have shorter tails or fewer deleted records, even if no offset has changed. */
   get hasNewHistory(): boolean {
     return this.#partitions.all.some(({ hasNewHistory }) => hasNewHistory);
+  }
+
+  onDamaged(damaged: readonly DamagedPart[]): void {
+    this.#check.onDamaged(damaged);
   }
 
   /** Null unless the replica is a leader that knows its committed records and awaits neither store nor restore. */

@@ -1,5 +1,7 @@
+import { partitionKey } from "#base/ids.ts";
+import type { PartitionRef } from "../../tiering/format/object-keys.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
-import { missingObjects } from "../catalog/verify.ts";
+import { findLosses } from "../catalog/losses.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
 import type { LostPart, PartitionCoverage } from "./partition-coverage.ts";
 import type { BackupContext } from "./upload-context.ts";
@@ -7,6 +9,10 @@ import type { BackupContext } from "./upload-context.ts";
 export interface Reported {
   readonly coverage: PartitionCoverage;
   readonly entry: PartitionBackup;
+}
+
+export interface DamagedPart extends PartitionRef {
+  readonly part: LostPart;
 }
 
 /** Finds the missing objects of a broker's newest entries, which every later restore point would name too. */
@@ -32,6 +38,12 @@ export class ObjectCheck {
     this.#reported = reported;
   }
 
+  /** The backup coordinator has found these, among the partitions of all brokers. */
+  onDamaged(damaged: readonly DamagedPart[]): void {
+    const owners = new Map(this.#reported.map(({ coverage, entry }) => [partitionKey(entry), coverage]));
+    for (const one of damaged) owners.get(partitionKey(one))?.onLost(one.part);
+  }
+
   /** Rejects with ObjectStoreError. */
   async run(): Promise<void> {
     const { clock, generation } = this.#context;
@@ -49,7 +61,7 @@ export class ObjectCheck {
   async #check(part: LostPart, select: (entry: PartitionBackup) => PartitionBackup): Promise<void> {
     const current = this.#reported.filter(({ coverage }) => coverage.term.isCurrent);
     const owners = new Map(current.map(({ coverage, entry }) => [select(entry), coverage]));
-    for (const { entry, message } of await missingObjects(this.#backup, [...owners.keys()])) {
+    for (const { entry, message } of await findLosses(this.#backup, [...owners.keys()])) {
       const coverage = owners.get(entry)!;
       const fields = { ...coverage.term.names, why: message };
       this.#context.logger.warn("an object of the backup is missing or damaged; uploading the partition again", fields);

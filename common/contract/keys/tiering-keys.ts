@@ -102,7 +102,7 @@ export const tieringBrokerKeys: ConfigKeyDrafts = {
     update: "clusterWide",
     doc:
       "How often a leader lists a tiered partition's objects, to delete those that no manifest names, and checks " +
-      "that the objects of a backup exist.",
+      "that the objects of a backup exist. Below 15 minutes, it is also the period of the backup's verification.",
   },
   "remote.log.pending.max.bytes": {
     type: "long",

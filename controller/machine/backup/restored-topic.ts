@@ -22,12 +22,16 @@ export const leaderEpochProblem = (leaderEpochMax: number): string | null =>
 export interface TopicToRestore {
   /** With the id, name and ownership that it gets in this cluster. */
   readonly topic: BackedUpTopic;
-  readonly from: Pick<TopicRestore, "point" | "topicId" | "scope" | "isInOwnStore">;
+  readonly from: Pick<TopicRestore, "point" | "topicId" | "scope" | "isInOwnStore" | "lost">;
   readonly hasHistory: boolean;
   readonly leaderEpochMax: number;
   /** Where placement begins to rotate. */
   readonly start: number;
 }
+
+/** The field `lost` of one topic, from the lost ranges of the whole restore point. */
+export const lostIn = ({ topicId }: BackedUpTopic, lost: TopicRestore["lost"]): Pick<TopicRestore, "lost"> =>
+  lost === undefined ? {} : { lost: lost.filter((range) => range.topicId === topicId) };
 
 /** The changes that create a topic whose leaders load a restore point, or why the cluster has no room for it. */
 export function restoredTopic(

@@ -5,7 +5,7 @@ import { applyAll, draftOf } from "../apply.ts";
 import { withValidSettings } from "../backup/checked-metadata.ts";
 import { importObstacle } from "../backup/pending-restore.ts";
 import { namespaceMap, restoredSettings, withRestoredOwnership } from "../backup/restored-settings.ts";
-import { leaderEpochProblem, restoredTopic } from "../backup/restored-topic.ts";
+import { leaderEpochProblem, lostIn, restoredTopic } from "../backup/restored-topic.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
@@ -61,7 +61,13 @@ export function decideClusterRestoreRequested(
       return reject("BackupDamaged", `choose another restore point than ${point.pointId}: ${defect}`);
     const changes = restoredTopic(draft, {
       topic: withRestoredOwnership(topic, mapped),
-      from: { point, topicId: topic.topicId, scope: "cluster", ...(isInOwnStore && { isInOwnStore }) },
+      from: {
+        point,
+        topicId: topic.topicId,
+        scope: "cluster",
+        ...(isInOwnStore && { isInOwnStore }),
+        ...lostIn(topic, request.lost),
+      },
       hasHistory: withHistory.has(topic.topicId),
       leaderEpochMax,
       start: start + index,

@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTopic } from "#contract/backup-control.ts";
 import { isInternalTopic, isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import { hasBackupStore } from "../backup/broker-support.ts";
-import { leaderEpochProblem, restoredTopic } from "../backup/restored-topic.ts";
+import { leaderEpochProblem, lostIn, restoredTopic } from "../backup/restored-topic.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
@@ -30,7 +30,7 @@ export function decideTopicRestoreRequested(
   const claim = madeIn !== undefined && newName === unowned.name ? { madeIn } : {};
   const changes = restoredTopic(state, {
     topic: { ...unowned, ...claim, topicId: newTopicId, name: newName },
-    from: { point, topicId: request.topic.topicId, scope: "topic" },
+    from: { point, topicId: request.topic.topicId, scope: "topic", ...lostIn(request.topic, request.lost) },
     hasHistory,
     leaderEpochMax,
     start,

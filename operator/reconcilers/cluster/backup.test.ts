@@ -57,6 +57,8 @@ test("BackupReady reports a lasting failure and its end, and the Cluster stays R
   expect(await after(null, { waiting })).toBe("False WaitingForBrokers");
   expect(await after({ window: null })).toBe("False NoRestorePoint");
   expect(await after({ ageMs: 10_000, failure })).toBe("True BackingUp");
+  expect(await after({ verificationFailure: { ...failure, reason: "BackupDamaged" } })).toBe("False BackupDamaged");
+  expect(await after({ expiryFailure: { ...failure, reason: "ExpiryFailed" } })).toBe("False ExpiryFailed");
   expect(await after({ ageMs: 70_000 })).toBe("False Behind");
   expect(await after({ ageMs: 70_000, failure: { ...failure, reason: "not a reason" } })).toBe("False Failed");
   expect(await after({ ageMs: 70_000, failure })).toBe("False Unavailable");

@@ -10,6 +10,8 @@ import { TestCluster, TOPIC } from "../../../replication/testing/test-cluster.ts
 import { TIERING } from "../../../replication/testing/tiered-cluster.ts";
 import { shownOf } from "../../../storage/testing/committed-reader.ts";
 import { endOf } from "../../../storage/testing/log-fixture.ts";
+import { openPoint } from "../../catalog/resolve.ts";
+import { checkRestorable } from "../../catalog/restorable.ts";
 import { TOPIC_ID, WrittenBackup } from "../../catalog/testing/written-backup.ts";
 import type { RestorePoint } from "../../format/restore-point.ts";
 import { restartPointOf } from "../../history/restart-point.ts";
@@ -41,10 +43,17 @@ export class RestoringCluster {
   }
 
   /** Creates the topic, with broker 1 as the leader in epoch 100. */
-  async start(point: RestorePoint, { scope = "cluster" as TopicRestore["scope"], isTiered = false } = {}) {
+  async start(
+    point: RestorePoint,
+    { scope = "cluster" as TopicRestore["scope"], isTiered = false, allowPartial = false } = {},
+  ) {
     const { cluster, source } = this;
     const ref = source.backup.refOf(point);
-    const restore: TopicRestore = { point: ref, topicId: TOPIC_ID, partitionCount: 1, scope, history: "store" };
+    const checked = allowPartial
+      ? await checkRestorable(await openPoint(source.backup, point.id), { allowPartial })
+      : null;
+    const lost = checked?.lost?.filter(({ topicId }) => topicId === TOPIC_ID);
+    const restore: TopicRestore = { point: ref, topicId: TOPIC_ID, partitionCount: 1, scope, history: "store", lost };
     const tiering = isTiered ? { tiering: { ...TIERING, generation: "cc" } } : {};
     const topic: TopicRow = { topicId: TOPIC, name: "orders", config: {}, partitionCount: 1, restore, ...tiering };
     this.#topic = topic;

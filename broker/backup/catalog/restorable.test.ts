@@ -1,0 +1,50 @@
+import { expect, test } from "@jest/globals";
+import { batchOf } from "../../storage/testing/log-fixture.ts";
+import { resolveTarget } from "./resolve.ts";
+import { checkRestorable } from "./restorable.ts";
+import { chunkOf, entryOf, runOf, TOPIC_ID, WrittenBackup } from "./testing/written-backup.ts";
+
+const check = async ({ store, clock }: WrittenBackup, target = {}) =>
+  checkRestorable(await resolveTarget(store, target, clock.now()), target);
+
+test.each([3, 98])("a restore point that lacks bundle %i of 100 names the newest intact one", async (sequence) => {
+  const written = new WrittenBackup();
+  const ids: string[] = [];
+  for (let at = 0; at < 100; at++) {
+    if (at !== sequence) await written.bundle(at, [chunkOf(["a"], { from: at })]);
+    ids.push((await written.point([entryOf([runOf([0, at + 1], [0, at])])])).id);
+  }
+  await expect(check(written)).rejects.toThrow(`newest intact restore point before it, ${ids[sequence - 1]}`);
+});
+
+test("a partial restore lists exactly the offsets of missing and damaged objects", async () => {
+  const written = new WrittenBackup();
+  const { partition, store } = written;
+  for (const value of "abcd") partition.append([batchOf([value])]);
+  for (const from of [4, 6]) await written.bundle(from, [chunkOf(["e"], { from })]);
+  await written.point([entryOf([runOf([4, 8], [4, 7])], { history: written.history })]);
+  store.remove(partition.keyOf(1));
+  store.damage(partition.keyOf(2), 30);
+  await expect(check(written)).rejects.toThrow("no intact restore point was found; restore what is intact");
+  const { lost, warnings } = await check(written, { allowPartial: true });
+  expect(lost!.map(({ from, to }) => `${from}-${to}`)).toEqual(["1-3", "5-6", "7-8"]);
+  expect(warnings[0]).toMatch(/^offsets 1 to 2 of orders-0 are not restored: .* is missing$/);
+});
+
+test("a cluster that was lost during its restore names its empty partitions and its ancestor", async () => {
+  const [parent, written] = [new WrittenBackup({ clusterId: "parent" }), new WrittenBackup()];
+  const topic = { topicId: TOPIC_ID, name: "orders", config: {}, replicationFactor: 1, isTiered: false };
+  const ancestors = [parent.backup.refOf(await parent.point())];
+  await written.point([], { isPartial: true, metadata: { ancestors, topics: [{ ...topic, partitionCount: 1 }] } });
+  await expect(check(written)).rejects.toThrow("restore the ancestor, cluster parent");
+  const { warnings } = await check(written, { allowPartial: true });
+  expect(warnings[0]).toMatch(/orders-0, which will be empty .* cluster parent$/);
+});
+
+test("a pin restores although the window's copy of its restore point is damaged", async () => {
+  const written = new WrittenBackup();
+  const point = await written.point();
+  await written.backup.pin("keep", point);
+  written.store.damage(written.backup.keys.point(point.id), -2);
+  expect((await check(written, { name: "keep" })).point).toEqual(point);
+});
