@@ -362,6 +362,7 @@ export class RunningBroker {
       store: ports.objectStore === undefined ? null : (this.tiering?.ownStore ?? null),
       restore: ports.restore ?? null,
       tiering: this.tiering,
+      staticConfig: setup.config,
       cluster: image,
       ask: (broker, question) => this.peers.ask(broker, question),
       isSecured: security !== undefined && (security.logins.size > 0 || security.authorization !== null),

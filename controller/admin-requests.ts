@@ -65,6 +65,8 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
   if (request.kind === "drainBroker") links.automaticMoves.onDrain();
   // Settings decide who may lead and what minIsr is.
   if (request.kind === "alterConfigs") links.review();
+  // So does the end of a replication factor that a restore has capped.
+  if (request.kind === "setReplicationFactor" && links.state().restore !== null) links.review();
   // The removed broker may have been the only one without the object store.
   if (request.kind === "removeBroker") links.reviewStoreUse();
   // The deleted topic may have been the last one that was being restored.

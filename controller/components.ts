@@ -3,6 +3,7 @@ import type { MoveOptions } from "#contract/balancing.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { BackupReports } from "./backup/backup-reports.ts";
+import { ReplicationRaises } from "./backup/replication-raises.ts";
 import { Balancer } from "./balancing/balancer.ts";
 import { LoadQueries } from "./balancing/load-queries.ts";
 import { LoadTable, windowMsOf } from "./balancing/load-table.ts";
@@ -111,6 +112,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
     electPreferred: (partitions) => preferredLeaders.onReordered(partitions),
   });
   const previews = new Previews(planner);
-  const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner, automaticMoves, balancer];
+  const raises = new ReplicationRaises(ports.clock, host);
+  const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner, automaticMoves, balancer, raises];
   return { ...shared, balancer, previews, sessions, reassigner, automaticMoves, tasks };
 }

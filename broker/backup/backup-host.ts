@@ -5,7 +5,7 @@ import type { Metrics } from "#base/metrics.ts";
 import type { Random } from "#base/random.ts";
 import type { TimeSlices } from "#base/time-slices.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
-import type { BrokerConfig } from "#contract/config-values.ts";
+import type { BrokerConfig, ConfigMap } from "#contract/config-values.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { ControlSession } from "../control/control-session.ts";
@@ -38,6 +38,8 @@ export interface BackupHost {
   readonly ask: AskBroker;
   /** This broker authenticates clients or enforces ACLs. */
   readonly isSecured: boolean;
+  /** The settings that this broker was started with. */
+  readonly staticConfig: ConfigMap;
   slices(): TimeSlices;
   config(): BrokerConfig;
   replicas(): Iterable<Replica>;

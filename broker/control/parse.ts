@@ -59,7 +59,7 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
   removeManagedUser: object(outcome),
   alterQuotas: object({ changes: list(object(outcome)) }),
   offerRestore: object(outcome),
-  restoreTopic: object(outcome),
+  restoreTopic: object({ ...outcome, warnings: optional(list(text)) }),
   resumeRetention: object({ ...outcome, topics: list(text) }),
   describeBackup: object({ backup: nullable(isObject), restore: nullable(isObject) }),
   describeBalancing: object({

@@ -110,6 +110,8 @@ export interface RestoreTopic {
   readonly point: PointRef;
   /** From the restore point's metadata. */
   readonly topic: BackedUpTopic;
+  /** Of the same metadata. Absent from a broker of 0.2.0. */
+  readonly defaults?: Pick<BackupMetadata, "brokerConfigs" | "staticConfig">;
   readonly newName: string;
   /** Random. The sender has pinned the point as `restorePinName(newTopicId)`, and unpins it if it is rejected. */
   readonly newTopicId: TopicId;
@@ -139,7 +141,8 @@ export type BackupResponse =
    * the controller waits for brokers. INVALID_REQUEST: another restore point is imported already.
    */
   | ({ readonly kind: "offerRestore"; readonly reason?: string } & Outcome)
-  | ({ readonly kind: "restoreTopic" } & Outcome)
+  /** `warnings`: how the new topic differs from the one in the restore point. */
+  | ({ readonly kind: "restoreTopic"; readonly warnings?: readonly string[] } & Outcome)
   /** `topics`: those whose retention was paused until now. */
   | ({ readonly kind: "resumeRetention"; readonly topics: readonly string[] } & Outcome)
   | { readonly kind: "describeBackup"; readonly backup: BackupStatus | null; readonly restore: RestoreStatus | null };

@@ -1,10 +1,12 @@
 import type { ClusterDescription } from "./backup.ts";
+import type { ConfigMap } from "./config-values.ts";
 import type { GroupConfigRow } from "./group-settings.ts";
 import type { QuotaRow } from "./quotas.ts";
 import type { BrokerConfigRow, TopicRow } from "./rows.ts";
 import type { SecurityRows } from "./security.ts";
 
-export interface BackedUpTopic extends Omit<TopicRow, "tiering" | "restore" | "isRetentionPaused"> {
+export interface BackedUpTopic
+  extends Omit<TopicRow, "tiering" | "restore" | "isRetentionPaused" | "cappedReplication"> {
   readonly replicationFactor: number;
   readonly isTiered: boolean;
 }
@@ -14,6 +16,8 @@ export interface BackupMetadata extends ClusterDescription {
   readonly topics: readonly BackedUpTopic[];
   /** Only the cluster-wide row. */
   readonly brokerConfigs: readonly BrokerConfigRow[];
+  /** `spec.config`. Absent in a backup of 0.2.0. */
+  readonly staticConfig?: ConfigMap | undefined;
   readonly security: SecurityRows | null;
   readonly quotas: readonly QuotaRow[];
   readonly groupConfigs: readonly GroupConfigRow[];

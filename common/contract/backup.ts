@@ -148,6 +148,15 @@ export interface TopicRestore {
   readonly lost?: readonly LostRange[] | undefined;
 }
 
+/** The field `cappedReplication` of a topic's row, while it has fewer replicas than in its restore point. */
+export interface CappedReplication {
+  /** The replication factor in the restore point, and the one that every partition has reached. */
+  readonly wanted: number;
+  readonly reached: number;
+  /** The topic's `min.insync.replicas`, if the restore has lowered it. */
+  readonly minIsr?: string | undefined;
+}
+
 /** The reasons of `BackupStatus.waiting` and `BackupStatus.conflict`. */
 export const BACKUP_REASONS = ["WaitingForBrokers", "WaitingForStore", "WaitingForRestore", "PrefixConflict"] as const;
 export type BackupReason = (typeof BACKUP_REASONS)[number];

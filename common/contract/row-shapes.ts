@@ -92,6 +92,7 @@ export const topicRow = object({
   tiering: optional(topicTiering),
   restore: optional(topicRestore),
   isRetentionPaused: mark,
+  cappedReplication: optional(object({ wanted: whole(1), reached: whole(1), minIsr: optional(text) })),
 });
 export const backedUpTopic = object({
   ...topicFields,
@@ -197,6 +198,7 @@ const brokerConfigRows = list(object({ broker: text, config: textMap }));
 export const backupMetadata = object({
   ...clusterDescription,
   topics: list(backedUpTopic),
+  staticConfig: optional(textMap),
   brokerConfigs: brokerConfigRows,
   security: nullable(securityRows),
   quotas: list(quotaRowShape),

@@ -11,7 +11,7 @@ import type {
   TopicId,
 } from "../base/ids.ts";
 import type { Able } from "./abilities.ts";
-import type { BackupRow, TopicRestore } from "./backup.ts";
+import type { BackupRow, CappedReplication, TopicRestore } from "./backup.ts";
 import type { MoveCause } from "./balancing.ts";
 import type { Substitute } from "./healing.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
@@ -109,6 +109,7 @@ export interface TopicRow {
   readonly restore?: TopicRestore;
   /** After a restore, nothing of the topic expires until an administrator resumes retention. */
   readonly isRetentionPaused?: true;
+  readonly cappedReplication?: CappedReplication;
 }
 
 /** A deleted topic. The row stays until every replica has deleted its data, or has left the cluster. */

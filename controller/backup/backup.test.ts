@@ -188,7 +188,15 @@ describe("restoring one topic", () => {
     const cluster = await backedUp();
     expect(await cluster.admin(request)).toMatchObject({ errorCode: 0 });
     expect(await cluster.admin(request)).toMatchObject({ errorCode: 0 });
-    const row = { topicId: newTopicId, name: "again", config: {}, partitionCount: 1, isRetentionPaused: true };
+    const cappedReplication = { wanted: 3, reached: 2 };
+    const row = {
+      topicId: newTopicId,
+      name: "again",
+      cappedReplication,
+      config: {},
+      partitionCount: 1,
+      isRetentionPaused: true,
+    };
     const restore = { point: POINT, topicId: topic.topicId, partitionCount: 1, scope: "topic", history: "disks" };
     expect(cluster.topic("again")).toEqual({ ...row, restore });
     expect(cluster.controller.status().restore).toMatchObject({ phase: null, loadingPartitionCount: 1 });

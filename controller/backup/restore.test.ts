@@ -118,7 +118,10 @@ describe("a pending restore", () => {
 describe("the import", () => {
   test("keeps topic ids, fits the replicas to the brokers, and raises leader epochs and producer ids", async () => {
     const config = { "min.insync.replicas": "3" };
-    const topics = [backedUpTopic("t", { config }), backedUpTopic("__transaction_state", { config })];
+    const topics = [
+      backedUpTopic("t", { config, replicationFactor: 2 }),
+      backedUpTopic("__transaction_state", { config }),
+    ];
     const cluster = await imported(offerOf({ topics }));
     expect(cluster.rows()).toMatchObject([
       { topicId: topics[0]!.topicId, replicas: [1, 2], minIsr: 2, awaitsRestore: true, leaderEpoch: 1_000_007 },

@@ -137,6 +137,8 @@ export type Event =
   | {
       readonly kind: "replicationFactorRequested";
       readonly request: Admin<"setReplicationFactor">;
+      /** The controller itself raises a replication factor that a restore has capped. */
+      readonly isRaise?: true;
       readonly countMax: number;
     }
   | { readonly kind: "brokerRemovalRequested"; readonly request: Admin<"removeBroker"> }

@@ -138,6 +138,9 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
     lost: lostRanges,
   }),
   restoreTopic: object({
+    defaults: optional(
+      object({ brokerConfigs: list(object({ broker: text, config: textMap })), staticConfig: optional(textMap) }),
+    ),
     point: pointRef,
     topic: backedUpTopic,
     newName: text,

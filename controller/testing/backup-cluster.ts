@@ -40,7 +40,7 @@ export const backedUpTopic = (name: string, different: Partial<BackedUpTopic> = 
 /** Without other topics, the restore point has topic `t`. Every topic has history. */
 export function offerOf(metadata: Partial<BackupMetadata> = {}, different: Partial<OfferRestore> = {}): OfferRestore {
   const { topics = [backedUpTopic("t")] } = metadata;
-  const empty = { ancestors: [], brokerConfigs: [], security: null, quotas: [], groupConfigs: [] };
+  const empty = { ancestors: [], brokerConfigs: [], security: null, quotas: [], groupConfigs: [], staticConfig: {} };
   const source = { name: "shop", namespace: "old", isSecured: false, producerIdBound: 5000, windowMs: 1000 };
   return {
     kind: "offerRestore",

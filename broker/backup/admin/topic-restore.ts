@@ -34,6 +34,7 @@ export async function restoreTopic(
     kind: "restoreTopic",
     point: resolved.ref,
     topic,
+    defaults: { brokerConfigs: resolved.metadata.brokerConfigs, staticConfig: resolved.metadata.staticConfig },
     newName: request.newName,
     newTopicId: host.random.id() as TopicId,
     leaderEpochMax: entries.reduce((max, { leaderEpoch }) => Math.max(max, leaderEpoch), 0),
@@ -47,11 +48,13 @@ export async function restoreTopic(
   }
   if ("errorCode" in checked && checked.errorCode !== kafkaErrors.NONE) throw rejectionOf(checked);
   const restorable = await checkRestorable(resolved, { ...request.target, topicId: topic.topicId });
-  if (request.validateOnly) return restorable;
+  const differences = checked.kind === "restoreTopic" ? (checked.warnings ?? []) : [];
+  const result = { ...restorable, warnings: [...restorable.warnings, ...differences] };
+  if (request.validateOnly) return result;
   const pin = restorePinName(restore.newTopicId);
   await resolved.backup.pin(pin, resolved.point);
   const rejection = await create(host, { ...restore, lost: restorable.lost, validateOnly: false });
-  if (rejection === null) return restorable;
+  if (rejection === null) return result;
   await resolved.backup.unpin(pin);
   throw rejection;
 }

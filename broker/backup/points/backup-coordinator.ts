@@ -266,10 +266,10 @@ export class BackupCoordinator {
 
   /** The newest restore point is complete, and has the current metadata and these brokers. */
   #isCurrent(confirmed: Confirmed, brokers: readonly BrokerId[]): boolean {
-    const { cluster, isSecured } = this.#host;
+    const { cluster } = this.#host;
     if (!confirmed.isComplete || confirmed.brokers.join() !== brokers.join()) return false;
     if (confirmed.version === cluster.version) return true;
-    const metadata = backupMetadataOf(cluster, { row: this.#parts.row(), isSecured });
+    const metadata = backupMetadataOf(this.#host, this.#parts.row());
     if (JSON.stringify(metadata) !== confirmed.metadataJson) return false;
     confirmed.version = cluster.version;
     return true;

@@ -2,17 +2,17 @@ import type { BackupRow } from "#contract/backup.ts";
 import type { BackedUpTopic, BackupMetadata } from "#contract/backup-metadata.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { securityRowsOf } from "#contract/security.ts";
-import type { MetadataImage } from "../../control/metadata-image.ts";
+import type { BackupHost } from "../backup-host.ts";
 
 /** What a restore needs of the metadata. It is the same after an election, or a move of replicas. */
 export function backupMetadataOf(
-  cluster: MetadataImage,
-  { row, isSecured }: { row: BackupRow; isSecured: boolean },
+  { cluster, isSecured, staticConfig }: Pick<BackupHost, "cluster" | "isSecured" | "staticConfig">,
+  row: BackupRow,
 ): BackupMetadata {
   const { name, namespace, ancestors, producerIdBound, windowMs } = row;
   const config = cluster.brokerConfig("");
   return {
-    ...{ name, namespace, ancestors, producerIdBound, windowMs, isSecured },
+    ...{ name, namespace, ancestors, producerIdBound, windowMs, isSecured, staticConfig },
     topics: cluster.topics().map((topic) => backedUpTopic(topic, cluster.partitions(topic.topicId))),
     brokerConfigs: Object.keys(config).length === 0 ? [] : [{ broker: "", config }],
     security: cluster.security && securityRowsOf(cluster.security),
@@ -22,10 +22,12 @@ export function backupMetadataOf(
 }
 
 function backedUpTopic(row: TopicRow, partitions: readonly PartitionRow[]): BackedUpTopic {
-  const { tiering, restore, isRetentionPaused: _, ...topic } = row;
+  const { tiering, restore, isRetentionPaused: _, cappedReplication: capped, ...topic } = row;
   const replicationFactor = partitions.reduce(
     (highest, { replicas, removing }) => Math.max(highest, replicas.length - removing.length),
-    1,
+    capped?.wanted ?? 1,
   );
-  return { ...topic, replicationFactor, isTiered: tiering?.isEnabled === true && restore?.history !== "disks" };
+  const config =
+    capped?.minIsr === undefined ? topic.config : { ...topic.config, "min.insync.replicas": capped.minIsr };
+  return { ...topic, config, replicationFactor, isTiered: tiering?.isEnabled === true && restore?.history !== "disks" };
 }

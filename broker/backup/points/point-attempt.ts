@@ -22,7 +22,9 @@ import type { Covered, ResponseOf } from "./round-messages.ts";
 import type { RoundPeers } from "./round-peers.ts";
 
 export interface AttemptContext {
-  readonly host: Pick<BackupHost, "clock" | "cluster" | "isSecured"> & { readonly session: { isRegistered: boolean } };
+  readonly host: Pick<BackupHost, "clock" | "cluster" | "isSecured" | "staticConfig"> & {
+    readonly session: { isRegistered: boolean };
+  };
   readonly peers: RoundPeers;
   readonly chain: PointChain;
   isStopped(): boolean;
@@ -60,7 +62,7 @@ export async function attemptPoint(context: AttemptContext, plan: AttemptPlan): 
   if (ends.kind === "failed") return ends;
   // The metadata is read after the end offsets, so it has the topics, ACLs and producer ids of every record.
   if (context.isStopped() || cluster.backup === null) return failed(METADATA_CHANGED);
-  const metadata = backupMetadataOf(cluster, { row: cluster.backup, isSecured: host.isSecured });
+  const metadata = backupMetadataOf(host, cluster.backup);
   const rows = metadata.topics.flatMap(({ topicId }) => cluster.partitions(topicId));
   const absent = cluster.brokers().filter(({ id }) => !plan.brokers.includes(id));
   // An absent broker may be a newer leader, unless the controller has fenced it.

@@ -1,4 +1,5 @@
 import type { BackedUpTopic, BackupMetadata } from "#contract/backup-metadata.ts";
+import type { ConfigMap } from "#contract/config-values.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { SecurityRows } from "#contract/security.ts";
 import type { Change } from "../changes.ts";
@@ -26,12 +27,14 @@ export const withRestoredOwnership = (topic: BackedUpTopic, mapped: NamespaceMap
 });
 
 /** Users, ACLs, quotas and settings of a restore point. What the new cluster has set already takes precedence. */
-export function restoredSettings(state: State, metadata: BackupMetadata): Change[] {
+export function restoredSettings(state: State, metadata: BackupMetadata, defaults: ConfigMap): Change[] {
   const { security, quotas, groupConfigs } = metadata;
   const changes: Change[] = [];
   // It describes the source's processes, and would reject brokers that do not use TLS.
-  const { [INTER_BROKER_PROTOCOL_KEY]: _, ...restored } =
-    metadata.brokerConfigs.find(({ broker }) => broker === "")?.config ?? {};
+  const { [INTER_BROKER_PROTOCOL_KEY]: _, ...restored } = {
+    ...defaults,
+    ...metadata.brokerConfigs.find(({ broker }) => broker === "")?.config,
+  };
   if (Object.keys(restored).length > 0) {
     changes.push({
       kind: "brokerConfig",

@@ -63,6 +63,8 @@ function topicRowOf(state: State, { topic, from, hasHistory }: TopicToRestore, r
   const location = offer?.kind === "ready" ? offer.location : null;
   // As for a new topic of transactions or share groups: with one or two replicas, one has to do.
   const isRelaxed = isInternalTopic(name) && name !== OFFSETS_TOPIC && replicationFactor < 3;
+  const minIsr = isRelaxed ? topic.config["min.insync.replicas"] : undefined;
+  const capped = { wanted: topic.replicationFactor, reached: replicationFactor, ...(minIsr && { minIsr }) };
   const row: TopicRow = {
     topicId,
     name,
@@ -72,6 +74,7 @@ function topicRowOf(state: State, { topic, from, hasHistory }: TopicToRestore, r
     ...(madeIn === undefined ? {} : { madeIn }),
     restore: { ...from, partitionCount, history: location === null ? "disks" : "store" },
     isRetentionPaused: true,
+    ...(capped.reached < capped.wanted && { cappedReplication: capped }),
   };
   return servesHistory ? withRestoredTiering(state, row, location ?? "") : row;
 }

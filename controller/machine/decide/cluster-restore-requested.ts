@@ -6,6 +6,8 @@ import { withValidSettings } from "../backup/checked-metadata.ts";
 import { importObstacle } from "../backup/pending-restore.ts";
 import { namespaceMap, restoredSettings, withRestoredOwnership } from "../backup/restored-settings.ts";
 import { leaderEpochProblem, lostIn, restoredTopic } from "../backup/restored-topic.ts";
+import { inheritedDefaults, withSourceRetention } from "../backup/source-defaults.ts";
+import { cappedWarning } from "../backup/capped-replication.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
@@ -48,13 +50,16 @@ export function decideClusterRestoreRequested(
     return reject("SourceIsSecured", `${risk}; enable authentication, or ask explicitly for an open cluster`);
   }
   // The cluster-wide settings come first, because min ISR follows from them.
-  const settings = restoredSettings(state, metadata);
+  const defaults = inheritedDefaults(state, metadata);
+  const settings = restoredSettings(state, metadata, defaults.config);
   const draft = draftOf(state);
   applyAll(draft, settings);
+  const retained = withSourceRetention(draft, metadata, metadata.topics);
+  warnings.unshift(...cappedWarning(state, metadata.topics), ...retained.warnings, ...defaults.warnings);
   const mapped = namespaceMap(state, metadata);
   const withHistory = new Set(request.topicsWithHistory);
   const topics: Change[][] = [];
-  for (const [index, topic] of metadata.topics.entries()) {
+  for (const [index, topic] of retained.topics.entries()) {
     const repeated = draft.topics.has(topic.topicId) ? `topic id ${topic.topicId} is used twice` : null;
     const defect = nameProblem(draft, topic.name)?.errorMessage ?? repeated ?? leaderEpochProblem(leaderEpochMax);
     if (defect !== null)

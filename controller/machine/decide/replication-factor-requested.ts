@@ -1,5 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { AdminResponse } from "#contract/control.ts";
+import { forgetCap, insteadOfRaise, raisedCap } from "../backup/capped-replication.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { isReassigning } from "../reassignment.ts";
@@ -25,8 +26,13 @@ export function decideReplicationFactorRequested(
     const problem = `A replication factor of ${replicationFactor} cannot be reached with ${stay} broker(s).`;
     return decided([], answer(kafkaErrors.INVALID_REPLICATION_FACTOR, problem, 0));
   }
+  const instead = event.isRaise === true ? insteadOfRaise(state, topic, replicationFactor) : null;
+  if (instead !== null) return decided(instead, answer(kafkaErrors.NONE, null, 0));
   const plan = resizePlan(state, topic, replicationFactor);
   const changes = begin(state, plan, event.countMax);
   const onTheWay = (state.partitions.get(topic.topicId) ?? []).filter((row) => isReassigning(row)).length;
-  return decided(changes, answer(kafkaErrors.NONE, null, onTheWay + plan.relocations.length + plan.unplaced));
+  const remaining = onTheWay + plan.relocations.length + plan.unplaced;
+  if (event.isRaise !== true) changes.push(...forgetCap(topic, replicationFactor));
+  else if (remaining === 0) changes.push(...raisedCap(topic, replicationFactor));
+  return decided(changes, answer(kafkaErrors.NONE, null, remaining));
 }

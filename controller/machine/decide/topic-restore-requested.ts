@@ -2,7 +2,9 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTopic } from "#contract/backup-control.ts";
 import { isInternalTopic, isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import { hasBackupStore } from "../backup/broker-support.ts";
+import { cappedWarning } from "../backup/capped-replication.ts";
 import { leaderEpochProblem, lostIn, restoredTopic } from "../backup/restored-topic.ts";
+import { withSourceRetention } from "../backup/source-defaults.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
@@ -18,15 +20,17 @@ export function decideTopicRestoreRequested(
   { request, start }: Extract<Event, { kind: "topicRestoreRequested" }>,
 ): Decision {
   const { point, newName, newTopicId, hasHistory, leaderEpochMax } = request;
+  const retained = request.defaults && withSourceRetention(state, request.defaults, [request.topic]);
+  const warnings = [...cappedWarning(state, [{ ...request.topic, name: newName }]), ...(retained?.warnings ?? [])];
   const respond = (problem: Problem | null, changes: readonly Change[] = []): Decision => {
-    const outcome = problem ?? { errorCode: kafkaErrors.NONE, errorMessage: null };
+    const outcome = problem ?? { errorCode: kafkaErrors.NONE, errorMessage: null, warnings };
     return decided(changes, { kind: "admin", response: { kind: "restoreTopic", ...outcome } });
   };
   if (state.topicIds.get(newName) === newTopicId) return respond(null);
   const problem = problemOf(state, request);
   if (problem !== null) return respond(problem);
   // No Topic resource manages the new topic. Under its old name, the namespace that created it may adopt it.
-  const { owner: _, madeIn, ...unowned } = request.topic;
+  const { owner: _, madeIn, ...unowned } = retained?.topics[0] ?? request.topic;
   const claim = madeIn !== undefined && newName === unowned.name ? { madeIn } : {};
   const changes = restoredTopic(state, {
     topic: { ...unowned, ...claim, topicId: newTopicId, name: newName },
