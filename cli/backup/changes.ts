@@ -61,12 +61,3 @@ export async function restoreTopic(
     warn(`retention is paused for ${name}; check the restored data, then run \`${command}\` on this cluster`);
   });
 }
-
-export async function resumeRetention(topic: string | undefined, options: ChangeOptions): Promise<void> {
-  const { topics } = await withAdmin(options, (client) =>
-    changeBackup(client, { operation: "resumeRetention", topic }),
-  );
-  const none = `retention is not paused for ${topic ?? "any topic"}`;
-  const rows = topics.length === 0 ? [[none]] : topics.map((name) => [`${name}: resumed retention`]);
-  print(options.output, { json: { topics }, rows });
-}

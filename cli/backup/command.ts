@@ -58,6 +58,10 @@ export function backupCommand(): Command {
     .addCommand(
       command("resume-retention", "let retention delete restored records, which is paused after a restore")
         .argument("[topic]", "name of the topic (default: every topic)")
-        .action(async (topic: string | undefined, options) => (await changes()).resumeRetention(topic, options)),
+        .option("--dry-run", "print what retention would delete, and resume nothing")
+        .option("--yes", "do not ask for confirmation on a terminal")
+        .action(async (topic: string | undefined, options) =>
+          (await import("./resume-retention.ts")).resumeRetention(topic, options),
+        ),
     );
 }

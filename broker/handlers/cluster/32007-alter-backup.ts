@@ -9,7 +9,7 @@ import {
   alterBackup,
 } from "../../wire/apis/32007-alter-backup.ts";
 import { type Call, type Handler, handler } from "../handler.ts";
-import { invalid, knowsBackup, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
+import { DONE, invalid, knowsBackup, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 
 /*
@@ -24,6 +24,16 @@ function nameError(name: string): Result | null {
   return errorMessage === null ? null : { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage };
 }
 
+/** The topics that the request would resume. It changes nothing, and is therefore not audited. */
+function pausedTopics({ topic }: AlterBackupRequest, { image }: BrokerContext): Result {
+  if (topic !== null && image.topicByName(topic) === undefined) {
+    const errorMessage = `The topic '${topic}' does not exist.`;
+    return nameError(topic) ?? { errorCode: kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage };
+  }
+  const paused = image.topics().filter(({ name, isRetentionPaused }) => isRetentionPaused && (topic ?? name) === name);
+  return { ...DONE, topics: paused.map(({ name }) => name).sort() };
+}
+
 async function resumeRetention({ topic, timeoutMs }: AlterBackupRequest, broker: BrokerContext): Promise<Result> {
   const error = topic === null ? null : nameError(topic);
   return error ?? (await askController(broker, { kind: "resumeRetention", topic }, timeoutMs));
@@ -33,7 +43,8 @@ async function resultOf(request: AlterBackupRequest, broker: BrokerContext): Pro
   const { operation, name, isForced, validateOnly, timeoutMs } = request;
   const [target, topic] = [restoreTargetOf(request.target), request.topic ?? ""];
   const limits = { timeoutMs, isChange: !validateOnly };
-  if (validateOnly && operation !== ALTER_OPERATIONS.restoreTopic) return invalid("only a restore can be validated");
+  if (validateOnly && operation === ALTER_OPERATIONS.resumeRetention) return pausedTopics(request, broker);
+  if (validateOnly && operation !== ALTER_OPERATIONS.restoreTopic) return invalid("this operation cannot be validated");
   switch (operation) {
     case ALTER_OPERATIONS.pin:
       return await withBackupAdmin(broker, limits, (admin) => admin.pin(name, target));

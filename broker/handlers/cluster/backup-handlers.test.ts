@@ -65,7 +65,9 @@ test("bad operations and names are rejected, and validateOnly hides no change fr
   const broker = brokerGranting("ALTER");
   expect([await described(broker, 9), (await alter(broker, 9)).errorCode]).toEqual([INVALID_REQUEST, INVALID_REQUEST]);
   expect((await alter(broker, ALTER_OPERATIONS.restoreTopic, { name: "a b" })).errorCode).toBe(INVALID_TOPIC_EXCEPTION);
-  const unaudited = await alter(broker, ALTER_OPERATIONS.resumeRetention, { validateOnly: true });
+  const preview = await alter(broker, ALTER_OPERATIONS.resumeRetention, { topic: null, validateOnly: true });
+  expect(preview).toMatchObject({ errorCode: NONE, topics: [] });
+  const unaudited = await alter(broker, ALTER_OPERATIONS.pin, { validateOnly: true });
   expect([unaudited.errorCode, broker.asked]).toEqual([INVALID_REQUEST, []]);
 });
 

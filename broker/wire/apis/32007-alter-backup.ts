@@ -20,7 +20,7 @@ const request = {
   topic: string.nullable(),
   /** For `unpin`: the pin may be that of another cluster's restore. */
   isForced: boolean,
-  /** For `restoreTopic`. */
+  /** For `restoreTopic` and `resumeRetention`. */
   validateOnly: boolean,
   timeoutMs: int32,
 };
@@ -31,7 +31,7 @@ const response = {
   errorMessage: string.nullable(),
   /** Null after an error, and for `resumeRetention` and `acceptStore`. */
   point: struct(point).nullable().default(null),
-  /** The topics whose retention has been resumed. */
+  /** The topics whose retention has been resumed, or would be. */
   topics: array(string).default([]),
   warnings: array(string).default([]),
 };

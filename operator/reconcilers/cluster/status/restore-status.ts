@@ -104,6 +104,7 @@ export function retentionPausedOf(cluster: ClusterResource, status: ClusterOverv
     "No records, group offsets or transactional ids of restored topics expire, so disks can fill up. Check the data, " +
     `then annotate the Cluster with ${RESUME_RETENTION_ANNOTATION}=${status.pausedTopicsHash}, or run ` +
     `\`tidemark backup resume-retention --cluster ${objectKey(objectNameOf(cluster))}\`. ` +
+    "With --dry-run, that command shows what retention would delete. " +
     `Paused: ${namesOf(pausedTopicCount, pausedTopics)}.`;
   return condition("True", "AwaitingReview", message);
 }
