@@ -117,6 +117,7 @@ export class LocalRestore {
 
   #announce({ source, dependsOnSource }: RestoreStatus): void {
     this.#host.say(`restoring ${pointText(source!.point)}`);
+    for (const warning of source!.warnings) this.#host.say(`warning: ${warning}`);
     if (source!.unpinnedUntilMs === null || !dependsOnSource) return;
     const until = instantText(source!.unpinnedUntilMs);
     this.#host.say(`warning: the restore point could not be pinned; the source may delete it after ${until}`);

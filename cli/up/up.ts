@@ -103,6 +103,16 @@ function changeReader(options: UpOptions): LocalOptions["changedResources"] {
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
+/** The controller repeats some warnings of the restore plan, which are printed only once. */
+const planWarnings = new Set<string>();
+function sayOfPlan(line: string): void {
+  planWarnings.add(line);
+  say(line);
+}
+function sayOfCluster(line: string): void {
+  if (!planWarnings.delete(line)) say(line);
+}
+
 /** By default only for a person at a terminal. */
 function consoleOf(options: UpOptions, data: string): ConsoleProcess | null {
   const { registry } = options;
@@ -130,7 +140,7 @@ async function storageOf(
     isSecured: restrictsAccess(resources, { isSecure: options.secure === true }),
     isExplicitlyOpen: resources?.cluster?.spec.security === "Open",
     hasRestoreSpec: resources?.cluster?.spec.restore !== undefined,
-    say,
+    say: sayOfPlan,
   });
   const isRequested = restore !== null && (options.restore !== undefined || options.autoRestore === true);
   return { store, backup, restore: { restore, isRequested } };
@@ -166,7 +176,7 @@ export async function up(options: UpOptions): Promise<never> {
   }
   const undo = storage.restore.isRequested ? undoerOf(folder) : null;
   const cluster = new LocalCluster(
-    { clock: nodeClock, say },
+    { clock: nodeClock, say: sayOfCluster },
     {
       folder,
       resources,

@@ -50,7 +50,15 @@ export const isAccessDenied = (error: unknown): boolean => isObjectStoreError(er
 /** An earlier attempt's restore point takes precedence, because the controller may still receive its offer. */
 async function pinnedOrResolved(store: ObjectStore, { target, pinName, nowMs }: OfferOptions): Promise<ResolvedPoint> {
   try {
-    return await resolveTarget(store, { ...target, timeMs: undefined, name: pinName }, nowMs);
+    const pinned = await resolveTarget(store, { ...target, timeMs: undefined, name: pinName }, nowMs);
+    // Only the target itself gives the warnings of how the restore point differs from it. It may have expired by now.
+    const selected = await resolveTarget(store, target, nowMs).catch((error: unknown) => {
+      if (!isBackupError(error)) throw error;
+      return pinned;
+    });
+    if (selected.point.id === pinned.point.id) return selected;
+    const warning = `an earlier attempt chose this restore point; the same request now selects ${selected.point.id}`;
+    return { ...pinned, warnings: [...pinned.warnings, warning] };
   } catch (error) {
     if (!isBackupError(error) || error.reason !== "PointNotFound") throw error;
     return await resolveTarget(store, target, nowMs);

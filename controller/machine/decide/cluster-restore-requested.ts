@@ -12,6 +12,7 @@ import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import type { State } from "../state.ts";
+import { storeOffer } from "../tiering/store-location.ts";
 import { nameProblem } from "./topics-create-requested.ts";
 
 /** The source may keep issuing producer ids, and its producers may turn to the restored cluster. */
@@ -80,6 +81,9 @@ export function decideClusterRestoreRequested(
     if ("errorCode" in changes) return reject("InsufficientCapacity", `topic ${topic.name}: ${changes.errorMessage}`);
     applyAll(draft, changes);
     topics.push(changes);
+  }
+  if (metadata.topics.some(({ isTiered }) => isTiered) && storeOffer(state).kind !== "ready") {
+    warnings.unshift("the cluster has no usable object store, so all records of tiered topics are copied to its disks");
   }
   const rows = importedRows({ ...request, warnings: [...request.warnings, ...warnings] });
   return respond(kafkaErrors.NONE, null, [...settings, ...topics.flat(), ...rows]);
