@@ -105,6 +105,26 @@ export const corrected: readonly Corrected[] = [
     test: "broker/storage/read/log-reader.test.ts",
   },
   {
+    title: "`backup restore-topic` prefers a deleted topic to its re-created successor",
+    reason: "An undo reported success for a copy of the new, empty topic.",
+    test: "broker/backup/admin/backup-admin.test.ts",
+  },
+  {
+    title: "With backup, deleting a topic waits up to 3 s for a restore point",
+    reason: "An undo lacked the last records.",
+    test: "controller/backup/backup.test.ts",
+  },
+  {
+    title: "A restore keeps the source's topic defaults and replication factors",
+    reason: "Default retention deleted restored records, and topics kept too few replicas.",
+    test: "controller/backup/restore-differences.test.ts",
+  },
+  {
+    title: "`backup resume-retention` says what it will delete, and asks on a terminal",
+    reason: "It deleted restored records without a warning.",
+    test: "client/admin/retention-preview.test.ts",
+  },
+  {
     title: "New clusters re-create the replicas of a broker that stays down",
     reason: "Partitions stayed under-replicated beside idle brokers.",
     test: "controller/healing/healing.test.ts",
