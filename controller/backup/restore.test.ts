@@ -118,10 +118,7 @@ describe("a pending restore", () => {
 describe("the import", () => {
   test("keeps topic ids, fits the replicas to the brokers, and raises leader epochs and producer ids", async () => {
     const config = { "min.insync.replicas": "3" };
-    const topics = [
-      backedUpTopic("t", { config, replicationFactor: 2 }),
-      backedUpTopic("__transaction_state", { config }),
-    ];
+    const topics = [backedUpTopic("t", { config }), backedUpTopic("__transaction_state", { config })];
     const cluster = await imported(offerOf({ topics }));
     expect(cluster.rows()).toMatchObject([
       { topicId: topics[0]!.topicId, replicas: [1, 2], minIsr: 2, awaitsRestore: true, leaderEpoch: 1_000_007 },
@@ -144,7 +141,7 @@ describe("the import", () => {
 
   test("omits a setting that this version rejects, with a warning", async () => {
     const config = { "retention.ms": "5", "later.key": "1" };
-    const cluster = await imported(offerOf({ topics: [backedUpTopic("t", { config })] }));
+    const cluster = await imported(offerOf({ topics: [backedUpTopic("t", { config, replicationFactor: 2 })] }));
     expect(cluster.topic().config).toEqual({ "retention.ms": "5" });
     expect(statusOf(cluster)?.source?.warnings).toEqual([expect.stringContaining("later.key of topic t")]);
   });

@@ -65,7 +65,9 @@ export async function pointWith(
 }
 
 const describe = ({ resolved, isDeleted, offsetCount }: Candidate): string =>
-  `${isDeleted ? `the one deleted after ${instantText(resolved.point.timeMs)}` : "the current one"} (${offsetCount} offsets)`;
+  isDeleted
+    ? `the one deleted after ${instantText(resolved.point.timeMs)} (${offsetCount} offsets)`
+    : `the current one (${offsetCount} offsets)`;
 
 /** Finds the topics that had a name before a restore point. */
 class TopicSearch {

@@ -20,7 +20,7 @@ const RETENTION_KEYS = [
 ];
 
 const UNKNOWN_DEFAULTS =
-  "the restore point lacks the source's spec.config, so the defaults of retention.ms and other topic configs may differ";
+  "the restore point lacks the source's spec.config, so defaults of retention.ms and other topic configs may differ";
 
 interface Difference {
   /** The topic key, and its broker keys in the order of their precedence. */
