@@ -52,6 +52,13 @@ export function holdersOf(partition: PartitionFacts, record: { offset: number; l
     .filter((broker) => !partition.isMissing(broker, offset));
 }
 
+/** The replicas that have the record after a gap, if it directly continues the last epoch of the elected log. */
+function extendersOf({ row, mirrors }: PartitionFacts, { offset, leaderEpoch, strandedOn }: LedgerRecord): number[] {
+  const elected = mirrors.get(row?.leader ?? -1);
+  if (elected?.end !== offset || elected.epochAt(offset - 1) !== leaderEpoch) return [];
+  return row!.replicas.filter((broker) => strandedOn?.has(broker) === true);
+}
+
 export function evidenceOf(
   facts: Facts,
   partition: PartitionFacts,
@@ -61,7 +68,7 @@ export function evidenceOf(
   const isCompacted = partition.isCompacted && partition.goneIn[offset] === leaderEpoch;
   return {
     atMs: facts.nowMs,
-    heldBy: holdersOf(partition, record),
+    heldBy: [...holdersOf(partition, record), ...extendersOf(partition, record)],
     deletedBy: [...new Set(record.deletedBy)],
     isStranded: (record.strandedOn?.size ?? 0) > 0,
     permit,

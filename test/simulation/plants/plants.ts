@@ -334,6 +334,12 @@ export const injectedBugs: readonly InjectedBug[] = [
     needs: "outages",
   },
   {
+    name: "log-not-extended",
+    replaces: "broker/repair/log-extension.ts",
+    story: "the elected log ends at a gap that another replica could fill",
+    needs: "outages",
+  },
+  {
     name: "flush-messages-ignored",
     replaces: "common/contract/config-values.ts",
     story: "flush.messages=1 has no effect",
