@@ -22,8 +22,14 @@ export class LookupOracle implements LookupObserver {
   foundByTime(target: LookupTarget, asked: RemoteBatch, found: { offset: number; leaderEpoch: number }): void {
     const partition = this.#counted(target);
     const batches = partition.remote?.newest?.batches ?? [];
+    // A deposed leader may have compacted its own generation further than the current one.
+    const own = partition.row?.leader === target.broker ? undefined : partition.remote?.superseded.get(target.broker);
     const isLater = ({ maxTimestampMs }: RemoteBatch): boolean => maxTimestampMs >= asked.maxTimestampMs;
-    const first = batches.find((batch) => batch.baseOffset >= partition.goneTo && isLater(batch));
+    const isCompactedThere = ({ baseOffset }: RemoteBatch): boolean => {
+      const there = own?.batches.find((one) => one.baseOffset <= baseOffset && baseOffset < one.baseOffset + one.count);
+      return there !== undefined && !isLater(there);
+    };
+    const first = batches.find((one) => one.baseOffset >= partition.goneTo && isLater(one) && !isCompactedThere(one));
     if (first === undefined || asked.baseOffset < partition.goneTo) return;
     const batch = batches.find(
       ({ baseOffset, count }) => found.offset >= baseOffset && found.offset < baseOffset + count,

@@ -18,6 +18,8 @@ export interface MirroredManifest {
 export class RemoteRecords {
   /** The manifest that a new leader would continue; null if there is none. */
   newest: MirroredManifest | null = null;
+  /** By broker: its last manifest, if that is of a replaced generation. A deposed leader still serves it. */
+  readonly superseded = new Map<number, MirroredManifest>();
   /** The highest end of a manifest that was stored before any claim of a higher epoch. Only those can be confirmed. */
   confirmedEnd = 0;
   /** Some replica relies on the store for the records below this offset. */

@@ -130,7 +130,8 @@ export class TieringOracle implements Invariant {
     const tiering = this.tieringOf(partition);
     // The leader has not heard yet that tiering was disabled.
     if (tiering?.epoch !== manifest.manifest.tieringEpoch) remote.disabledEnd = Math.max(remote.disabledEnd, end);
-    if (tiering?.generation !== name.generation) return;
+    if (tiering?.generation !== name.generation) return void remote.superseded.set(broker, manifest);
+    remote.superseded.delete(broker);
     checkManifest(facts, partition, manifest);
     checkStable(facts, partition, { broker, end });
     if (facts.isVolatile(partition.topicId)) return;
