@@ -20,6 +20,8 @@ export interface RetentionLimits {
   readonly retentionMs: number;
   /** −1 = without bound. */
   readonly retentionBytes: number;
+  /** Segments with uncommitted records do not count towards `retentionBytes`, as in RemoteRetention. */
+  readonly isTiered?: boolean;
   readonly logStart: Offset;
   readonly highWatermark: Offset;
   readonly nowMs: number;
@@ -43,7 +45,7 @@ interface RetentionMoment extends Pick<ExpiryOptions, "highWatermark" | "nowMs" 
 
 /** As a topic's settings say: without `delete` in `cleanup.policy`, records go by the log start alone. */
 export function retentionLimits(
-  { deletesOld, retentionMs, retentionBytes }: LogConfig,
+  { deletesOld, retentionMs, retentionBytes, tiering }: LogConfig,
   { logStart, highWatermark, nowMs, isDeletedOnly = false, remoteMs = -1 }: RetentionMoment,
 ): RetentionLimits {
   const applies = deletesOld && !isDeletedOnly;
@@ -52,6 +54,7 @@ export function retentionLimits(
   return {
     retentionMs: applies && !hasNewerRemote ? retentionMs : -1,
     retentionBytes: applies ? retentionBytes : -1,
+    isTiered: tiering !== null,
     logStart,
     highWatermark,
     nowMs,
@@ -87,7 +90,8 @@ const wasWrittenBefore = ({ modifiedMs }: RetentionSegment, { nowMs, retentionMs
 
 function tooMuch(segments: readonly RetentionSegment[], limits: RetentionLimits): number {
   if (limits.retentionBytes < 0) return 0;
-  let excessBytes = segments.reduce((sum, segment) => sum + segment.sizeBytes, 0) - limits.retentionBytes;
+  const counted = limits.isTiered ? segments.filter(({ endOffset }) => endOffset <= limits.highWatermark) : segments;
+  let excessBytes = counted.reduce((sum, segment) => sum + segment.sizeBytes, 0) - limits.retentionBytes;
   return prefixLength(segments, (segment) => {
     excessBytes -= segment.sizeBytes;
     return segment.sizeBytes > 0 && excessBytes >= 0;

@@ -38,6 +38,17 @@ describe("retention", () => {
     expect([1, 2].map((id) => scene.replica(id).log.logStart)).toEqual([4, 4]);
   });
 
+  test.each(["0", "-2"])("by size ignores uncommitted records (local.retention.bytes=%s)", async (local) => {
+    const topic = { "retention.bytes": String(4 * BATCH_BYTES), "local.retention.bytes": local, "segment.ms": "100" };
+    const scene = await TieredScene.start({ brokers: [1, 2], topic });
+    await scene.produce(4);
+    await scene.run(2000);
+    scene.kill(2);
+    await scene.produce(4);
+    await scene.run(1000);
+    expect([scene.replica().highWatermark, scene.replica().log.logStart]).toEqual([4, 0]);
+  });
+
   test("by size does not count failed uploads (trap 3)", async () => {
     const scene = await TieredScene.start({ topic: { "retention.bytes": String(8 * BATCH_BYTES) } });
     await scene.produce(4);

@@ -102,14 +102,17 @@ export class RemoteRetention {
 
   /**
    * Of the local segments that have no record in the store, as in Kafka: no offset counts twice. A file whose size is
-   * not verified does not count, so that a damaged file deletes nothing.
+   * not verified does not count, so that a damaged file deletes nothing. Neither does a segment with uncommitted
+   * records: an election may truncate them, which would leave less than `retention.bytes`.
    */
   get #localOnlyBytes(): number {
-    const { segments, remote } = this.#term.replica.log;
+    const { log, highWatermark } = this.#term.replica;
+    const { segments, remote } = log;
     let sizeBytes = 0;
     for (let at = segments.length - 1; at >= 0 && segments[at]!.baseOffset >= (remote?.endOffset ?? 0); at--) {
       const segment = segments[at]!;
-      if (segment.surplusBytes !== null) sizeBytes += Math.max(0, segment.sizeBytes - segment.surplusBytes);
+      if (segment.surplusBytes === null || segment.endOffset > highWatermark) continue;
+      sizeBytes += Math.max(0, segment.sizeBytes - segment.surplusBytes);
     }
     return sizeBytes;
   }
