@@ -151,6 +151,23 @@ describe("a leader that awaits the store", () => {
     expect(await scene.consume()).toEqual(values(0, 6));
   });
 
+  test("uploads its records below the first remote segment before a manifest lists them", async () => {
+    const scene = await TieredScene.start({ brokers: [1, 2] });
+    const outage = scene.store().fail();
+    await scene.produce(8);
+    await scene.run(6000);
+    scene.kill(2);
+    scene.replica().deleteRecords(4 as Offset, { timeoutMs: 1000 }, () => {});
+    outage.end();
+    await scene.run(3000);
+    expect(scene.ranges()).toEqual(["4-8"]);
+    scene.kill(1);
+    await scene.elect(2, [2], { awaitsStore: true });
+    await scene.start(2);
+    await scene.run(300);
+    expect([scene.ranges(), scene.keysOf("segment").length]).toEqual([["0-4", "4-8"], 2]);
+  });
+
   test("does not reuse the offsets of a manifest whose records are all deleted", async () => {
     const scene = await TieredScene.start({ brokers: [1, 2] });
     scene.kill(2);

@@ -72,7 +72,8 @@ export class PartitionUploader {
     return this.#turns.pass(async () => {
       this.term.check();
       if (this.term.replica.awaitsStore) {
-        this.#isChecked ||= await checkStore(this.term, { session: this.#session, segments: this.#segments });
+        const parts = { session: this.#session, segments: this.#segments, repair: this.repair };
+        this.#isChecked ||= await checkStore(this.term, parts);
         this.#isSweepDue = true;
         return this.#isChecked;
       }

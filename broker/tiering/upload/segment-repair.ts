@@ -160,7 +160,9 @@ export class SegmentRepair {
   }
 
   get #mayAsk(): boolean {
-    return this.#term.context.clock.monotonic() >= this.#askAtMs && this.count > 0;
+    const { context, replica } = this.#term;
+    // The partition is unavailable during the store check, which must not wait for other replicas.
+    return !replica.awaitsStore && context.clock.monotonic() >= this.#askAtMs && this.count > 0;
   }
 
   #needed(): RemoteSegment[] {

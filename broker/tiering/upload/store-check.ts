@@ -9,11 +9,13 @@ import type { LeaderTerm } from "./leader-term.ts";
 import { isPrefixOf } from "./log-agreement.ts";
 import { lostMarkers } from "./lost-markers.ts";
 import type { ManifestSession } from "./manifest-session.ts";
+import type { SegmentRepair } from "./segment-repair.ts";
 import type { SegmentUploader } from "./segment-uploader.ts";
 
 interface CheckParts {
   readonly session: ManifestSession;
   readonly segments: SegmentUploader;
+  readonly repair: SegmentRepair;
 }
 
 /**
@@ -44,6 +46,8 @@ export async function checkStore(term: LeaderTerm, parts: CheckParts): Promise<b
     }
     await session.open(manifest);
   }
+  // The log may start below the first remote segment. A successor would take an entry for that range as uploaded.
+  await parts.repair.run(parts);
   await session.commit();
   return await endTransactions(term, parts);
 }
