@@ -46,7 +46,10 @@ function parseVersions(text: string | undefined): { first: number; last: number 
 }
 
 /** Tidemark's own tagged fields, which Kafka skips. Each is listed, so that any other additional field is reported. */
-const ownFields: ReadonlySet<string> = new Set(["WriteTxnMarkersRequest.markers.mustSync 10000"]);
+const ownFields: ReadonlySet<string> = new Set([
+  "WriteTxnMarkersRequest.markers.mustSync 10000",
+  "ReadShareGroupStateResponse.results.partitions.writerEpoch 10000",
+]);
 
 /** Ours, flattened for one version. */
 function viewOurs(shape: Shape, version: number, path = ""): FieldView[] {

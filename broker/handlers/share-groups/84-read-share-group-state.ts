@@ -1,4 +1,4 @@
-import { FIRST_OFFSET } from "#base/ids.ts";
+import { FIRST_OFFSET, NO_EPOCH } from "#base/ids.ts";
 import { readShareGroupState } from "../../wire/apis/84-read-share-group-state.ts";
 import { handler } from "../handler.ts";
 import { decideOnShares, outcomeOf } from "./share-state-calls.ts";
@@ -24,6 +24,7 @@ export const readShareGroupStateHandler = handler(
           stateEpoch: answer.state?.stateEpoch ?? 0,
           startOffset: answer.state?.startOffset ?? FIRST_OFFSET,
           stateBatches: [...(answer.state?.batches ?? [])],
+          writerEpoch: answer.state?.writerEpoch ?? NO_EPOCH,
         }),
       },
     ),

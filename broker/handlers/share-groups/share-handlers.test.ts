@@ -1,5 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
-import type { Offset, PartitionIndex } from "#base/ids.ts";
+import type { LeaderEpoch, Offset, PartitionIndex } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { FakeStateStore } from "../../groups/share/testing/fake-state-store.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
@@ -362,6 +362,26 @@ describe("a partition's leader", () => {
     expect(store.writes).toEqual(["from 3 3-7:0"]);
     produce(replica, 3);
     expect(await a.take()).toBe("3-5x1");
+  });
+
+  test("delivers records that replaced lost ones before the state was loaded", async () => {
+    const { store, replica, a } = setUp();
+    const epoch = replica.leaderEpoch++ as LeaderEpoch;
+    replica.epochEnds.set(epoch, { epoch, endOffset: 3 as Offset });
+    produce(replica, 10);
+    store.put({ group: GROUP, topicId: idOf(1), partition: 0 }, { startOffset: 8, writerEpoch: epoch });
+    expect(await a.take({ maxWaitMs: 500 })).toBe("3-9x1");
+  });
+
+  test("stores a start offset that deletion has moved when the last session closes", async () => {
+    const { store, replica, a } = setUp();
+    produce(replica, 3);
+    replica.logStart = 3 as Offset;
+    store.put({ group: GROUP, topicId: idOf(1), partition: 0 }, { startOffset: 1 });
+    await open(a);
+    await a.fetch({ epoch: -1 });
+    await settle();
+    expect(store.writes).toEqual(["from 3"]);
   });
 
   test("begins anew where an administrator has put the group while it had no members", async () => {

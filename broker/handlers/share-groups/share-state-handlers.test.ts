@@ -103,7 +103,7 @@ describe("what a share group has done", () => {
     expect(await scene.initialize()).toBe(0);
     expect(await scene.read()).toEqual({ errorCode: 0, state: { stateEpoch: 1, startOffset: -1, batches: [] } });
     expect(await scene.settled(scene.write(key(), [ended(12, 14)], { startOffset: 10 as Offset }))).toBe(0);
-    const state = { stateEpoch: 1, startOffset: 10, batches: [ended(12, 14)] };
+    const state = { stateEpoch: 1, startOffset: 10, batches: [ended(12, 14)], writerEpoch: 1 };
     expect(await scene.read(key(), 2)).toEqual({ errorCode: 0, state });
     const next = await scene.successor();
     expect(await next.read(key(), 3)).toEqual({ errorCode: 0, state });
@@ -279,6 +279,6 @@ test("the log is rewritten when most of it is outdated", async () => {
   }
   expect(scene.log.logStart).toBeGreaterThan(0);
   const next = await scene.successor();
-  expect((await next.read()).state).toEqual({ stateEpoch: 1, startOffset: 59, batches: [ended(59)] });
+  expect((await next.read()).state).toEqual({ stateEpoch: 1, startOffset: 59, batches: [ended(59)], writerEpoch: 1 });
   expect((await next.read(key(1))).errorCode).toBe(0);
 });

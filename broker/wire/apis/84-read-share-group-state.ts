@@ -26,6 +26,9 @@ export const stateBatchShape = {
   deliveryCount: int16,
 };
 
+/** Tidemark's own tag: the leader epoch of the last write, or −1. */
+export const writerEpoch = leaderEpoch.default(-1).tagged(10_000);
+
 const request = {
   groupId: string,
   topics: array({ topicId, partitions: array({ partition: partitionIndex, leaderEpoch }) }),
@@ -41,6 +44,7 @@ const response = {
       stateEpoch: int32,
       startOffset: offset,
       stateBatches: array(stateBatchShape),
+      writerEpoch,
     }),
   }),
 };

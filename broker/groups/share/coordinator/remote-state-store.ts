@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { LeaderEpoch, Offset, PartitionIndex } from "#base/ids.ts";
+import { type LeaderEpoch, NO_EPOCH, type Offset, type PartitionIndex } from "#base/ids.ts";
 import { initializeShareGroupState } from "../../../wire/apis/83-initialize-share-group-state.ts";
 import { readShareGroupState } from "../../../wire/apis/84-read-share-group-state.ts";
 import { writeShareGroupState } from "../../../wire/apis/85-write-share-group-state.ts";
@@ -7,6 +7,7 @@ import { deleteShareGroupState } from "../../../wire/apis/86-delete-share-group-
 import { readShareGroupStateSummary } from "../../../wire/apis/87-read-share-group-state-summary.ts";
 import type { AskBroker, Asked } from "../../../wire/question.ts";
 import type { ShareKey, ShareStateStore, StateBatch, StoredShare } from "../delivery/share-state-store.ts";
+import { knownEpoch } from "./share-state.ts";
 import {
   type ByTopic,
   type OfPartition,
@@ -66,8 +67,8 @@ export class RemoteStateStore implements ShareStateStore {
   ): Promise<{ readonly errorCode: number; readonly state: StoredShare | null }> {
     const { errorCode, result } = await this.#read.ask(key, { partition: indexOf(key), leaderEpoch });
     if (result === null) return { errorCode: errorForLeader(errorCode), state: null };
-    const { stateEpoch, startOffset, stateBatches: batches } = result;
-    return { errorCode, state: { stateEpoch, startOffset, batches } };
+    const { stateEpoch, startOffset, stateBatches: batches, writerEpoch = NO_EPOCH } = result;
+    return { errorCode, state: { stateEpoch, startOffset, batches, writerEpoch: knownEpoch(writerEpoch) } };
   }
 
   async write(key: ShareKey, change: { readonly leaderEpoch: LeaderEpoch } & StoredShare): Promise<number> {
@@ -125,6 +126,7 @@ interface ReadResult extends Result {
   readonly stateEpoch: number;
   readonly startOffset: Offset;
   readonly stateBatches: readonly StateBatch[];
+  readonly writerEpoch?: LeaderEpoch | undefined;
 }
 interface SummaryResult extends Result {
   readonly stateEpoch: number;

@@ -66,3 +66,10 @@ test("a record of a later version is kept until this version writes its key", ()
   stored.apply([buildBatch([{ ...record, timestamp: 1 }])]);
   expect([stored.unread.size, stored.shares.size]).toEqual([0, 1]);
 });
+
+test("snapshots and updates keep the epoch of the last write", () => {
+  const written = { ...state, writerEpoch: 0 as LeaderEpoch };
+  const records = [snapshotRecord(key, written, 200), updateRecord(key, written, written)];
+  const read = records.map((record) => readShareRecord(record.key, record.value));
+  expect(read).toMatchObject([{ state: { writerEpoch: 0 } }, { update: { writerEpoch: 0 } }]);
+});

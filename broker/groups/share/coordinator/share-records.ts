@@ -1,13 +1,13 @@
-import type { LeaderEpoch } from "#base/ids.ts";
+import { type LeaderEpoch, NO_EPOCH } from "#base/ids.ts";
 import type { StoredRecord } from "../../../coordination/coordinator-log.ts";
-import { stateBatchShape } from "../../../wire/apis/84-read-share-group-state.ts";
+import { stateBatchShape, writerEpoch } from "../../../wire/apis/84-read-share-group-state.ts";
 import { compileReader, compileWriter } from "../../../wire/codec.ts";
 import { isMalformed } from "../../../wire/malformed.ts";
 import { Reader } from "../../../wire/reader.ts";
 import { array, type Infer, int32, int64, leaderEpoch, offset, string, topicId } from "../../../wire/schema.ts";
 import { Writer } from "../../../wire/writer.ts";
 import type { ShareKey } from "../delivery/share-state-store.ts";
-import type { ShareState, ShareUpdate } from "./share-state.ts";
+import { knownEpoch, type ShareState, type ShareUpdate } from "./share-state.ts";
 import { endedCount } from "./state-batches.ts";
 
 /*
@@ -31,6 +31,7 @@ const snapshotShape = {
   createTimestamp: int64,
   writeTimestamp: int64,
   stateBatches: array(stateBatchShape),
+  writerEpoch,
 };
 
 const updateShape = {
@@ -39,6 +40,7 @@ const updateShape = {
   startOffset: offset,
   deliveryCompleteCount: int32.default(-1).tagged(0),
   stateBatches: array(stateBatchShape),
+  writerEpoch,
 };
 
 export type ShareRecord =
@@ -62,6 +64,7 @@ export const snapshotRecord = (key: ShareKey, state: ShareState | null, nowMs: n
           createTimestamp: state.createdMs,
           writeTimestamp: nowMs,
           stateBatches: state.batches,
+          writerEpoch: state.writerEpoch ?? NO_EPOCH,
         }),
 });
 
@@ -74,6 +77,7 @@ export const updateRecord = (key: ShareKey, update: ShareUpdate, next: ShareStat
     startOffset: update.startOffset,
     deliveryCompleteCount: endedCount(next.batches),
     stateBatches: update.batches,
+    writerEpoch: update.writerEpoch ?? NO_EPOCH,
   }),
 });
 
@@ -103,6 +107,7 @@ const stateOf = (value: Infer<typeof snapshotShape>): ShareState => ({
   leaderEpoch: value.leaderEpoch,
   startOffset: value.startOffset,
   batches: value.stateBatches,
+  writerEpoch: knownEpoch(value.writerEpoch),
   updates: 0,
   createdMs: value.createTimestamp,
 });
@@ -112,6 +117,7 @@ const updateOf = (value: Infer<typeof updateShape>): ShareUpdate => ({
   leaderEpoch: value.leaderEpoch as LeaderEpoch,
   startOffset: value.startOffset,
   batches: value.stateBatches,
+  writerEpoch: knownEpoch(value.writerEpoch),
 });
 
 const keyOf = (type: number, { group, topicId: id, partition }: ShareKey): Uint8Array =>

@@ -118,3 +118,9 @@ test("after so many updates the whole state is written, and the updates alone le
   }
   expect(kinds).toEqual(["update", "update", "snapshot", "update", "update", "snapshot"]);
 });
+
+test("the epoch of the last write outlasts reads, but not a reset of the start offset", () => {
+  const events = [initialize(3), read(5), write({ epochs: [3, 5], start: 8 }), read(6), read(7)];
+  expect(after(...events).writerEpoch).toBe(5);
+  expect(after(...events, initialize(4, 20)).writerEpoch).toBeUndefined();
+});

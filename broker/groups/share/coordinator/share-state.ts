@@ -27,7 +27,11 @@ export interface ShareUpdate {
   readonly leaderEpoch: LeaderEpoch;
   readonly startOffset: Offset;
   readonly batches: readonly StateBatch[];
+  readonly writerEpoch?: LeaderEpoch | undefined;
 }
+
+/** Records and responses have −1 for an absent `writerEpoch`. */
+export const knownEpoch = (epoch: LeaderEpoch): LeaderEpoch | undefined => (epoch < 0 ? undefined : epoch);
 
 export type ShareDecision =
   | { readonly kind: "refused"; readonly errorCode: number; readonly errorMessage: string | null }
@@ -83,6 +87,7 @@ export function updated(state: ShareState | null, update: ShareUpdate): ShareSta
     leaderEpoch: Math.max(from.leaderEpoch, update.leaderEpoch) as LeaderEpoch,
     startOffset,
     batches: combined(from.batches, update.batches, startOffset),
+    writerEpoch: update.writerEpoch,
     updates: from.updates + 1,
     createdMs: from.createdMs,
   };
@@ -115,7 +120,11 @@ function read(state: ShareState | null, leaderEpoch: LeaderEpoch, now: Circumsta
   if (state === null) return invalid("The group has no state for this partition.");
   if (leaderEpoch < state.leaderEpoch) return refused(kafkaErrors.FENCED_LEADER_EPOCH);
   if (leaderEpoch === state.leaderEpoch) return ASKED;
-  return changed(state, { leaderEpoch, startOffset: state.startOffset, batches: [] }, now);
+  return changed(
+    state,
+    { leaderEpoch, startOffset: state.startOffset, batches: [], writerEpoch: state.writerEpoch },
+    now,
+  );
 }
 
 function write(
@@ -131,12 +140,16 @@ function write(
   if (batches.some(({ firstOffset, lastOffset }) => firstOffset < 0 || lastOffset < firstOffset)) {
     return invalid("The last offset of a batch cannot be below its first offset.");
   }
+  const writerEpoch = Math.max(leaderEpoch, state.writerEpoch ?? leaderEpoch) as LeaderEpoch;
   const blanks = batches.filter(isBlank);
   if (blanks.length > 0)
-    return forgetRecords(state, { startOffset, blanks, others: batches.filter((b) => !isBlank(b)) });
+    return forgetRecords(
+      { ...state, writerEpoch },
+      { startOffset, blanks, others: batches.filter((b) => !isBlank(b)) },
+    );
   const start = Math.max(startOffset, state.startOffset) as Offset;
-  const known = state.leaderEpoch;
-  return changed(state, { leaderEpoch: known, startOffset: start, batches: combined([], batches, start) }, now);
+  const epochs = { leaderEpoch: state.leaderEpoch, writerEpoch };
+  return changed(state, { ...epochs, startOffset: start, batches: combined([], batches, start) }, now);
 }
 
 /** All of it is written: an update cannot take anything back. */

@@ -1,4 +1,4 @@
-import { lowerOffset, type Offset, type TimestampMs } from "#base/ids.ts";
+import { type LeaderEpoch, lowerOffset, type Offset, type TimestampMs } from "#base/ids.ts";
 import { offsetForTimestamp, type SearchedReplica } from "../../../replication/offset-lookup.ts";
 import type { Replica } from "../../../replication/replica.ts";
 import { recordStates } from "./record-runs-state.ts";
@@ -10,6 +10,7 @@ import type { StateBatch } from "./share-state-store.ts";
 interface Stored {
   readonly startOffset: number;
   readonly batches: readonly StateBatch[];
+  readonly writerEpoch?: LeaderEpoch | undefined;
 }
 
 export interface Beginning {
@@ -18,7 +19,8 @@ export interface Beginning {
   readonly toStore: { readonly startOffset: Offset; readonly batches: readonly StateBatch[] } | null;
 }
 
-type ReadyReplica = Pick<Replica, "highWatermark"> & SearchedReplica;
+export type ReadyReplica = Pick<Replica, "highWatermark"> &
+  SearchedReplica & { readonly log: Pick<Replica["log"], "endOffsetFor"> };
 
 /**
  * Where a leader that knows all committed records goes on for a group. The start of a group that has not read the
@@ -35,17 +37,24 @@ export async function findBeginning(
   }
   const state = SharePartitionState.restored(stored.startOffset as Offset, stored.batches);
   const { end } = state;
-  const { highWatermark } = replica;
-  if (end <= highWatermark) return { state, toStore: null };
+  const keptEnd = survivingEnd(replica, stored);
+  if (end <= keptEnd) return { state, toStore: null };
   // An unclean election: the log lost records that the group had read. It has to get those that will stand there.
-  state.truncate(highWatermark);
+  state.truncate(keptEnd);
   const unread: StateBatch = {
-    firstOffset: highWatermark,
+    firstOffset: keptEnd,
     lastOffset: (end - 1) as Offset,
     deliveryState: recordStates.available,
     deliveryCount: 0,
   };
   return { state, toStore: { startOffset: state.start, batches: [unread] } };
+}
+
+/** The state cannot describe records of a later leader epoch than its last write: those have replaced lost records. */
+function survivingEnd({ log, highWatermark }: ReadyReplica, { writerEpoch }: Stored): Offset {
+  if (writerEpoch === undefined) return highWatermark;
+  const { endOffset } = log.endOffsetFor(writerEpoch);
+  return endOffset < 0 ? highWatermark : lowerOffset(endOffset, highWatermark);
 }
 
 async function firstStart(

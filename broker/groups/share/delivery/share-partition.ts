@@ -5,12 +5,11 @@ import type { Logger } from "#base/logging.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { stringBytes } from "../../../client-state/state-kinds.ts";
 import type { Deadline, Deadlines } from "../../../replication/deadlines.ts";
-import type { SearchedReplica } from "../../../replication/offset-lookup.ts";
 import type { Replica } from "../../../replication/replica.ts";
 import type { ReplicaListener } from "../../../replication/replica-data-path.ts";
 import type { ReadResult } from "../../../replication/replica-answers.ts";
 import { batchesOf, ReadBatches } from "./read-batches.ts";
-import { findBeginning } from "./share-beginning.ts";
+import { findBeginning, type ReadyReplica } from "./share-beginning.ts";
 import type { ShareCounts } from "./share-counts.ts";
 import {
   type Acknowledgement,
@@ -35,7 +34,7 @@ export type SharedReplica = Pick<
   | "listen"
   | "unlisten"
 > &
-  SearchedReplica;
+  ReadyReplica;
 
 export interface SharePorts {
   readonly clock: Clock;
@@ -193,13 +192,9 @@ export class SharePartition implements ReplicaListener {
     if (this.#isOver) return 0;
     // A later leader has read it, or the group has none yet. Should that last, this is asked again after a pause.
     if (read.errorCode !== 0) return read.errorCode;
-    const { stateEpoch, startOffset, batches } = read.state ?? { stateEpoch: 0, startOffset: -1, batches: [] };
+    const { stateEpoch, ...stored } = read.state ?? { stateEpoch: 0, startOffset: -1, batches: [] };
     const reset = this.#settings.shareAutoOffsetReset;
-    const { state, toStore } = await findBeginning(
-      this.#replica,
-      { startOffset, batches },
-      { reset, nowMs: clock.now() },
-    );
+    const { state, toStore } = await findBeginning(this.#replica, stored, { reset, nowMs: clock.now() });
     if (this.#isOver) return 0;
     if (toStore !== null) {
       const errorCode = await store.write(key, { leaderEpoch, stateEpoch, ...toStore });
@@ -236,7 +231,10 @@ export class SharePartition implements ReplicaListener {
 
   /** Locks of members that may come back last, and what they say is written to the end. */
   #endUnused(): void {
-    if (this.#readers === 0 && this.lockCount === 0) this.end();
+    if (this.#isOver || this.#readers > 0 || this.lockCount > 0) return;
+    // Otherwise a group whose sessions are shorter than START_MS would keep its lag.
+    this.#writer?.writeStart();
+    this.end();
   }
 
   /** A session may outlive its member's place in the group. Then an administrator could move the group's start. */

@@ -24,6 +24,11 @@ export interface StoredShare {
   readonly startOffset: Offset;
   /** By rising offsets, from `startOffset` on. */
   readonly batches: readonly StateBatch[];
+  /**
+   * The leader epoch of the last write: the offsets refer to that leader's log. Absent if an administrator has set the
+   * start offset since, or if an older version has stored the state.
+   */
+  readonly writerEpoch?: LeaderEpoch | undefined;
 }
 
 /**

@@ -27,9 +27,12 @@ export class FakeStateStore implements ShareStateStore {
     for (const answer of held) answer();
   }
 
-  put(key: ShareKey, state: { startOffset: number; batches?: readonly StateBatch[]; stateEpoch?: number }): void {
+  put(
+    key: ShareKey,
+    state: { startOffset: number; batches?: readonly StateBatch[]; stateEpoch?: number; writerEpoch?: LeaderEpoch },
+  ): void {
     const startOffset = state.startOffset as Offset;
-    this.#states.set(nameOf(key), { stateEpoch: state.stateEpoch ?? 1, startOffset, batches: state.batches ?? [] });
+    this.#states.set(nameOf(key), { stateEpoch: 1, batches: [], ...state, startOffset });
   }
 
   async read(key: ShareKey, _leaderEpoch: LeaderEpoch): Promise<{ errorCode: number; state: StoredShare | null }> {
