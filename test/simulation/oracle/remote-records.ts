@@ -60,6 +60,15 @@ export class RemoteRecords {
     return this.#expiredEnd;
   }
 
+  /** A truncated batch or a compacted record is not in the store, so its timestamp does not delay retention. */
+  noteStored({ baseOffset, count, maxTimestampMs }: MirroredBatch): void {
+    for (let offset = baseOffset; offset < baseOffset + count; offset++) {
+      const known = this.#batches[offset];
+      if (known === undefined || known.maxTimestampMs <= maxTimestampMs) continue;
+      this.#batches[offset] = { ...known, maxTimestampMs };
+    }
+  }
+
   /** Of two batches at one offset, the larger size and the older timestamp count. */
   noteBatch({ baseOffset, count, sizeBytes, maxTimestampMs }: MirroredBatch): void {
     const known = this.#batches[baseOffset] ?? { sizeBytes: 0, maxTimestampMs };

@@ -125,6 +125,7 @@ export class TieringOracle implements Invariant {
       return;
     }
     this.#confirmable.add(manifest.key);
+    for (const batch of manifest.batches) remote.noteStored(batch);
     const end = manifest.manifest.endOffset;
     remote.confirmedEnd = Math.max(remote.confirmedEnd, end);
     const tiering = this.tieringOf(partition);
