@@ -1,17 +1,19 @@
 import { expect, test } from "@jest/globals";
-import { SHARES_TOPIC } from "#contract/internal-topics.ts";
+import { OFFSETS_TOPIC, SHARES_TOPIC } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { discard } from "./committed-records.ts";
 import { ElectionPermits } from "./election-permits.ts";
 import { Facts } from "./facts.ts";
 import { confirmedLogStart } from "./invariant-1-deleted-stays-deleted.ts";
+import { GroupOracle } from "./invariant-7-groups.ts";
+import { OwnerOracle } from "./invariant-7-owners.ts";
 import type { Permit } from "./ledger.ts";
 import { mayHaveSequenceGap, noteLossyElection } from "./lossy-elections.ts";
 import type { RecordMeaning } from "./record-meaning.ts";
 import { ShareExcuses } from "./share-excuses.ts";
 import { TransactionExcuses } from "./transaction-excuses.ts";
 
-const SESSION = { producerId: 7, producerEpoch: 0 };
+const SESSION = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
 const rowWith = (fields: object): PartitionRow => ({ isr: [], elr: [], lost: [0, 1], ...fields }) as never;
 
 /** Each topic has one partition, and its name is its id. */
@@ -19,7 +21,7 @@ class History {
   nowMs = 0;
   readonly facts = new Facts(() => this.nowMs, { "unclean.recovery.timeout.ms": "500" });
 
-  commit(topic: string, meaning: Partial<RecordMeaning>): void {
+  commit(topic: string, meaning: Partial<RecordMeaning> & { leaderEpoch?: number }): void {
     this.facts.topics.set(topic, { topicId: topic, name: topic, config: {} } as TopicRow);
     const { ledger, committed } = this.facts.partition(topic, 0);
     const place = { offset: committed.length, leaderEpoch: 0, id: this.nowMs, writtenAtMs: this.nowMs++ };
@@ -87,6 +89,36 @@ test("a loss leaves other producers, surviving deletions and later deletions che
   expect(confirmedLogStart(partition)).toBe(1);
   partition.confirmedDeletions.push({ offset: 5, leaderEpoch: 1 });
   expect(confirmedLogStart(partition)).toBe(5);
+});
+
+test("a loss excuses no sequence error after the session has continued", () => {
+  const history = new History();
+  history.commit("orders", { baseSequence: 0 });
+  history.lose("orders", 0);
+  history.commit("orders", { baseSequence: 1, leaderEpoch: 1 });
+  const partition = history.facts.partition("orders", 0);
+  expect([1, 2].filter((baseSequence) => mayHaveSequenceGap(partition, { ...SESSION, baseSequence }))).toEqual([1]);
+});
+
+test.each([GroupOracle, OwnerOracle])("a lost commit leaves other commits and owners checked: %p", (Oracle) => {
+  const history = new History();
+  const oracle = new Oracle(history.facts, () => {});
+  const owner = { group: "g", generation: 1, member: "a" };
+  oracle.assigned("g", 1, { member: "a", partitions: [0, 1] });
+  for (const [at, partition] of [0, 1, 0].entries()) {
+    const commit = { partition, offset: 10 * (at + 1) };
+    history.commit(OFFSETS_TOPIC, { owner: "g", commit });
+    oracle.committing({ ...owner, ...commit })(0);
+  }
+  history.lose(OFFSETS_TOPIC, 2);
+  const mayFetch = (partition: number, offset: number): boolean => {
+    history.facts.violation = null;
+    oracle.fetching({ ...owner, partition })(offset);
+    return history.facts.violation === null;
+  };
+  expect([mayFetch(0, 9), mayFetch(1, 19), mayFetch(0, 10)]).toEqual([false, false, true]);
+  oracle.assigned("g", 1, { member: "b", partitions: [0] });
+  expect(history.facts.violation?.invariant).toBe(7);
 });
 
 test.each<[string, Permit | null, { atMs?: number; elr?: number[]; isForced?: true; lossyEpoch?: number }]>([

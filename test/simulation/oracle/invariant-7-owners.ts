@@ -2,6 +2,7 @@ import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { type GroupObserver, type Ownership, SESSION_MS } from "../clients/group-member.ts";
 import { partitionFor } from "../../../broker/groups/coordinator.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import { GroupExcuses, type GroupLoss } from "./group-excuses.ts";
 
 /** A coordinator that was replaced may hold a member for half a session: docs/adr/0029. */
 const SURE_MS = SESSION_MS / 2;
@@ -45,11 +46,23 @@ class PartitionOwners {
   }
 }
 
-/** What is known of one group since the last time that its coordinator's log may have been lost. */
+/** What is known of one group. */
 class GroupOwners {
   readonly #partitions = new Map<number, PartitionOwners>();
   /** When each member sent the last heartbeat that was answered. */
   readonly heardMs = new Map<string, number>();
+
+  /** A new object, so that the responses to requests from before the loss confirm nothing. */
+  after({ hasLostMembers, survivors }: GroupLoss): GroupOwners {
+    const next = new GroupOwners();
+    for (const [index, partition] of this.#partitions) {
+      const { least } = partition;
+      if (!hasLostMembers) next.#partitions.set(index, partition);
+      next.partition(index).floor = Math.min(least, survivors.get(index) ?? least);
+    }
+    if (!hasLostMembers) for (const [member, atMs] of this.heardMs) next.heardMs.set(member, atMs);
+    return next;
+  }
 
   partition(partition: number): PartitionOwners {
     const known = this.#partitions.get(partition);
@@ -68,10 +81,12 @@ class GroupOwners {
 export class OwnerOracle implements GroupObserver {
   readonly #facts: Facts;
   readonly #misbehaved: (what: string) => void;
-  readonly #groups = new Map<string, { facts: GroupOwners; lostCount: number }>();
+  readonly #groups = new Map<string, GroupOwners>();
+  readonly #excuses: GroupExcuses;
 
   constructor(facts: Facts, misbehaved: (what: string) => void) {
     this.#facts = facts;
+    this.#excuses = new GroupExcuses(facts);
     this.#misbehaved = misbehaved;
   }
 
@@ -147,13 +162,11 @@ export class OwnerOracle implements GroupObserver {
     };
   }
 
-  /** What is known; it begins anew when the coordinator's log may have lost what was confirmed. */
+  /** What is known, apart from the group's lost records. */
   #group(group: string): GroupOwners {
-    const lostCount = this.#facts.lossesOf({ topic: OFFSETS_TOPIC, owner: group }).length;
-    const known = this.#groups.get(group);
-    if (known?.lostCount === lostCount) return known.facts;
-    const facts = new GroupOwners();
-    this.#groups.set(group, { facts, lostCount });
+    let facts = this.#groups.get(group) ?? new GroupOwners();
+    for (const loss of this.#excuses.take(group)) facts = facts.after(loss);
+    this.#groups.set(group, facts);
     return facts;
   }
 }

@@ -17,11 +17,20 @@ export const lossyElectionsAfter = ({ lossyElections }: PartitionFacts, leaderEp
 export const mayBeLost = (partition: PartitionFacts, record: { offset: number; leaderEpoch: number }): boolean =>
   partition.hasLost && lossyElectionsAfter(partition, record.leaderEpoch).some(({ keptTo }) => keptTo <= record.offset);
 
-/** Whether a loss may have left a gap in the sequence numbers of a producer session. */
-export const mayHaveSequenceGap = (
+/** Whether a loss may have left a gap before this batch. A committed batch of its session closes all earlier gaps. */
+export function mayHaveSequenceGap(
   partition: PartitionFacts,
-  { producerId, producerEpoch }: ProducerSession,
-): boolean =>
-  partition.ledger
-    .written()
-    .some((one) => one.producerId === producerId && one.producerEpoch === producerEpoch && mayBeLost(partition, one));
+  batch: ProducerSession & { readonly baseSequence: number },
+): boolean {
+  const { ledger } = partition;
+  let [lastLost, lastKept] = [-1, -1];
+  for (const record of ledger.written()) {
+    const { producerId, producerEpoch, baseSequence } = record;
+    if (producerId !== batch.producerId || producerEpoch !== batch.producerEpoch) continue;
+    if (mayBeLost(partition, record)) lastLost = Math.max(lastLost, baseSequence);
+    else if (baseSequence < batch.baseSequence && ledger.entries.has(record)) {
+      lastKept = Math.max(lastKept, baseSequence);
+    }
+  }
+  return lastLost > lastKept;
+}

@@ -1,4 +1,5 @@
-import { SHARES_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { readOffset, subjectOf } from "../../../broker/groups/group-records.ts";
 import { readShareRecord } from "../../../broker/groups/share/coordinator/share-records.ts";
 import { readTransactionRecord } from "../../../broker/transactions/transaction-records.ts";
 import type { OpenedRecord } from "../../../broker/wire/records/record-batch-records.ts";
@@ -32,16 +33,21 @@ export interface RecordMeaning extends ProducerSession {
    */
   readonly phase: "ongoing" | "trailing" | null;
   readonly share: ShareWrite | null;
+  /** Of the record's batch; −1 if it has none. */
+  readonly baseSequence: number;
+  /** In `__consumer_offsets`: a committed offset, which is −1 in a tombstone. Each group reads one topic. */
+  readonly commit?: { readonly partition: number; readonly offset: number };
 }
 
 export function meaningOfBatch({
   producerId,
   producerEpoch,
+  baseSequence,
   isTransactional,
   isControl,
 }: MirroredBatch): RecordMeaning {
   const phase = isControl ? "trailing" : isTransactional ? "ongoing" : null;
-  return { producerId, producerEpoch, owner: null, phase, share: null };
+  return { producerId, producerEpoch, baseSequence, owner: null, phase, share: null };
 }
 
 export function meaningOfCoordinatorRecord(
@@ -55,6 +61,11 @@ export function meaningOfCoordinatorRecord(
   const bytes = Buffer.from(key);
   const meaning = { ...ofBatch, owner: bytes.toString("utf8", 4, 4 + bytes.readInt16BE(2)) };
   if (topic === SHARES_TOPIC) return { ...meaning, share: shareWriteOf(key, value) };
+  const subject = topic === OFFSETS_TOPIC && !batch.isControl ? subjectOf(key) : null;
+  if (subject?.kind === "offset") {
+    const offset = value === null ? -1 : readOffset(value).offset;
+    return { ...meaning, commit: { partition: subject.key.partition, offset } };
+  }
   const record = topic === TRANSACTIONS_TOPIC ? readTransactionRecord(key, value) : null;
   if (record?.kind !== "transaction" || record.transaction === null) return meaning;
   const { producerId, producerEpoch, status } = record.transaction;
