@@ -4,6 +4,7 @@ import { ConsumerMember } from "./clients/consumer-member.ts";
 import { consumerProtocol, plainProtocol } from "./clients/consumer-protocol.ts";
 import { type GroupMember, LONG_REBALANCE_MS, SimulatedMember } from "./clients/group-member.ts";
 import { LateRepeats } from "./clients/late-repeats.ts";
+import { probeOffsets } from "./clients/offset-probe.ts";
 import type { SimulatedClient, TopicPlan } from "./workload.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
 import type { SeededRandom } from "./world/random.ts";
@@ -75,6 +76,16 @@ export class SimulatedGroups {
       const members = Array.from({ length: group.memberCount }, (_, place) => this.#member(group, place));
       this.#members.set(group, members);
       this.#nextChange(group);
+    }
+  }
+
+  /** Asks every broker for the offsets of the classic groups. */
+  startProbes(): void {
+    const { brokers, oracle } = this.#cluster;
+    for (const { name: group } of classicGroups) {
+      const client = this.#client.newClient(`probe-${group}`, []);
+      const target = { group, topic: this.#topic.name, observer: oracle.groups };
+      for (const { id: broker } of brokers) void probeOffsets(client, { ...target, broker });
     }
   }
 

@@ -66,9 +66,11 @@ async function main(): Promise<void> {
     hasOutages,
     hasHealing,
     hasDelayedAcks: needs.includes("delayed-acks"),
+    hasStaleCoordinators: needs.includes("stale-coordinators"),
   } as const;
   const wanted = needs.filter(
-    (kind) => !["damage", "tiering", "backup", "outages", "healing", "delayed-acks"].includes(kind),
+    (kind) =>
+      !["damage", "tiering", "backup", "outages", "healing", "delayed-acks", "stale-coordinators"].includes(kind),
   );
   const { traitsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");

@@ -132,7 +132,7 @@ export class Run {
       this.#cluster,
       this.#client,
       random.split("faults"),
-      options.hasDelayedAcks ? "delayedAck" : undefined,
+      options.hasDelayedAcks ? "delayedAck" : options.hasStaleCoordinators ? "isolate" : undefined,
     );
     this.#outages = options.hasOutages ? new Outages(this.#cluster, random.split("outages")) : null;
     this.#hasFaults = !hasOwnFaults || random.split("other faults").chance(0.5);
@@ -160,11 +160,12 @@ export class Run {
   }
 
   /** Stops at the first broken invariant. With `toleratesBugs` a process that throws ends and starts again. */
-  execute(options: { toleratesBugs: boolean }): RunResult {
+  execute(options: RunOptions & { toleratesBugs: boolean }): RunResult {
     this.#cluster.startController(0);
     for (const slot of this.#cluster.brokers) this.#cluster.startBroker(slot);
     this.#client.start();
     this.#groups.start();
+    if (options.hasStaleCoordinators) this.#groups.startProbes();
     this.#copiers.start();
     this.#sharers?.start();
     this.#backup?.start();

@@ -1,7 +1,7 @@
 import type { traitsOf } from "../plan.ts";
 
 type Trait = ReturnType<typeof traitsOf>[number];
-type Need = Trait | "damage" | "tiering" | "backup" | "outages" | "healing" | "delayed-acks";
+type Need = Trait | "damage" | "tiering" | "backup" | "outages" | "healing" | "delayed-acks" | "stale-coordinators";
 
 export interface InjectedBug {
   /** Also the name of the file beside this one. */

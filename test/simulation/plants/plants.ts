@@ -175,7 +175,7 @@ export const injectedBugs: readonly InjectedBug[] = [
     name: "answers-unasked",
     replaces: "broker/replication/leader/leader-check.ts",
     story: "a coordinator that was replaced and has not heard of it tells old positions",
-    needs: "copiers",
+    needs: "stale-coordinators",
   },
   {
     name: "late-end-counts",
