@@ -1,6 +1,6 @@
 import { higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
-import type { EpochEnd, LogTail } from "#contract/control.ts";
+import type { EpochEnd, LogTail } from "#contract/log-tail.ts";
 import { type EpochLookup, epochBefore } from "./leader-epochs.ts";
 
 /** Bounds the response. A log has more only if its high watermark was lost. */

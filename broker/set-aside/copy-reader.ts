@@ -41,7 +41,7 @@ export async function readPage(disk: Disk, directory: string, cursor: Cursor | n
   }
 }
 
-/** The consecutive batches of one page, the first of which starts at `from`. `hint` is the `next` of an earlier call. */
+/** Consecutive batches of one page, the first of which starts at `from`. `hint` is the `next` of an earlier call. */
 export async function readFrom(
   disk: Disk,
   directory: string,

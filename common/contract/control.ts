@@ -4,7 +4,6 @@ import type {
   ControllerEpoch,
   Incarnation,
   LeaderEpoch,
-  Offset,
   PartitionEpoch,
   PartitionIndex,
   StorageId,
@@ -19,6 +18,7 @@ import type { MoveCause } from "./balancing.ts";
 import type { ClusterEventMessage } from "./cluster-events.ts";
 import type { DamageReport, SkipDamaged } from "./damage.ts";
 import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
+import type { LogTail } from "./log-tail.ts";
 import type { LoadReport, QueryLoad } from "./load.ts";
 import type { ManagedUser } from "./managed-user.ts";
 import type { BalancingRequest, BalancingResponse } from "./move-preview.ts";
@@ -141,30 +141,6 @@ export interface IsrProposal extends PartitionName {
   readonly compared?: readonly BrokerId[] | undefined;
   /** Grows by 1 with every message, also when the same ISR is proposed again. A refusal names it. */
   readonly attempt: number;
-}
-
-/** A leader epoch, and the offset after its last record. */
-export interface EpochEnd {
-  readonly epoch: LeaderEpoch;
-  readonly endOffset: Offset;
-}
-
-/** The end of a replica's log. An empty log has `lastEpoch` −1 and `logEnd` 0. */
-export interface LogTail {
-  readonly lastEpoch: LeaderEpoch;
-  readonly logEnd: Offset;
-  /** Absent from brokers of version 0.1.0, and if the broker cannot list the leader epochs above it. */
-  readonly highWatermark?: Offset | undefined;
-  /** The leader epochs before `lastEpoch` that end at or above the high watermark, oldest first. Absent: none. */
-  readonly earlierEpochs?: readonly EpochEnd[] | undefined;
-  /** The checkpointed high watermark, if recovery found that the log ends below it. */
-  readonly missingEnd?: Offset | undefined;
-  /** The records below this offset are known to be deleted. Absent: 0. */
-  readonly logStart?: Offset | undefined;
-  /** The end of the intact batches that recovery found after a gap, and has set aside. Absent: none. */
-  readonly strandedEnd?: Offset | undefined;
-  /** The broker cannot open the log, or is still writing it, so the other fields mean nothing. */
-  readonly isUnreadable?: boolean | undefined;
 }
 
 /** The response to `queryLogEnds`, after recovery. */

@@ -97,7 +97,15 @@ const broker: readonly Layer[] = [
   },
   {
     path: "broker/repair",
-    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/wire/records/record-batch"],
+    may: [
+      base,
+      ports,
+      contract,
+      "broker/set-aside/pending-copies",
+      "broker/storage",
+      "broker/replication",
+      "broker/wire/records/record-batch",
+    ],
     hint: "repair moves batches between replicas; broker/storage/repair decides what is written",
   },
   {

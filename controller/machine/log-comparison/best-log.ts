@@ -1,5 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
-import type { LogTail } from "#contract/control.ts";
+import type { LogTail } from "#contract/log-tail.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { isIncomplete } from "../elr.ts";

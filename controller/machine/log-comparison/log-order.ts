@@ -1,5 +1,5 @@
 import type { LeaderEpoch } from "#base/ids.ts";
-import type { EpochEnd, LogTail } from "#contract/control.ts";
+import type { EpochEnd, LogTail } from "#contract/log-tail.ts";
 
 /* Compares the logs of two replicas (docs/adr/0043). A positive result means that `a` should lead, 0 that both may. */
 
