@@ -18,7 +18,7 @@ export function electBestLog(state: State, findings: Findings): PartitionRow {
   const best = greatestEnd(row, ends);
   assert(best !== null, "an election by log comparison has a candidate");
   const equal = ends.filter((end) => compareEnds(end, best) === 0).map(({ broker }) => broker);
-  const winner = { leader: best.broker, equal };
+  const winner = { leader: best.broker, equal, short: shortMembers(findings, best) };
   const next = wait.reason === "UncleanShutdown" ? afterCrash(state, findings, winner) : afterLoss(findings, winner);
   const logStart = lowerOffset(deletedEndOf(findings), best.logEnd);
   if (logStart <= (best.logStart ?? FIRST_OFFSET)) return next;
@@ -29,10 +29,19 @@ interface Winner {
   readonly leader: BrokerId;
   /** The replicas that have the leader's log, including the leader. */
   readonly equal: readonly BrokerId[];
+  /** The ELR members that may lack records below the leader's high watermark. */
+  readonly short: readonly BrokerId[];
+}
+
+/** A leader that has missed a lossy election restores the committed records that the election discarded. */
+function shortMembers({ row, ends }: Findings, best: ReplicaEnd): readonly BrokerId[] {
+  if (row.elr.includes(best.broker) || isCurrent(row, best)) return [];
+  const logEndOf = (id: BrokerId): Offset => ends.find(({ broker }) => broker === id)?.logEnd ?? FIRST_OFFSET;
+  return row.elr.filter((id) => logEndOf(id) < (best.highWatermark ?? FIRST_OFFSET));
 }
 
 /** An absent member stays eligible until the ISR reaches minIsr, because nothing is committed without it until then. */
-function afterCrash(state: State, { row, wait }: Findings, { leader, equal }: Winner): PartitionRow {
+function afterCrash(state: State, { row, wait }: Findings, { leader, equal, short }: Winner): PartitionRow {
   const leaderEpoch = nextLeaderEpoch(row);
   const isClean = wait.brokers.length === 0;
   // A leader that has yet to consult the object store may extend its log.
@@ -40,7 +49,7 @@ function afterCrash(state: State, { row, wait }: Findings, { leader, equal }: Wi
   const inSync = isFinal ? equal.filter((broker) => row.elr.includes(broker) && !isLeaving(state, broker)) : [];
   const uncompared = (row.uncompared ?? []).filter((broker) => !equal.includes(broker));
   const led = { ...row, leader, leaderEpoch, uncompared, synced: row.synced && row.elr.includes(leader) };
-  const membership = settleMembership(led, { isr: [leader, ...inSync] });
+  const membership = settleMembership(led, { isr: [leader, ...inSync], notWhole: short });
   return { ...led, ...membership, ...(isClean ? {} : { lossyEpoch: leaderEpoch }) };
 }
 

@@ -401,7 +401,7 @@ export class Scenario {
   #ends(words: Words): Event {
     const name: PartitionName = this.#find(words.at(0));
     const ends = words.others().map(([broker, end]) => {
-      const [epoch, logEnd, missingEnd = 0, logStart = 0] = end.split(":");
+      const [epoch, logEnd, missingEnd = 0, logStart = 0, highWatermark] = end.split(":");
       const id = brokerId(Number(broker));
       return {
         broker: id,
@@ -410,6 +410,7 @@ export class Scenario {
         logEnd: offset(Number(logEnd)),
         missingEnd: offset(Number(missingEnd)),
         logStart: offset(Number(logStart)),
+        ...(highWatermark === undefined ? {} : { highWatermark: offset(Number(highWatermark)) }),
       };
     });
     return {
