@@ -1,12 +1,14 @@
-import { expect, test } from "@jest/globals";
+import { expect, jest, test } from "@jest/globals";
 import { OFFSETS_TOPIC, SHARES_TOPIC } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { discard } from "./committed-records.ts";
+import { CopiedTransactions } from "./copied-transactions.ts";
 import { ElectionPermits } from "./election-permits.ts";
 import { Facts } from "./facts.ts";
 import { confirmedLogStart } from "./invariant-1-deleted-stays-deleted.ts";
 import { GroupOracle } from "./invariant-7-groups.ts";
 import { OwnerOracle } from "./invariant-7-owners.ts";
+import { AllOrNone } from "./invariant-11-all-or-none.ts";
 import type { Permit } from "./ledger.ts";
 import { mayHaveSequenceGap, noteLossyElection } from "./lossy-elections.ts";
 import type { RecordMeaning } from "./record-meaning.ts";
@@ -65,6 +67,31 @@ test.each([
   history.lose(topic, 0);
   expect([...excuses.at(history.nowMs).keys()]).toEqual([name]);
   expect(excuses.at(history.nowMs - 1).size).toBe(0);
+});
+
+test.each([
+  { offset: 10, isRestored: true, failures: 0 },
+  { offset: 10, isRestored: false, failures: 1 },
+  { offset: 9, isRestored: true, failures: 1 },
+])("a group returns to a lost position only together with its record: %j", ({ offset, isRestored, failures }) => {
+  const history = new History();
+  const fail = jest.spyOn(history.facts, "fail").mockImplementation(() => undefined);
+  const transactions = new CopiedTransactions(history.facts);
+  const invariant = new AllOrNone(history.facts, transactions);
+  const client = { transactionalId: "id", name: "copier" };
+  const moves = [{ group: "g", partition: 0, from: 0, to: 10 }];
+  transactions.excuses.toldSession(client, SESSION);
+  transactions.excuses.began("lost", client, moves);
+  invariant.began("lost", moves);
+  invariant.committing("lost", moves);
+  history.commit("state", { phase: "ongoing" });
+  history.commit(OFFSETS_TOPIC, { owner: "g", phase: "trailing" });
+  history.lose(OFFSETS_TOPIC, 0);
+  invariant.positioning("g", 0)(0);
+  const { ledger } = history.facts.partition(OFFSETS_TOPIC, 0);
+  if (isRestored) ledger.commit(ledger.writtenAt(0)[0]!);
+  invariant.positioning("g", 0)(offset);
+  expect(fail).toHaveBeenCalledTimes(failures);
 });
 
 test("lost share state excuses only the offsets that it had acknowledged", () => {

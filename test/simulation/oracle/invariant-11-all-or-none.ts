@@ -1,6 +1,8 @@
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { Move } from "../clients/copier.ts";
 import type { CopiedTransactions } from "./copied-transactions.ts";
 import type { Facts } from "./facts.ts";
+import type { LedgerRecord } from "./ledger.ts";
 
 /** A transaction that moves a group on in one partition, and was asked to commit. */
 interface Link {
@@ -19,6 +21,10 @@ class Chain {
   readonly begun: string[] = [];
   /** How many of them were excused when `told` was requested. */
   excusedCount = 0;
+  /** Every link of the run. */
+  readonly history: Link[] = [];
+  /** The group's lost records that were back in the coordinator's log when `told` was requested. */
+  restored: ReadonlySet<LedgerRecord> = new Set();
   /** A copier may still continue from a position that was lost. */
   mayJump = false;
 }
@@ -44,7 +50,8 @@ export class AllOrNone {
 
   committing(transaction: string, moves: readonly Move[]): void {
     for (const { group, partition, from, to } of moves) {
-      this.#chain(group, partition).links.push({ transaction, from, to });
+      const { links, history } = this.#chain(group, partition);
+      for (const list of [links, history]) list.push({ transaction, from, to });
     }
   }
 
@@ -53,11 +60,17 @@ export class AllOrNone {
     const chain = this.#chain(group, partition);
     const toldBefore = chain.told;
     const asked = [...chain.links];
-    const { excusedCount } = chain;
+    const { excusedCount, restored } = chain;
+    const restoredAtRequest = this.#restoredRecords(group);
     const excusedAtRequest = this.#excusedIn(chain).length;
     return (answered) => {
       const excused = this.#excusedIn(chain);
-      const isInDoubt = excused.length > excusedCount || asked.some((link) => excused.includes(link.transaction));
+      // A late replica can undo a loss, and the group then continues where a lost transaction had left it.
+      const isRestored =
+        [...this.#restoredRecords(group)].some((record) => !restored.has(record)) &&
+        chain.history.some(({ transaction, to }) => to === answered && excused.includes(transaction));
+      const isInDoubt =
+        isRestored || excused.length > excusedCount || asked.some((link) => excused.includes(link.transaction));
       // An excused transaction may or may not have moved the group, so the position shows only the later outcomes.
       const doubtful = isInDoubt ? chain.begun.slice(0, chain.begun.indexOf(excused.at(-1) as string) + 1) : [];
       const isCertain = ({ transaction }: Link): boolean => !doubtful.includes(transaction);
@@ -82,9 +95,15 @@ export class AllOrNone {
       if (isLater || chain.told !== toldBefore) return;
       chain.mayJump = isInDoubt || (chain.mayJump && last === undefined);
       chain.excusedCount = excusedAtRequest;
+      chain.restored = restoredAtRequest;
       chain.told = offset;
       chain.links = since;
     };
+  }
+
+  #restoredRecords(group: string): Set<LedgerRecord> {
+    const lost = this.#facts.lostRecordsOf({ topic: OFFSETS_TOPIC, owner: group });
+    return new Set(lost.filter(({ loss }) => loss === null));
   }
 
   #excusedIn({ begun }: Chain): string[] {
