@@ -89,7 +89,7 @@ class Brokers {
         replicas,
         cluster: { ...replicas.cluster, topicByName },
         quarantine: cluster.replica(id).log.repair.core.folder.shared.quarantine,
-        stranded: { read: async () => [] },
+        stranded: { read: async () => [], keep: async () => undefined, reportWithin: async () => undefined },
         onBug: (error) => void cluster.failures.push(error),
       },
     );

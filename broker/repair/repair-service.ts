@@ -12,6 +12,7 @@ import type { Replica } from "../replication/replica.ts";
 import type { ReplicaManager } from "../replication/replica-manager.ts";
 import type { PendingCopies } from "../set-aside/pending-copies.ts";
 import type { RepairOutcome } from "../storage/repair/log-repair.ts";
+import type { BatchKeeper } from "../storage/repair/repair-attempt.ts";
 import type { Source, Supply } from "../storage/repair/supply.ts";
 import { extendLog, strandedSupply } from "./log-extension.ts";
 import type { RepairFetch } from "./messages.ts";
@@ -30,7 +31,7 @@ const BACKOFF_MS_MAX = 30_000;
 export interface RepairHost extends Pick<SweepHost, "quarantine" | "onBug"> {
   readonly replicas: Pick<ReplicaManager, "me" | "clusterId" | "get" | "getByName" | "replicas">;
   readonly cluster: ClusterView & SweepHost["cluster"];
-  readonly stranded: Pick<PendingCopies, "read">;
+  readonly stranded: Pick<PendingCopies, "read" | "keep" | "reportWithin">;
 }
 
 /** Counters since the start of the broker. */
@@ -215,7 +216,11 @@ export class RepairService {
     // Repair gives up deleted records only below a stored log start, and a follower may not store one for minutes.
     if (!start.isSaved && job.tried.some(({ from }) => from < log.logStart)) start.save(() => this.#hurry(job));
     const follower = replica.isLeading ? undefined : { isInSync: this.#isInSync(replica) };
-    const request = { sources, highWatermark, deletedEnd: start.propagated, skip: job.skip, follower };
+    const keeper: BatchKeeper = {
+      keep: (batches) => this.#host.stranded.keep(replica, batches),
+      report: (range) => this.#host.stranded.reportWithin(replica, range),
+    };
+    const request = { sources, highWatermark, deletedEnd: start.propagated, skip: job.skip, follower, keeper };
     const outcome = await log.repair.attempt(request);
     job.skip = commonRanges(job.skip, log.damage.ranges);
     if (this.#state === "running") this.#report(replica, job, outcome);

@@ -46,6 +46,7 @@ async function start(disk: MemoryDisk) {
   await folder.begin();
   return {
     logs,
+    pending: setAside.pending,
     logEnd: log?.logEnd,
     source: (async ({ from }) => strandedSupply(await setAside.pending.read(NAME, from))) as Source,
     extend: (sources: Source[], leader = -1) =>
@@ -124,6 +125,14 @@ test("they are released as uncommitted if every election was clean", async () =>
   const { publish, copies } = await start(await withLostWrites());
   await publish();
   expect(await copies()).toEqual({ pending: 0, reported: "" });
+});
+
+test("they are reported before their offsets are skipped", async () => {
+  const { pending, copies } = await start(await withLostWrites());
+  await pending.reportWithin(NAME, { from: offset(0), to: offset(2) });
+  expect(await copies()).toEqual({ pending: 1, reported: "" });
+  await pending.reportWithin(NAME, { from: offset(2), to: offset(3) });
+  expect(await copies()).toEqual({ pending: 0, reported: "cef" });
 });
 
 test("they survive another power loss, which may hide a lossy election", async () => {

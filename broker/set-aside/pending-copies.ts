@@ -10,7 +10,7 @@ import {
   type TopicId,
 } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import { overlaps } from "#base/offset-ranges.ts";
+import { type OffsetRange, overlaps } from "#base/offset-ranges.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { PartitionName } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -86,7 +86,7 @@ export class PendingCopies {
       for await (const name of writePending(disk, batches, newOrigin)) {
         this.#add({ ...name, lossyEpoch: NO_EPOCH });
         const fields = { topic, partition, from: name.from, to: name.to };
-        logger.info("copied the intact batches after a gap before truncating the log", fields);
+        logger.info("copied the intact batches after a gap before removing them from the log", fields);
       }
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
@@ -147,6 +147,13 @@ export class PendingCopies {
     for (const copy of this.#copies.get(partitionKey(row)) ?? []) {
       await this.#settle(copy, async () => (copy.lossyEpoch === NO_EPOCH ? "release" : "report"));
     }
+  }
+
+  /** Precedes a skip, whose placeholders would pass for the records. @throws TidemarkError if a copy stays pending */
+  async reportWithin(name: StoredName, range: OffsetRange): Promise<void> {
+    const within = () => [...(this.#copies.get(partitionKey(name)) ?? [])].filter((copy) => overlaps(copy, range));
+    for (const copy of within()) await this.#settle(copy, async () => "report");
+    if (within().length > 0) throw new TidemarkError("DISK_FAILED", "cannot set aside possibly committed records");
   }
 
   async deleteTopic(topicId: TopicId): Promise<void> {

@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
+import { baseOffsetOf } from "../../wire/records/record-batch.ts";
 import { DAMAGED_RANGES_NAME, logName } from "../files/file-names.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { FOLDER } from "../testing/log-fixture.ts";
@@ -37,6 +38,25 @@ test("the batches between a zeroed page and a damaged record in the next page ar
     { from: 0, to: after[0]!.from },
     { from: after[3]!.from, to: after[4]!.from },
   ]);
+});
+
+test.each([
+  { action: "a complete repair", missing: [], expected: [] },
+  { action: "a partial repair", missing: [1, 2], expected: [2] },
+  { action: "a skip", missing: [1, 2, 3], expected: [2, "reported"] },
+])("$action loses no intact batch between two damaged headers", async ({ action, missing, expected }) => {
+  const [one, other] = [await logOf("a"), await logOf("a")];
+  const batches = await one.batches();
+  for (const at of [1, 3]) one.disk.corrupt(FIRST, batches[at]!.position + 5);
+  await one.scrub();
+  await other.damage(...missing);
+  const kept: unknown[] = [];
+  one.keeper = {
+    keep: async (found) => void kept.push(...(await Array.fromAsync(found, (batch) => baseOffsetOf(batch, 0)))),
+    report: async () => void kept.push("reported"),
+  };
+  const { error } = await one.repairFrom([other], action === "a skip" ? one.log.damage.ranges : []);
+  expect([error, kept]).toEqual([null, expected]);
 });
 
 test("a first segment that is lost before the log's first checkpoint is damage, not a log start", async () => {

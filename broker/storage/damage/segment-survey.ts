@@ -125,16 +125,49 @@ async function nextIntact(
   // A damaged length can point at a later batch by chance.
   const following = bad.offset + (declaredBytes > 0 ? lastOffsetDeltaOf(header, 0) + 1 : 0);
   if (declared?.offset === following) return declared;
+  for await (const position of plausiblePositions(file, search, hooks)) {
+    const found = await resumesAt(file, position, search);
+    if (found !== null && (await leavesPage(file, found, expected))) return found;
+  }
+  return null;
+}
+
+/**
+ * The batches within a gap whose CRC, offsets and leader epoch are valid. No neighbour confirms them: they lie between
+ * two faults, or belong to another partition.
+ */
+export async function* unconfirmedBatches(
+  file: ReadableFile,
+  { start, end }: Gap,
+  epochAt: Expected["epochAt"],
+): AsyncGenerator<Uint8Array> {
+  const readable = zeroingUnreadable(file);
+  const expected = { sizeBytes: end.position, endOffset: end.offset, epochAt };
+  let readTo = 0;
+  for await (const position of plausiblePositions(readable, { bad: start, expected }, {})) {
+    const sizeBytes = sizeBytesOf(await readAt(readable, position, BATCH_HEADER_BYTES), 0);
+    if (position < readTo || sizeBytes < BATCH_HEADER_BYTES || position + sizeBytes > end.position) continue;
+    const batch = await readAt(readable, position, sizeBytes);
+    if (batch.length < sizeBytes || !hasValidCrc(batch, 0)) continue;
+    readTo = position + sizeBytes;
+    yield batch;
+  }
+}
+
+/** The positions of the batch headers that could follow a damaged batch. */
+async function* plausiblePositions(
+  file: ReadableFile,
+  search: { bad: Place; expected: Expected },
+  hooks: SurveyHooks,
+): AsyncGenerator<number> {
+  const { bad, expected } = search;
   for (let from = bad.position + 1; from < expected.sizeBytes; from += BLOCK_BYTES) {
     const block = await readAt(file, from, Math.min(BLOCK_BYTES + BATCH_HEADER_BYTES - 1, expected.sizeBytes - from));
     for (let magic = block.indexOf(MAGIC_V2, MAGIC_AT); magic >= 0; magic = block.indexOf(MAGIC_V2, magic + 1)) {
-      if (!isPlausible(block, magic - MAGIC_AT, search)) continue;
-      const found = await resumesAt(file, from + magic - MAGIC_AT, search);
-      if (found !== null && (await leavesPage(file, found, expected))) return found;
+      if (isPlausible(block, magic - MAGIC_AT, search)) yield from + magic - MAGIC_AT;
     }
     await hooks.onBlock?.(block.length);
   }
-  return null;
 }
 
 /**

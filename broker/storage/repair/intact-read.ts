@@ -1,8 +1,8 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
-import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf } from "../../wire/records/record-batch.ts";
-import { type Gap, nextGap, type Place, type ReadableFile } from "../damage/segment-survey.ts";
+import { BATCH_HEADER_BYTES, baseOffsetOf, isPlaceholder, lastOffsetOf } from "../../wire/records/record-batch.ts";
+import { type Gap, nextGap, type Place, type ReadableFile, unconfirmedBatches } from "../damage/segment-survey.ts";
 import type { LogCore } from "../log-core.ts";
 import { missing } from "../files/open-files.ts";
 import type { Segment } from "../segment.ts";
@@ -67,6 +67,22 @@ export async function findGap(
     stopsAt: (found) => found.end.offset > from || found.start.offset >= from,
   });
   return gap !== null && (gap.start.offset < to || gap.end.offset <= to) ? gap : null;
+}
+
+/** The `unconfirmedBatches` of a gap, without deleted records. `check` throws once the gap may be out of date. */
+export async function* readUnconfirmed(
+  log: LogCore,
+  segment: Segment,
+  { gap, check }: { gap: Gap; check: () => void },
+): AsyncGenerator<Uint8Array> {
+  const read: ReadableFile["read"] = (target, position) =>
+    log.turns.stable(async () => {
+      check();
+      return await withFile(log, segment, (file) => file.read(target, position));
+    });
+  for await (const batch of unconfirmedBatches({ read }, gap, (offset) => log.epochs.epochAt(offset))) {
+    if (lastOffsetOf(batch, 0) >= log.ends.logStart && !isPlaceholder(batch, 0)) yield batch;
+  }
 }
 
 interface Search {

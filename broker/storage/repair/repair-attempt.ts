@@ -1,6 +1,6 @@
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
-import { type OffsetRange, type OffsetRanges, overlaps, rangesWithin, withRange } from "#base/offset-ranges.ts";
+import { covers, type OffsetRange, type OffsetRanges, overlaps, rangesWithin, withRange } from "#base/offset-ranges.ts";
 import { emptyBatch } from "../../wire/records/record-batch.ts";
 import type { LogCompaction } from "../compaction/log-compaction.ts";
 import type { Gap, Place } from "../damage/segment-survey.ts";
@@ -9,7 +9,7 @@ import { leaveToStore } from "../remote/local-start.ts";
 import { type Segment, segmentHolding } from "../segment.ts";
 import { foreignBytesBefore } from "./foreign-batches.ts";
 import { type FetchedRun, GapFill, type Hole } from "./gap-fill.ts";
-import { findGap } from "./intact-read.ts";
+import { findGap, readUnconfirmed } from "./intact-read.ts";
 import { rewritePrefix } from "./prefix-rewrite.ts";
 import { SegmentEditor } from "./segment-editor.ts";
 import { type Receiver, SourceCursor } from "./source-cursor.ts";
@@ -18,6 +18,14 @@ import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 
 /** Fetched batches are written in steps of this size. */
 const STEP_BYTES = 8 * 1024 * 1024;
+
+/** Keeps the valid batches within a gap, which may be the last copy of their records (docs/adr/0042). */
+export interface BatchKeeper {
+  /** Stores the batches durably, until the log has their offsets again. */
+  keep(batches: AsyncIterable<Uint8Array>): Promise<void>;
+  /** Reports the stored batches with these offsets to the administrator. */
+  report(range: OffsetRange): Promise<void>;
+}
 
 export interface RepairRequest {
   /** All other replicas of the partition, in the order in which they are asked. */
@@ -29,6 +37,8 @@ export interface RepairRequest {
   readonly skip: OffsetRanges;
   /** Omitted: the replica leads. */
   readonly follower?: { readonly isInSync: boolean } | undefined;
+  /** Omitted: only the quarantine keeps the bytes of a gap. */
+  readonly keeper?: BatchKeeper | undefined;
 }
 
 export interface RepairResult {
@@ -70,6 +80,8 @@ export class RepairAttempt {
   /** Where the last write ended. A survey can start there, although the index has no entry for it yet. */
   #written: { readonly segment: Segment; readonly next: Place } | null = null;
   #skippedElsewhere: OffsetRanges = [];
+  /** The gaps whose unconfirmed batches the keeper has. */
+  #kept: OffsetRanges = [];
 
   constructor(repair: RepairedLog, request: AttemptRequest) {
     const log = repair.core;
@@ -184,6 +196,7 @@ export class RepairAttempt {
     // Another read of the gap gave another result. The next attempt starts over.
     if (located === null || located.gap.start.offset > run.from || located.gap.end.offset < run.to) return true;
     await this.#relyOnSources();
+    if (run.from > located.gap.start.offset || run.to < located.gap.end.offset) await this.#keepUnconfirmed(located);
     await this.#patch(located, run.batches);
     this.result.repaired = withRange(this.result.repaired, run);
     for (const { length } of run.batches) this.result.repairedBytes += length;
@@ -220,12 +233,23 @@ export class RepairAttempt {
       if (found === null) return;
       from = higherOffset(from, found.gap.start.offset);
       const to = lowerOffset(lowerOffset(range.to, found.gap.end.offset), plusRecords(from, OFFSET_DELTA_MAX));
+      const visible = { from: higherOffset(from, this.#log.ends.logStart), to };
+      await this.#keepUnconfirmed(found);
+      if (visible.from < to) await this.#request.keeper?.report(visible);
       await this.#patch(found, this.#placeholders({ from, to }));
       this.editor.hasReshaped = true;
-      const visible = { from: higherOffset(from, this.#log.ends.logStart), to };
       this.result.skipped = withRange(this.result.skipped, visible);
       from = to;
     }
+  }
+
+  /** A patch may replace any bytes of a gap, also those of offsets that it does not restore. */
+  async #keepUnconfirmed({ segment, gap }: Located): Promise<void> {
+    const offsets = { from: gap.start.offset, to: gap.end.offset };
+    if (covers(this.#kept, offsets)) return;
+    const check = (): void => this.editor.check(segment);
+    await this.#request.keeper?.keep(readUnconfirmed(this.#log, segment, { gap, check }));
+    this.#kept = withRange(this.#kept, offsets);
   }
 
   /** One for each leader epoch. */

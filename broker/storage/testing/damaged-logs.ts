@@ -3,6 +3,7 @@ import type { OffsetRanges } from "#base/offset-ranges.ts";
 import { baseOffsetOf, batchPositions, lastOffsetOf, sizeBytesOf } from "../../wire/records/record-batch.ts";
 import type { LogConfig } from "../log-config.ts";
 import type { RepairOutcome } from "../repair/log-repair.ts";
+import type { BatchKeeper } from "../repair/repair-attempt.ts";
 import type { Source } from "../repair/supply.ts";
 import { shownOf } from "./committed-reader.ts";
 import { endOf, FOLDER, LogFixture } from "./log-fixture.ts";
@@ -18,6 +19,7 @@ export interface StoredBatch {
 /** One replica's log, which can be damaged and repaired from others without a network. */
 export class DamagedLog extends LogFixture {
   isDown = false;
+  keeper: BatchKeeper | undefined;
 
   static async replicas(count: number, config: Partial<LogConfig>): Promise<DamagedLog[]> {
     const logs = Array.from({ length: count }, () => new DamagedLog(config));
@@ -78,7 +80,7 @@ export class DamagedLog extends LogFixture {
   repairFrom(others: readonly DamagedLog[], skip: OffsetRanges = []): Promise<RepairOutcome> {
     const sources = others.filter((other) => other !== this).map(({ source }) => source);
     const { logEnd: highWatermark, logStart: deletedEnd } = this.log;
-    return this.during(this.log.repair.attempt({ sources, highWatermark, deletedEnd, skip }));
+    return this.during(this.log.repair.attempt({ sources, highWatermark, deletedEnd, skip, keeper: this.keeper }));
   }
 
   /** What a `read_committed` consumer sees, as "offset:value". */
