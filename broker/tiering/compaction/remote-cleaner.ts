@@ -30,7 +30,7 @@ interface Candidate {
 }
 
 /**
- * Compacts and merges the remote segments of the partitions that this broker leads: one partition at a time, the
+ * Compacts, merges and trims the remote segments of the partitions that this broker leads: one partition at a time, the
  * dirtiest first. It has its own compactor, so a slow store does not delay the compaction of local logs.
  */
 export class RemoteCleaner {
@@ -128,7 +128,7 @@ export class RemoteCleaner {
     const { replica } = uploader.term;
     const planned = replica.config;
     const check = (): void => {
-      const isWanted = due === "merge" || stillAllows(replica.config, planned);
+      const isWanted = due !== "compaction" || stillAllows(replica.config, planned);
       if (!mayRewrite(led) || !isWanted) throw new TermEndedError("the partition is no longer rewritten here");
     };
     check();
@@ -139,7 +139,9 @@ export class RemoteCleaner {
     const before = replica.log.remote;
     let hasProgress = false;
     try {
-      const isCommitted = await (due === "merge" ? run.merge() : run.compact(compactor, randomHashKey(random)));
+      let isCommitted = true;
+      if (due === "trim") candidate.need.onTrimmed(await run.trim());
+      else isCommitted = await (due === "merge" ? run.merge() : run.compact(compactor, randomHashKey(random)));
       hasProgress = isCommitted && replica.log.remote !== before;
       candidate.failures = 0;
       if (due === "compaction") this.#figures.runs++;
@@ -200,4 +202,5 @@ const stillAllows = (config: LogConfig, planned: LogConfig): boolean =>
   config.minCompactionLagMs <= planned.minCompactionLagMs &&
   config.deleteRetentionMs <= planned.deleteRetentionMs;
 
-const urgencyOf = ({ due, ratio, isOverdue }: Need): number => (due === "merge" ? -1 : ratio + Number(isOverdue));
+const urgencyOf = ({ due, ratio, isOverdue }: Need): number =>
+  due === "merge" ? -1 : ratio + Number(isOverdue || due === "trim");

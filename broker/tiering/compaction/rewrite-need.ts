@@ -1,4 +1,4 @@
-import { higherOffset, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import { dirtyRatio } from "../../storage/compaction/compaction-plan.ts";
 import type { LogConfig } from "../../storage/log-config.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
@@ -12,7 +12,7 @@ import { cleanableSegments, dirtySegments, mergeableRun } from "./rewrite-plan.t
 import { planLimitsOf } from "./rewrite-run.ts";
 
 export interface Need {
-  readonly due: "compaction" | "merge" | null;
+  readonly due: "compaction" | "merge" | "trim" | null;
   /** The part of the cleanable bytes that was never compacted: 0 to 1. */
   readonly ratio: number;
   /** A record has waited longer than `max.compaction.lag.ms`. */
@@ -29,6 +29,10 @@ export class RewriteNeed {
   readonly #term: LeaderTerm;
   #last: { readonly manifest: ManifestId; readonly config: LogConfig; readonly need: Need } | null = null;
   #oldestDirty: { readonly offset: Offset; readonly timestampMs: number } | null = null;
+  /** No remote segment has a batch that ends at or below this offset. */
+  #trimmedEnd = FIRST_OFFSET;
+  /** When the leader first saw deleted records in the first remote segment. */
+  #untrimmed: { readonly sinceMs: number } | null = null;
 
   constructor(term: LeaderTerm) {
     this.#term = term;
@@ -36,6 +40,27 @@ export class RewriteNeed {
 
   /** Rejects with ObjectStoreError. */
   async find(): Promise<Need> {
+    const need = await this.#rewriteNeed();
+    return this.#isTrimDue() ? { ...need, due: "trim" } : need;
+  }
+
+  /** A trim has ended. If the log start is higher than `end`, the next trim waits for the next period. */
+  onTrimmed(end: Offset): void {
+    this.#trimmedEnd = end;
+    this.#untrimmed = null;
+  }
+
+  /** Periods bound the cost of frequent DeleteRecords requests. They are fixed, so elections do not postpone a trim. */
+  #isTrimDue(): boolean {
+    const { context, replica } = this.#term;
+    const { remote, logStart } = replica.log;
+    if (remote === null || logStart <= higherOffset(remote.startOffset, this.#trimmedEnd)) this.#untrimmed = null;
+    else this.#untrimmed ??= { sinceMs: context.clock.now() };
+    const periodOf = (timeMs: number): number => Math.floor(timeMs / context.config().remoteSegmentMs);
+    return this.#untrimmed !== null && periodOf(context.clock.now()) !== periodOf(this.#untrimmed.sinceMs);
+  }
+
+  async #rewriteNeed(): Promise<Need> {
     const { context, replica } = this.#term;
     const { config } = replica;
     const { remote } = replica.log;

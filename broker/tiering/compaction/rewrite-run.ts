@@ -1,5 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
-import { higherOffset, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import type { SipKey } from "#base/sip-hash.ts";
 import type { Compactor, SourceSegment } from "#ports/compactor.ts";
 import { packAborted } from "../../storage/compaction/run-transactions.ts";
@@ -15,7 +15,7 @@ import { SegmentTransfers, type TransferParts } from "./segment-transfers.ts";
 const LEADER_CHECK_TIMEOUT_MS = 30_000;
 
 /**
- * One compaction or merge of a partition's remote segments. The scratch directory holds one group of them at a time.
+ * One compaction, merge or trim of a partition's remote segments. The scratch directory holds one group of them at a time.
  * All results take effect in one manifest, so a run that ends early changes nothing.
  */
 export class RewriteRun {
@@ -58,6 +58,17 @@ export class RewriteRun {
     if (sources === null) return false;
     const output = await this.#transfers.upload(await this.#transfers.download(sources), draft.epochs);
     return await this.#commit({ replacements: [{ sources, outputs: [output] }], cleanedEnd: draft.cleanedEnd });
+  }
+
+  /** Removes the deleted batches of the first remote segment. Resolves to an offset at or below which no batch ends. */
+  async trim(): Promise<Offset> {
+    const { segments, logStart, epochs, cleanedEnd } = await this.#parts.rewrite.load();
+    const sources = segments.slice(0, 1).filter((one) => one.baseOffset < logStart && logStart < one.endOffset);
+    if (sources.length === 0) return logStart;
+    const trimmed = await this.#transfers.withoutDeleted(await this.#transfers.download(sources), logStart);
+    if (trimmed === null) return logStart;
+    const outputs = [await this.#transfers.upload(trimmed, epochs)];
+    return (await this.#commit({ replacements: [{ sources, outputs }], cleanedEnd })) ? logStart : FIRST_OFFSET;
   }
 
   /** Resolves to the offset below which the compactor knows the newest record of each key. */

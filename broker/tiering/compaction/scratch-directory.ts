@@ -11,6 +11,8 @@ const READ_BYTES = 256 * 1024;
 export interface ScratchFile {
   readonly name: string;
   readonly sizeBytes: number;
+  /** The position of the first batch to read; 0 if omitted. */
+  readonly start?: number | undefined;
 }
 
 /** The files of one step of a rewrite. Nothing depends on them after a crash. Calls reject with TidemarkError. */
@@ -43,10 +45,10 @@ export class ScratchDirectory {
 
   /** Yields the content of the files in chunks of whole batches. Each chunk has its own memory. */
   async *read(files: readonly ScratchFile[]): AsyncGenerator<Uint8Array> {
-    for (const { name, sizeBytes } of files) {
+    for (const { name, sizeBytes, start } of files) {
       const file = await this.#open(name, { create: false });
       try {
-        yield* chunksOf(file, { name: `${this.#path}/${name}`, sizeBytes });
+        yield* chunksOf(file, { name: `${this.#path}/${name}`, sizeBytes, start });
       } finally {
         await file.close();
       }
@@ -60,9 +62,9 @@ export class ScratchDirectory {
   }
 }
 
-async function* chunksOf(file: DiskFile, { name, sizeBytes }: ScratchFile): AsyncGenerator<Uint8Array> {
+async function* chunksOf(file: DiskFile, { name, sizeBytes, start = 0 }: ScratchFile): AsyncGenerator<Uint8Array> {
   const block = new ScanBlock(READ_BYTES);
-  for (let position = 0; position < sizeBytes; ) {
+  for (let position = start; position < sizeBytes; ) {
     const seen: { bytes: Uint8Array | null } = { bytes: null };
     const end = await block.scan(file, { from: position, to: sizeBytes }, (bytes) => {
       seen.bytes = bytes;

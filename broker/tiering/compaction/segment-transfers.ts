@@ -1,9 +1,10 @@
 import { sleep } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
-import { NO_EPOCH } from "#base/ids.ts";
+import { NO_EPOCH, type Offset } from "#base/ids.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { logName } from "../../storage/files/file-names.ts";
 import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
+import { baseOffsetOf, batchPositions, lastOffsetOf } from "../../wire/records/record-batch.ts";
 import { BadObjectError, isBadObjectError } from "../format/bad-object.ts";
 import { abortedBetween, type SegmentIndex } from "../format/footer-codec.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
@@ -78,6 +79,20 @@ export class SegmentTransfers {
       files.push({ name, sizeBytes: segment.sizeBytes });
     }
     return { segments, files, aborted: [...aborted.values()], producerSnapshot };
+  }
+
+  /** One downloaded remote segment from the batch with `logStart` on. Null if that is its first batch. */
+  async withoutDeleted(downloaded: Downloaded, logStart: Offset): Promise<Downloaded | null> {
+    const { segments, files } = downloaded;
+    let position = 0;
+    for await (const chunk of this.#parts.scratch.read(files)) {
+      const at = batchPositions(chunk).find((one) => lastOffsetOf(chunk, one) >= logStart);
+      position += at ?? chunk.length;
+      if (at === undefined) continue;
+      const rest = { ...segments[0]!, baseOffset: baseOffsetOf(chunk, at) };
+      return position === 0 ? null : { ...downloaded, segments: [rest], files: [{ ...files[0]!, start: position }] };
+    }
+    return null;
   }
 
   /** Uploads `files` as one remote segment with the offsets and the producer state of `segments`. */

@@ -36,8 +36,8 @@ export class CompactedScene extends TieredScene {
   }
 
   /** Appends one batch for each word; commas separate the records of a batch. A `producer` writes in a transaction. */
-  write(batches: string, producer?: TestProducer): void {
-    const replica = this.replica();
+  write(batches: string, producer?: TestProducer, partition = 0): void {
+    const replica = this.replica(undefined, partition);
     const nowMs = this.clock.now();
     for (const word of batches.split(" ")) {
       const records = word.split(",").map((record) => {
