@@ -137,10 +137,16 @@ test("a late restore point of a deposed coordinator does not decide what expires
   const scene = sceneOf();
   const { first } = await withRetention(scene);
   const next = await scene.written.point(first.partitions, { previous: first.id });
-  scene.written.clock.jump(2 * WINDOW_MS);
-  await scene.written.point();
-  expect(await scene.after(0)).toBe(first.timeMs);
+  expect(await scene.after(WINDOW_MS - 1)).toBe(first.timeMs);
   expect(await scene.problemsOf(next)).toEqual([]);
+});
+
+test("a long pause between restore points keeps only one from before the window", async () => {
+  const scene = sceneOf();
+  const { second } = await withRetention(scene);
+  scene.written.clock.jump(2 * WINDOW_MS);
+  await scene.written.point(second.partitions);
+  expect(await scene.after(0)).toBe(second.timeMs);
 });
 
 test.each([

@@ -1,6 +1,10 @@
 import { isBadObjectError } from "../../tiering/format/bad-object.ts";
 import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
+import { parsePointId } from "../format/backup-keys.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
+
+/** One page of a list has the restore points of this time, even at the shortest interval. */
+const FIRST_SPAN_MS = 60_000;
 
 /** The backup coordinator's newest restore point. */
 export interface CurrentPoint {
@@ -31,12 +35,29 @@ export async function oldestKept(
   for await (const point of backup.points(cutoffMs)) {
     if (!point.isPartial) {
       if (point.id === current.pointId) return point;
+      newer ??= await firstAfter(backup, { cutoffMs, current });
       // A deposed coordinator's late restore point is valid, but no leader has continued from it.
       if (newer !== null && (await previousOf(backup, newer)) === point.id) return point;
     }
     newer = point;
   }
   return null;
+}
+
+/** A list goes back in time, so this starts ever further after `cutoffMs`. */
+async function firstAfter(
+  backup: StoredBackup,
+  { cutoffMs, current }: { readonly cutoffMs: number; readonly current: CurrentPoint },
+): Promise<ListedPoint | null> {
+  const newestMs = parsePointId(current.pointId)!.timeMs;
+  for (let spanMs = FIRST_SPAN_MS; ; spanMs *= 4) {
+    let first: ListedPoint | null = null;
+    for await (const point of backup.points(cutoffMs + spanMs)) {
+      if (point.timeMs <= cutoffMs) break;
+      first = point;
+    }
+    if (first !== null || cutoffMs + spanMs >= newestMs) return first;
+  }
 }
 
 async function previousOf(backup: StoredBackup, point: ListedPoint): Promise<string | null> {

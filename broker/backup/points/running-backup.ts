@@ -55,7 +55,11 @@ export class RunningBackup {
     this.#row = row;
     this.#stored = new StoredBackup(store, backupId);
     this.#uploads = new BackupUploads(
-      { ...host, store, throttle: tiering.uploadThrottle, isStoreUsable: () => tiering.isStoreUsable },
+      {
+        ...{ ...host, store, throttle: tiering.uploadThrottle, isStoreUsable: () => tiering.isStoreUsable },
+        windowMs: () => this.#row.windowMs,
+        hurryTiering: (replica) => tiering.led(replica)?.uploader.schedule.hurry(),
+      },
       { backupId, limits },
     );
     this.#age = new BackupAge(host.clock);

@@ -16,6 +16,7 @@ import { type BackupLimits, DEFAULT_BACKUP_LIMITS } from "./backup-limits.ts";
 import { type BackupTerm, isTermEnded } from "./backup-term.ts";
 import { renewOldTails, type Target, withoutBacklogs } from "./bundle-plan.ts";
 import { BundleWriter } from "./bundle-writer.ts";
+import { ErasureReview } from "./erasure-review.ts";
 import { entriesOf, LedPartitions } from "./led-partitions.ts";
 import { type DamagedPart, ObjectCheck } from "./object-check.ts";
 import { type Position, positionOf } from "./position.ts";
@@ -52,6 +53,7 @@ export class BackupUploads {
   readonly #context: BackupContext;
   readonly #partitions: LedPartitions;
   readonly #bundles: BundleWriter;
+  readonly #erasure: ErasureReview;
   /** Only one piece of work changes tails at a time. */
   readonly #turns = new Semaphore(1);
   readonly #earlyBundles: BackgroundTask;
@@ -74,6 +76,7 @@ export class BackupUploads {
     this.#context = context;
     this.#partitions = new LedPartitions(context, { isStoreUsable, onError: (...what) => this.#onError(...what) });
     this.#bundles = new BundleWriter(context, new BackupKeys(options.backupId));
+    this.#erasure = new ErasureReview(context, host, this.#partitions);
     this.#earlyBundles = new BackgroundTask(clock, {
       limits,
       isDue: () => isStoreUsable() && this.#earlyTargets().length > 0,
@@ -106,7 +109,7 @@ export class BackupUploads {
 
   /** One more restore point would have shorter tails or fewer deleted records, even if no offset has changed. */
   get hasNewHistory(): boolean {
-    return this.#partitions.all.some(({ hasNewHistory }) => hasNewHistory);
+    return this.#partitions.all.some(({ hasNewHistory }) => hasNewHistory) || this.#erasure.isDue;
   }
 
   onDamaged(damaged: readonly DamagedPart[]): void {
@@ -127,6 +130,7 @@ export class BackupUploads {
       const targets = await this.#moveTo(positions, previous);
       const hasNews = this.lastSequence > this.#coveredSequence || targets.some((one) => one.coverage.end < one.to);
       if (hasNews) renewOldTails(this.#context, targets, this.#bundles.now);
+      this.#erasure.run(targets.map(({ coverage }) => coverage));
       this.#idle = null;
       await this.#bundle(targets.filter(({ coverage, to }) => coverage.end < to));
       this.#coveredSequence = this.lastSequence;

@@ -41,6 +41,11 @@ export function compactedEnd({ replica, epochStart }: BackupTerm): Offset {
   return replica.config.isCompacted || supersededEnd > 0 ? higherOffset(supersededEnd, epochStart) : FIRST_OFFSET;
 }
 
+/** Grows when compaction removes records in either tier. NaN during a run, which counts a rewrite before its effect. */
+export function compactionMark({ replica: { log } }: BackupTerm): number {
+  return log.compaction.runningSinceMs === null ? log.compaction.rewrites + (log.remote?.cleanedEnd ?? 0) : Number.NaN;
+}
+
 /** The guard of an upload that has reached `end`. */
 export function renewedGuard(term: BackupTerm, guard: CompactionGuard, end: Offset): CompactionGuard {
   const compacted = compactedEnd(term);

@@ -1,5 +1,6 @@
 import { TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
+import type { RemoteSegment } from "../../tiering/format/manifest.ts";
 import { bytesBetween } from "../../tiering/upload/backlog.ts";
 import type { BatchSource } from "../../tiering/upload/batch-source.ts";
 import { type Draft, emptyDraft, withLogStart, withSegments } from "../../tiering/upload/draft-state.ts";
@@ -11,6 +12,7 @@ import {
   acceptsCompacted,
   type CompactionGuard,
   compactedEnd,
+  compactionMark,
   EXPIRED_GUARD,
   hasCompactedBatch,
   newGuard,
@@ -44,6 +46,12 @@ export class HistoryWriter {
   #guard: CompactionGuard;
   /** The records below this offset are due, even if they do not fill a remote segment. */
   #dueEnd = FIRST_OFFSET;
+  /** The `compactionMark` before the first remote segment was read from the log. NaN if it is unknown. */
+  #compactionMark = Number.NaN;
+  /** No remote segment has a batch that ends at or below this offset. */
+  #erasedEnd = FIRST_OFFSET;
+  /** The argument of `review`, until a step has applied it. */
+  #review: { readonly ageMsMin: number } | null = null;
   #isLost = false;
   #isEnded = false;
 
@@ -71,7 +79,8 @@ export class HistoryWriter {
 
   get isDue(): boolean {
     if (this.#isEnded || this.#isLost || !this.#term.isCurrent || !this.#term.writesHistory) return false;
-    const isUploadDue = (this.#isSegmentDue || this.#isOversized) && !this.#term.context.throttle.isExhausted;
+    const hasUpload = this.#isSegmentDue || this.#isOversized || this.#isReviewDue;
+    const isUploadDue = hasUpload && !this.#term.context.throttle.isExhausted;
     return isUploadDue || this.#isManifestDue || this.#isTrimDue;
   }
 
@@ -88,6 +97,12 @@ export class HistoryWriter {
     this.#dueEnd = higherOffset(this.#dueEnd, this.#term.replica.lastStableOffset);
   }
 
+  /** Lets the next step replace the remote segments that may have deleted records, if they have reached this age. */
+  review(ageMsMin: number): void {
+    const hasDeletions = this.#isCompactedSince || this.#term.replica.log.logStart > this.#erasedEnd;
+    this.#review = hasDeletions ? { ageMsMin } : null;
+  }
+
   /** A step in progress leaves only objects that no entry names. */
   end(): void {
     this.#isEnded = true;
@@ -96,6 +111,7 @@ export class HistoryWriter {
   /** Does what is due. Resolves to false if it made no progress. */
   async step(): Promise<boolean> {
     if (this.#isOversized) this.#rebuild();
+    if (this.#isReviewDue) await this.#erase();
     // A damaged range in the log must not delay the remote segments before it.
     const [upload] = await Promise.allSettled([this.#uploadDue()]);
     this.#check();
@@ -144,7 +160,49 @@ export class HistoryWriter {
     return history.sizeBytes > GARBAGE_FACTOR * logBytes + context.limits.smallTailBytes;
   }
 
+  get #isCompactedSince(): boolean {
+    return compactedEnd(this.#term) > 0 && this.#compactionMark !== compactionMark(this.#term);
+  }
+
+  /** The history may have the only intact copy of a damaged range. */
+  get #isReviewDue(): boolean {
+    const { logStart, damage } = this.#term.replica.log;
+    if (this.#review === null || damage.firstFrom(logStart) !== undefined) return false;
+    return (this.#settled?.endOffset ?? FIRST_OFFSET) > logStart;
+  }
+
+  async #erase(): Promise<void> {
+    const { context, replica } = this.#term;
+    const { ageMsMin } = this.#review!;
+    const draft = withLogStart(await this.#load(), replica.log.logStart);
+    // The clock of an earlier leader may have been ahead.
+    const isOld = ({ generation, uploadedMs }: RemoteSegment): boolean =>
+      generation === context.generation && Math.abs(context.clock.now() - uploadedMs) >= ageMsMin;
+    const [first] = draft.segments;
+    if (this.#isCompactedSince && draft.segments.some(isOld)) this.#rebuild();
+    else if (first === undefined || first.baseOffset >= draft.logStart) this.#erasedEnd = draft.logStart;
+    else if (isOld(first) && draft.logStart > this.#erasedEnd) await this.#replaceFirst(draft);
+    this.#review = null;
+  }
+
+  /** Uploads the first remote segment again, from the log start on. */
+  async #replaceFirst(draft: Draft): Promise<void> {
+    const to = draft.segments[0]!.endOffset;
+    const outputs: RemoteSegment[] = [];
+    for (let from = draft.logStart; from < to && compactedEnd(this.#term) === 0; from = outputs.at(-1)!.endOffset) {
+      const uploaded = await this.#uploader().upload({ previous: outputs.at(-1), from, to });
+      if (uploaded === null) return;
+      this.#term.context.figures.uploadedBytes += uploaded.segment.sizeBytes + uploaded.segment.footerBytes;
+      outputs.push(uploaded.segment);
+    }
+    // Compacted batches fit only the batches that they were read with.
+    if (compactedEnd(this.#term) > 0 || outputs.at(-1)!.endOffset !== to) return this.#rebuild();
+    this.#draft = withSegments(draft, [...outputs, ...draft.segments.slice(1)]);
+    this.#erasedEnd = draft.logStart;
+  }
+
   #rebuild(): void {
+    this.#compactionMark = compactionMark(this.#term);
     this.#isRebuilding = true;
     this.#draft = null;
     this.#guard = EXPIRED_GUARD;
@@ -190,6 +248,7 @@ export class HistoryWriter {
     const previous = draft.segments.at(-1);
     const from = draft.endOffset;
     this.#guard = previous === undefined ? newGuard(term) : renewedGuard(term, this.#guard, from);
+    if (previous === undefined) [this.#compactionMark, this.#erasedEnd] = [compactionMark(term), from];
     const guard = this.#guard;
     const found = { cleanedEnd: draft.cleanedEnd };
     const range = { previous, from, to: term.replica.lastStableOffset };

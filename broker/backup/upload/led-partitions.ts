@@ -43,6 +43,7 @@ export class LedPartitions {
   readonly #hooks: LedHooks;
   readonly #led = new Map<Replica, Led>();
   readonly #uploads = new Semaphore(UPLOADS_AT_ONCE);
+  #termCount = 0;
 
   constructor(context: BackupContext, hooks: LedHooks) {
     this.#context = context;
@@ -51,6 +52,11 @@ export class LedPartitions {
 
   get all(): PartitionCoverage[] {
     return Array.from(this.#led.values(), ({ coverage }) => coverage).filter(({ term }) => term.isCurrent);
+  }
+
+  /** The number of leader terms that have ended, also by the deletion of a topic. */
+  get endedCount(): number {
+    return this.#termCount - this.all.length;
   }
 
   /** Changes when a partition commits or deletes records, or is compacted. It allocates nothing. */
@@ -87,6 +93,7 @@ export class LedPartitions {
     const continuation = await continueFrom(term, previous);
     term.check();
     const coverage = new PartitionCoverage(term, continuation, now);
+    this.#termCount++;
     this.#led.set(replica, { coverage, history: this.#historyTask(coverage), base });
   }
 

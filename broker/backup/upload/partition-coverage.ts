@@ -76,6 +76,10 @@ export class PartitionCoverage {
     return this.#tail;
   }
 
+  get logStart(): Offset {
+    return this.#logStart;
+  }
+
   /** Where the next chunk starts. */
   get end(): Offset {
     return this.#tail.at(-1)?.to ?? this.#history?.endOffset ?? this.#logStart;

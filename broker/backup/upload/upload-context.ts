@@ -1,4 +1,5 @@
 import type { ObjectStore } from "#ports/object-store.ts";
+import type { Replica } from "../../replication/replica.ts";
 import type { UploadContext } from "../../tiering/upload/upload-context.ts";
 import type { UploadThrottle } from "../../tiering/upload/upload-throttle.ts";
 import type { BackupHost } from "../backup-host.ts";
@@ -12,6 +13,9 @@ export interface UploadHost extends Pick<BackupHost, "clock" | "random" | "logge
   readonly throttle: UploadThrottle;
   /** While it is false, only a restore point starts an upload. */
   isStoreUsable(): boolean;
+  windowMs(): number;
+  /** Makes tiered storage upload all stable records of the partition. */
+  hurryTiering(replica: Replica): void;
 }
 
 type Shared = "clock" | "logger" | "store" | "keys" | "manifests" | "throttle" | "writer" | "nextSequence" | "config";

@@ -66,7 +66,8 @@ export class BackupScene extends CompactedScene {
     await super.start(id);
     const { host, store } = this.processes.get(id)!;
     const uploadHost = { ...host, store, throttle: host.tiering!.uploadThrottle, isStoreUsable: () => true };
-    this.#uploads.set(id, new BackupUploads(uploadHost, { backupId: BACKUP_ID, limits: LIMITS }));
+    const erasure = { windowMs: () => Number.MAX_SAFE_INTEGER, hurryTiering: () => {} };
+    this.#uploads.set(id, new BackupUploads({ ...uploadHost, ...erasure }, { backupId: BACKUP_ID, limits: LIMITS }));
   }
 
   override kill(id: number): void {
