@@ -3,7 +3,7 @@ import { printable } from "#base/printable.ts";
 import { shellCommand } from "#base/shell-command.ts";
 import { partitionDamageOf } from "#contract/partition-damage.ts";
 import { describeWait, END_WAIT_ADVICE, endWaitArguments, mergedWaits } from "#contract/wait-advice.ts";
-import { backupLines, restoreLines } from "./backup/status-report.ts";
+import { backupLines, disabledBackupLines, restoreLines } from "./backup/status-report.ts";
 import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
 import { topicHealth } from "../client/admin/topic-health.ts";
 import { type DamagedPartition, damageLines } from "./damage/damage-report.ts";
@@ -103,6 +103,7 @@ function report(
   }
   lines.push(...healingLines(answer.healing));
   lines.push(...waitLines(answer, data), ...tieringLines(answer.tiering, { data }));
+  lines.push(...disabledBackupLines(answer.disabledBackup));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
   lines.push(...setAsideLines(answer.brokers));
   lines.push(...damageLines(damaged, { data, isDataNamed: true }));

@@ -77,10 +77,11 @@ const inPartitions = (what: string, topics: readonly PartitionAnswers[]): readon
     partitions.map(({ partitionIndex, errorCode }) => ({ what: `${what} ${name}-${partitionIndex}`, errorCode })),
   );
 
-function backupChangeText({ operation, name, topic }: AlterBackupRequest): string {
+function backupChangeText({ operation, name, topic, pins, generations }: AlterBackupRequest): string {
   if (operation === ALTER_OPERATIONS.pin) return `pin ${name} created`;
   if (operation === ALTER_OPERATIONS.acceptStore) return "object store accepted";
   if (operation === ALTER_OPERATIONS.unpin) return `pin ${name} deleted`;
+  if (operation === ALTER_OPERATIONS.remove) return `pins [${pins}] and generations [${generations}] deleted`;
   if (operation === ALTER_OPERATIONS.restoreTopic) return `topic ${topic} restored as ${name}`;
   if (operation !== ALTER_OPERATIONS.resumeRetention) return `unknown backup operation ${operation}`;
   return `retention resumed for ${topic === null ? "all topics" : `topic ${topic}`}`;

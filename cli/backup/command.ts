@@ -5,7 +5,7 @@ import { allowPartialOption, clusterIdOption, nameOption, timeOption } from "./o
 const storeOption = (): Option =>
   new Option(
     "--store <directory|url>",
-    "read this object store directly, without a cluster; written as for `tidemark up --store`",
+    "use this object store directly, without a cluster; written as for `tidemark up --store`",
   ).conflicts(["data", "bootstrap", "cluster", "commandConfig", "kubeconfig", "context"]);
 
 const selectingPoint = (name: string, summary: string): Command =>
@@ -14,6 +14,19 @@ const selectingPoint = (name: string, summary: string): Command =>
     .addOption(nameOption("--point"))
     .addOption(clusterIdOption("--cluster-id"))
     .addOption(allowPartialOption());
+
+const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
+
+const removeCommand = (): Command =>
+  command("remove", "remove pins and generations from the object store, except objects that are still needed")
+    .option("--pin <name>", "remove this pin; repeatable", repeated)
+    .option("--generation <generation>", "remove this generation of backup or tiered storage; repeatable", repeated)
+    .option("--dry-run", "print what would be removed and the other generations, and remove nothing")
+    .option("--force", "confirm that no other cluster uses the generations, and no restore uses the pins")
+    .addOption(storeOption())
+    .option("--cluster-id <id>", "select the cluster in --store")
+    .option("--cluster-deleted", "confirm that the cluster in --store and its copies no longer exist")
+    .action(async (options) => (await import("./remove.ts")).remove(options));
 
 export function backupCommand(): Command {
   const changes = () => import("./changes.ts");
@@ -48,6 +61,7 @@ export function backupCommand(): Command {
         .option("--force", "also remove the pin of a restore that was abandoned")
         .action(async (name: string, options) => (await changes()).unpin(name, options)),
     )
+    .addCommand(removeCommand())
     .addCommand(
       selectingPoint("restore-topic", "restore one topic into the running cluster, also after its deletion")
         .argument("<topic>", "name of the topic in the restore point")

@@ -59,10 +59,18 @@ export function backupLines(status: BackupStatus | undefined): string[] {
     ...clockLine(window),
     ...(progress === null ? [] : progressLines(progress)),
     ...(progress?.newerBackup === undefined ? [] : [`warning: ${progress.newerBackup.message}`]),
+    ...(progress?.erasureDelays ?? []).map(({ message }) => `erasure is delayed: ${message}`),
     ...(conflict === null ? [] : [`warning: ${conflict.message}`]),
   ];
   const title = `backup every ${durationText(settings.intervalMs)}, window ${durationText(settings.windowMs)}`;
   return ["", title, ...lines.map((line) => `  ${line}`)];
+}
+
+/** After an empty line. */
+export function disabledBackupLines(backup: { readonly generation: string } | undefined): string[] {
+  if (backup === undefined) return [];
+  const kept = `any restore points and pins of generation ${backup.generation} keep deleted records`;
+  return ["", `backup is off: ${kept}; see \`tidemark backup remove\``];
 }
 
 function progressLines(progress: BackupProgress): string[] {

@@ -21,6 +21,7 @@ interface ControllerStanding {
   readonly reason: string | null;
   readonly brokers: readonly BrokerStatus[];
   readonly backup?: BackupStatus;
+  readonly disabledBackup?: { readonly generation: string };
   readonly restore?: RestoreStatus;
   readonly healing?: HealingStatus;
   readonly balancing?: BalancingStatus;

@@ -23,6 +23,8 @@ export interface BackupChange {
   readonly target?: RestoreTarget;
   readonly name?: string;
   readonly topic?: string | undefined;
+  readonly pins?: readonly string[];
+  readonly generations?: readonly string[];
   readonly isForced?: boolean | undefined;
   readonly validateOnly?: boolean | undefined;
 }
@@ -94,6 +96,8 @@ export async function changeBackup(client: AdminClient, change: BackupChange): P
     target: wireTarget(change.target),
     name: change.name ?? "",
     topic: change.topic ?? null,
+    pins: change.pins ?? [],
+    generations: change.generations ?? [],
     isForced: change.isForced === true,
     validateOnly: change.validateOnly === true,
     timeoutMs: ADMIN_TIMEOUT_MS,

@@ -40,3 +40,27 @@ export interface VerificationReport {
   readonly problems: readonly { readonly topic: string; readonly partition: number; readonly message: string }[];
   readonly warnings: readonly string[];
 }
+
+/** `tidemark backup remove`. */
+export interface RemovalRequest {
+  /** `NAME`, or `GENERATION/NAME`. */
+  readonly pins: readonly string[];
+  readonly generations: readonly string[];
+  /** The administrator states that no other cluster uses them. */
+  readonly isForced: boolean;
+  readonly validateOnly: boolean;
+}
+
+export interface RemovalReport {
+  readonly pins: readonly (Omit<PointReport, "clusterId"> & { readonly name: string })[];
+  readonly generations: readonly {
+    readonly generation: string;
+    /** Of the removed objects, as is `sizeBytes`. */
+    readonly objectCount: number;
+    readonly sizeBytes: number;
+    /** The objects that are still needed. */
+    readonly keptCount: number;
+  }[];
+  /** Empty if the request names only pins. */
+  readonly otherGenerations: readonly string[];
+}

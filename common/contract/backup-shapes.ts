@@ -33,6 +33,7 @@ export const backupProgress = object({
   verifiedMs: optional(whole(0)),
   verificationFailure: optional(problem),
   expiryFailure: optional(problem),
+  erasureDelays: optional(list(problem)),
 });
 
 export const restoreSource = {

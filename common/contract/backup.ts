@@ -92,6 +92,8 @@ export interface BackupProgress {
   readonly verificationFailure?: Problem | undefined;
   /** Why objects that have left the window are not deleted. */
   readonly expiryFailure?: Problem | undefined;
+  /** What keeps deleted data in the bucket beyond its deadline. */
+  readonly erasureDelays?: readonly Problem[] | undefined;
 }
 
 /** Backup in the controller's status. */

@@ -73,7 +73,11 @@ export class BackupReports {
       nowMs: this.#ports.clock.now(),
     };
     const [backup, restore] = [backupStatusOf(state, reported), restoreStatusOf(state, reported)];
-    return { ...(backup === null ? {} : { backup }), ...(restore === null ? {} : { restore }) };
+    return {
+      ...(backup === null ? {} : { backup }),
+      ...(restore === null ? {} : { restore }),
+      ...(backup === null && state.backup !== null && { disabledBackup: { generation: state.backup.generation } }),
+    };
   }
 
   /** A topic's restore may end with a report, and the topic may then become tiered. */

@@ -13,6 +13,8 @@ export interface BackupStatuses {
   readonly backup?: BackupStatus;
   /** Absent in a cluster that no restore concerns. */
   readonly restore?: RestoreStatus;
+  /** Backup was turned off. The restore points of this generation no longer expire. */
+  readonly disabledBackup?: { readonly generation: string };
 }
 
 /** What the controller knows of backup and restore besides its state. */

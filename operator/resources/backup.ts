@@ -15,8 +15,8 @@ export const backupSchema = closed(
         maxLength: 5,
         "x-tidemark-default": DEFAULT_WINDOW,
         description:
-          "How far back a restore can go. Deleted records stay in the bucket for this time. The newest complete " +
-          "restore point and pinned restore points never expire.",
+          "How far back a restore can go. Deleted records leave the bucket after one to three windows. The newest " +
+          "complete restore point and pinned restore points never expire.",
         ...matching("^[1-9][0-9]{0,3}[mhd]$", "be 1 to 9999 minutes, hours or days, such as 90m, 24h or 7d"),
       }),
     ),
@@ -78,6 +78,9 @@ export const backupStatusSchema = closed(
     from: dateTime("Time of the oldest complete restore point."),
     to: dateTime("Time of the newest complete restore point. It does not advance while the cluster is idle."),
     ageSeconds: Type.Optional(wholeNumber("Age of the oldest committed change that no complete restore point covers.")),
+    erasureDelays: Type.Optional(
+      Type.Array(Type.String(), { description: "What keeps deleted data in the bucket beyond its deadline." }),
+    ),
     updatedAt: dateTime("Time at which the other fields last changed."),
   },
   { description: "The window of the backup, updated at most once a minute. Absent without spec.backup." },

@@ -70,6 +70,11 @@ export const corrected: readonly Corrected[] = [
     test: "broker/tiering/marked-store.test.ts",
   },
   {
+    title: "Deleted records leave the bucket by a deadline",
+    reason: "A value that compaction had erased could stay in the bucket forever.",
+    test: "broker/backup/erasure/deadline.test.ts",
+  },
+  {
     title: "Restore points and pins keep the objects of tiered topics while backup is off",
     reason: "The next upload deleted a pinned manifest.",
     test: "broker/backup/expiry/needed-objects.test.ts",

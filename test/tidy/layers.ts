@@ -350,7 +350,15 @@ const cli: readonly Layer[] = [
   },
   {
     path: "cli/backup",
-    may: [...commands, "common", "cli/local/store-option", "broker/backup/catalog", "broker/backup/admin/reports"],
+    may: [
+      ...commands,
+      "common",
+      "cli/local/store-option",
+      "broker/backup/catalog",
+      "broker/backup/admin/reports",
+      "broker/backup/admin/rejection",
+      "broker/backup/erasure/removal",
+    ],
     hint: "without a cluster, an object store is read by the code that reads it in a broker",
   },
   { path: "cli/groups", may: commands, hint: commandHint },

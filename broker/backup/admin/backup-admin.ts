@@ -1,9 +1,10 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
-import type { BackupListing, PointReport } from "#contract/backup-reports.ts";
+import type { BackupListing, PointReport, RemovalReport, RemovalRequest } from "#contract/backup-reports.ts";
 import { restorePinName } from "#contract/restore.ts";
 import { putMarker } from "../../tiering/marked-store.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";
+import { removeFromBackup } from "../erasure/removal.ts";
 import { isPinName } from "../format/backup-keys.ts";
 import { catchUp } from "./catch-up.ts";
 import { type AdminHost, OwnBackups } from "./own-backups.ts";
@@ -68,6 +69,12 @@ export class BackupAdmin {
     if (name.startsWith(RESTORE_PIN_PREFIX)) this.#checkRestorePin(name, options);
     await backup.unpin(name);
     return { point: pointReportOf(backup.refOf(pin)), warnings: [] };
+  }
+
+  async remove(request: RemovalRequest): Promise<RemovalReport> {
+    const { store, cluster, session, clock } = this.#host;
+    for (const pin of request.pins) this.#checkRestorePin(pin.slice(pin.indexOf("/") + 1), { isForced: true });
+    return await removeFromBackup({ store, cluster, clusterId: session.clusterId, nowMs: clock.now() }, request);
   }
 
   async restoreTopic(request: TopicRestoreRequest): Promise<UsedPoint> {

@@ -35,6 +35,8 @@ export interface ExpiryContext {
 export class Expiry {
   /** The damage that has kept the last pass from deleting objects, in one line. */
   obstacle: string | null = null;
+  /** One prefix of each generation that the last pass has skipped, because another cluster may use it. */
+  readonly skipped = new Map<string, string>();
   readonly #context: ExpiryContext;
   #passMs: number;
   /** Until the next restore point, only a removed pin can free objects. */
@@ -138,8 +140,11 @@ export class Expiry {
   async #deleteHistory(retained: Retained, deleter: Deleter): Promise<void> {
     const { backup, logger } = this.#context;
     const garbage = new HistoryGarbage(backup, retained);
+    this.skipped.clear();
     for await (const objects of partitionListings(backup)) {
       const use = this.#useOf(objects[0]!);
+      const { topicId, generation } = objects[0]!;
+      if (use === null) this.skipped.set(generation, backup.historyKeys.generationPrefix(topicId, generation));
       try {
         for (const key of use === null ? [] : await garbage.among(objects, use)) await deleter.add(key);
         const [unreadable] = garbage.unreadable.splice(0);

@@ -57,10 +57,10 @@ export class HistoryGarbage {
     for (const one of unnamed.values()) if (named.has(one)) unnamed.delete(one.key);
     const orphans = [...unnamed.values()].filter(isOfEndedTerm);
     const older = [...unnamed.values()].filter((one) => anchor === null || compareNames(one, anchor) < 0);
-    const dropped = await this.#namedBy(
-      expired,
-      older.filter((one) => !isOfEndedTerm(one)),
-    );
+    const ofLiveTerm = older.filter((one) => !isOfEndedTerm(one));
+    // Backup has no rewrites beside its uploads, so a manifest names every earlier upload that was not abandoned.
+    const isSuperseded = use === "backup" && ofLiveTerm.every(({ writer }) => writer === anchor?.writer);
+    const dropped = isSuperseded ? ofLiveTerm : await this.#namedBy(expired, ofLiveTerm);
     return keysOf([...orphans, ...dropped, ...expired]);
   }
 

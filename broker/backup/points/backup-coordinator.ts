@@ -8,6 +8,7 @@ import type { BackupHost } from "../backup-host.ts";
 import type { BackupFailures, BackupFigures } from "../backup-metrics.ts";
 import type { Loss } from "../catalog/losses.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
+import { ErasureDelays } from "../erasure/erasure-delays.ts";
 import { Expiry } from "../expiry/expiry.ts";
 import type { DamagedPart } from "../upload/object-check.ts";
 import type { BackupAge } from "./backup-age.ts";
@@ -74,6 +75,7 @@ export class BackupCoordinator {
   readonly #verifier: PointVerifier;
   /** For the next probe. */
   #damaged: readonly DamagedPart[] | undefined;
+  readonly #delays: ErasureDelays;
   #confirmed: Confirmed | null = null;
   /** The problem that has lasted long enough to be reported. */
   #failure: Problem | null = null;
@@ -109,6 +111,12 @@ export class BackupCoordinator {
         if (newest === null || (this.#confirmed === null && this.#failure === null)) return null;
         return { pointId: newest.id, confirmedMs: this.#confirmed?.isComplete ? this.#confirmed.atMs : newest.timeMs };
       },
+    });
+    this.#delays = new ErasureDelays({
+      ...{ clock, backup: parts.stored, windowMs: () => parts.row().windowMs },
+      mayRun: () => this.#mayDelete,
+      onError: (error) => void problemOf(error, host),
+      onUnpinned: () => this.#expiry.onPoint(),
     });
     this.#expiryTask = new BackgroundTask(clock, {
       limits: DEFAULT_TIERING_LIMITS,
@@ -199,6 +207,7 @@ export class BackupCoordinator {
     this.#report();
     this.#expiryTask.poke();
     this.#verifier.poke();
+    this.#delays.poke();
     this.#runAfter(this.#nextRound === null ? delayMs : 0);
   }
 
@@ -313,6 +322,7 @@ export class BackupCoordinator {
     await this.#checkForConflict();
     if (!this.#mayDelete) return true;
     const fromMs = await this.#expiry.run();
+    this.#delays.onPass(this.#expiry.skipped);
     const { obstacle } = this.#expiry;
     this.#failedExpiries = 0;
     this.#expiryFailure = obstacle === null ? undefined : expiryFailed(obstacle);
@@ -351,6 +361,7 @@ export class BackupCoordinator {
       session.sendBackup({ type: "backupConflict", generation });
     // Before its first result, the coordinator does not know the window.
     if (this.#confirmed === null && this.#failure === null) return;
+    const outage = this.#parts.isStoreUsable() ? this.#expiryFailure : STORE_UNAVAILABLE;
     const progress: BackupProgress = {
       generation,
       window: this.window,
@@ -359,6 +370,7 @@ export class BackupCoordinator {
       coveredMs: this.#confirmed?.isComplete === true ? this.#confirmed.atMs : undefined,
       verifiedMs: this.#verifier.verifiedMs,
       ...this.failures,
+      erasureDelays: this.#delays.report({ window: this.window, failure: this.#failure, outage }),
     };
     session.sendBackup({ type: "backupProgress", progress });
   }

@@ -44,6 +44,8 @@ async function resultOf(request: AlterBackupRequest, broker: BrokerContext): Pro
   const [target, topic] = [restoreTargetOf(request.target), request.topic ?? ""];
   const limits = { timeoutMs, isChange: !validateOnly };
   if (validateOnly && operation === ALTER_OPERATIONS.resumeRetention) return pausedTopics(request, broker);
+  if (operation === ALTER_OPERATIONS.remove)
+    return await withBackupAdmin(broker, limits, async (admin) => ({ removal: await admin.remove(request) }));
   if (validateOnly && operation !== ALTER_OPERATIONS.restoreTopic) return invalid("this operation cannot be validated");
   switch (operation) {
     case ALTER_OPERATIONS.pin:

@@ -25,7 +25,7 @@ function brokerGranting(operation: Operation): TestBroker {
 const alter = (broker: TestBroker, operation: number, fields: object = {}) =>
   broker.connect().request(alterBackup, 0, {
     ...{ ...common, operation, name: "copy", topic: "orders", isForced: false, validateOnly: false },
-    ...fields,
+    ...{ pins: ["audit"], generations: ["a1", "b1"], ...fields },
   });
 
 const described = async (broker: TestBroker, operation: number): Promise<number> =>
@@ -44,6 +44,7 @@ test("every change requires ALTER on the cluster, and a denied one is audited to
       "topic orders restored as copy",
       "retention resumed for topic orders",
       "object store accepted",
+      "pins [audit] and generations [a1,b1] deleted",
     ].map((what) => ({ what, outcome: "CLUSTER_AUTHORIZATION_FAILED" })),
   );
 });

@@ -1,6 +1,6 @@
 import { defineApi } from "../api.ts";
 import type { Draft, Infer } from "../schema.ts";
-import { array, boolean, int8, int16, int32, string, struct } from "../schema.ts";
+import { array, boolean, int8, int16, int32, int64, string, struct } from "../schema.ts";
 import { point, target } from "./32006-describe-backup.ts";
 
 /*
@@ -8,7 +8,14 @@ import { point, target } from "./32006-describe-backup.ts";
  * Tidemark's own API.
  */
 
-export const ALTER_OPERATIONS = { pin: 0, unpin: 1, restoreTopic: 2, resumeRetention: 3, acceptStore: 4 } as const;
+export const ALTER_OPERATIONS = {
+  pin: 0,
+  unpin: 1,
+  restoreTopic: 2,
+  resumeRetention: 3,
+  acceptStore: 4,
+  remove: 5,
+} as const;
 
 const request = {
   operation: int8,
@@ -23,6 +30,9 @@ const request = {
   /** For `restoreTopic` and `resumeRetention`. */
   validateOnly: boolean,
   timeoutMs: int32,
+  /** For `remove`, which also uses `isForced` and `validateOnly`. */
+  pins: array(string).tagged(0),
+  generations: array(string).tagged(1),
 };
 
 const response = {
@@ -34,6 +44,12 @@ const response = {
   /** The topics whose retention has been resumed, or would be. */
   topics: array(string).default([]),
   warnings: array(string).default([]),
+  /** For `remove`. */
+  removal: struct({
+    pins: array({ name: string, generation: string, pointId: string, timeMs: int64 }),
+    generations: array({ generation: string, objectCount: int64, sizeBytes: int64, keptCount: int64 }),
+    otherGenerations: array(string),
+  }).tagged(0),
 };
 
 export type AlterBackupRequest = Infer<typeof request>;

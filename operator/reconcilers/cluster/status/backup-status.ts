@@ -75,14 +75,16 @@ export function backupStatusOf(
   const stored = storedOf(cluster);
   const progress = status?.backup?.progress ?? null;
   if (progress === null) return stored;
-  const { window, ageMs } = progress;
+  const { window, ageMs, erasureDelays } = progress;
   const current = {
     ...(window && { from: restorableTime(window.fromMs), to: restorableTime(window.toMs) }),
     ageSeconds: Math.floor(ageMs / 1000),
+    ...(erasureDelays && { erasureDelays: erasureDelays.map(({ message }) => message) }),
     updatedAt: timestamp(nowMs),
   };
   if (stored === undefined || (stored.to === undefined) !== (window === null)) return current;
   const isSame = stored.from === current.from && stored.to === current.to && stored.ageSeconds === current.ageSeconds;
   const isRecent = Math.abs(nowMs - (momentOf(stored.updatedAt) ?? 0)) < UPDATE_INTERVAL_MS;
-  return isSame || isRecent ? stored : current;
+  const hasSameDelays = stored.erasureDelays?.join() === current.erasureDelays?.join();
+  return (isSame && hasSameDelays) || isRecent ? stored : current;
 }

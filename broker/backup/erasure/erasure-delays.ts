@@ -1,0 +1,94 @@
+import type { Clock } from "#base/clock.ts";
+import { instantText } from "#base/instant.ts";
+import type { BackupWindow, Problem } from "#contract/backup.ts";
+import { BackgroundTask } from "../../tiering/background-task.ts";
+import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
+import type { Pin, StoredBackup } from "../catalog/stored-backup.ts";
+import { backupGenerations } from "./removal.ts";
+
+/** Commands and other clusters remove pins and generations without telling the coordinator. */
+const REFRESH_MS = 60_000;
+const NAMES_MAX = 10;
+
+export interface DelaySources {
+  readonly clock: Clock;
+  readonly backup: StoredBackup;
+  windowMs(): number;
+  mayRun(): boolean;
+  onError(error: unknown): void;
+  onUnpinned(): void;
+}
+
+export interface BackupHealth {
+  readonly window: BackupWindow | null;
+  /** Why there is no new complete restore point. */
+  readonly failure: Problem | null;
+  /** Why expiry deletes nothing. */
+  readonly outage: Problem | undefined;
+}
+
+const listText = (names: readonly string[]): string =>
+  names.slice(0, NAMES_MAX).join(", ") + (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "");
+
+/** Names what keeps deleted data in the bucket beyond its deadline, for the backup coordinator's reports. */
+export class ErasureDelays {
+  readonly #sources: DelaySources;
+  readonly #task: BackgroundTask;
+  #pins: readonly Pin[] = [];
+  #generations: readonly string[] = [];
+  #prefixes: ReadonlyMap<string, string> = new Map();
+  #dueAtMs = 0;
+
+  constructor(sources: DelaySources) {
+    this.#sources = sources;
+    this.#task = new BackgroundTask(sources.clock, {
+      limits: DEFAULT_TIERING_LIMITS,
+      isDue: () => sources.mayRun() && sources.clock.monotonic() >= this.#dueAtMs,
+      run: () => this.#refresh().then(() => true),
+      onError: sources.onError,
+    });
+  }
+
+  poke(): void {
+    this.#task.poke();
+  }
+
+  /** After a pass of expiry, with a prefix of each generation that it has skipped. */
+  onPass(prefixes: ReadonlyMap<string, string>): void {
+    this.#prefixes = new Map(prefixes);
+    this.#dueAtMs = 0;
+  }
+
+  /** It is due again only while there is something to remove. */
+  async #refresh(): Promise<void> {
+    const { clock, backup, windowMs, onUnpinned } = this.#sources;
+    const prefixes = this.#prefixes;
+    const pins = await backup.pins();
+    const generations = new Set(await backupGenerations(backup.store, backup.id.clusterId));
+    generations.delete(backup.id.generation);
+    for (const [generation, prefix] of prefixes) {
+      if (!generations.has(generation) && (await backup.store.list(prefix)).objects.length > 0)
+        generations.add(generation);
+    }
+    if (this.#pins.some(({ key }) => !pins.some((pin) => pin.key === key))) onUnpinned();
+    [this.#pins, this.#generations] = [pins, [...generations]];
+    const delayMs = pins.length + generations.size > 0 ? Math.min(REFRESH_MS, windowMs()) : Infinity;
+    if (prefixes === this.#prefixes) this.#dueAtMs = clock.monotonic() + delayMs;
+  }
+
+  /** Undefined if there are none. */
+  report({ window, failure, outage }: BackupHealth): Problem[] | undefined {
+    const delays: Problem[] = [];
+    const add = (reason: string, message: string): void => void delays.push({ reason, message });
+    const remedy = "see `tidemark backup remove`";
+    const old = this.#pins.filter(({ timeMs }) => timeMs < (window?.fromMs ?? 0)).sort((a, b) => a.timeMs - b.timeMs);
+    const pins = old.map(({ name, timeMs }) => `${name} (${instantText(timeMs)})`);
+    if (pins.length > 0) add("Pinned", `pins older than the window: ${listText(pins)}; ${remedy}`);
+    if (this.#generations.length > 0)
+      add("EarlierGeneration", `generations that do not expire: ${listText(this.#generations)}; ${remedy}`);
+    if (failure !== null && window !== null)
+      add("LastRestorePoint", `the last complete restore point (${instantText(window.toMs)}) stays until the next one`);
+    if (outage !== undefined) add("Outage", outage.message);
+    return delays.length === 0 ? undefined : delays;
+  }
+}

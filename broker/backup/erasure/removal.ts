@@ -1,0 +1,117 @@
+import type { RemovalReport, RemovalRequest } from "#contract/backup-reports.ts";
+import { restorePinName } from "#contract/restore.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
+import { invalid } from "../admin/rejection.ts";
+import { listedDirectories } from "../catalog/listed.ts";
+import { type Pin, StoredBackup } from "../catalog/stored-backup.ts";
+import { Deleter } from "../expiry/deleter.ts";
+import { type LiveCluster, type PlannedGeneration, planRemoval } from "./removal-plan.ts";
+
+/** A generation with a younger object has a writer, whatever the administrator believes. */
+const QUIET_MS = 60_000;
+
+export interface RemovalScope {
+  readonly store: ObjectStore;
+  readonly clusterId: string;
+  /** Null if the cluster no longer exists, or if only pins are removed. */
+  readonly cluster: LiveCluster | null;
+  readonly nowMs: number;
+}
+
+type FoundPin = Pin & { readonly generation: string };
+
+/** Also those without a restore point, which an interrupted removal leaves. */
+export async function backupGenerations(store: ObjectStore, clusterId: string): Promise<string[]> {
+  const names = await Array.fromAsync(listedDirectories(store, `${clusterId}/backup/`));
+  return names.filter((name) => /^[0-9a-f]+$/.test(name));
+}
+
+/**
+ * Removes pins and generations of one cluster (docs/adr/0059). It may be repeated after a failure. Rejects with an
+ * error that `outcomeOf` describes.
+ */
+export async function removeFromBackup(scope: RemovalScope, request: RemovalRequest): Promise<RemovalReport> {
+  const { store, clusterId } = scope;
+  const generations = await backupGenerations(store, clusterId);
+  const backups = generations.map((generation) => new StoredBackup(store, { clusterId, generation }));
+  const isSelected = (generation: string): boolean => request.generations.includes(generation);
+  const pins = selectPins(await pinsOf(backups), request);
+  // A damaged pin fails the plan, and must be removable.
+  const isOfPins = pins.length > 0 && request.generations.length === 0;
+  const plan = isOfPins ? new Map<string, PlannedGeneration>() : await planRemoval({ ...scope, backups, isSelected });
+  for (const generation of request.generations) checkGeneration(scope, { generation, plan, request });
+  const selected = [...plan].filter(([generation]) => isSelected(generation));
+  if (!request.validateOnly) {
+    const keys = selected.flatMap(([, { unneeded }]) => unneeded.map(({ key }) => key));
+    await deleteInOrder(store, { pins, keys, backups: backups.filter(({ id }) => isSelected(id.generation)) });
+  }
+  return {
+    pins: pins.map(({ name, generation, id, timeMs }) => ({ name, generation, pointId: id, timeMs })),
+    generations: selected.map(([generation, { unneeded, keptCount }]) => ({
+      ...{ generation, keptCount, objectCount: unneeded.length },
+      sizeBytes: unneeded.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+    })),
+    otherGenerations: [...plan.keys()].filter((generation) => !isSelected(generation)),
+  };
+}
+
+async function pinsOf(backups: readonly StoredBackup[]): Promise<FoundPin[]> {
+  const pins: FoundPin[] = [];
+  for (const backup of backups) {
+    for (const pin of await backup.pins()) pins.push({ ...pin, generation: backup.id.generation });
+  }
+  return pins;
+}
+
+function selectPins(all: readonly FoundPin[], request: RemovalRequest): FoundPin[] {
+  const { pins, generations, isForced, validateOnly } = request;
+  const selected = pins.map((name) => {
+    const [pin, other] = all.filter((one) => name === one.name || name === `${one.generation}/${one.name}`);
+    if (pin === undefined) throw invalid(`there is no pin ${JSON.stringify(name)}; see \`tidemark backup list\``);
+    if (other !== undefined && other.generation !== pin.generation)
+      throw invalid(`several generations have the pin ${name}; name one, such as ${pin.generation}/${name}`);
+    if (isForced || validateOnly || !pin.name.startsWith(restorePinName(""))) return pin;
+    throw invalid(`a restore may still need the pin ${name}; if that cluster or topic no longer exists, add --force`);
+  });
+  const left = all.find((pin) => generations.includes(pin.generation) && !selected.includes(pin));
+  if (left === undefined) return [...new Set(selected)];
+  throw invalid(`generation ${left.generation} has the pin ${left.name}; to remove both, add --pin ${left.name}`);
+}
+
+function checkGeneration(
+  { store, cluster, nowMs }: RemovalScope,
+  { generation, plan, request }: { generation: string; plan: Map<string, PlannedGeneration>; request: RemovalRequest },
+): void {
+  const planned = plan.get(generation);
+  if (planned === undefined) {
+    const known = [...plan.keys()].join(", ") || "none";
+    throw invalid(`there is no generation ${JSON.stringify(generation)}; the cluster has ${known}`);
+  }
+  if (cluster?.backup?.generation === generation && cluster.backup.location === store.location) {
+    if (cluster.backup.isEnabled) throw invalid(`backup writes to generation ${generation}; turn backup off first`);
+    return;
+  }
+  if (request.validateOnly) return;
+  if (planned.unneeded.some(({ modifiedMs }) => modifiedMs > nowMs - QUIET_MS))
+    throw invalid(`a cluster wrote to generation ${generation} within the last minute; stop that cluster, and retry`);
+  if (cluster !== null && !request.isForced)
+    throw invalid(`another cluster with this cluster id may use generation ${generation}; if none exists, add --force`);
+}
+
+/** As in expiry: a pin that is not listed after the deletion of the restore points finds its own deleted, and fails. */
+async function deleteInOrder(
+  store: ObjectStore,
+  { pins, keys, backups }: { pins: readonly Pin[]; keys: readonly string[]; backups: readonly StoredBackup[] },
+): Promise<void> {
+  const deleter = new Deleter(store);
+  const isPoint = (key: string): boolean => backups.some((one) => key.startsWith(one.keys.pointsPrefix));
+  // Oldest first, so that an interruption makes no older restore point the latest.
+  for (const key of [...pins.map((pin) => pin.key), ...keys.filter(isPoint).reverse()]) await deleter.add(key);
+  await deleter.flush();
+  const [late] = await pinsOf(backups);
+  if (late !== undefined)
+    throw invalid(`the pin ${late.name} was just created, so only restore points were removed; retry once it is gone`);
+  // History first: the generation counts as a backup's only while it has other objects.
+  for (const key of keys.toReversed()) if (!isPoint(key)) await deleter.add(key);
+  await deleter.flush();
+}
