@@ -60,3 +60,17 @@ test("without backup, DeleteRecords also removes a part of a remote segment", as
   expect(scene.orphans()).toEqual([]);
   expect(await scene.consume()).toEqual(values(6, 12));
 });
+
+test("expiry orders a leader's objects also if backup was turned off and on within its leader epoch", async () => {
+  const scene = await ErasureScene.start();
+  for (let count = 0; count < 4; count++) await scene.settle(RECORDS);
+  await scene.setBackup({ isEnabled: false });
+  await scene.setBackup({ isEnabled: true });
+  scene.deleteBelow(32);
+  for (let count = 0; count < 2; count++) await scene.settle("b=2 c=2 d=2 e=2");
+  for (let step = 0; step < 12; step++) {
+    await scene.run(WINDOW_MS / 4);
+    expect(await scene.problems()).toEqual([]);
+  }
+  expect(scene.objectsWith("SECRET")).toEqual([]);
+});

@@ -14,6 +14,7 @@ export class ContinuousBackup implements BackupPart {
   #running: RunningBackup | null = null;
   /** By earlier generations. */
   #uploadedBytes = 0;
+  #sequence = 0;
 
   constructor(host: BackupHost, limits: Partial<BackupLimits>) {
     this.#host = host;
@@ -31,7 +32,13 @@ export class ContinuousBackup implements BackupPart {
     if (tiering === null || row?.isEnabled !== true || row.location !== store?.location) return this.stop();
     if (this.#running?.generation !== row.generation) this.stop();
     this.#figures ??= this.#newFigures();
-    this.#running ??= new RunningBackup(this.#host, { row, tiering, figures: this.#figures, limits: this.#limits });
+    this.#running ??= new RunningBackup(this.#host, {
+      row,
+      tiering,
+      figures: this.#figures,
+      limits: this.#limits,
+      nextSequence: () => ++this.#sequence,
+    });
     this.#running.refresh(row);
   }
 

@@ -27,6 +27,7 @@ export interface RunningOptions {
   readonly tiering: TieringService;
   readonly figures: BackupFigures;
   readonly limits: Partial<BackupLimits>;
+  nextSequence(): number;
 }
 
 /** One generation of the cluster's backup on one broker, while backup is enabled. */
@@ -57,6 +58,7 @@ export class RunningBackup {
     this.#uploads = new BackupUploads(
       {
         ...{ ...host, store, throttle: tiering.uploadThrottle, isStoreUsable: () => tiering.isStoreUsable },
+        nextSequence: options.nextSequence,
         windowMs: () => this.#row.windowMs,
         hurryTiering: (replica) => tiering.led(replica)?.uploader.schedule.hurry(),
       },

@@ -278,14 +278,13 @@ function unlessOfOnePartition(error: unknown): void {
 function contextOf(host: UploadHost, { clusterId, generation }: BackupId, limits: BackupLimits): BackupContext {
   const { clock, store, throttle } = host;
   const keys = new ObjectKeys(clusterId);
-  let sequence = 0;
   return {
     ...{ clock, store, throttle, keys, generation, limits },
     logger: new LimitedLogger(host),
     manifests: new ManifestCache({ store, keys }),
     writer: host.random.id().slice(-WRITER_DIGITS),
     figures: { uploadedBytes: 0 },
-    nextSequence: () => ++sequence,
+    nextSequence: () => host.nextSequence(),
     config: () => host.config(),
   };
 }

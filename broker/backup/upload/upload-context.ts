@@ -13,6 +13,8 @@ export interface UploadHost extends Pick<BackupHost, "clock" | "random" | "logge
   readonly throttle: UploadThrottle;
   /** While it is false, only a restore point starts an upload. */
   isStoreUsable(): boolean;
+  /** Orders the objects of a leader epoch, so it must continue when backup is turned off and on. */
+  nextSequence(): number;
   windowMs(): number;
   /** Makes tiered storage upload all stable records of the partition. */
   hurryTiering(replica: Replica): void;

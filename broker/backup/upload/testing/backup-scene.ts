@@ -66,8 +66,9 @@ export class BackupScene extends CompactedScene {
     await super.start(id);
     const { host, store } = this.processes.get(id)!;
     const uploadHost = { ...host, store, throttle: host.tiering!.uploadThrottle, isStoreUsable: () => true };
-    const erasure = { windowMs: () => Number.MAX_SAFE_INTEGER, hurryTiering: () => {} };
-    this.#uploads.set(id, new BackupUploads({ ...uploadHost, ...erasure }, { backupId: BACKUP_ID, limits: LIMITS }));
+    let sequence = 0;
+    const hooks = { nextSequence: () => ++sequence, windowMs: () => Number.MAX_SAFE_INTEGER, hurryTiering: () => {} };
+    this.#uploads.set(id, new BackupUploads({ ...uploadHost, ...hooks }, { backupId: BACKUP_ID, limits: LIMITS }));
   }
 
   override kill(id: number): void {
