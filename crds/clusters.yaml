@@ -312,8 +312,8 @@ spec:
                   properties:
                     window:
                       type: string
-                      description: How far back a restore can go. Deleted records stay in the bucket for this time. The newest complete
-                        restore point and pinned restore points never expire.
+                      description: How far back a restore can go. Deleted records leave the bucket after one to three windows. The newest
+                        complete restore point and pinned restore points never expire.
                       minLength: 1
                       maxLength: 5
                       x-kubernetes-validations:
@@ -3412,6 +3412,11 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    erasureDelays:
+                      type: array
+                      description: What keeps deleted data in the bucket beyond its deadline.
+                      items:
+                        type: string
                     updatedAt:
                       type: string
                       description: Time at which the other fields last changed.
