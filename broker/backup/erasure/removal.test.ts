@@ -28,7 +28,7 @@ async function afterRecovery({ waitMs = 61_000 } = {}) {
   return { scene, stored };
 }
 
-test("status names a pin that keeps a deleted record, which an idle cluster erases once the pin is removed", async () => {
+test("status names a pin that keeps a deleted record, which is erased once the pin is removed", async () => {
   const scene = await ErasureScene.start();
   await scene.settle("a=SECRET b=1");
   await pinNewest(scene, "audit");

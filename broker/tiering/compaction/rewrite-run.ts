@@ -15,7 +15,7 @@ import { SegmentTransfers, type TransferParts } from "./segment-transfers.ts";
 const LEADER_CHECK_TIMEOUT_MS = 30_000;
 
 /**
- * One compaction, merge or trim of a partition's remote segments. The scratch directory holds one group of them at a time.
+ * One compaction, merge or trim of a partition's remote segments. The scratch directory holds one group at a time.
  * All results take effect in one manifest, so a run that ends early changes nothing.
  */
 export class RewriteRun {
