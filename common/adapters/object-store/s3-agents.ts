@@ -20,7 +20,7 @@ export function newAgents({ endpoint, ca = null }: AgentOptions): { httpAgent: h
   const pool = { keepAlive: true, maxSockets: SOCKETS_MAX, timeout: IDLE_SOCKET_MS };
   // Parsing the system's CAs takes time and memory, which plain HTTP does not need.
   const trust = ca !== null ? { ca } : endpoint?.startsWith("http:") ? {} : { secureContext: systemTrust() };
-  const [HTTP_PROXY, HTTPS_PROXY, NO_PROXY] = [proxyUrl("HTTP_PROXY"), proxyUrl("HTTPS_PROXY"), variable("NO_PROXY")];
+  const [HTTP_PROXY, HTTPS_PROXY, NO_PROXY] = [proxyUrl("HTTP_PROXY"), proxyUrl("HTTPS_PROXY"), directHosts()];
   // A proxy cannot reach a development server on this machine.
   const plain = { HTTP_PROXY, NO_PROXY: `localhost,127.0.0.1,::1,${NO_PROXY}` };
   return {
@@ -39,6 +39,13 @@ function systemTrust(): tls.SecureContext {
 }
 
 const variable = (name: string): string => (process.env[name.toLowerCase()] || process.env[name] || "").trim();
+
+/** For curl and AWS tools a domain in NO_PROXY includes its subdomains. Node needs a leading dot for that. */
+const directHosts = (): string =>
+  variable("NO_PROXY")
+    .split(",")
+    .map((entry) => entry.trim().replace(/^\w.*/, "$&,.$&"))
+    .join();
 
 /** As for curl, the scheme is optional. */
 function proxyUrl(name: string): string {

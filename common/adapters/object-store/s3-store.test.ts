@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import http, { type IncomingMessage, type RequestListener } from "node:http";
 import https from "node:https";
-import { type AddressInfo, connect } from "node:net";
+import { type AddressInfo, connect, type LookupFunction } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
@@ -12,6 +12,7 @@ import type { S3Settings } from "../../contract/object-store-settings.ts";
 import { probeStore } from "../../ports/object-store-probe.ts";
 import { newCertificate } from "../tls/authority.ts";
 import { authorityOf, thisHour } from "../tls/testing/certificates.ts";
+import { newAgents } from "./s3-agents.ts";
 import { S3Store } from "./s3-store.ts";
 import { IDLE_TIMEOUT_MS } from "./store-calls.ts";
 
@@ -274,4 +275,18 @@ test("requests pass through HTTPS_PROXY unless NO_PROXY names the store, and err
   }
   process.env["HTTPS_PROXY"] = `http://user:secret@${address}`;
   expect(await afterRetries(storeAt(endpoint, { caFile }).get("a"))).toMatch(/^(?!.*secret).* through the proxy/);
+});
+
+test.each([
+  ["bucket.store.test", "direct"],
+  ["otherstore.test", "proxied"],
+])("with a domain in NO_PROXY, a request to %s is %s", async (host, route) => {
+  const server = await serve(ok);
+  Object.assign(process.env, { HTTP_PROXY: server, NO_PROXY: "a.test, store.test" });
+  const agent = newAgents({ endpoint: server }).httpAgent;
+  ends.push(() => agent.destroy());
+  const lookup: LookupFunction = (_, __, done) => done(null, [{ address: "127.0.0.1", family: 4 }]);
+  const [response] = await once(http.get({ host, port: new URL(server).port, agent, lookup }), "response");
+  await once(response.resume(), "end");
+  expect(requests[0]!.url === "/" ? "direct" : "proxied").toBe(route);
 });
