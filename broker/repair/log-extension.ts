@@ -32,27 +32,32 @@ export const strandedSupply = (batches: readonly Uint8Array[]): Supply =>
  */
 export async function extendLog(replica: ExtendedReplica, sources: readonly Source[]): Promise<"done" | "retry"> {
   while (isOffline(replica)) {
-    const endBefore = replica.log.logEnd;
-    let isAnswered = true;
-    for (const source of sources) {
-      const from = replica.log.logEnd;
-      const supply = await source({ from, to: NO_END, withTransactions: false, wantsStranded: true });
-      isAnswered &&= supply !== null;
-      if (supply?.kind === "batches") await append(replica, supply.batches);
-    }
-    if (replica.log.logEnd === endBefore) return isAnswered ? "done" : "retry";
+    const request = { from: replica.log.logEnd, to: NO_END, withTransactions: false, wantsStranded: true };
+    const supplies = await Promise.all(sources.map((source) => source(request)));
+    await append(
+      replica,
+      supplies.flatMap((supply) => (supply?.kind === "batches" ? [supply.batches] : [])),
+    );
+    if (replica.log.logEnd === request.from) return supplies.includes(null) ? "retry" : "done";
   }
   return "done";
 }
 
 const isOffline = ({ rowOrNull, isClosed }: ExtendedReplica): boolean => !isClosed && rowOrNull?.leader === NO_BROKER;
 
-async function append(replica: ExtendedReplica, batches: readonly Uint8Array[]): Promise<void> {
+/** @param runs  what each source has at the log end */
+async function append(replica: ExtendedReplica, runs: readonly (readonly Uint8Array[])[]): Promise<void> {
   const { log } = replica;
   await replica.maintain(async () => {
     const epoch = epochBefore(log, log.logEnd);
-    const rejected = batches.findIndex((batch) => !continuesEpoch(batch, epoch));
-    const accepted = rejected < 0 ? batches : batches.slice(0, rejected);
+    const accepted: Uint8Array[] = [];
+    for (;;) {
+      const candidates = runs.flatMap((run) => run.slice(accepted.length, accepted.length + 1));
+      const [batch, ...others] = candidates.filter((candidate) => continuesEpoch(candidate, epoch));
+      // Two different batches at one offset prove that one of them is misplaced, but not which one.
+      if (batch === undefined || others.some((other) => Buffer.compare(other, batch) !== 0)) break;
+      accepted.push(batch);
+    }
     if (accepted.length === 0 || !isOffline(replica)) return;
     log.forgetEmptyEpochs();
     if (log.appendAsFollower(Buffer.concat(accepted)).kind === "appended") await log.flush();

@@ -182,3 +182,16 @@ test("the extension of a log is retried if a replica does not respond", async ()
   const { extend, source } = await start(await withLostWrites());
   expect(await extend([source, async () => null])).toBe("retry");
 });
+
+test.each([
+  ["its neighbours contradict it", [2], 3, "abcdef"],
+  ["another replica contradicts it", [1, 2, 4], 3, "ab"],
+])("a batch with a damaged base offset does not enter the log if %s", async (_, lost, damaged, values) => {
+  const [disk, faulty] = [await withLostWrites({ lost: [2] }), await withLostWrites({ lost })];
+  const content = faulty.contentOf(SEGMENT)!.slice();
+  content[damaged * BATCH_BYTES + 7] = 2;
+  await putFile(faulty, logName(offset(0)), content);
+  const others = [await start(faulty), await start(await withLostWrites({ lost: [1] }))];
+  await (await start(disk)).extend(others.map(({ source }) => source));
+  expect(valuesOf([disk.contentOf(SEGMENT)!]).join("")).toBe(values);
+});

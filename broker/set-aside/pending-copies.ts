@@ -19,6 +19,7 @@ import type { ClusterView } from "../replication/cluster-view.ts";
 import type { StoredName } from "../replication/log-store.ts";
 import type { Replica } from "../replication/replica.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
+import type { StrandedBatch } from "../storage/recovery/stranded-batches.ts";
 import { batchPositions, lastOffsetOf, leaderEpochOf } from "../wire/records/record-batch.ts";
 import { deleteCopy, forEachSegment } from "./copy-files.ts";
 import { type CopyName, directoryOf } from "./copy-name.ts";
@@ -78,7 +79,7 @@ export class PendingCopies {
   }
 
   /** See KeepStranded. */
-  async keep({ topic, topicId, partition }: StoredName, batches: AsyncIterable<Uint8Array>): Promise<void> {
+  async keep({ topic, topicId, partition }: StoredName, batches: AsyncIterable<StrandedBatch>): Promise<void> {
     const { disk, clock, logger } = this.#host;
     // The time makes the names of two copies with the same offsets unique.
     const newOrigin = () => ({ topicId, partition, atMs: Math.max(Math.floor(clock.now()), this.#lastAtMs + 1) });
@@ -114,7 +115,7 @@ export class PendingCopies {
   read(partition: PartitionName, from: Offset): Promise<Uint8Array[]> {
     return this.#turns.pass(async () => {
       const copies = [...(this.#copies.get(partitionKey(partition)) ?? [])];
-      const holders = copies.filter((copy) => copy.from <= from && from < copy.to);
+      const holders = copies.filter((copy) => copy.lastEpoch !== NO_EPOCH && copy.from <= from && from < copy.to);
       // Batches were out of order, so an offset is damaged or belongs to another partition.
       if (holders.some((copy) => copy.from !== holders[0]!.from)) return [];
       for (const copy of holders) {

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { NO_EPOCH, plusRecords } from "#base/ids.ts";
 import type { Disk } from "#ports/disk.ts";
+import type { StrandedBatch } from "../storage/recovery/stranded-batches.ts";
 import { baseOffsetOf, lastOffsetOf, leaderEpochOf } from "../wire/records/record-batch.ts";
 import { segmentName } from "./copy-files.ts";
 import { type CopyName, directoryOf, temporaryOf } from "./copy-name.ts";
@@ -11,18 +12,19 @@ type Origin = Pick<CopyName, "topicId" | "partition" | "atMs">;
 
 /** Batches, with one batch of lookahead. */
 interface Source {
-  head: Uint8Array | undefined;
-  readonly rest: AsyncIterator<Uint8Array, undefined>;
+  head: StrandedBatch | undefined;
+  readonly rest: AsyncIterator<StrandedBatch, undefined>;
 }
 
 /**
  * Writes batches to pending copies, and yields each copy once it is durable. The offsets in a copy ascend, so a batch
- * that damage has put out of order starts another copy.
+ * that damage has put out of order starts another copy. Batches that do not fit their neighbours get copies of
+ * their own, whose `lastEpoch` is unknown.
  * @throws TidemarkError for a disk error
  */
 export async function* writePending(
   disk: Disk,
-  batches: AsyncIterable<Uint8Array>,
+  batches: AsyncIterable<StrandedBatch>,
   newOrigin: () => Origin,
 ): AsyncGenerator<CopyName> {
   const rest = batches[Symbol.asyncIterator]();
@@ -36,13 +38,16 @@ export async function* writePending(
 
 async function writeCopy(disk: Disk, source: Source, origin: Origin): Promise<CopyName> {
   const from = baseOffsetOf(source.head!, 0);
+  const { fitsNeighbours } = source.head!;
   let name: CopyName = { ...origin, from, to: from, epochBefore: NO_EPOCH, lastEpoch: NO_EPOCH, reason: "pending" };
   const directory = temporaryOf(name);
   try {
     await disk.makeFolder(directory);
     while (source.head !== undefined && baseOffsetOf(source.head, 0) >= name.to) {
+      if (source.head.fitsNeighbours !== fitsNeighbours) break;
       const last = await writeSegment(disk, directory, source);
-      name = { ...name, to: plusRecords(lastOffsetOf(last, 0), 1), lastEpoch: leaderEpochOf(last, 0) };
+      const lastEpoch = fitsNeighbours === true ? leaderEpochOf(last, 0) : NO_EPOCH;
+      name = { ...name, to: plusRecords(lastOffsetOf(last, 0), 1), lastEpoch };
     }
     await disk.syncFolder(directory);
     await disk.rename(directory, directoryOf(name));
@@ -64,7 +69,10 @@ async function writeSegment(disk: Disk, directory: string, source: Source): Prom
       buffered.push(batch);
       endBytes += batch.length;
       source.head = (await source.rest.next()).value;
-      const isLast = source.head === undefined || baseOffsetOf(source.head, 0) !== lastOffsetOf(batch, 0) + 1;
+      const isLast =
+        source.head === undefined ||
+        source.head.fitsNeighbours !== batch.fitsNeighbours ||
+        baseOffsetOf(source.head, 0) !== lastOffsetOf(batch, 0) + 1;
       if (isLast || endBytes - file.sizeBytes >= WRITE_BYTES) {
         await file.write([Buffer.concat(buffered.splice(0))], file.sizeBytes);
       }

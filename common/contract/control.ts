@@ -315,7 +315,7 @@ export interface IsrRefused extends PartitionName {
   readonly reason: string;
 }
 
-/** An election waits at most this long for the response to a query with `extendFrom`. */
+/** An election stops waiting if the broker responds to no query with `extendFrom` for this long. */
 export const EXTENSION_MS_MAX = 10_000;
 
 export interface QueryLogEnds {

@@ -17,6 +17,8 @@ import type { SessionHolder } from "../sessions/session.ts";
 const TICK_MS = 250;
 /** A query without a response is retried after this time. */
 const RETRY_MS = 2000;
+/** A restarted broker makes an extension start again, but a crash loop must not postpone the election for ever. */
+const EXTENSION_ATTEMPTS_MAX = 10;
 
 /** Maximum number of comparisons that one tick visits. After a metadata recovery, every partition has one. */
 const TICK_COMPARISONS_MAX = 5000;
@@ -34,8 +36,17 @@ interface Comparison {
   /** When the brokers that had a session and had not responded were last queried. */
   askedAtMs: number | null;
   isSubmitted: boolean;
-  /** The last request to extend the best log, and the broker epochs of the processes that take part. */
-  extension?: { readonly query: number; readonly processes: string; untilMs: number };
+  extension?: Extension;
+}
+
+/** The last request to extend the best log. */
+interface Extension {
+  readonly query: number;
+  /** The broker epochs of the processes that take part. */
+  readonly processes: string;
+  readonly attempt: number;
+  readonly askedAtMs: number;
+  isDone: boolean;
 }
 
 export interface ComparisonLinks {
@@ -56,6 +67,8 @@ export class LogComparison {
   #turn = this.#open.values();
   #ticker: Timer | null = null;
   #query = 0;
+  /** When each broker last finished an extension. Its other extensions may have been queued until then. */
+  readonly #extendedAtMs = new Map<BrokerId, number>();
   /** Callers of `askEnd`, by query. */
   readonly #askers = new Map<number, (logEnd: Offset | null) => void>();
 
@@ -119,7 +132,10 @@ export class LogComparison {
       const row = partitionOf(this.#links.state(), { topicId, partition });
       if (comparison === undefined || row === null || hasFailed(row, broker)) continue;
       if (message.query < comparison.firstQuery) continue;
-      if (message.query === comparison.extension?.query) comparison.extension.untilMs = 0;
+      if (message.query === comparison.extension?.query) {
+        comparison.extension.isDone = true;
+        this.#extendedAtMs.set(broker, this.#clock.monotonic());
+      }
       const isFirst = tail.isUnreadable !== true && !comparison.respondedAtMs.has(broker);
       if (isFirst) comparison.respondedAtMs.set(broker, this.#clock.monotonic());
       const others = comparison.ends.filter((end) => end.broker !== broker);
@@ -215,12 +231,15 @@ export class LogComparison {
       .sort()
       .join();
     if (comparison.extension?.processes !== processes) {
+      const attempt = (comparison.extension?.attempt ?? 0) + 1;
+      if (attempt > EXTENSION_ATTEMPTS_MAX) return false;
       const query = ++this.#query;
-      comparison.extension = { query, processes, untilMs: nowMs + EXTENSION_MS_MAX };
+      comparison.extension = { query, processes, attempt, askedAtMs: nowMs, isDone: false };
       const extendFrom = sources.map(({ broker }) => broker);
       this.#links.send(best.broker, { type: "queryLogEnds", query, partitions: [comparison.name], extendFrom });
     }
-    return nowMs < comparison.extension.untilMs;
+    const { isDone, askedAtMs } = comparison.extension;
+    return !isDone && nowMs < Math.max(askedAtMs, this.#extendedAtMs.get(best.broker) ?? askedAtMs) + EXTENSION_MS_MAX;
   }
 
   #submitIfDue(comparison: Comparison, row: PartitionRow, limits: WaitLimits): void {

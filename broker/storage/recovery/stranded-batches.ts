@@ -1,16 +1,18 @@
-import type { Offset } from "#base/ids.ts";
+import { type Offset, plusRecords } from "#base/ids.ts";
 import type { DiskFile } from "#ports/disk.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffsetOf,
   hasValidCrc,
   lastOffsetDeltaOf,
+  lastOffsetOf,
   leaderEpochOf,
   MAGIC_V2,
   magicOf,
   sizeBytesOf,
 } from "../../wire/records/record-batch.ts";
-import { readAt, zeroingUnreadable } from "../damage/segment-survey.ts";
+import { startOf } from "../damage/indexed-place.ts";
+import { type Place, readAt, zeroingUnreadable } from "../damage/segment-survey.ts";
 import type { LogFolder } from "../log-folder.ts";
 import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
@@ -19,36 +21,72 @@ import { retryingReads } from "./retried-reads.ts";
 
 const BLOCK_BYTES = 1024 * 1024;
 
+/** The CRC does not cover the base offset, so only a batch that fits its neighbours may return to a log. */
+export type StrandedBatch = Uint8Array & { readonly fitsNeighbours?: boolean };
+
 /** Durably stores stranded batches (docs/adr/0053). If it rejects, recovery fails and truncates nothing. */
-export type KeepStranded = (batches: AsyncIterable<Uint8Array>) => Promise<void>;
+export type KeepStranded = (batches: AsyncIterable<StrandedBatch>) => Promise<void>;
 
 /** Where a recovered log ends. */
 export interface LogEnd {
   readonly segment: Segment;
   readonly position: number;
+  /** The offset that belongs at `position`. */
+  readonly from: Offset;
 }
 
-/**
- * The batches with a valid CRC after the end of a recovered log, in file order. Unlike a survey, this needs no
- * neighbour to confirm a batch, because the batches do not return to the log.
- */
+interface Found {
+  readonly batch: Uint8Array;
+  readonly start: Place;
+  readonly end: Place;
+}
+
+/** The batches with a valid CRC after the end of a recovered log, in file order. */
 export async function* strandedBatches(
   { shared }: LogFolder,
   segments: readonly Segment[],
   end: LogEnd,
-): AsyncGenerator<Uint8Array> {
+): AsyncGenerator<StrandedBatch> {
   for (const segment of segments.slice(segments.indexOf(end.segment))) {
     const file = await shared.disk.open(segment.path);
     if (file === null) continue;
     try {
-      yield* batchesIn(file, { position: segment === end.segment ? end.position : 0, from: segment.baseOffset });
+      const start = segment === end.segment ? { position: end.position, offset: end.from } : startOf(segment);
+      yield* checkedByNeighbours(batchesIn(file, { position: start.position, from: segment.baseOffset }), start);
     } finally {
       await file.close();
     }
   }
 }
 
-async function* batchesIn(file: DiskFile, start: { position: number; from: Offset }): AsyncGenerator<Uint8Array> {
+/** Adjacent batches have consecutive offsets, and a gap holds at least one offset. */
+const mayFollow = (end: Place, start: Place): boolean =>
+  start.position === end.position ? start.offset === end.offset : start.offset > end.offset;
+
+async function* checkedByNeighbours(
+  found: AsyncIterator<Found, undefined>,
+  from: Place,
+): AsyncGenerator<StrandedBatch> {
+  let before = from;
+  for (let one = (await found.next()).value; one !== undefined; ) {
+    const next = (await found.next()).value;
+    const sides: [Place, Place][] = [[before, one.start]];
+    if (next !== undefined) sides.push([one.end, next.start]);
+    const agreeing = sides.filter(([end, start]) => mayFollow(end, start));
+    const fitsNeighbours =
+      agreeing.length === sides.length || agreeing.some(([end, start]) => end.position === start.position);
+    if (fitsNeighbours) before = one.end;
+    yield Object.assign(one.batch, { fitsNeighbours });
+    one = next;
+  }
+}
+
+function foundAt(position: number, batch: Uint8Array): Found {
+  const end = { position: position + batch.length, offset: plusRecords(lastOffsetOf(batch, 0), 1) };
+  return { batch, start: { position, offset: baseOffsetOf(batch, 0) }, end };
+}
+
+async function* batchesIn(file: DiskFile, start: { position: number; from: Offset }): AsyncGenerator<Found> {
   const readable = zeroingUnreadable(retryingReads(file));
   for (let { position } = start; position + BATCH_HEADER_BYTES <= file.sizeBytes; ) {
     const restBytes = file.sizeBytes - position;
@@ -65,7 +103,7 @@ async function* batchesIn(file: DiskFile, start: { position: number; from: Offse
       const isInBlock = at + sizeBytes <= block.length;
       const batch = isInBlock ? block.subarray(at, at + sizeBytes) : await readAt(readable, position + at, sizeBytes);
       const isIntact = batch.length === sizeBytes && hasValidCrc(batch, 0);
-      if (isIntact) yield batch;
+      if (isIntact) yield foundAt(position + at, batch);
       at += isIntact ? sizeBytes : 1;
     }
     position += at;
