@@ -42,8 +42,8 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
     return { kind: "listReassignments", reassignments: links.reassigner.list(request.partitions) };
   }
   if (request.kind === "skipDamaged") return skipDamaged(request, links);
-  const needsPoint = request.kind === "deleteTopics" || (request.kind === "describeBackup" && request.flush === true);
-  if (needsPoint && links.state().backup?.isEnabled === true) await links.backupReports.flushes.run(links);
+  const needsPoint = request.kind === "deleteTopics" && links.state().backup?.isEnabled === true;
+  if (needsPoint) await links.backupReports.flushes.run(links);
   if (request.kind === "describeBackup") {
     const { backup = null, restore = null } = links.backupReports.status();
     return { kind: "describeBackup", backup, restore };

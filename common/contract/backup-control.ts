@@ -127,8 +127,7 @@ export type BackupRequest =
   | RestoreTopic
   /** `topic` null: all topics. */
   | { readonly kind: "resumeRetention"; readonly topic: string | null }
-  /** `flush`: the controller first tries, for `FLUSH_MS_MAX`, to have a restore point written. */
-  | { readonly kind: "describeBackup"; readonly flush?: true };
+  | { readonly kind: "describeBackup" };
 
 interface Outcome {
   readonly errorCode: number;

@@ -75,7 +75,9 @@ export function inheritedDefaults(state: State, source: Source): { config: Confi
   const ofTopics = new Set(topicConfigKeys.values().flatMap(({ synonyms }) => synonyms.map(({ key }) => key)));
   const omitted = Object.entries(source.staticConfig ?? {}).filter(([key, value]) => {
     const isCovered = ofTopics.has(key) && key !== "log.remote.storage.enable";
-    if (isCovered || key === INTER_BROKER_PROTOCOL_KEY || key in layers.cluster) return false;
+    // Unless they are set, these follow from the number of brokers and from their TLS.
+    const isDerived = /\.(replication\.factor|min\.isr)$/.test(key) || key === INTER_BROKER_PROTOCOL_KEY;
+    if (isCovered || isDerived || key in layers.cluster) return false;
     return !brokerConfigKeys.has(key) || brokerValue(key, layers) !== value;
   });
   const warnings = [
