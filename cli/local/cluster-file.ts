@@ -52,6 +52,8 @@ export interface Identity {
   readonly disabledBackup?: BackupSettings;
   /** The `--restore` that created the cluster. */
   readonly restore?: RememberedRestore;
+  /** The options of the last start, if its restore failed before the cluster was ready. Every start clears it. */
+  readonly failedRestore?: string;
 }
 
 export interface RememberedRestore {

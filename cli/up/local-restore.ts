@@ -15,6 +15,10 @@ export interface RestoreChoice {
   readonly restore: RememberedRestore | null;
   /** This start has `--restore`. Without it, the partitions that are loaded keep serving while others cannot load. */
   readonly isRequested: boolean;
+  /** For `Identity.failedRestore`. */
+  readonly request?: string;
+  /** The cluster whose failed restore this one replaces. */
+  readonly replaced?: Identity | null;
 }
 
 interface RestoreHost {
@@ -32,6 +36,8 @@ export class LocalRestore {
   readonly #host: RestoreHost;
   /** Null once the cluster no longer depends on a source. */
   #active: RememberedRestore | null;
+  /** Null once its pin is removed. */
+  #replaced: Identity | null;
   #phase: RestorePhase | null = null;
   #hasFailedEmpty = false;
   #failure = "";
@@ -40,6 +46,7 @@ export class LocalRestore {
   constructor(choice: RestoreChoice, host: RestoreHost) {
     this.#choice = choice;
     this.#host = host;
+    this.#replaced = choice.replaced ?? null;
     this.#active = choice.restore?.isDone === true ? null : choice.restore;
   }
 
@@ -67,6 +74,11 @@ export class LocalRestore {
       if (this.#host.isStopping()) await new Promise(() => {});
       const status = (await controllerStanding(controller()))?.restore;
       if (status !== undefined) {
+        // Until this restore has its own pin, the earlier one may be all that keeps the restore point.
+        if (status.source !== null && this.#replaced?.restore !== undefined) {
+          await this.#unpin(this.#replaced.restore, this.#replaced.clusterId);
+          this.#replaced = null;
+        }
         if (PHASES.indexOf(status.phase) < PHASES.indexOf("CopyingHistory")) this.#throwIfFailed(status);
         this.onStatus(status);
         if (PHASES.indexOf(status.phase) >= PHASES.indexOf(phase)) return;
@@ -92,8 +104,10 @@ export class LocalRestore {
 
   /** For a cluster that is deleted: removes its pin from the source, as far as the credentials allow. */
   async abandon(clusterId: string): Promise<void> {
-    if (this.#active === null || clusterId === "") return;
-    const { source, target } = this.#active;
+    if (this.#active !== null && clusterId !== "") await this.#unpin(this.#active, clusterId);
+  }
+
+  async #unpin({ source, target }: RememberedRestore, clusterId: string): Promise<void> {
     const { removePin } = await import("../backup/stored-backups.ts");
     const name = restorePinName(clusterId);
     await removePin(source, { backupId: target.clusterId ?? "", name }).catch((error: unknown) => {
@@ -107,7 +121,11 @@ export class LocalRestore {
     if (failure === null || isTransient(failure)) return;
     if (phase === "Loading" && !this.#choice.isRequested) return;
     this.#hasFailedEmpty = phase === "Pending";
-    const remedy = `; fix that and run the command again, or delete ${this.#host.directory} and restore another point`;
+    const [identity, failedRestore] = [readIdentity(this.#host.identityFile), this.#choice.request];
+    if (phase !== "Rejected" && identity !== null && identity !== "unreadable" && failedRestore !== undefined) {
+      writeIdentity(this.#host.identityFile, { ...identity, failedRestore });
+    }
+    const remedy = "; run the command again with the cause fixed, another restore point, or --allow-partial";
     const problem = failure.message.replace(/\.$/, "");
     throw new TidemarkError(
       "REFUSED",

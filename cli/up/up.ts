@@ -17,6 +17,7 @@ import { shellCommand } from "#base/shell-command.ts";
 import { ConsoleProcess } from "./console-process.ts";
 import { CLUSTER_NAME_DEFAULT } from "./directory-identity.ts";
 import { recoverRunning } from "./live-recovery.ts";
+import { moveAside, replacedCluster, restoreRequestOf } from "./failed-restore.ts";
 import { LocalCluster, type Ready } from "./local-cluster.ts";
 import { restrictsAccess } from "./local-access.ts";
 import { type BackupOptions, backupSettingsOf } from "./local-backup.ts";
@@ -128,11 +129,12 @@ async function storageOf(
   options: UpOptions,
   resources: Resources | null,
 ): Promise<Pick<LocalOptions, "store" | "backup" | "restore">> {
-  const identity = rememberedBy(options);
+  const replaced = replacedCluster(options, rememberedBy(options));
+  const identity = replaced === null ? rememberedBy(options) : null;
   const store = typeof options.store === "string" ? parseStoreOption(options.store, process.env) : options.store;
   const backup = backupSettingsOf(options, { identity, store });
   const restore = await planRestore(options, {
-    directory: options.temporary === true ? null : path.resolve(options.data),
+    directory: options.temporary === true || replaced !== null ? null : path.resolve(options.data),
     identity,
     name: identity?.name ?? resources?.cluster?.metadata.name ?? CLUSTER_NAME_DEFAULT,
     store: (store ?? identity?.objectStore) || null,
@@ -143,7 +145,11 @@ async function storageOf(
     say: sayOfPlan,
   });
   const isRequested = restore !== null && (options.restore !== undefined || options.autoRestore === true);
-  return { store, backup, restore: { restore, isRequested } };
+  if (replaced !== null) {
+    const moved = await moveAside(path.resolve(options.data), replaced);
+    say(`moved the data of the failed restore to ${moved}; delete it when you no longer need it`);
+  }
+  return { store, backup, restore: { restore, replaced, request: restoreRequestOf(options), isRequested } };
 }
 
 /** Returns a function that removes all that is written to a new directory. Null if it has other files already. */

@@ -120,6 +120,15 @@ describe("a restore with bad input", () => {
     expect(readFileSync(at("restored/identity.json"), "utf8")).toBe(identity);
   });
 
+  test("runs again in the same data directory with --allow-partial, and removes its first pin", async () => {
+    const { bucket, bundles } = bucketCopy("partial");
+    for (const bundle of bundles) writeFileSync(bundle, readFileSync(bundle).reverse());
+    expect(await failureOf("again", "--restore", bucket)).toContain("--allow-partial");
+    const [pin] = globSync(path.join(bucket, "*/backup/*/pins/restore-*/*"));
+    await start(`tidemark up --data again --restore ${bucket} --allow-partial`);
+    expect([existsSync(pin!), globSync(at("again/failed-restore-*/broker-0")).length]).toEqual([false, 1]);
+  });
+
   test("is never ready with a damaged object, and resumes when the object is intact again", async () => {
     const { bucket, bundles } = bucketCopy("damaged");
     for (const bundle of bundles) writeFileSync(bundle, readFileSync(bundle).reverse());
