@@ -8,14 +8,13 @@ import { HEAD_BYTES, listBundles } from "./bundle-reader.ts";
 import { readHistory, readSegment } from "./history-reader.ts";
 import { listed } from "./listed.ts";
 import { readAhead } from "./read-ahead.ts";
+import { withRepeatedReads } from "./repeated-reads.ts";
 import type { StoredBackup } from "./stored-backup.ts";
 import { readTails } from "./tail-reader.ts";
 
 /** Each download holds one range of 4 MiB at most. */
 const DOWNLOADS_AT_ONCE = 8;
 const LISTS_AT_ONCE = 64;
-/** A download may be damaged while the object is intact. */
-const CONFIRMATIONS = 2;
 
 /** Consecutive offsets of an entry. */
 export interface Piece extends Pick<LostRange, "from" | "to"> {
@@ -66,17 +65,13 @@ export async function lossesAgain(
   return (await findLosses(backup, suspects, { downloads: isKnown })).filter(isKnown);
 }
 
-/** Like `lossesAgain`, for a caller that acts on the result. */
+/** Like `lossesAgain`, for a caller that acts on the result: a damaged download of an intact object is no loss. */
 export async function confirmedLosses(
   backup: StoredBackup,
   entries: readonly PartitionBackup[],
   known: readonly Loss[],
 ): Promise<readonly Loss[]> {
-  let losses = known;
-  for (let count = 0; count < CONFIRMATIONS && losses.length > 0; count++) {
-    losses = await lossesAgain(backup, entries, losses);
-  }
-  return losses;
+  return await lossesAgain(withRepeatedReads(backup), entries, known);
 }
 
 async function tailLosses(

@@ -48,3 +48,16 @@ test("a pin restores although the window's copy of its restore point is damaged"
   written.store.damage(written.backup.keys.point(point.id), -2);
   expect((await check(written, { name: "keep" })).point).toEqual(point);
 });
+
+test("a partial restore skips no intact object whose downloads are damaged", async () => {
+  const written = new WrittenBackup();
+  await written.bundle(0, [chunkOf(["a"])]);
+  await written.point([entryOf([runOf([0, 1], [0, 0])])]);
+  const get = written.store.get.bind(written.store);
+  let count = 0;
+  written.store.get = async (key, range) => {
+    const bytes = await get(key, range);
+    return key.includes("/bundles/") && ++count <= 4 ? bytes!.with(-count, ~bytes!.at(-count)!) : bytes;
+  };
+  expect((await check(written, { allowPartial: true })).lost).toBeUndefined();
+});

@@ -4,6 +4,7 @@ import { isBadObjectError } from "../../tiering/format/bad-object.ts";
 import { partitionsIn } from "../../transactions/partition-set.ts";
 import { StoredTransactions } from "../../transactions/stored-transactions.ts";
 import { readAhead } from "../catalog/read-ahead.ts";
+import { withRepeatedReads } from "../catalog/repeated-reads.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";
 import { readTails } from "../catalog/tail-reader.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
@@ -45,10 +46,11 @@ export async function readPreparedCommits(resolved: ResolvedPoint, options: Repl
 }
 
 async function replay(
-  { backup }: ResolvedPoint,
+  resolved: ResolvedPoint,
   entries: readonly PartitionBackup[],
   { skipsDamage }: ReplayOptions,
 ): Promise<StoredTransactions[]> {
+  const backup = skipsDamage ? withRepeatedReads(resolved.backup) : resolved.backup;
   const states = new Map(entries.map((entry) => [entry, new StoredTransactions()]));
   const replayHistory = async (entry: PartitionBackup): Promise<void> => {
     for await (const batches of historyBatches(backup, entry, entry.logStart)) states.get(entry)!.apply([batches]);
