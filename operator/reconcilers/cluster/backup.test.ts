@@ -139,3 +139,14 @@ test("an interval that is longer than the window applies, with a Warning", async
     ["IntervalExceedsWindow"],
   ]);
 });
+
+test("partitions that delay the first restore point cause a Warning only after a minute", async () => {
+  const world = await started();
+  const failure = { reason: "PartitionUnavailable", message: "2 partitions have no leader that is ready" };
+  report(world, { window: null, failure, ageMs: 6000 });
+  await world.pass(6000);
+  expect([ready(world)?.reason, warnings(world)]).toEqual(["NoRestorePoint", []]);
+  report(world, { window: null, failure, ageMs: 70_000 });
+  await world.pass(6000);
+  expect(warnings(world)).toEqual(["PartitionUnavailable"]);
+});

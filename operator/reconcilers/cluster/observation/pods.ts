@@ -151,6 +151,13 @@ const STARTS: ReadonlySet<string> = new Set(["ContainerCreating", "PodInitializi
 export const cannotStart = ({ isRunning, waitsFor }: BrokerPod): boolean =>
   !isRunning && waitsFor !== null && !STARTS.has(waitsFor);
 
+const VOLUME_BINDING_MS = 60_000;
+
+/** The scheduler retries a new pod until its PVC is bound, and after a conflict with the provisioner. */
+export const isBindingVolume = ({ waitsFor, waitsMessage, waitsSinceMs }: BrokerPod, nowMs: number): boolean =>
+  (waitsFor === "SchedulerError" || waitsMessage.includes("unbound immediate PersistentVolumeClaims")) &&
+  nowMs - waitsSinceMs < VOLUME_BINDING_MS;
+
 /**
  * How long each trouble is waited for: Kubernetes tries again for ever, and a registry, a node or a volume may be away
  * for a moment. Those at once are mistakes of the template; an autoscaler needs minutes to bring a node.

@@ -10,6 +10,15 @@ import { momentOf, timestamp } from "../../../resources/timestamp.ts";
 const UPDATE_INTERVAL_MS = 60_000;
 /** Elections and rolling restarts delay restore points by less than this. */
 const TOLERATED_DELAY_MS = 60_000;
+/** Every creation and restore may pass through these failures before its first restore point. */
+const STARTUP_FAILURES: ReadonlySet<string> = new Set([
+  "PartitionUnavailable",
+  "LeaderChanged",
+  "MetadataChanged",
+  "CatchingUp",
+  "BrokerUnreachable",
+  "BrokersSlow",
+]);
 
 /** Rounds up to a second: as `spec.restore.time`, an earlier time would not select the restore point. */
 const restorableTime = (timeMs: number): string => timestamp(Math.ceil(timeMs / 1000) * 1000);
@@ -20,14 +29,18 @@ const storedOf = ({ status }: ClusterResource): BackupStatusField | undefined =>
 function progressState(
   { settings, conflict }: BackupStatus,
   { window, ageMs, failure, verificationFailure, expiryFailure }: BackupProgress,
+  { isRestoring }: { isRestoring: boolean },
 ): ConditionState {
   const failed = (says: string, problem: Problem): ConditionState =>
     reportedCondition("False", { ...problem, message: `${says} Cause: ${problem.message}` });
+  const isLate = ageMs > settings.intervalMs + TOLERATED_DELAY_MS;
   if (window === null) {
     const says = "No complete restore point is known yet.";
-    return failure === undefined ? condition("False", "NoRestorePoint", says) : failed(says, failure);
+    if (failure === undefined) return condition("False", "NoRestorePoint", says);
+    const isExpected = STARTUP_FAILURES.has(failure.reason) && (isRestoring || !isLate);
+    return failed(says, isExpected ? { ...failure, reason: "NoRestorePoint" } : failure);
   }
-  if (ageMs > settings.intervalMs + TOLERATED_DELAY_MS) {
+  if (isLate) {
     const says = `Changes after ${timestamp(window.toMs)} are not backed up.`;
     return failure === undefined ? condition("False", "Behind", says) : failed(says, failure);
   }
@@ -46,7 +59,8 @@ export function backupReadyOf(cluster: ClusterResource, status: ClusterOverview 
   if (status === null) return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
   const { backup } = status;
   if (backup?.waiting) return reportedCondition("False", backup.waiting);
-  if (backup?.progress) return progressState(backup, backup.progress);
+  const isRestoring = (status.restore?.restoringTopicCount ?? 0) > 0;
+  if (backup?.progress) return progressState(backup, backup.progress, { isRestoring });
   // A controller that has taken over knows nothing until the next report.
   if (storedOf(cluster)?.to !== undefined) return condition("Unknown", "NotReported", "No broker has reported yet.");
   return condition("False", "NoRestorePoint", "There is no complete restore point yet.");

@@ -32,7 +32,7 @@ import { healingFieldOf, healingOf, withHealing } from "./healing-status.ts";
 import { nextStepsFor } from "./lost-broker.ts";
 import { objectStoreReadyOf } from "./object-store-condition.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
-import { cannotStart } from "../observation/pods.ts";
+import { cannotStart, isBindingVolume } from "../observation/pods.ts";
 import { recoveryRefusal } from "./recovery-request.ts";
 import { restoredOf, restoreStatusOf, retentionPausedOf, unrestoredOf } from "./restore-status.ts";
 import { securedOf } from "./secured-condition.ts";
@@ -234,7 +234,8 @@ function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, h
   }
   const missing = (replicasOf(observed.statefulSet) ?? observed.cluster.spec.replicas) - status.brokers.length;
   if (missing > 0) {
-    const isNew = !wasTrue(observed.cluster, "Ready") && !observed.pods.some(cannotStart);
+    const isBlocked = observed.pods.some((pod) => cannotStart(pod) && !isBindingVolume(pod, observed.nowMs));
+    const isNew = !wasTrue(observed.cluster, "Ready") && !isBlocked;
     const who = missing === 1 ? "1 broker has" : `${missing} brokers have`;
     const message = `${who} not registered yet.${podProblem(observed)}`;
     return isNew ? condition("False", "BrokersStarting", message) : condition("True", "BrokerMissing", message);
