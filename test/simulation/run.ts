@@ -249,7 +249,7 @@ export class Run {
       checkedMs = this.#nowMs;
       const clients = { unacked: this.#client.unacked, auditors: this.#auditors };
       why = notHealed(this.#facts, clients) ?? this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
-      why ??= this.#tiering?.notWhole() ?? this.#backup?.notWhole() ?? null;
+      why ??= this.#tiering?.notWhole(this.#backup?.namedKeys) ?? this.#backup?.notWhole() ?? null;
       return why === null && this.#nowMs >= this.#least.runMs;
     };
     const untilMs = Math.max(this.#nowMs, healedMs) + HEALED_WITHIN_MS;

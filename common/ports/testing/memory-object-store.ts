@@ -89,12 +89,21 @@ export function bytesIn(object: StoredObject | undefined, range?: ByteRange): Ui
     : object.bytes.slice(range.position, range.position + range.sizeBytes);
 }
 
+interface PageQuery {
+  readonly prefix: string;
+  readonly after?: string | undefined;
+  readonly pageSize: number;
+  /** As SeaweedFS does, so that `a/` precedes `a-2/`. */
+  readonly byDirectory?: boolean;
+}
+
 export function pageOf(
   objects: ReadonlyMap<string, StoredObject>,
-  { prefix, after = "", pageSize }: { prefix: string; after?: string | undefined; pageSize: number },
+  { prefix, after = "", pageSize, byDirectory }: PageQuery,
 ): ObjectPage {
-  const found = [...objects].filter(([key]) => key.startsWith(prefix) && key > after);
-  found.sort(([a], [b]) => (a < b ? -1 : 1));
+  const place = (key: string): string => (byDirectory ? key.replaceAll("/", "\0") : key);
+  const found = [...objects].filter(([key]) => key.startsWith(prefix) && place(key) > place(after));
+  found.sort(([a], [b]) => (place(a) < place(b) ? -1 : 1));
   return {
     objects: found
       .slice(0, pageSize)

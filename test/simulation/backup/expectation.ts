@@ -1,11 +1,11 @@
 import { isInternalTopic } from "#contract/internal-topics.ts";
-import type { PartitionBackup, RestorePoint } from "../../../broker/backup/format/restore-point.ts";
+import type { PartitionBackup } from "../../../broker/backup/format/restore-point.ts";
 import { entryIn } from "../oracle/entry-in.ts";
 import { type ExpectedLog, nameOfLog, outcomesOf } from "../oracle/invariant-23-restored-records.ts";
 import type { SourceTransaction, SourceTransactions } from "../oracle/invariant-24-restored-transactions.ts";
 import type { Oracle } from "../oracle/oracle.ts";
 import type { SourceLogs } from "../oracle/source-logs.ts";
-import { SKEW_MS_MAX, WALL_START_MS } from "../world/process.ts";
+import { WALL_START_MS } from "../world/process.ts";
 import type { StoredPoint } from "./bucket-history.ts";
 
 export const READERS_GROUP = "followers";
@@ -38,7 +38,8 @@ export interface Expectation extends SourceTransactions {
 }
 
 /** The point's time is by the coordinator's clock. */
-export const coveredMsOf = ({ timeMs }: RestorePoint): number => timeMs - WALL_START_MS - SKEW_MS_MAX - 1;
+const coveredMsOf = ({ oracle }: SourceHistory, { point, storedMs }: Pick<StoredPoint, "point" | "storedMs">): number =>
+  point.timeMs - WALL_START_MS - oracle.facts.clocks.aheadMs(storedMs) - 1;
 
 /** The entries name only leader epochs and offsets. The records are those that the simulator saw the leaders commit. */
 export function expectationOf(source: SourceHistory, { point, storedMs }: StoredPoint): Expectation {
@@ -54,7 +55,14 @@ export function expectationOf(source: SourceHistory, { point, storedMs }: Stored
     return { topic, partition, logStart, endOffset, records, outcomes: outcomesOf(records), ...kind };
   });
   const isConsistent = point.outdated.length === 0;
-  return { logs, transactions: transactionsOf(source), excused, coveredMs: coveredMsOf(point), storedMs, isConsistent };
+  return {
+    logs,
+    transactions: transactionsOf(source),
+    excused,
+    coveredMs: coveredMsOf(source, { point, storedMs }),
+    storedMs,
+    isConsistent,
+  };
 }
 
 function transactionsOf({ oracle: { facts, transactions }, logs }: SourceHistory): Map<string, SourceTransaction> {
@@ -93,6 +101,6 @@ export function entryProblem(source: SourceHistory, { point, storedMs }: StoredP
     return `starts at ${logStart}, but no leader had deleted the records from ${deletedEnd} on`;
   const isOutdated = point.outdated.some((one) => one.topicId === topicId && one.partition === partition);
   const elections = known.lossyElections.filter(({ atMs }) => atMs <= storedMs);
-  const committedEnd = isOutdated ? 0 : log.committedEndAt(coveredMsOf(point), elections);
+  const committedEnd = isOutdated ? 0 : log.committedEndAt(coveredMsOf(source, { point, storedMs }), elections);
   return endOffset < committedEnd ? `ends at ${endOffset}, but ${committedEnd} was committed before its time` : null;
 }

@@ -60,6 +60,9 @@ export class RestoreChoices {
       return { stored, disasterMs, target: { ...options, name: pin ?? point.id } };
     }
     if (nextMs === Infinity) return { stored, disasterMs, target: options };
+    // After a jump, the times of restore points do not tell which one a time selects.
+    if (this.#source.oracle.facts.clocks.hasJumped(disasterMs))
+      return { stored, disasterMs, target: { ...options, name: point.id } };
     return { stored, disasterMs, target: { ...options, timeMs: random.between(point.timeMs, nextMs - 1) } };
   }
 

@@ -5,10 +5,10 @@ import {
   type RestoredLog,
   RestoredTransactions,
 } from "../oracle/invariant-24-restored-transactions.ts";
+import type { Bucket } from "../world/object-store.ts";
 import { SKEW_MS_MAX } from "../world/process.ts";
 import type { SeededRandom } from "../world/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
-import type { BucketHistory } from "./bucket-history.ts";
 import { appendRecords, untilBackedUp } from "./continued-cluster.ts";
 import { expectationOf, type SourceHistory } from "./expectation.ts";
 import type { RestoreChoice } from "./restore-choice.ts";
@@ -25,7 +25,6 @@ const OWN_BACKUP = { windowMs: 60_000, intervalMs: 300 };
 
 export interface RestoreWorld {
   readonly source: SourceHistory;
-  readonly history: BucketHistory;
   readonly config: Readonly<Record<string, string>>;
   readonly trace: ((text: string) => void) | null;
 }
@@ -43,11 +42,11 @@ export class Restores {
   }
 
   /** Throws RestoreViolation. */
-  restore({ disasterMs, target, stored }: RestoreChoice, random: SeededRandom): void {
-    const { source, history } = this.#world;
+  restore({ disasterMs, target, stored }: RestoreChoice, bucket: Bucket, random: SeededRandom): void {
+    const { source } = this.#world;
     const counters = this.#counters;
     const expectation = expectationOf(source, stored);
-    const from = { bucket: history.bucketAt(disasterMs), startMs: disasterMs + DOWNTIME_MS, target };
+    const from = { bucket, startMs: disasterMs + DOWNTIME_MS, target };
     const { restored, faults } = this.#start(from, random);
     const logs = readAndCompare(restored, expectation.logs, "leaders");
     if (restored.point?.pointId !== stored.point.id) {

@@ -5,6 +5,8 @@ import { StoredBackup } from "../../../broker/backup/catalog/stored-backup.ts";
 import { commitHighWatermarks } from "../clients/committing-reader.ts";
 import type { SimulatedConsumer } from "../clients/consumer.ts";
 import { INTACT_POINTS, pointProblem } from "../oracle/invariant-28-intact-points.ts";
+import { keysNamedBy, NAMED_OBJECTS } from "../oracle/invariant-32-named-objects.ts";
+import { VERIFIED_POINTS, withUnnoticedLosses } from "../oracle/invariant-33-verified-points.ts";
 import { SourceLogs } from "../oracle/source-logs.ts";
 import type { RunPlan } from "../plan.ts";
 import type { SimulatedTiering } from "../tiering/simulated-tiering.ts";
@@ -18,7 +20,7 @@ import type { Scheduler } from "../world/scheduler.ts";
 import { RESTORES_IN_RUN } from "./backup-plan.ts";
 import { BucketHistory, type StoredPoint } from "./bucket-history.ts";
 import { entryProblem, expectationOf, READERS_GROUP, type ReaderCommit, type SourceHistory } from "./expectation.ts";
-import { RestoreChoices } from "./restore-choice.ts";
+import { type RestoreChoice, RestoreChoices } from "./restore-choice.ts";
 import { RestoreViolation } from "./driven-cluster.ts";
 import { RESTORED_RECORDS } from "./restored-reads.ts";
 import { Restores } from "./restores.ts";
@@ -26,6 +28,8 @@ import { restoreTopic } from "./topic-restore.ts";
 
 /** Of the restore points. All pins are verified. */
 const VERIFIED_SHARE = 0.2;
+/** Of the restores of a run, the last ones start from a bucket that has lost objects. */
+const RESTORES_AFTER_LOSSES = 2;
 /** The key of the API with which the backup coordinator takes end offsets. */
 const BACKUP_API_KEY = 32_005;
 
@@ -42,6 +46,7 @@ export class SimulatedBackup {
   readonly #random: SeededRandom;
   readonly #store: SimulatedObjectStore;
   readonly #history = new BucketHistory();
+  readonly #named = new Map<StoredPoint, ReadonlySet<string>>();
   readonly #commits: ReaderCommit[] = [];
   readonly #source: SourceHistory;
   readonly #restores: Restores;
@@ -60,7 +65,7 @@ export class SimulatedBackup {
     const { name: input } = setting.plan.workload.topics[0] as TopicPlan;
     this.#source = { oracle, logs, commits: this.#commits, input };
     const { config } = setting.plan.cluster;
-    this.#restores = new Restores({ source: this.#source, history: this.#history, config, trace });
+    this.#restores = new Restores({ source: this.#source, config, trace });
   }
 
   /** Of the restore that runs now; null before the first one. */
@@ -80,7 +85,7 @@ export class SimulatedBackup {
     const options = { group: READERS_GROUP, topic, partition: 0, committing, isStopped: () => this.#isOver };
     reader.process.clock.soon(() => void commitHighWatermarks(reader, options));
     const { process } = this.#setting.client.newClient("pins", []);
-    for (const name of ["first", "second"]) {
+    for (const name of ["upgrade", "upgrade-2"]) {
       process.clock.after(this.#random.between(2000, 16_000), () => void this.#pin(name));
     }
     const { onConnection } = network;
@@ -106,7 +111,21 @@ export class SimulatedBackup {
   }
 
   #changed(key: string): void {
-    this.#history.changed(key, { object: this.#store.objects.get(key), atMs: this.#cluster.oracle.facts.nowMs });
+    const { facts } = this.#cluster.oracle;
+    const { objects } = this.#store;
+    this.#history.changed(key, { object: objects.get(key), atMs: facts.nowMs });
+    const stored = this.#history.points.get(key);
+    if (stored !== undefined && !this.#named.has(stored)) this.#named.set(stored, keysNamedBy(stored, objects));
+    if (objects.has(key)) return;
+    for (const [{ point, pin, deletedMs }, named] of this.#named) {
+      if (deletedMs < Infinity || !named.has(key)) continue;
+      facts.fail(NAMED_OBJECTS, `${key} was deleted, but the restore point or pin ${pin ?? point.id} names it`);
+    }
+  }
+
+  /** Of the restore points and pins that exist. */
+  get namedKeys(): Set<string> {
+    return new Set(this.#named.entries().flatMap(([{ deletedMs }, named]) => (deletedMs < Infinity ? [] : named)));
   }
 
   /** As `tidemark backup pin` does, but without latency. */
@@ -129,7 +148,7 @@ export class SimulatedBackup {
     };
   }
 
-  /** Null once a complete restore point covers everything. */
+  /** Null once a complete restore point covers everything, and the backup has no orphans. */
   notWhole(): string | null {
     const { facts } = this.#cluster.oracle;
     const generation = [...facts.backupGenerations].at(-1);
@@ -144,7 +163,11 @@ export class SimulatedBackup {
       const ageMs = WALL_START_MS + facts.nowMs - newest.point.timeMs;
       return `${name} is backed up to ${entry?.endOffset} of ${leaderEnd}, by a restore point of ${ageMs} ms ago`;
     }
-    return null;
+    const named = this.namedKeys;
+    const isOrphan = (key: string): boolean =>
+      key.includes(`/${generation}/`) && !named.has(key) && !this.#history.points.has(key);
+    const orphan = this.#store.objects.keys().find(isOrphan);
+    return orphan === undefined ? null : `the object ${orphan} of the backup is an orphan`;
   }
 
   /** After the run: checks all restore points, verifies some, and restores a few. */
@@ -154,7 +177,7 @@ export class SimulatedBackup {
     const choices = new RestoreChoices(this.#source, this.#history, this.#random.split("choices"));
     for (const [place, choice] of choices.choose(RESTORES_IN_RUN).entries()) {
       const name = `restore ${place}, of point ${choice.stored.point.id}`;
-      this.#attempt(name, () => this.#restores.restore(choice, this.#random.split(`restore-${place}`)));
+      this.#attempt(name, () => this.#restoreCluster(choice, place));
     }
     this.#restores.scheduler = null;
     const pins = this.#history.pointsAt(facts.nowMs).filter(({ pin }) => pin !== null);
@@ -164,6 +187,29 @@ export class SimulatedBackup {
     const expectation = expectationOf(this.#source, stored);
     const name = `restore of a topic from point ${stored.point.id}`;
     this.#attempt(name, () => restoreTopic(this.#cluster, { stored, expectation }, random));
+  }
+
+  #restoreCluster(choice: RestoreChoice, place: number): void {
+    const { stored, disasterMs } = choice;
+    const random = this.#random.split(`restore-${place}`);
+    const whole = this.#history.bucketAt(disasterMs);
+    if (place < RESTORES_IN_RUN - RESTORES_AFTER_LOSSES) return this.#restores.restore(choice, whole, random);
+    const losses = withUnnoticedLosses(whole, { stored, named: this.#named.get(stored)! }, random.split("losses"));
+    try {
+      this.#restores.restore(choice, this.#resultOf(losses) ?? whole, random);
+    } catch (error) {
+      if (!(error instanceof RestoreViolation)) throw error;
+      throw new RestoreViolation(VERIFIED_POINTS, `it passed verification after a loss of objects: ${error.message}`);
+    }
+  }
+
+  /** For work that needs no time. Undefined if a process has failed. */
+  #resultOf<Result>(work: Promise<Result>): Result | undefined {
+    const { scheduler, bugs } = this.#cluster;
+    const results: Result[] = [];
+    scheduler.after(0, null, () => void work.then((result) => results.push(result)));
+    while (results.length === 0 && bugs.length === 0) scheduler.step();
+    return results[0];
   }
 
   #attempt(name: string, restore: () => void): void {
@@ -177,8 +223,7 @@ export class SimulatedBackup {
   }
 
   #check(stored: StoredPoint): void {
-    const { oracle, scheduler } = this.#cluster;
-    const { facts } = oracle;
+    const { facts } = this.#cluster.oracle;
     const { point, pin, storedMs, deletedMs } = stored;
     if (pin === null) facts.counters.restorePoints++;
     if (deletedMs < Infinity) facts.counters.expiredPoints++;
@@ -190,13 +235,9 @@ export class SimulatedBackup {
     if (pin === null && !this.#random.chance(VERIFIED_SHARE)) return;
     const atMs =
       pin === null && this.#random.chance(0.3) ? storedMs : Math.max(storedMs, Math.min(deletedMs - 1, facts.nowMs));
-    const problems: (string | null)[] = [];
-    const verified = pointProblem(this.#history.bucketAt(atMs), stored);
-    scheduler.after(0, null, () => void verified.then((problem) => problems.push(problem)));
-    while (problems.length === 0 && this.#cluster.bugs.length === 0) scheduler.step();
+    const problem = this.#resultOf(pointProblem(this.#history.bucketAt(atMs), stored)) ?? null;
     facts.counters.verifiedPoints++;
     const what = pin === null ? `restore point ${point.id}` : `the pin ${pin} of restore point ${point.id}`;
-    const [problem = null] = problems;
     if (problem !== null) facts.fail(INTACT_POINTS, `${what} is not intact at ${atMs} ms: ${problem}`);
   }
 }

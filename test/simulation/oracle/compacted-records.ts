@@ -1,4 +1,4 @@
-import { SKEW_MS_MAX, WALL_START_MS } from "../world/process.ts";
+import { WALL_START_MS } from "../world/process.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { lossyElectionsAfter } from "./lossy-elections.ts";
 import { standingOf } from "./outcomes.ts";
@@ -142,7 +142,7 @@ function isFromPartialCopy(
 
 /** Whether a record went before its `min.compaction.lag.ms`, by any clock. */
 export const isTooYoung = (facts: Facts, partition: PartitionFacts, { timestampMs }: KeyedRecord): boolean =>
-  timestampMs + partition.minCompactionLagMs > WALL_START_MS + facts.nowMs + SKEW_MS_MAX + 1;
+  timestampMs + partition.minCompactionLagMs > WALL_START_MS + facts.nowMs + facts.clocks.aheadMs(facts.nowMs) + 1;
 
 function nextOfKey(
   facts: Facts,
@@ -185,6 +185,9 @@ export function whyTooEarly(facts: Facts, partition: PartitionFacts, { offset, b
   const { deleteHorizonMs } = batch;
   if (deleteHorizonMs === null) return "it had no time to go";
   const writtenMs = WALL_START_MS + (partition.writtenAtUs[offset] ?? 0) / 1000;
-  if (deleteHorizonMs < writtenMs + partition.deleteRetentionMs - SKEW_MS_MAX) return "it was to go too early";
-  return deleteHorizonMs > WALL_START_MS + facts.nowMs + SKEW_MS_MAX + 1 ? "its time had not come" : null;
+  if (deleteHorizonMs < writtenMs + partition.deleteRetentionMs - facts.clocks.behindMs)
+    return "it was to go too early";
+  return deleteHorizonMs > WALL_START_MS + facts.nowMs + facts.clocks.aheadMs(facts.nowMs) + 1
+    ? "its time had not come"
+    : null;
 }

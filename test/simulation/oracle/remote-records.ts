@@ -1,5 +1,5 @@
 import type { Manifest } from "../../../broker/tiering/format/manifest.ts";
-import { SKEW_MS_MAX, WALL_START_MS } from "../world/process.ts";
+import { WALL_START_MS } from "../world/process.ts";
 import type { MirroredBatch } from "./mirrored-batch.ts";
 
 /** A batch of a remote segment, and the names of its records. */
@@ -36,6 +36,7 @@ export class RemoteRecords {
   /** Of the batches from `#expiredEnd` on. */
   #retainedBytes = 0;
 
+  /** @param nowMs  by the clock that is furthest ahead. */
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
   }
@@ -46,7 +47,7 @@ export class RemoteRecords {
 
   /** Total retention may have deleted the records below this offset, if each offset counts once. */
   get expiredEnd(): number {
-    const latestMs = WALL_START_MS + this.#nowMs() + SKEW_MS_MAX + 1;
+    const latestMs = WALL_START_MS + this.#nowMs() + 1;
     while (this.#expiredEnd < this.#batches.length) {
       const batch = this.#batches[this.#expiredEnd];
       if (batch !== undefined) {

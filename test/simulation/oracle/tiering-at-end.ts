@@ -6,8 +6,8 @@ import type { MirroredManifest } from "./remote-records.ts";
 import type { TieringOracle } from "./tiering.ts";
 
 /** What tiered storage has yet to do after the last fault; null if nothing is left. */
-export function notTiered(facts: Facts, oracle: TieringOracle): string | null {
-  const needed = new Set<string>();
+export function notTiered(facts: Facts, oracle: TieringOracle, named: ReadonlySet<string>): string | null {
+  const needed = new Set(named);
   for (const partition of facts.partitions.values()) {
     const tiering = oracle.tieringOf(partition);
     if (tiering === null) continue;
@@ -18,11 +18,10 @@ export function notTiered(facts: Facts, oracle: TieringOracle): string | null {
   for (const { topicId, name, config, tiering } of facts.topics.values()) {
     if (facts.partition(topicId, 0).isDeleted) continue;
     if (config["remote.storage.enable"] === "true" && tiering?.isEnabled !== true) return `topic ${name} is not tiered`;
-    const mustPurge = facts.backupGenerations.size === 0 && (tiering?.purges.length ?? 0) > 0;
+    const prefixes = tiering?.purges.map((generation) => oracle.store.keys.generationPrefix(topicId, generation)) ?? [];
+    const mustPurge = prefixes.some((prefix) => !named.values().some((key) => key.startsWith(prefix)));
     if (mustPurge) return `topic ${name} still lists generations to purge`;
   }
-  // Restore points and pins keep objects that no manifest needs any more.
-  if (facts.backupGenerations.size > 0) return null;
   const orphan = oracle.store.existing.values().find((key) => !needed.has(key) && !oracle.isInherited(key));
   return orphan === undefined ? null : `the object ${orphan} is an orphan`;
 }

@@ -31,6 +31,7 @@ export class TieringOracle implements Invariant {
   readonly #confirmable = new Set<string>();
   /** By `TOPIC-ID/GENERATION`. */
   readonly #inherited = new Set<string>();
+  readonly #used = new Set<string>();
   /**
    * A leader that awaits the store has written the first manifest of a new generation. Beyond its own state it cannot
    * tell the inherited records from those of a copy of the cluster, so the election loses them.
@@ -62,14 +63,23 @@ export class TieringOracle implements Invariant {
   /** The rows of the partitions precede that of their topic in the commit that disables tiering. */
   committing(changes: readonly Change[]): void {
     for (const change of changes) {
+      if (change.kind === "backup") this.#backupCommitting(change.row.generation);
       if (change.kind !== "topic" || change.row.tiering?.isEnabled !== false) continue;
       this.#facts.topics.set(change.row.topicId, change.row);
       this.topicCommitted(change.row);
     }
   }
 
+  /** A new generation of the backup cancels all purges, because the earlier one's restore points never expire. */
+  #backupCommitting(generation: string): void {
+    const { backupGenerations } = this.#facts;
+    if (backupGenerations.size === 0 || backupGenerations.has(generation)) return;
+    for (const used of this.#used) this.#inherited.add(used);
+  }
+
   topicCommitted({ topicId, partitionCount, config, tiering }: TopicRow): void {
     if (tiering === undefined) return;
+    if (tiering.isEnabled) this.#used.add(`${topicId}/${tiering.generation}`);
     for (const generation of tiering.inherits) this.#inherited.add(`${topicId}/${generation}`);
     for (let index = 0; index < partitionCount; index++) {
       const partition = this.#facts.partition(topicId, index);
@@ -83,7 +93,7 @@ export class TieringOracle implements Invariant {
   }
 
   #startWatching(partition: PartitionFacts): RemoteRecords {
-    partition.remote = new RemoteRecords(() => this.#facts.nowMs);
+    partition.remote = new RemoteRecords(() => this.#facts.nowMs + this.#facts.clocks.aheadMs(this.#facts.nowMs));
     for (const mirror of partition.mirrors.values()) {
       // The oracle has not counted the bytes that retention has deleted so far.
       if (partition.hasRetention) partition.deletedTo = Math.max(partition.deletedTo, mirror.start);

@@ -465,5 +465,17 @@ export const injectedBugs: readonly InjectedBug[] = [
     story: "expiry deletes the objects of a pinned restore point",
     needs: "backup",
   },
+  {
+    name: "disabled-backup-ignored",
+    replaces: "broker/backup/expiry/disabled-backup.ts",
+    story: "while backup is off, tiered storage deletes the objects of restore points",
+    needs: "backup",
+  },
+  {
+    name: "verify-skips-history",
+    replaces: "broker/backup/catalog/verify.ts",
+    story: "a restore point passes verification although a remote segment is lost",
+    needs: "backup",
+  },
   ...healingBugs,
 ];

@@ -5,6 +5,7 @@ import type { TopicPlan } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import { type ObjectStoreListener, SimulatedObjectStore } from "../world/object-store.ts";
 import type { SeededRandom } from "../world/random.ts";
+import { StoreFaults } from "./store-faults.ts";
 import { TieringFaults, type TieringSetting } from "./tiering-faults.ts";
 
 /** Mean time between two rewinds of a consumer. */
@@ -18,6 +19,7 @@ export class SimulatedTiering {
   readonly #setting: Omit<TieringSetting, "store">;
   readonly #random: SeededRandom;
   readonly #faults: TieringFaults;
+  readonly #storeFaults: StoreFaults;
   #isOver = false;
 
   /** Must precede the start of the brokers. */
@@ -45,24 +47,27 @@ export class SimulatedTiering {
     store.trace = cluster.trace;
     cluster.objectStore = store;
     this.#faults = new TieringFaults(cluster, { ...setting, store }, random.split("faults"));
+    this.#storeFaults = new StoreFaults(cluster, store, random.split("store-faults"));
   }
 
   start({ name: topic, partitionCount }: TopicPlan): void {
     const observer = new LookupOracle(this.#cluster.oracle.facts);
     void lookUpOffsets(this.#setting.client.newClient("lookups", [topic]), { topic, partitionCount, observer });
     this.#faults.start();
+    this.#storeFaults.start();
     this.#nextRewind();
   }
 
   stop(): void {
     this.#isOver = true;
     this.#faults.stop();
+    this.#storeFaults.stop();
   }
 
-  /** Null once the uploads have caught up, and the store has no orphans. */
-  notWhole(): string | null {
+  /** Null once the uploads have caught up, and the store has no orphans. Restore points and pins name `named`. */
+  notWhole(named: ReadonlySet<string> = new Set()): string | null {
     const { facts, tiering } = this.#cluster.oracle;
-    return notTiered(facts, tiering);
+    return this.#storeFaults.isActive ? "a fault has not ended" : notTiered(facts, tiering, named);
   }
 
   /** Consumers follow the log end, so only a rewind makes them read from the store. */

@@ -54,6 +54,13 @@ export class SimulatedObjectStore {
   /** By broker. */
   readonly links: readonly StoreLink[];
   trace: ((text: string) => void) | null = null;
+  /** Brokers neither see nor delete these keys of `objects`, until they return. */
+  readonly lost = new Set<string>();
+  /** Every put is rejected. */
+  isFull = false;
+  listsByDirectory = false;
+  /** What brokers see in place of `objects` while the store is not mounted. */
+  #mountPoint: Map<string, StoredObject & { readonly broker: number }> | null = null;
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
   readonly #listener: ObjectStoreListener;
@@ -81,15 +88,21 @@ export class SimulatedObjectStore {
       location: this.location,
       put: async (key, body) => {
         const bytes = await receiveBody(key, body);
-        await this.#call(client, { operation: "put", key }, () => this.#put(broker, key, bytes));
+        if (await this.#call(client, { operation: "put", key }, () => this.#put(broker, key, bytes))) return;
+        throw new ObjectStoreError("QuotaExceeded", "the bucket is full");
       },
       get: (key, range) =>
         this.#call(client, { operation: "get", key }, () =>
-          this.#corrupt(client, bytesIn(this.objects.get(key), range)),
+          this.#corrupt(client, bytesIn(this.#visible.get(key), range)),
         ),
       list: (prefix, options) =>
         this.#call(client, { operation: "list", key: prefix }, () =>
-          pageOf(this.objects, { prefix, after: options?.after, pageSize: this.#pageSize }),
+          pageOf(this.#visible, {
+            prefix,
+            after: options?.after,
+            pageSize: this.#pageSize,
+            byDirectory: this.listsByDirectory,
+          }),
         ),
       delete: (keys) => {
         const copy = [...keys];
@@ -102,13 +115,38 @@ export class SimulatedObjectStore {
     };
   }
 
-  #put(broker: number, key: string, bytes: Uint8Array): void {
-    this.objects.set(key, { bytes, modifiedMs: WALL_START_MS + Math.floor(this.#scheduler.nowUs / 1000) });
-    this.#listener.stored(broker, key, bytes);
+  /** The store appears empty. The result mounts it again, and copies into it what was written meanwhile. */
+  unmount(): () => void {
+    this.#mountPoint = new Map();
+    return () => {
+      const written = this.#mountPoint ?? [];
+      this.#mountPoint = null;
+      for (const [key, { broker, bytes }] of written) this.#put(broker, key, bytes);
+    };
+  }
+
+  get #visible(): Bucket {
+    if (this.#mountPoint !== null) return this.#mountPoint;
+    return this.lost.size === 0 ? this.objects : new Map(this.objects.entries().filter(([key]) => !this.lost.has(key)));
+  }
+
+  /** False if the store is full. */
+  #put(broker: number, key: string, bytes: Uint8Array): boolean {
+    if (this.isFull) return false;
+    const object = { bytes, modifiedMs: WALL_START_MS + Math.floor(this.#scheduler.nowUs / 1000) };
+    if (this.#mountPoint === null) {
+      this.objects.set(key, object);
+      this.#listener.stored(broker, key, bytes);
+    } else this.#mountPoint.set(key, { ...object, broker });
+    return true;
   }
 
   #delete(keys: readonly string[]): void {
-    const deleted = keys.filter((key) => this.objects.delete(key));
+    if (this.#mountPoint !== null) {
+      for (const key of keys) this.#mountPoint.delete(key);
+      return;
+    }
+    const deleted = keys.filter((key) => !this.lost.has(key) && this.objects.delete(key));
     this.#listener.deleted(deleted);
   }
 

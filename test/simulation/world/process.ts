@@ -11,6 +11,8 @@ export class Machine {
   readonly name: string;
   /** Wall clocks are not equal: this one's distance from true time. */
   readonly skewMs: number;
+  /** A fault adds this to the wall clock. */
+  jumpMs = 0;
   bootId: string;
   isUp = true;
 
@@ -67,7 +69,7 @@ export class SimulatedProcess implements Owner {
     const scheduler = this.#scheduler;
     const wallStartMs = WALL_START_MS + this.machine.skewMs;
     return {
-      now: () => wallStartMs + Math.floor(scheduler.nowUs / 1000),
+      now: () => wallStartMs + this.machine.jumpMs + Math.floor(scheduler.nowUs / 1000),
       monotonic: () => scheduler.nowUs / 1000,
       after: (delayMs, fn): Timer => {
         const entry = scheduler.after(Math.max(delayMs, 0.001) * 1000, this, fn);

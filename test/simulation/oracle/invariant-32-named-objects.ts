@@ -1,0 +1,29 @@
+import { BackupKeys } from "../../../broker/backup/format/backup-keys.ts";
+import { decodeManifest } from "../../../broker/tiering/format/manifest-codec.ts";
+import { ObjectKeys } from "../../../broker/tiering/format/object-keys.ts";
+import type { StoredPoint } from "../backup/bucket-history.ts";
+import type { Bucket } from "../world/object-store.ts";
+
+/* No object is deleted while a restore point or pin names it. Invariant 20 says the same of live manifests. */
+
+export const NAMED_OBJECTS = 32;
+
+/** The keys that a restore point names, found without the code that decides on deletions. */
+export function keysNamedBy({ backup, point }: Pick<StoredPoint, "backup" | "point">, bucket: Bucket): Set<string> {
+  const [keys, historyKeys] = [new BackupKeys(backup), new ObjectKeys(backup.clusterId)];
+  const named = new Set([keys.metadata(point.metadata)]);
+  for (const entry of point.partitions) {
+    for (const { writer, firstSequence, lastSequence } of entry.tail) {
+      for (let sequence = firstSequence; sequence <= lastSequence; sequence++) {
+        named.add(keys.bundle({ writer, sequence }));
+      }
+    }
+    if (entry.history === null) continue;
+    const key = historyKeys.manifest(entry, entry.history.manifest);
+    const bytes = bucket.get(key)?.bytes;
+    named.add(key);
+    for (const segment of (bytes && decodeManifest(bytes))?.segments ?? [])
+      named.add(historyKeys.segment(entry, segment));
+  }
+  return named;
+}

@@ -1,0 +1,5 @@
+export class DisabledBackup {
+  async neededAmong(): Promise<Set<string>> {
+    return new Set();
+  }
+}
