@@ -144,7 +144,7 @@ function contextOf(host: TieringHost, { limits, backupNeeds }: PartsOptions): Up
       store,
       unneeded,
       delayMs: () => config().remoteDeleteDelayMs,
-      isOwned: ({ topicId, generation }) => !isBackedUp() && cluster.topic(topicId)?.tiering?.generation === generation,
+      isOwned: ({ topicId, generation }) => cluster.topic(topicId)?.tiering?.generation === generation,
     }),
     throttle: new UploadThrottle(clock, () => config().remoteCopyBytesPerSecondMax),
     writer: host.random.id().slice(-WRITER_DIGITS),

@@ -15,9 +15,9 @@ export interface NamedInPartition {
   has(object: ParsedKey & { readonly key: string }): boolean;
 }
 
-/** A manifest names only objects that were uploaded before it. Sequences are comparable only within a generation. */
+/** A manifest names only objects that were uploaded before it. Sequences are comparable only for one writer. */
 export const mayPrecede = (object: ManifestId, manifest: ManifestId): boolean =>
-  object.generation === manifest.generation
+  object.generation === manifest.generation && object.writer === manifest.writer
     ? compareNames(object, manifest) <= 0
     : object.leaderEpoch <= manifest.leaderEpoch;
 

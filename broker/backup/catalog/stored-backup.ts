@@ -14,6 +14,9 @@ import type { RestorePoint } from "../format/restore-point.ts";
 import { BackupError } from "./backup-error.ts";
 import { listed } from "./listed.ts";
 
+/** A download may be damaged. A coordinator that skips intact restore points names objects that they have dropped. */
+const POINT_ATTEMPTS = 3;
+
 export interface ListedPoint extends PointName, ListedObject {
   readonly id: string;
 }
@@ -110,11 +113,13 @@ export class StoredBackup {
 
   /** Null if the restore point or pin has been deleted since it was listed. */
   async readListed({ id, key }: Pick<ListedPoint, "id" | "key">): Promise<RestorePoint | null> {
-    const bytes = await this.store.get(key);
-    if (bytes === null) return null;
-    const point = decodePoint(bytes);
-    if (point?.id !== id) throw new BadObjectError(key, "is damaged");
-    return point;
+    for (let attempt = 0; attempt < POINT_ATTEMPTS; attempt++) {
+      const bytes = await this.store.get(key);
+      if (bytes === null) return null;
+      const point = decodePoint(bytes);
+      if (point?.id === id) return point;
+    }
+    throw new BadObjectError(key, "is damaged");
   }
 
   readMetadata(point: Pick<RestorePoint, "metadata">): Promise<BackupMetadata> {

@@ -1,7 +1,8 @@
 import { partitionKey } from "#base/ids.ts";
+import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import { BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
 import type { Manifest, RemoteSegment } from "../../tiering/format/manifest.ts";
-import { compareNames } from "../../tiering/format/object-keys.ts";
+import { compareNames, isSameManifest } from "../../tiering/format/object-keys.ts";
 import type { FoundObject } from "../../tiering/list-all.ts";
 import { type NamedInPartition, NamedObjects } from "../catalog/named-objects.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
@@ -38,15 +39,19 @@ export class HistoryGarbage {
     const kept = this.#named.manifestsOf(partition);
     if (anchor === null && use === "tiering")
       return entry === undefined ? [] : await this.#belowLogStart(objects, entry);
+    const anchorMs = objects.find((one) => anchor !== null && isSameManifest(one, anchor))?.modifiedMs ?? -Infinity;
     const isSettled = ({ modifiedMs }: FoundObject): boolean => modifiedMs < this.#settledMs;
     const isAbandoned = anchor === null && (entry === undefined || use === "purged");
     // A leader may still add its own remote segment to a manifest, however long ago it uploaded it.
     const endedBelow = isAbandoned ? Infinity : (anchor ?? entry!).leaderEpoch;
-    const isOfEndedTerm = (one: FoundObject): boolean => one.leaderEpoch < endedBelow && isSettled(one);
+    const precedes = (one: FoundObject): boolean =>
+      anchor !== null && isBefore(one, anchor, Math.min(anchorMs, this.#settledMs));
+    const isOfEndedTerm = (one: FoundObject): boolean =>
+      isSettled(one) && (one.leaderEpoch < endedBelow || (one.writer !== anchor?.writer && precedes(one)));
     const isExpired = (one: FoundObject): boolean => {
       // Only the purger knows when the claims of a purged generation no longer fence a leader.
       if (one.kind === "claim") return use !== "purged" && isOfEndedTerm(one);
-      return anchor === null ? isSettled(one) : compareNames(one, anchor) < 0;
+      return anchor === null ? isSettled(one) : precedes(one);
     };
     const expired = objects.filter((one) => one.kind !== "segment" && !kept.has(one.key) && isExpired(one));
     if (expired.length === 0 && anchor !== null) return [];
@@ -56,7 +61,7 @@ export class HistoryGarbage {
     if (use === "tiering") this.#requireStored(partition, { named: named.segments, stored: unnamed });
     for (const one of unnamed.values()) if (named.has(one)) unnamed.delete(one.key);
     const orphans = [...unnamed.values()].filter(isOfEndedTerm);
-    const older = [...unnamed.values()].filter((one) => anchor === null || compareNames(one, anchor) < 0);
+    const older = [...unnamed.values()].filter((one) => anchor === null || precedes(one));
     const ofLiveTerm = older.filter((one) => !isOfEndedTerm(one));
     // Backup has no rewrites beside its uploads, so a manifest names every earlier upload that was not abandoned.
     const isSuperseded = use === "backup" && ofLiveTerm.every(({ writer }) => writer === anchor?.writer);
@@ -127,5 +132,11 @@ export class HistoryGarbage {
     }
   }
 }
+
+/** In 0.2.0, backup that is turned off and on gets a new writer in the same leader epoch, with sequences from 1. */
+const isBefore = (one: FoundObject, anchor: ManifestId, anchorMs: number): boolean =>
+  one.leaderEpoch === anchor.leaderEpoch && one.writer !== anchor.writer
+    ? one.modifiedMs < anchorMs
+    : compareNames(one, anchor) < 0;
 
 const keysOf = (objects: readonly FoundObject[]): string[] => objects.map(({ key }) => key);

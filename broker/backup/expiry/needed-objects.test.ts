@@ -61,3 +61,24 @@ test("a coordinator that starts on a full bucket expires all but the newest rest
   expect(scene.bucket.keys("/points/")).toHaveLength(1);
   expect(await scene.problems()).toEqual([]);
 });
+
+test("expiry keeps the history that a leader has written after backup was turned off and on", async () => {
+  const scene = new Scene();
+  await scene.setTopic({ tiering: { isEnabled: false } });
+  await scene.start(1);
+  await scene.setBackup({ windowMs: 4000 });
+  for (let round = 0; round < 10; round++) await scene.produce(4);
+  await scene.setBackup({ isEnabled: false });
+  await scene.setBackup({ windowMs: 4000 });
+  for (let round = 0; round < 10; round++) await scene.produce(4);
+  expect(await scene.problems()).toEqual([]);
+});
+
+test("with backup on, a leader deletes an upload that it has abandoned", async () => {
+  const scene = await backedUp();
+  const { calls } = scene.store().fail({ operation: "put", key: "/a1/0/segments/", afterEffect: true, times: 1 });
+  await scene.produce(4);
+  await scene.run(SWEEP_MS);
+  expect(scene.keysOf("segment")).not.toContain(calls[0]!.key);
+  expect(await scene.problems()).toEqual([]);
+});

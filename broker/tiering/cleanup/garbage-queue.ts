@@ -17,7 +17,7 @@ export interface GarbageQueueOptions {
   readonly store: ObjectStore;
   /** `remote.log.delete.delay.ms`. */
   delayMs(): number;
-  /** False once the topic has left the generation, whose objects are then inherited or purged; also with backup. */
+  /** False once the topic has left the generation, whose objects are then inherited or purged. */
   isOwned(owner: Owner): boolean;
   unneeded(objects: readonly Released[]): Promise<string[]>;
 }
@@ -29,14 +29,17 @@ export interface GarbageQueueOptions {
 export class GarbageQueue {
   readonly #options: GarbageQueueOptions;
   /** By key, oldest first. */
-  readonly #queued = new Map<string, { readonly owner: Owner; readonly sinceMs: number }>();
+  readonly #queued = new Map<
+    string,
+    { readonly owner: Owner; readonly sinceMs: number; readonly isAbandoned: boolean }
+  >();
 
   constructor(options: GarbageQueueOptions) {
     this.#options = options;
   }
 
-  add(owner: Owner, keys: readonly string[]): void {
-    const entry = { owner, sinceMs: this.#options.clock.monotonic() };
+  add(owner: Owner, keys: readonly string[], { isAbandoned }: { isAbandoned: boolean } = { isAbandoned: false }): void {
+    const entry = { owner, isAbandoned, sinceMs: this.#options.clock.monotonic() };
     for (const key of keys) if (!this.#queued.has(key)) this.#queued.set(key, entry);
   }
 
@@ -58,18 +61,18 @@ export class GarbageQueue {
   async deleteDue(): Promise<void> {
     const { clock, store, delayMs, isOwned, unneeded } = this.#options;
     const dueSinceMs = clock.monotonic() - delayMs();
-    const keys: string[] = [];
-    for (const [key, { owner, sinceMs }] of this.#queued) {
-      if (sinceMs > dueSinceMs || keys.length === DELETE_KEYS_MAX) break;
-      if (isOwned(owner)) keys.push(key);
+    const due: Released[] = [];
+    for (const [key, { owner, sinceMs, isAbandoned }] of this.#queued) {
+      if (sinceMs > dueSinceMs || due.length === DELETE_KEYS_MAX) break;
+      if (isOwned(owner)) due.push({ key, isAbandoned });
       else this.#queued.delete(key);
     }
     // Meanwhile a rebuilt manifest may take an object back, or the topic may leave the generation.
-    const deleted = (await unneeded(keys.map((key) => ({ key })))).filter((key) => {
+    const deleted = (await unneeded(due)).filter((key) => {
       const entry = this.#queued.get(key);
       return entry !== undefined && isOwned(entry.owner);
     });
     if (deleted.length > 0) await store.delete(deleted);
-    for (const key of keys) this.#queued.delete(key);
+    for (const { key } of due) this.#queued.delete(key);
   }
 }

@@ -7,6 +7,8 @@ export interface Released {
   readonly key: string;
   /** By the store's clock, if the caller has listed the object. */
   readonly modifiedMs?: number;
+  /** No confirmed manifest has ever named it, so no restore point does. Expiry cannot tell it from a pending upload. */
+  readonly isAbandoned?: boolean;
 }
 
 /** The keys of those objects that a restore point or pin of a disabled backup may name. */
@@ -29,7 +31,7 @@ export async function unneededAmong(context: NeedsContext, objects: readonly Rel
   const { backup } = cluster;
   const all = objects.map(({ key }) => key);
   if (backup?.location !== location) return all;
-  const nameable = objects.filter(({ key }) => keys.parse(key)?.kind !== "claim");
+  const nameable = objects.filter(({ key, isAbandoned }) => !isAbandoned && keys.parse(key)?.kind !== "claim");
   let needed: ReadonlySet<string> = new Set(nameable.map(({ key }) => key));
   if (!backup.isEnabled && nameable.length > 0) {
     const found = await backupNeeds(backup, nameable);

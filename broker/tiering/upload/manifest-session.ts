@@ -3,6 +3,7 @@ import { isObjectStoreError } from "#ports/object-store.ts";
 import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
 import type { Manifest, RemoteSegment } from "../format/manifest.ts";
 import { remoteStateOf } from "../format/manifest-codec.ts";
+import { parseObjectName } from "../format/object-keys.ts";
 import { continueFrom, findPredecessor, type Predecessor } from "./continuation.ts";
 import { type Draft, droppedSegments } from "./draft-state.ts";
 import { claim, putAndConfirm } from "./fencing.ts";
@@ -23,10 +24,15 @@ export class ManifestSession {
   #unpublished: { readonly state: RemoteState; readonly logStart: Manifest["logStart"] } | null = null;
   /** The keys that the draft no longer needs. They may be deleted once it is confirmed and published. */
   #released: string[] = [];
+  /** No confirmed manifest names an object of this process with a higher sequence. */
+  #namedSequence: number;
+  /** Like `#released`, for such objects. */
+  #abandoned: string[] = [];
 
   constructor(term: LeaderTerm, onHole: (segment: RemoteSegment) => void) {
     this.#term = term;
     this.#onHole = onHole;
+    this.#namedSequence = term.context.nextSequence();
   }
 
   /** The leader has claimed the partition and knows what it continues. */
@@ -71,6 +77,7 @@ export class ManifestSession {
     const keys = new Set(draft.segments.map((segment) => context.keys.segment(replica, segment)));
     context.garbage.remove(keys);
     this.#released = this.#released.filter((key) => !keys.has(key));
+    this.#abandoned = this.#abandoned.filter((key) => !keys.has(key));
     for (const hole of holes) this.#onHole(hole);
     this.#draft = draft;
     return draft;
@@ -96,6 +103,7 @@ export class ManifestSession {
     this.#confirmed = null;
     this.#unpublished = null;
     this.#released = [];
+    this.#abandoned = [];
   }
 
   /** Replaces the draft `from` with `to`. */
@@ -107,7 +115,10 @@ export class ManifestSession {
   /** No later manifest names the remote segment. Inherited objects belong to another cluster, and stay. */
   release(segment: Pick<RemoteSegment, "generation" | "name">): void {
     const { context, replica, tiering } = this.#term;
-    if (segment.generation === tiering.generation) this.#released.push(context.keys.segment(replica, segment));
+    if (segment.generation !== tiering.generation) return;
+    const name = parseObjectName(segment.name);
+    const isAbandoned = name?.writer === context.writer && name.sequence > this.#namedSequence;
+    (isAbandoned ? this.#abandoned : this.#released).push(context.keys.segment(replica, segment));
   }
 
   /** Confirms the draft as a new manifest, if it has changed. Rejects with FencedError or ObjectStoreError. */
@@ -127,6 +138,7 @@ export class ManifestSession {
       if (isObjectStoreError(error) && error.reason === "ContentMissing") this.close();
       throw error;
     }
+    this.#namedSequence = manifest.id.sequence;
     this.#term.check();
     if (this.#confirmed !== null) this.#released.unshift(context.keys.manifest(replica, this.#confirmed));
     this.#confirmed = manifest.id;
@@ -149,8 +161,9 @@ export class ManifestSession {
     this.#term.check();
     if (!(await replica.publishRemote(state))) return false;
     this.#unpublished = null;
-    context.garbage.add({ topicId: replica.topicId, generation: tiering.generation }, this.#released);
-    this.#released = [];
+    const owner = { topicId: replica.topicId, generation: tiering.generation };
+    context.garbage.add(owner, this.#released.splice(0));
+    context.garbage.add(owner, this.#abandoned.splice(0), { isAbandoned: true });
     return true;
   }
 }

@@ -88,7 +88,7 @@ export class SegmentRewrite {
     const { context, replica, tiering } = this.#term;
     const { generation } = tiering;
     const keys = [...this.#unused].map((name) => context.keys.segment(replica, { generation, name }));
-    context.garbage.add({ topicId: replica.topicId, generation }, keys);
+    context.garbage.add({ topicId: replica.topicId, generation }, keys, { isAbandoned: true });
     for (const name of this.#unused) this.#parts.reserved.delete(name);
     this.#unused.clear();
   }

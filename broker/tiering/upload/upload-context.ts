@@ -33,7 +33,7 @@ export interface UploadContext {
    */
   nextSequence(): number;
   config(): BrokerConfig;
-  /** Restore points may name released objects, so only the expiry of backup deletes any (docs/adr/0049). */
+  /** Restore points may name released objects, so only the expiry of backup deletes those (docs/adr/0049). */
   isBackedUp(): boolean;
   /** See `unneededAmong`. Every deletion asks it first. */
   unneeded(objects: readonly Released[]): Promise<string[]>;
