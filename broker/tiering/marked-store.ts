@@ -119,7 +119,9 @@ export class MarkedStore implements ObjectStore {
     if (cluster.brokers().some(({ objectStore }) => objectStore?.location === location && objectStore.isMarked)) {
       return "marker";
     }
-    if (cluster.backup?.isEnabled === true && cluster.backup.location === location) return "objects";
+    const { backup } = cluster;
+    // A restored cluster may have started on a full store, and have written nothing yet.
+    if (backup?.isEnabled === true && backup.location === location && backup.ancestors.length === 0) return "objects";
     for (const { log, tiering, restore } of this.#host.replicas()) {
       if (log.remote !== null && tiering?.location === location && restore === null) return "objects";
     }

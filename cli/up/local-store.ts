@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { openObjectStore } from "#adapters/object-store/open-store.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { type ObjectStoreSettings, storeLocation } from "#contract/object-store-settings.ts";
-import { isObjectStoreError } from "#ports/object-store.ts";
+import { isObjectStoreError, type ObjectStoreError } from "#ports/object-store.ts";
 import { probeStore } from "#ports/object-store-probe.ts";
 import { type Identity, readIdentity, writeIdentity } from "../local/cluster-file.ts";
 import { makeFolder } from "../local/files.ts";
@@ -54,9 +54,11 @@ export class LocalStore {
     if (this.#isChanged) {
       if (settings.kind === "directory") makeFolder(settings.path);
       const failure = await failureOf(settings, start.clusterId);
-      if (failure !== null) throw new TidemarkError("BAD_INPUT", `--store: ${failure}`);
+      // A full store is not a mistyped one, and may have the backup that this start restores.
+      if (failure?.reason === "QuotaExceeded") this.#say(`warning: ${failure.message}`);
+      else if (failure !== null) throw new TidemarkError("BAD_INPUT", `--store: ${failure.message}`);
     } else {
-      void failureOf(settings, start.clusterId).then((failure) => failure && this.#say(`warning: ${failure}`));
+      void failureOf(settings, start.clusterId).then((failure) => failure && this.#say(`warning: ${failure.message}`));
     }
     return fieldOf(remembered ?? settings);
   }
@@ -73,14 +75,14 @@ export class LocalStore {
   }
 }
 
-async function failureOf(settings: ObjectStoreSettings, clusterId: string): Promise<string | null> {
+async function failureOf(settings: ObjectStoreSettings, clusterId: string): Promise<ObjectStoreError | null> {
   const store = await openObjectStore(settings);
   try {
     await probeStore(store, { clusterId, name: randomBytes(8).toString("hex") });
     return null;
   } catch (error) {
     if (!isObjectStoreError(error)) throw error;
-    return error.message;
+    return error;
   } finally {
     store.close();
   }

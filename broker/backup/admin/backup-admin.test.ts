@@ -104,6 +104,12 @@ test("a cluster reaches its ancestors' backups, but not those of other clusters 
   }
 });
 
+test("a topic is restored from a full bucket, with a warning", async () => {
+  written.store.fail({ operation: "put" }, "QuotaExceeded");
+  expect((await restore()).warnings.join()).toContain("is full");
+  expect(created).toHaveLength(1);
+});
+
 describe("pins", () => {
   test("name one restore point until they are removed", async () => {
     await written.point();

@@ -4,6 +4,7 @@ import type { TopicId } from "#base/ids.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { RestoreTopic } from "#contract/backup-control.ts";
 import { restorePinName } from "#contract/restore.ts";
+import { isObjectStoreError } from "#ports/object-store.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";
 import { checkRestorable } from "../catalog/restorable.ts";
 import type { AdminHost, OwnBackups } from "./own-backups.ts";
@@ -52,7 +53,10 @@ export async function restoreTopic(
   const result = { ...restorable, warnings: [...restorable.warnings, ...differences] };
   if (request.validateOnly) return result;
   const pin = restorePinName(restore.newTopicId);
-  await resolved.backup.pin(pin, resolved.point);
+  await resolved.backup.pin(pin, resolved.point).catch((error: unknown) => {
+    if (!isObjectStoreError(error) || error.reason !== "QuotaExceeded") throw error;
+    result.warnings.push("the object store is full, so the restore has no pin; remove no pin until it has completed");
+  });
   const rejection = await create(host, { ...restore, lost: restorable.lost, validateOnly: false });
   if (rejection === null) return result;
   await resolved.backup.unpin(pin);

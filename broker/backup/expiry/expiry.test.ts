@@ -16,7 +16,11 @@ function sceneOf(generation = "aa") {
   const state = { isIdle: true, topic: undefined as TopicRow | undefined, deletions: [] as DeletionRow[] };
   const expiry = new Expiry({
     ...{ backup: written.backup, clock: written.clock, logger: silent, windowMs: () => WINDOW_MS },
-    cluster: { topic: () => state.topic, deletions: () => state.deletions },
+    cluster: {
+      topic: () => state.topic,
+      topics: () => (state.topic ? [state.topic] : []),
+      deletions: () => state.deletions,
+    },
     config: () => ({ remoteOrphanCheckIntervalMs: DAY_MS }),
     current: () => {
       const { id, timeMs } = written.newest!;
@@ -61,6 +65,14 @@ test.each(["aa", "ee"])(
     expect(kinds.map(scene.count)).toEqual([1, 1, 1, 1, 1]);
   },
 );
+
+test("the restore point of a running topic restore stays without a pin", async () => {
+  const scene = sceneOf();
+  const { first } = await withRetention(scene);
+  scene.state.topic = { restore: { scope: "topic", point: { pointId: first.id } } } as TopicRow;
+  await scene.after(10 * WINDOW_MS);
+  expect(await scene.problemsOf(first)).toEqual([]);
+});
 
 test("a pin whose manifest is lost keeps only the remote segments that precede the manifest", async () => {
   const scene = sceneOf();

@@ -24,7 +24,7 @@ export interface ExpiryContext {
   readonly backup: StoredBackup;
   readonly clock: Clock;
   readonly logger: Pick<Logger, "info" | "warn">;
-  readonly cluster: Pick<TieringView, "topic" | "deletions">;
+  readonly cluster: Pick<TieringView, "topic" | "topics" | "deletions">;
   config(): Pick<BrokerConfig, "remoteOrphanCheckIntervalMs">;
   windowMs(): number;
   /** Null until the coordinator has found or written a restore point. */
@@ -92,11 +92,16 @@ export class Expiry {
     const point = await backup.readListed(oldest);
     // Another coordinator is ahead of this one.
     if (point === null) return;
-    for await (const { key } of backup.points(oldest.timeMs - 1)) await deleter.add(key);
+    const unpinned = await this.#unpinnedRestores();
+    const held: ListedPoint[] = [];
+    for await (const expired of backup.points(oldest.timeMs - 1)) {
+      if (unpinned.has(expired.id)) held.push(expired);
+      else await deleter.add(expired.key);
+    }
     await deleter.flush();
     // Only now: a pin that is not listed here finds its restore point deleted, and fails.
     const pins = await backup.pins();
-    const others = [...pins, { id: pass.current.pointId, key: backup.keys.point(pass.current.pointId) }];
+    const others = [...pins, ...held, { id: pass.current.pointId, key: backup.keys.point(pass.current.pointId) }];
     const points: RestorePoint[] = [point];
     for (const other of others) {
       if (points.some(({ id }) => id === other.id)) continue;
@@ -111,6 +116,16 @@ export class Expiry {
     await this.#deleteHistory(retained, deleter);
     await deleter.flush();
     if (deleter.count > 0) logger.info("deleted objects that have left the backup window", { count: deleter.count });
+  }
+
+  /** The restore points of running topic restores whose pin did not fit into a full bucket. */
+  async #unpinnedRestores(): Promise<Set<string>> {
+    const { backup, cluster } = this.#context;
+    const ids = new Set(
+      cluster.topics().flatMap(({ restore }) => (restore?.scope === "topic" ? restore.point.pointId : [])),
+    );
+    if (ids.size > 0) for (const { id } of await backup.pins()) ids.delete(id);
+    return ids;
   }
 
   async #deleteMetadata({ oldest, points }: Retained, deleter: Deleter): Promise<void> {

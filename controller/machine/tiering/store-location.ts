@@ -1,5 +1,6 @@
 import { can, TIERED_STORAGE } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
+import { isPending } from "#contract/restore.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { State } from "../state.ts";
 
@@ -51,7 +52,9 @@ export function storeOffer(state: State): StoreOffer {
     const has = `broker ${other.id} does not use the object store of broker ${first.id}, ${location}`;
     return { kind: "none", reason: `${has}; restart it with that store and this version, or remove it` };
   }
-  const isReached = brokers.some(({ objectStore }) => objectStore?.failure === undefined);
+  // A full store must not block a restore, which may read from that very store.
+  const reachedWith = isPending(state.restore) ? [undefined, "QuotaExceeded"] : [undefined];
+  const isReached = brokers.some(({ objectStore }) => reachedWith.includes(objectStore?.failure?.reason));
   if (isReached || anyTieredTopic(state) !== null) return { kind: "ready", location };
   return { kind: "unproven", location, reason: `no broker has reached ${location} yet: ${failure?.message}` };
 }
