@@ -7,7 +7,7 @@ import type { FoundObject } from "../../tiering/list-all.ts";
 import { type NamedInPartition, NamedObjects } from "../catalog/named-objects.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
-import type { Retained } from "./retained.ts";
+import { type Retained, SETTLE_MAX_MS } from "./retained.ts";
 
 /** Who writes a generation of a topic: its leaders for tiered storage or for backup, or no broker any more. */
 export type GenerationUse = "tiering" | "backup" | "purged";
@@ -54,7 +54,9 @@ export class HistoryGarbage {
       return anchor === null ? isSettled(one) : precedes(one);
     };
     const expired = objects.filter((one) => one.kind !== "segment" && !kept.has(one.key) && isExpired(one));
-    if (expired.length === 0 && anchor !== null) return [];
+    // An earlier leader's last uploads may settle only after the last manifest has expired.
+    const isLate = (one: FoundObject): boolean => isOfEndedTerm(one) && one.modifiedMs > anchorMs - SETTLE_MAX_MS;
+    if (expired.length === 0 && anchor !== null && !objects.some(isLate)) return [];
     const unnamed = new Map(objects.filter(({ kind }) => kind === "segment").map((one) => [one.key, one]));
     if (expired.length === 0 && !unnamed.values().some(isOfEndedTerm)) return [];
     const named = await this.#readNamed(partition);

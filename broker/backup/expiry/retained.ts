@@ -3,6 +3,8 @@ import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 
+/** Covers the time between an upload and the restore point that names it, and the skew between brokers' clocks. */
+export const SETTLE_MAX_MS = 600_000;
 /** One page of a list has the restore points of this time, even at the shortest interval. */
 const FIRST_SPAN_MS = 60_000;
 
