@@ -62,7 +62,7 @@ export const wholeCluster: Value = {
   storage: { replaceLostVolumes: true, size: "10Gi", storageClass: "fast", ephemeral: false, deletionPolicy: "Retain" },
   objectStore: bucket,
   balancing: { enabled: true, excludedTopics: ["audit", "logs-*"], minGainPercent: 20, cooldown: "30m" },
-  backup: { window: "7d", interval: "5s" },
+  backup: { window: "7d", interval: "5s", autoRestore: true },
   restore: { source: bucket, clusterId: "abc", name: "before-upgrade", allowPartial: false },
   listeners: [
     {
@@ -179,7 +179,7 @@ export const wholeClusterStatus: Value = {
   storage: { volumes: 3, size: "10Gi" },
   healing: { movingPartitions: 2, queuedPartitions: 5, blockedPartitions: 1 },
   balancing: { state: "Moving", remainingPartitions: 4 },
-  backup: { from: TIME, to: TIME, ageSeconds: 3, updatedAt: TIME },
+  backup: { from: TIME, to: TIME, ageSeconds: 3, updatedAt: TIME, autoRestore: true },
   restore: {
     ...{ phase: "Loading", sourceClusterId: "abc", point: "a", pointTime: TIME, partial: false },
     ...{ dependsOnSource: true, sourceExpiresAt: TIME, partitions: 3, loadedPartitions: 1 },
