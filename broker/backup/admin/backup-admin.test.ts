@@ -110,6 +110,14 @@ test("a topic is restored from a full bucket, with a warning", async () => {
   expect(created).toHaveLength(1);
 });
 
+test("a cluster that was restored under its own cluster id reaches its latest restore point", async () => {
+  const earlier = new WrittenBackup({ generation: "99", beside: written });
+  ancestors.push(earlier.backup.refOf(await earlier.point()));
+  const latest = await written.point();
+  expect((await admin.pin("now", {})).point.pointId).toBe(latest.id);
+  expect((await admin.list()).at(-1)!.window?.toMs).toBe(latest.timeMs);
+});
+
 describe("pins", () => {
   test("name one restore point until they are removed", async () => {
     await written.point();

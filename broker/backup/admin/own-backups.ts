@@ -79,7 +79,7 @@ export class OwnBackups {
   async resolve(target: RestoreTarget): Promise<ResolvedPoint> {
     const backup = await this.locate(target);
     const nowMs = this.#host.clock.now();
-    const fork = this.#ancestors().find(({ clusterId }) => clusterId === backup.id.clusterId);
+    const fork = this.#forkOf(backup.id);
     if (fork === undefined) return await resolveIn(backup, target, nowMs);
     const isLatest = target.timeMs === undefined && target.name === undefined;
     const allowPartial = target.allowPartial === true;
@@ -100,12 +100,18 @@ export class OwnBackups {
 
   /** The listed window and pins are only those that `resolve` accepts. */
   #untilFork(backup: BackupSummary): BackupSummary {
-    const forkMs = this.#ancestors().find(({ clusterId }) => clusterId === backup.clusterId)?.timeMs;
+    const forkMs = this.#forkOf(backup)?.timeMs;
     if (forkMs === undefined) return backup;
     const { window } = backup;
     const pins = backup.pins.filter(({ timeMs }) => timeMs <= forkMs);
     if (window === null || window.toMs <= forkMs) return { ...backup, pins };
     return { ...backup, pins, window: window.fromMs > forkMs ? null : { ...window, toMs: forkMs } };
+  }
+
+  /** A cluster that loses its data may keep its cluster id through a restore. Its own backups have no limit. */
+  #forkOf({ clusterId }: BackupId): PointRef | undefined {
+    if (clusterId === this.#host.session.clusterId) return undefined;
+    return this.#ancestors().find((one) => one.clusterId === clusterId);
   }
 
   #current(): BackupId | null {
