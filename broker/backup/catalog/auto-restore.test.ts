@@ -1,4 +1,5 @@
 import { expect, test } from "@jest/globals";
+import type { TopicId } from "#base/ids.ts";
 import type { PointRef } from "#contract/backup.ts";
 import { type BackupSearch, findOwnBackup } from "./auto-restore.ts";
 import { failureOf } from "./backup-error.ts";
@@ -84,6 +85,36 @@ test("stops for a source that still writes, a damaged backup and an unreachable 
   expect(await bucket.choice()).toMatch(/^ClusterIdRequired: .*damaged/);
   bucket.store.fail({ operation: "list" }, "Unavailable");
   expect(await bucket.choice()).toMatch(/^Unavailable/);
+});
+
+test("a backup whose name is unreadable is not taken for the cluster's own", async () => {
+  const bucket = new Bucket();
+  await bucket.write("tenant", { name: "other" });
+  const partial = await bucket.write("tenant", { name: "other", isPartial: true });
+  bucket.store.remove(`tenant/backup/aa/metadata/${partial.pointId}`);
+  expect(await bucket.choice()).toMatch(/^ClusterIdRequired: .*may be another cluster's/);
+});
+
+test("an empty start under the same cluster id is warned of, and does not replace the earlier records", async () => {
+  const bucket = new Bucket();
+  await bucket.write("a");
+  const newer = async (generation: string) =>
+    newerBackupOf(await listBackups(bucket.store), { name: "main", ancestors: [], clusterId: "a", generation });
+  await bucket.write("a/bb");
+  expect(await newer("bb")).toBeUndefined();
+  const topicId = "9".repeat(32) as TopicId;
+  const topic = { topicId, name: "orders", config: {}, replicationFactor: 1, isTiered: false, partitionCount: 1 };
+  const accidental = new WrittenBackup({ clusterId: "a", generation: "cc", beside: bucket });
+  await accidental.point([{ ...entryOf([runOf([0, 1], [0, 0])]), topicId }], { metadata: { topics: [topic] } });
+  expect(await newer("cc")).toMatchObject({ clusterId: "a" });
+  expect(await bucket.choice()).toMatch(/^ClusterIdRequired: .* a\/cc .* a\/bb /);
+});
+
+test("a clock that was ahead does not cause an empty start", async () => {
+  const bucket = new Bucket();
+  const point = await bucket.point([entryOf([runOf([0, 1], [0, 0])])], { aheadMs: 3_600_000 });
+  await bucket.write("c/bb", { ancestors: [bucket.backup.refOf(point)] });
+  expect(await bucket.choice()).toMatch(/^ClusterIdRequired/);
 });
 
 test("a cluster is warned of newer records of its name, except those of its own lineage", async () => {

@@ -33,6 +33,10 @@ export async function findOwnBackup(store: ObjectStore, search: BackupSearch): P
   const backups = await list();
   const chosen = newestOfLineage(backups);
   if (chosen === null) return null;
+  if (chosen.cluster === null) {
+    const risk = `the backup ${backupText(chosen)} has no readable name, so it may be another cluster's`;
+    throw new BackupError("ClusterIdRequired", `${risk}; if it is this cluster's, choose it by its cluster id`);
+  }
   if (backups.some(({ newest }) => clock.now() - newest.timeMs < quietMs + CLOCK_SKEW_MS)) {
     search.onWait();
     await sleep(clock, quietMs);

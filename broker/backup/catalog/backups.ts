@@ -17,6 +17,8 @@ interface BackupContents {
   readonly topicCount: number;
   readonly hasRecords: boolean;
   readonly sizeBytes: number;
+  /** Includes the internal topics. */
+  readonly allTopicIds: ReadonlySet<string>;
 }
 
 export interface BackupSummary extends BackupId {
@@ -90,7 +92,8 @@ function contentsOf({ partitions }: RestorePoint, { topics }: BackupMetadata): B
   const entries = partitions.filter(({ topicId, endOffset }) => topicIds.has(topicId) && endOffset > 0);
   const parts = entries.flatMap(({ history, tail }) => [history, ...tail]);
   const sizeBytes = parts.reduce((sum, part) => sum + (part?.sizeBytes ?? 0), 0);
-  return { topicCount: topicIds.size, hasRecords: entries.length > 0, sizeBytes };
+  const allTopicIds = new Set(topics.map(({ topicId }) => topicId));
+  return { topicCount: topicIds.size, hasRecords: entries.length > 0, sizeBytes, allTopicIds };
 }
 
 /** What an administrator needs to choose between backups. */
