@@ -69,7 +69,9 @@ test("--auto-restore selects the backup of the cluster's name, unless a broker h
   expect(await planRestore(automatic, own)).toMatchObject({ source: own.store, target: { name: pointId } });
   expect(await planRestore(automatic, { ...own, name: "other" })).toBeNull();
   const directory = path.join(restore, "data");
-  mkdirSync(path.join(directory, "broker-1"), { recursive: true });
+  mkdirSync(path.join(directory, "broker-1", "lost+found"), { recursive: true });
+  expect(await planRestore(automatic, { ...own, directory })).toMatchObject({ target: { name: pointId } });
+  writeFileSync(path.join(directory, "broker-1", "meta.properties"), "");
   expect(await planRestore(automatic, { ...own, directory })).toBeNull();
   await expect(planRestore(automatic, start)).rejects.toThrow("needs --store and --backup");
 });

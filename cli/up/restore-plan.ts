@@ -1,3 +1,4 @@
+import path from "node:path";
 import { assert } from "#base/assert.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { BackupSettings, PointRef, RestoreTarget } from "#contract/backup.ts";
@@ -57,8 +58,12 @@ function reject(problem: string): never {
   throw new TidemarkError("BAD_INPUT", problem);
 }
 
+/** The empty directory of a replaced disk is no data. */
 const hasProcessData = (directory: string | null): boolean =>
-  directory !== null && entriesOf(directory).some((entry) => /^(controller|broker-\d+)$/.test(entry));
+  directory !== null &&
+  entriesOf(directory)
+    .filter((entry) => /^(controller|broker-\d+)$/.test(entry))
+    .some((entry) => entriesOf(path.join(directory, entry)).some((name) => name !== "lost+found"));
 
 /**
  * The restore that creates this cluster, or has created it. For a new cluster this selects the restore point, so that
