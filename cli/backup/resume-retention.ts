@@ -60,7 +60,10 @@ export async function resumeRetention(topic: string | undefined, options: Resume
   const losses = [...effects].filter(([, effect]) => effect !== null);
   for (const [name, effect] of losses) warn(`warning: ${name}: ${effect}`);
   for (const [name, effect] of INTERNAL_EFFECTS) if (paused.some((one) => one === name)) warn(`${name}: ${effect}`);
-  const asks = losses.length > 0 && options.yes !== true && process.stdin.isTTY && process.stderr.isTTY;
+  // A script that reads the output still inherits its terminal as standard input.
+  const isInteractive =
+    options.output !== "json" && process.stdin.isTTY && process.stdout.isTTY && process.stderr.isTTY;
+  const asks = losses.length > 0 && options.yes !== true && isInteractive;
   if (asks && !(await isConfirmed())) {
     throw new TidemarkError(
       "REFUSED",
