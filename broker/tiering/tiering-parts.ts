@@ -150,6 +150,7 @@ function contextOf(host: TieringHost, { limits, backupNeeds }: PartsOptions): Up
     writer: host.random.id().slice(-WRITER_DIGITS),
     figures: { badObjects: 0, repairedObjects: 0 },
     nextSequence: () => ++sequence,
+    lastSequence: () => sequence,
     report: (report) => session.sendTiering(report),
   };
 }

@@ -32,7 +32,7 @@ export class ManifestSession {
   constructor(term: LeaderTerm, onHole: (segment: RemoteSegment) => void) {
     this.#term = term;
     this.#onHole = onHole;
-    this.#namedSequence = term.context.nextSequence();
+    this.#namedSequence = term.context.lastSequence();
   }
 
   /** The leader has claimed the partition and knows what it continues. */

@@ -32,6 +32,7 @@ export interface UploadContext {
    * its manifests sort after any late put from before.
    */
   nextSequence(): number;
+  lastSequence(): number;
   config(): BrokerConfig;
   /** Restore points may name released objects, so only the expiry of backup deletes those (docs/adr/0049). */
   isBackedUp(): boolean;
