@@ -4,7 +4,7 @@ import type { BackupListing, PointReport, RemovalReport, RemovalRequest } from "
 import { restorePinName } from "#contract/restore.ts";
 import { putMarker } from "../../tiering/marked-store.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";
-import { removeFromBackup } from "../erasure/removal.ts";
+import { rejectIfRestoring, removeFromBackup } from "../erasure/removal.ts";
 import { isPinName } from "../format/backup-keys.ts";
 import { catchUp } from "./catch-up.ts";
 import { type AdminHost, OwnBackups } from "./own-backups.ts";
@@ -67,6 +67,7 @@ export class BackupAdmin {
       throw notFound(`there is no pin ${isPinName(name) ? name : "of that name"}; see \`tidemark backup list\``);
     }
     if (name.startsWith(RESTORE_PIN_PREFIX)) this.#checkRestorePin(name, options);
+    await rejectIfRestoring(this.#host.cluster, backup, [pin]);
     await backup.unpin(name);
     return { point: pointReportOf(backup.refOf(pin)), warnings: [] };
   }

@@ -9,7 +9,7 @@ import { NamedObjects } from "../catalog/named-objects.ts";
 import { type ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 
-export type LiveCluster = Pick<TieringView, "backup" | "topic" | "deletions">;
+export type LiveCluster = Pick<TieringView, "backup" | "topic" | "topics" | "deletions">;
 
 export interface PlanOptions {
   readonly store: ObjectStore;
@@ -85,7 +85,7 @@ async function unneededTiered(
   const partition = own[0]!;
   const manifests = objects.filter(({ kind }) => kind === "manifest");
   if (isLive(options.cluster, partition, manifests)) return [];
-  const inherited = await inheritedSegments(options, manifests);
+  const inherited = await inheritedSegments(options, { manifests, objects });
   if (inherited === null) return [];
   let unneeded = own.filter(({ key }) => !inherited.has(key));
   for (const { named, fromMs, toMs } of retained) {
@@ -112,15 +112,23 @@ function isLive(cluster: LiveCluster | null, object: FoundObject, manifests: rea
  * The keys that the manifests of the remaining generations name; null if that is unknown. A leader only drops inherited
  * remote segments, so the first and the last manifest of a generation suffice.
  */
-async function inheritedSegments(options: PlanOptions, manifests: FoundObject[]): Promise<Set<string> | null> {
+async function inheritedSegments(
+  options: PlanOptions,
+  { manifests, objects }: Record<"manifests" | "objects", FoundObject[]>,
+): Promise<Set<string> | null> {
   const { store, clusterId, cluster, isSelected } = options;
   const keys = new Set<string>();
+  const stored = new Set(objects.map(({ key }) => key));
   for (const [generation, ids] of Map.groupBy(manifests, (one) => one.generation)) {
     if (isSelected(generation) && !isLive(cluster, ids[0]!, manifests)) continue;
     const reader = new StoredBackup(store, { clusterId, generation });
     try {
       for (const id of new Set([ids[0]!, ids.at(-1)!])) {
-        for (const one of (await reader.readManifest(id, id)).segments) keys.add(reader.historyKeys.segment(id, one));
+        const named = (await reader.readManifest(id, id)).segments.map((one) => reader.historyKeys.segment(id, one));
+        const isCurrent = id === ids.at(-1) && cluster?.topic(id.topicId)?.tiering?.generation === generation;
+        // As in expiry: an object that no manifest names may be the last copy of a missing remote segment's records.
+        if (isCurrent && named.some((key) => !stored.has(key))) return null;
+        for (const key of named) keys.add(key);
       }
     } catch (error) {
       if (isBadObjectError(error)) return null;

@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import type { RemovalRequest } from "#contract/backup-reports.ts";
+import type { TopicRow } from "#contract/rows.ts";
 import { NO_LOCAL_RETENTION, values } from "../../tiering/testing/tiered-scene.ts";
 import { removeFromBackup } from "./removal.ts";
 import { ErasureScene, WINDOW_MS } from "./testing/erasure-scene.ts";
@@ -76,6 +77,27 @@ test("a live manifest keeps inherited objects without a backup, also while it is
   await remove(scene, { generations: ["a1"] });
   expect(scene.bucket.keys("/backup/")).toEqual([]);
   expect(scene.objectsWith("<r4>")).toHaveLength(1);
+});
+
+test("inherited objects stay while the live manifest lacks a remote segment", async () => {
+  const { scene } = await afterRecovery();
+  await scene.setBackup({ isEnabled: false });
+  await scene.bucket.delete(scene.objectsWith("<r4>"));
+  const before = scene.keysOf("segment", "a1");
+  await remove(scene, { generations: ["a1", "b1", "b2"] });
+  expect(scene.keysOf("segment", "a1")).toEqual(before);
+});
+
+test("a running restore without its own pin keeps its generation and its restore point's last pin", async () => {
+  const { scene, stored } = await afterRecovery({ waitMs: 0 });
+  const point = stored.refOf((await stored.newestPoint({ allowPartial: false }))!);
+  const topic = { name: "undone", restore: { point } } as TopicRow;
+  const cluster = { backup: scene.backup, topic: () => undefined, topics: () => [topic], deletions: () => [] };
+  const scope = { store: scene.bucket, clusterId: "c", cluster, nowMs: scene.clock.now() + 61_000 };
+  await expect(removeFromBackup(scope, { ...REQUEST, generations: ["b1"] })).rejects.toThrow("undone still needs");
+  for (const name of ["one", "two"]) await pinNewest({ stored }, name);
+  await removeFromBackup(scope, { ...REQUEST, pins: ["one"] });
+  await expect(removeFromBackup(scope, { ...REQUEST, pins: ["two"] })).rejects.toThrow("undone still needs");
 });
 
 test("a rejected removal deletes nothing", async () => {

@@ -36,6 +36,9 @@ export async function removeFromBackup(scope: RemovalScope, request: RemovalRequ
   const backups = generations.map((generation) => new StoredBackup(store, { clusterId, generation }));
   const isSelected = (generation: string): boolean => request.generations.includes(generation);
   const pins = selectPins(await pinsOf(backups), request);
+  for (const backup of backups) {
+    await rejectIfRestoring(scope.cluster, backup, isSelected(backup.id.generation) ? "generation" : pins);
+  }
   // A damaged pin fails the plan, and must be removable.
   const isOfPins = pins.length > 0 && request.generations.length === 0;
   const plan = isOfPins ? new Map<string, PlannedGeneration>() : await planRemoval({ ...scope, backups, isSelected });
@@ -53,6 +56,23 @@ export async function removeFromBackup(scope: RemovalScope, request: RemovalRequ
     })),
     otherGenerations: [...plan.keys()].filter((generation) => !isSelected(generation)),
   };
+}
+
+/** A restore that has started on a full bucket has no pin of its own, so only its topic's row shows what it needs. */
+export async function rejectIfRestoring(
+  cluster: LiveCluster | null,
+  backup: StoredBackup,
+  removed: "generation" | readonly Pin[],
+): Promise<void> {
+  for (const { name, restore } of cluster?.topics() ?? []) {
+    if (restore?.point.clusterId !== backup.id.clusterId || restore.point.generation !== backup.id.generation) continue;
+    const { pointId } = restore.point;
+    if (removed !== "generation") {
+      const pins = (await backup.pins()).filter(({ id }) => id === pointId);
+      if (pins.length === 0 || pins.some(({ key }) => !removed.some((pin) => pin.key === key))) continue;
+    }
+    throw invalid(`topic ${name} still needs restore point ${pointId}; retry when its restore has completed`);
+  }
 }
 
 async function pinsOf(backups: readonly StoredBackup[]): Promise<FoundPin[]> {
