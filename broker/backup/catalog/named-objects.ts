@@ -60,9 +60,9 @@ export class NamedObjects {
       segments,
       unreadable: [...unreadable.values()],
       has: (object) =>
-        object.kind === "segment"
-          ? segments.has(object.key) || unreadable.keys().some((id) => mayPrecede(object, id))
-          : manifests.has(object.key),
+        segments.has(object.key) ||
+        manifests.has(object.key) ||
+        (object.kind !== "claim" && unreadable.keys().some((id) => mayPrecede(object, id))),
     };
   }
 }

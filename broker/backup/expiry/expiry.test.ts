@@ -202,6 +202,20 @@ test("an unlisted remote segment is kept while the manifest has no object for un
   expect(store.keys("/segments/")).toEqual([]);
 });
 
+test("deleted tiered records expire after a pass that could not read the kept manifest", async () => {
+  const scene = sceneOf("ee");
+  scene.state.topic = tiered();
+  await withRetention(scene);
+  const { store } = scene.written;
+  const key = store.keys("/manifests/").at(-1)!;
+  const manifest = store.objects.get(key)!;
+  store.objects.delete(key);
+  await scene.after(10 * WINDOW_MS);
+  store.objects.set(key, manifest);
+  await scene.after(DAY_MS);
+  expect(["/manifests/", "/segments/"].map(scene.count)).toEqual([1, 1]);
+});
+
 test("a damaged pin stops the expiry of objects", async () => {
   const scene = sceneOf();
   const { first } = await withRetention(scene);

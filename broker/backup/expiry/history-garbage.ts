@@ -68,7 +68,8 @@ export class HistoryGarbage {
     // Backup has no rewrites beside its uploads, so a manifest names every earlier upload that was not abandoned.
     const isSuperseded = use === "backup" && ofLiveTerm.every(({ writer }) => writer === anchor?.writer);
     const dropped = isSuperseded ? ofLiveTerm : await this.#namedBy(expired, ofLiveTerm);
-    return keysOf([...orphans, ...dropped, ...expired]);
+    // The manifests before an unreadable one stay, because a later pass finds their remote segments only through them.
+    return keysOf([...orphans, ...dropped, ...expired.filter((one) => !named.has(one))]);
   }
 
   async #readNamed(partition: FoundObject): Promise<NamedInPartition> {
