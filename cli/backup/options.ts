@@ -67,7 +67,7 @@ export const allowPartialOption = (): Option =>
 /** For `tidemark up`. */
 export const backupAndRestoreOptions = (): Option[] => [
   new Option("--backup", "back the cluster up continuously to the object store, for this and later starts"),
-  new Option("--no-backup", "stop backing up; restore points stay, but may lose the records of tiered topics"),
+  new Option("--no-backup", "stop backing up; restore points and pins stay, and no longer expire"),
   new Option(
     "--backup-window <duration>",
     `keep restore points for this long (default: ${durationText(DEFAULT_BACKUP_SETTINGS.windowMs)})`,
