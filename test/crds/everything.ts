@@ -179,7 +179,7 @@ export const wholeClusterStatus: Value = {
   storage: { volumes: 3, size: "10Gi" },
   healing: { movingPartitions: 2, queuedPartitions: 5, blockedPartitions: 1 },
   balancing: { state: "Moving", remainingPartitions: 4 },
-  backup: { from: TIME, to: TIME, ageSeconds: 3, updatedAt: TIME, autoRestore: true },
+  backup: { from: TIME, to: TIME, ageSeconds: 3, updatedAt: TIME, erasureDelays: ["a pin keeps deleted records"] },
   restore: {
     ...{ phase: "Loading", sourceClusterId: "abc", point: "a", pointTime: TIME, partial: false },
     ...{ dependsOnSource: true, sourceExpiresAt: TIME, partitions: 3, loadedPartitions: 1 },
