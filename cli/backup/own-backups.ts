@@ -13,6 +13,9 @@ import { durationText } from "../terminal/durations.ts";
 
 /* The backups that a new cluster finds under its own name in its own object store. */
 
+/** Confirms that a directory without objects is the store, and not a bare mount point. */
+const STORE_FILE = "tidemark-store";
+
 interface Search extends Pick<BackupSearch, "requested"> {
   readonly name: string;
   readonly intervalMs: number;
@@ -23,8 +26,8 @@ interface Search extends Pick<BackupSearch, "requested"> {
 export async function autoRestoreTarget(settings: ObjectStoreSettings, search: Search): Promise<RestoreTarget | null> {
   const { name, intervalMs, requested, say } = search;
   if (settings.kind === "directory" && (await mayBeUnmounted(settings))) {
-    const remedy = "mount it; if it is a new store, create any file in it, or start once without --auto-restore";
-    throw new TidemarkError("BAD_INPUT", `${settings.path} is missing or empty, so it may not be mounted; ${remedy}`);
+    const remedy = `mount it; if it is a new store, create the file ${STORE_FILE} in it, or start once without --auto-restore`;
+    throw new TidemarkError("BAD_INPUT", `${settings.path} has no objects, so it may not be mounted; ${remedy}`);
   }
   const quietMs = quietMsOf(intervalMs);
   const onWait = (): void => say(`checking for ${durationText(quietMs)} that no cluster still writes to the backup`);
@@ -41,11 +44,11 @@ export async function autoRestoreTarget(settings: ObjectStoreSettings, search: S
   );
 }
 
-/** A probe of the bare mount point may have left empty directories, so only files count. */
+/** A bare mount point may have a placeholder file, or the empty directories of a probe. */
 async function mayBeUnmounted(settings: Extract<ObjectStoreSettings, { kind: "directory" }>): Promise<boolean> {
   if (!existsSync(settings.path)) return true;
-  if (existsSync(path.join(settings.path, "lost+found"))) return false;
-  return withStore(settings, async (store) => (await store.list("")).objects.length === 0);
+  if ([STORE_FILE, "lost+found"].some((name) => existsSync(path.join(settings.path, name)))) return false;
+  return withStore(settings, async (store) => !(await store.list("")).objects.some(({ key }) => key.includes("/")));
 }
 
 /** Null if there is no newer backup, or if the store cannot be read, which its probe reports. */

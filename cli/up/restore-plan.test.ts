@@ -82,5 +82,7 @@ test("--auto-restore does not take a bare mount point for an empty store", async
   mkdirSync(path.join(own.store.path, "c", "probes"), { recursive: true });
   await expect(planRestore(automatic, own)).rejects.toThrow("may not be mounted");
   writeFileSync(path.join(own.store.path, ".keep"), "");
+  await expect(planRestore(automatic, own)).rejects.toThrow("may not be mounted");
+  writeFileSync(path.join(own.store.path, "tidemark-store"), "");
   expect(await planRestore(automatic, own)).toBeNull();
 });

@@ -76,6 +76,20 @@ test("an explicit restore applies once, and is then followed by its descendants"
   expect(await bucket.choice({ requested })).toBe("b/aa");
 });
 
+test.each(["the source has written since", "its successor is damaged"])(
+  "a leftover cluster id stops the restore if %s",
+  async (cause) => {
+    const bucket = new Bucket();
+    let point = await bucket.write("a");
+    await bucket.write("b", { ancestors: [point] });
+    if (cause === "the source has written since") point = await bucket.write("a");
+    else bucket.store.remove(bucket.store.keys("b/backup/aa/metadata/")[0]!);
+    const choice = (name?: string) => bucket.choice({ requested: { target: { clusterId: "a", name }, point } });
+    expect(await choice()).toMatch(/^ClusterIdRequired: the backup b /);
+    expect(await choice(point.pointId)).toBeUndefined();
+  },
+);
+
 test("stops for a source that still writes, a damaged backup and an unreachable store", async () => {
   const bucket = new Bucket();
   const first = await bucket.write("a");

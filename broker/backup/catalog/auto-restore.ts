@@ -28,10 +28,10 @@ export interface BackupSearch {
  */
 export async function findOwnBackup(store: ObjectStore, search: BackupSearch): Promise<RestoreTarget | null> {
   const { clock, quietMs } = search;
-  const list = async (): Promise<BackupSummary[]> =>
-    (await listBackups(store)).filter((one) => isCandidate(one, search));
-  const backups = await list();
+  const all = await listBackups(store);
+  const backups = all.filter((one) => isCandidate(one, search));
   const chosen = newestOfLineage(backups);
+  rejectIfOutdated(all, search, chosen);
   if (chosen === null) return null;
   if (chosen.cluster === null) {
     const risk = `the backup ${backupText(chosen)} has no readable name, so it may be another cluster's`;
@@ -41,7 +41,7 @@ export async function findOwnBackup(store: ObjectStore, search: BackupSearch): P
     search.onWait();
     await sleep(clock, quietMs);
     const known = new Set(backups.map(({ newest }) => newest.key));
-    const writing = (await list()).find(({ newest }) => !known.has(newest.key));
+    const writing = (await listBackups(store)).find((one) => isCandidate(one, search) && !known.has(one.newest.key));
     if (writing !== undefined) {
       const remedy = "stop that cluster, or give this one another name or prefix";
       throw new BackupError(
@@ -51,6 +51,23 @@ export async function findOwnBackup(store: ObjectStore, search: BackupSearch): P
     }
   }
   return { clusterId: qualifiedId(chosen) };
+}
+
+/** A request with only a cluster id may be left over from an earlier disaster, whose successor has newer records. */
+function rejectIfOutdated(all: readonly BackupSummary[], search: BackupSearch, chosen: BackupSummary | null): void {
+  if (search.requested === undefined) return;
+  const { target, point } = search.requested;
+  if (target.clusterId === undefined || (target.timeMs ?? target.name) !== undefined) return;
+  const mayBeSuccessor = (one: BackupSummary): boolean =>
+    one.cluster === null
+      ? one.newest.timeMs > (chosen?.newest ?? point).timeMs
+      : chosen === null &&
+        hasName(one, search.cluster) &&
+        one.cluster.ancestors.some(({ clusterId }) => clusterId === point.clusterId);
+  const other = all.find((one) => one.clusterId !== point.clusterId && one.window !== null && mayBeSuccessor(one));
+  if (other === undefined) return;
+  const remedy = `choose it by its cluster id, or add a time or a restore point to confirm ${point.clusterId}`;
+  throw new BackupError("ClusterIdRequired", `the backup ${backupText(other)} may have newer records; ${remedy}`);
 }
 
 function isCandidate(backup: BackupSummary, { cluster, requested }: BackupSearch): boolean {
