@@ -228,7 +228,7 @@ export class LogComparison {
     const nowMs = this.#clock.monotonic();
     const processes = ends
       .map(({ brokerEpoch }) => brokerEpoch)
-      .sort()
+      .sort((one, other) => one - other)
       .join();
     if (comparison.extension?.processes !== processes) {
       const attempt = (comparison.extension?.attempt ?? 0) + 1;

@@ -175,7 +175,7 @@ test("a pod without an identity is told so", async () => {
 async function afterRetries(call: Promise<unknown>): Promise<unknown> {
   const after = clock.after.bind(clock);
   clock.after = (delayMs, fn) => {
-    if (delayMs < IDLE_TIMEOUT_MS) setImmediate(() => clock.advance(delayMs));
+    if (delayMs < IDLE_TIMEOUT_MS) setImmediate(() => void clock.advance(delayMs));
     return after(delayMs, fn);
   };
   return await call.catch((error) => `${error.reason}: ${error.message}`);
