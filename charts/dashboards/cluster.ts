@@ -379,6 +379,12 @@ const backup = [
     lines: [{ query: `max(tidemark_backup_age_seconds${c})`, legend: "age" }],
   }),
   graph({
+    title: "Backup failures",
+    description: "1 while backup, verification or expiry fails. Runbook: tidemark-backup-failing.",
+    unit: "short",
+    lines: [{ query: `max by (operation) (tidemark_backup_failing${c})`, legend: "{{operation}}" }],
+  }),
+  graph({
     title: "Backup window",
     description:
       "How long ago the oldest and the newest complete restore point were taken. An idle cluster takes none.",

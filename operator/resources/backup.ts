@@ -4,6 +4,9 @@ import { matching, type Rule } from "./cel.ts";
 import { millisecondsOf } from "./duration.ts";
 import { closed, dateTime, onKubernetes, wholeNumber } from "./fields.ts";
 
+export const ERASURE_DELAYS_MAX = 16;
+export const ERASURE_DELAY_LENGTH_MAX = 1024;
+
 const DEFAULT_WINDOW = "24h";
 const DEFAULT_INTERVAL = "5s";
 
@@ -79,7 +82,10 @@ export const backupStatusSchema = closed(
     to: dateTime("Time of the newest complete restore point. It does not advance while the cluster is idle."),
     ageSeconds: Type.Optional(wholeNumber("Age of the oldest committed change that no complete restore point covers.")),
     erasureDelays: Type.Optional(
-      Type.Array(Type.String(), { description: "What keeps deleted data in the bucket beyond its deadline." }),
+      Type.Array(Type.String({ maxLength: ERASURE_DELAY_LENGTH_MAX }), {
+        maxItems: ERASURE_DELAYS_MAX,
+        description: "What keeps deleted data in the bucket beyond its deadline.",
+      }),
     ),
     updatedAt: dateTime("Time at which the other fields last changed."),
   },

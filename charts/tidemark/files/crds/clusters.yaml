@@ -3417,8 +3417,10 @@ spec:
                     erasureDelays:
                       type: array
                       description: What keeps deleted data in the bucket beyond its deadline.
+                      maxItems: 16
                       items:
                         type: string
+                        maxLength: 1024
                     updatedAt:
                       type: string
                       description: Time at which the other fields last changed.

@@ -1,6 +1,6 @@
 import type { BackupProgress, BackupStatus, Problem } from "#contract/backup.ts";
 import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
-import type { BackupStatusField } from "../../../resources/backup.ts";
+import { type BackupStatusField, ERASURE_DELAY_LENGTH_MAX, ERASURE_DELAYS_MAX } from "../../../resources/backup.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { IGNORE_BACKUP_ANNOTATION } from "../../../specs/naming.ts";
 import { type ConditionState, condition, conditionOf, reportedCondition } from "../../conditions.ts";
@@ -93,7 +93,11 @@ export function backupStatusOf(
   const current = {
     ...(window && { from: restorableTime(window.fromMs), to: restorableTime(window.toMs) }),
     ageSeconds: Math.floor(ageMs / 1000),
-    ...(erasureDelays && { erasureDelays: erasureDelays.map(({ message }) => message) }),
+    ...(erasureDelays && {
+      erasureDelays: erasureDelays
+        .slice(0, ERASURE_DELAYS_MAX)
+        .map(({ message }) => message.slice(0, ERASURE_DELAY_LENGTH_MAX)),
+    }),
     updatedAt: timestamp(nowMs),
   };
   if (stored === undefined || (stored.to === undefined) !== (window === null)) return current;
