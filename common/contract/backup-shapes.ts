@@ -7,7 +7,8 @@ export const generation: Check = (value) => typeof value === "string" && /^[0-9a
 
 export const problem = object({ reason: text, message: text });
 export const pointRef = object({ clusterId: text, generation, pointId: text, timeMs: whole(0) });
-export const lostRanges = optional(list(object({ topicId: text, partition: whole(0), from: whole(0), to: whole(0) })));
+const offsetRange = { topicId: text, partition: whole(0), from: whole(0), to: whole(0) };
+export const lostRanges = optional(list(object({ ...offsetRange, manifestSequence: optional(whole(1)) })));
 export const backupSettings = { windowMs: whole(1), intervalMs: whole(1) };
 export const clusterDescription = { name: text, namespace: optional(text), ancestors: list(pointRef) };
 

@@ -125,6 +125,11 @@ export interface LostRange {
   readonly partition: PartitionIndex;
   readonly from: Offset;
   readonly to: Offset;
+  /**
+   * The partition's manifest is lost, and the same leader's manifest with this sequence replaces it. That one ends at
+   * `from`, so the range may be empty.
+   */
+  readonly manifestSequence?: number | undefined;
 }
 
 /** The field `restore` of a topic's row, until the topic no longer needs the restore point's objects. */

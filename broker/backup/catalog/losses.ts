@@ -22,7 +22,8 @@ export interface Piece extends Pick<LostRange, "from" | "to"> {
   readonly part: "history" | "tail";
 }
 
-export interface Loss extends Piece {
+export interface Loss extends Piece, Pick<LostRange, "manifestSequence"> {
+  readonly isManifest?: boolean;
   /** One line that names the missing or damaged object. */
   readonly message: string;
 }
@@ -115,13 +116,15 @@ async function historyLosses(backup: StoredBackup, entry: PartitionBackup, searc
   const { history, logStart } = entry;
   if (history === null || history.endOffset <= logStart) return [];
   const losses: Loss[] = [];
-  const onError = (piece: Piece, error: unknown): null => {
+  const onError = (piece: Omit<Loss, "message">, error: unknown): null => {
     if (!isBadObjectError(error)) throw error;
     losses.push({ ...piece, message: error.message });
     return null;
   };
   const whole: Piece = { entry, part: "history", from: logStart, to: history.endOffset };
-  const manifest = await readHistory(backup, entry, history).catch((error: unknown) => onError(whole, error));
+  const manifest = await readHistory(backup, entry, history).catch((error: unknown) =>
+    onError({ ...whole, isManifest: true }, error),
+  );
   const segments = manifest?.segments.filter(({ endOffset }) => endOffset > logStart) ?? [];
   const sizes = await storedSizes(backup, entry, segments);
   for (const segment of segments) {

@@ -1,4 +1,5 @@
 import { expect, test } from "@jest/globals";
+import type { LeaderEpoch } from "#base/ids.ts";
 import { batchOf } from "../../storage/testing/log-fixture.ts";
 import { resolveTarget } from "./resolve.ts";
 import { checkRestorable } from "./restorable.ts";
@@ -60,4 +61,28 @@ test("a partial restore skips no intact object whose downloads are damaged", asy
     return key.includes("/bundles/") && ++count <= 4 ? bytes!.with(-count, ~bytes!.at(-count)!) : bytes;
   };
   expect((await check(written, { allowPartial: true })).lost).toBeUndefined();
+});
+
+test.each([
+  [{}, "offsets 1 to 1"],
+  [{ writer: "ff" }, "offsets 0 to 1"],
+  [{ leaderEpoch: 9 as LeaderEpoch }, "offsets 0 to 1"],
+])("only a manifest of the same leader and epoch replaces a lost one: %j", async (change, offsets) => {
+  const written = new WrittenBackup();
+  for (const value of "ab") written.partition.append([batchOf([value])]);
+  const { history, store } = written;
+  await written.point([entryOf([], { history: { ...history, manifest: { ...history.manifest, ...change } } })]);
+  store.remove(store.keys("/manifests/")[1]!);
+  expect((await check(written, { allowPartial: true })).warnings).toEqual([expect.stringContaining(offsets)]);
+});
+
+test("a partial restore of a large history skips a damaged remote segment once it is removed", async () => {
+  const written = new WrittenBackup();
+  const { partition, store } = written;
+  for (const value of "abc") partition.append([batchOf([value])]);
+  await written.point([entryOf([], { history: { ...written.history, sizeBytes: 2 * 1024 ** 3 } })]);
+  store.damage(partition.keyOf(1), 30);
+  expect((await check(written, { allowPartial: true })).lost).toBeUndefined();
+  store.remove(partition.keyOf(1));
+  expect((await check(written, { allowPartial: true })).lost).toMatchObject([{ from: 1, to: 2 }]);
 });

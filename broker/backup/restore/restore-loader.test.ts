@@ -89,6 +89,25 @@ test.each([
   },
 );
 
+test.each([
+  { manifests: [3], segments: [], isTiered: false, local: ["0:a", "1:b", "2:c", "3:d"] },
+  { manifests: [2, 3], segments: [], isTiered: false, local: ["0:a", "1:b", "3:d"] },
+  { manifests: [2, 3], segments: [], isTiered: true, local: ["3:d"] },
+  { manifests: [2, 3], segments: [1], isTiered: true, local: ["0:a", "3:d"] },
+])("a partial restore uses an earlier manifest: %j", async ({ manifests, segments, isTiered, local }) => {
+  const { source } = scene;
+  for (const value of "abc") source.partition.append([batchOf([value])]);
+  source.partition.publish({});
+  await source.bundle(3, [chunkOf(["d"], { from: 3 })]);
+  const point = await source.point([entryOf([runOf([3, 4], [3, 3])], { history: source.history })]);
+  for (const at of manifests) source.store.damage(source.store.keys("/manifests/")[at]!, -1);
+  for (const at of segments) source.store.remove(source.partition.keyOf(at));
+  await scene.start(point, { isTiered, allowPartial: true });
+  await scene.elect(2, [1, 2, 3]);
+  await scene.serve();
+  expect([scene.bounds(), await scene.consumed()]).toEqual([thrice([0, 4]), local]);
+});
+
 test("an empty partition keeps its end offset", async () => {
   await scene.start(await scene.source.point([entryOf([], { logStart: 7 })]));
   expect(scene.loadedEpochs).toEqual([100]);

@@ -13,6 +13,7 @@ import { endOf } from "../../../storage/testing/log-fixture.ts";
 import { openPoint } from "../../catalog/resolve.ts";
 import { checkRestorable } from "../../catalog/restorable.ts";
 import { TOPIC_ID, WrittenBackup } from "../../catalog/testing/written-backup.ts";
+import { intactPartOf } from "../../format/intact-entry.ts";
 import type { RestorePoint } from "../../format/restore-point.ts";
 import { restartPointOf } from "../../history/restart-point.ts";
 import { RestoreLoader } from "../restore-loader.ts";
@@ -58,7 +59,8 @@ export class RestoringCluster {
     const topic: TopicRow = { topicId: TOPIC, name: "orders", config: {}, partitionCount: 1, restore, ...tiering };
     this.#topic = topic;
     if (topic.tiering !== undefined) for (const id of BROKERS) cluster.tierings.set(id, topic.tiering);
-    const entry = point.partitions.find((one) => partitionKey(one) === partitionKey(source.partition))!;
+    const stored = point.partitions.find((one) => partitionKey(one) === partitionKey(source.partition))!;
+    const entry = stored && intactPartOf(stored, lost ?? []);
     const restartPoint = async () => (await restartPointOf(source.backup, { topic, entry }))!;
     cluster.remoteTier = { restartPoint } as Partial<RemoteTier<Replica>> as RemoteTier<Replica>;
     cluster.row = { ...cluster.row, leaderEpoch: 100 as LeaderEpoch, awaitsRestore: true };
