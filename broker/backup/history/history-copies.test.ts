@@ -108,6 +108,7 @@ describe.each(MODES)("history that is copied to the %s", (history) => {
     await scene.run(COPY_MS);
     expect(scene.isReportedAsCopied).toBe(false);
     expect(scene.progress.failure).toMatchObject({ reason: "BackupDamaged", message: expect.stringContaining(key!) });
+    expect(scene.progress.failure!.message).toContain("move it out of the store");
     scene.source.damage(key!, 100);
     await scene.run(2 * COPY_MS);
     expect([scene.isReportedAsCopied, scene.progress.failure]).toEqual([true, undefined]);

@@ -163,7 +163,10 @@ export class HistoryCopies implements BackupPart {
   /** The administrator needs the key that the object has in the source. */
   #defectOf({ key, message }: BadObjectError): string {
     const inSource = sourceObjectOf(key, { keys: this.#access().keys, cluster: this.#host.cluster });
-    return `${message.replace(key, () => inSource?.key ?? key)}; put it back, or delete its records or the topic`;
+    // A partial restore of a large history detects only missing objects.
+    const skip = "to skip only this object, move it out of the store, and start a new restore with --allow-partial";
+    const defect = message.replace(key, () => inSource?.key ?? key);
+    return `${defect}; put it back, or delete its records or the topic; ${skip}`;
   }
 
   #sum(field: "totalBytes" | "remainingBytes" | "diskBytes"): number {
