@@ -89,7 +89,7 @@ export const backupStatusSchema = closed(
     ),
     updatedAt: dateTime("Time at which the other fields last changed."),
   },
-  { description: "The window of the backup, updated at most once a minute. Absent without spec.backup." },
+  { description: "The window of the backup, updated at most once a minute. Absent if backup was never on." },
 );
 
 export type BackupStatusField = Static<typeof backupStatusSchema>;

@@ -150,3 +150,14 @@ test("partitions that delay the first restore point cause a Warning only after a
   await world.pass(6000);
   expect(warnings(world)).toEqual(["PartitionUnavailable"]);
 });
+
+test("a backup that is off is an erasure delay, until it is turned on again", async () => {
+  const world = new World();
+  await world.start({ objectStore });
+  world.control.set({ disabledBackup: { generation: "b1" } });
+  await world.pass(6000);
+  expect(statusOf(world).backup).toEqual({ erasureDelays: [expect.stringMatching(/^backup is off: .* b1 /)] });
+  world.edit({ backup: {} });
+  await world.pass(500);
+  expect(statusOf(world).backup).toBeUndefined();
+});

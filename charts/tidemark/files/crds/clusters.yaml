@@ -3398,7 +3398,7 @@ spec:
                       maxLength: 40
                 backup:
                   type: object
-                  description: The window of the backup, updated at most once a minute. Absent without spec.backup.
+                  description: The window of the backup, updated at most once a minute. Absent if backup was never on.
                   properties:
                     from:
                       type: string

@@ -80,13 +80,22 @@ export function newerBackupExistsOf(cluster: ClusterResource, status: ClusterOve
   return condition("True", "NewerBackupExists", message);
 }
 
+function disabledStatusOf(backup: ClusterOverview["disabledBackup"]): BackupStatusField | undefined {
+  if (backup === undefined) return undefined;
+  const kept = `any restore points and pins of generation ${backup.generation} keep deleted records`;
+  return { erasureDelays: [`backup is off: ${kept}; see \`tidemark backup remove\``] };
+}
+
 /** `status.backup`. It changes at most once a minute, and never in an idle cluster. */
 export function backupStatusOf(
   cluster: ClusterResource,
   { status, nowMs }: { status: ClusterOverview | null; nowMs: number },
 ): BackupStatusField | undefined {
-  if (cluster.spec.backup === undefined) return undefined;
-  const stored = storedOf(cluster);
+  const isStoredAsDisabled = storedOf(cluster)?.ageSeconds === undefined;
+  if (cluster.spec.backup === undefined) {
+    return status === null && isStoredAsDisabled ? storedOf(cluster) : disabledStatusOf(status?.disabledBackup);
+  }
+  const stored = isStoredAsDisabled ? undefined : storedOf(cluster);
   const progress = status?.backup?.progress ?? null;
   if (progress === null) return stored;
   const { window, ageMs, erasureDelays } = progress;
