@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
+import { MemoryDisk } from "../storage/testing/memory-disk.ts";
 import { markerKeyOf, putMarker } from "./marked-store.ts";
 import { DELETE_DELAY_MS, NO_LOCAL_RETENTION, SWEEP_MS, TieredScene, values } from "./testing/tiered-scene.ts";
 
@@ -43,6 +44,16 @@ test("a broker without records learns from the other brokers' rows that the stor
   scene.setBroker(2, { objectStore: { location: scene.bucket.location, isMarked: true } });
   await scene.start(1);
   expect(reasonOf(scene)).toBe("ContentMissing");
+  expect(scene.bucket.keys()).toEqual([]);
+});
+
+test("a broker without tiered replicas does not mark the unmounted store of 0.2.0", async () => {
+  const scene = new TieredScene();
+  hide(scene);
+  scene.disks.set(2, new MemoryDisk());
+  await scene.start(2);
+  await scene.run(1000);
+  expect(scene.processes.get(2)!.host.tiering!.report).toEqual({ location: scene.bucket.location });
   expect(scene.bucket.keys()).toEqual([]);
 });
 

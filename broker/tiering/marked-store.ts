@@ -60,7 +60,13 @@ export class MarkedStore implements ObjectStore {
     throw new ObjectStoreError("ContentMissing", `${this.location} lacks this cluster's objects (${key}); ${remedy}`);
   }
 
+  get hasSeenMarker(): boolean {
+    return this.#hasSeenMarker;
+  }
+
+  /** Writes the marker, unless only other brokers can tell whether the store should have objects. */
   async mark(): Promise<void> {
+    if (this.#expected() === "nothing" && this.#isUsedOnlyByOthers()) return;
     await putMarker(this.#store, this.#host.session.clusterId);
     this.#hasSeenMarker = true;
   }
@@ -126,6 +132,14 @@ export class MarkedStore implements ObjectStore {
       if (log.remote !== null && tiering?.location === location && restore === null) return "objects";
     }
     return "nothing";
+  }
+
+  #isUsedOnlyByOthers(): boolean {
+    const { location } = this;
+    const { cluster } = this.#host;
+    if (cluster.backup?.isEnabled === true) return false;
+    for (const { tiering } of this.#host.replicas()) if (tiering?.location === location) return false;
+    return cluster.topics().some(({ tiering, restore }) => tiering?.location === location && restore === undefined);
   }
 
   #isInUse(): boolean {

@@ -97,7 +97,7 @@ export class TieringService implements RemoteTier<Replica> {
   /** For the broker's registration and heartbeats. */
   get report(): BrokerStore {
     const { report, isUsable } = this.#health;
-    return isUsable ? { ...report, isMarked: true } : report;
+    return isUsable && this.#store.hasSeenMarker ? { ...report, isMarked: true } : report;
   }
 
   /** The broker has registered. */
