@@ -37,6 +37,27 @@ describe.each(["idle", "busy", "restarted"])("a deleted record leaves the bucket
   });
 });
 
+test.each([false, true])("a deleted topic leaves the bucket of an idle cluster (tiered: %s)", async (isTiered) => {
+  const scene = await ErasureScene.start({ config: SOON, isTiered });
+  await scene.settle(RECORDS);
+  await scene.deleteTopic({ waitingFor: [], ...(isTiered && { purges: ["a1"] }) });
+  await scene.run(WINDOW_MS / 2);
+  expect(scene.objectsWith("SECRET")).not.toEqual([]);
+  await scene.run(2.5 * WINDOW_MS);
+  expect([...scene.objectsWith("SECRET"), ...scene.objectsWith("orders")]).toEqual([]);
+  expect(await scene.problems()).toEqual([]);
+});
+
+test("a deleted user leaves the bucket of an idle cluster", async () => {
+  const scene = await ErasureScene.start();
+  await scene.changeUsers({ users: [{ name: "alice", verifiers: {} }] });
+  await scene.changeUsers({ users: [], removedUsers: ["alice"] });
+  expect(scene.objectsWith("alice")).not.toEqual([]);
+  await scene.run(3 * WINDOW_MS - 1000);
+  expect(scene.objectsWith("alice")).toEqual([]);
+  expect(await scene.problems()).toEqual([]);
+});
+
 test("an idle cluster uploads nothing unless its bucket has deleted records", async () => {
   const scene = await ErasureScene.start();
   const putsWithin = async (durationMs: number): Promise<number> => {

@@ -1,5 +1,6 @@
 import type { Offset } from "#base/ids.ts";
 import type { BackupRow } from "#contract/backup.ts";
+import type { SecurityRows } from "#contract/security.ts";
 import { CompactedScene } from "../../../tiering/compaction/testing/compacted-scene.ts";
 import { openPoint } from "../../catalog/resolve.ts";
 import { StoredBackup } from "../../catalog/stored-backup.ts";
@@ -39,6 +40,11 @@ export class ErasureScene extends CompactedScene {
     this.backup = { ...this.backup, ...change };
     this.otherRows = { backup: this.backup };
     this.commit({ backup: this.backup });
+    await this.run(1000);
+  }
+
+  async changeUsers(change: Pick<SecurityRows, "users" | "removedUsers">): Promise<void> {
+    this.commit({ security: { decoyKey: "a2V5", acls: [], ...change } });
     await this.run(1000);
   }
 
