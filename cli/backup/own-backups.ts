@@ -26,7 +26,7 @@ interface Search extends Pick<BackupSearch, "requested"> {
 export async function autoRestoreTarget(settings: ObjectStoreSettings, search: Search): Promise<RestoreTarget | null> {
   const { name, intervalMs, requested, say } = search;
   if (settings.kind === "directory" && (await mayBeUnmounted(settings))) {
-    const remedy = `mount it; if it is a new store, create the file ${STORE_FILE} in it, or start once without --auto-restore`;
+    const remedy = `mount it, or create the file ${STORE_FILE} in it if it is a new store`;
     throw new TidemarkError("BAD_INPUT", `${settings.path} has no objects, so it may not be mounted; ${remedy}`);
   }
   const quietMs = quietMsOf(intervalMs);
