@@ -111,7 +111,7 @@ async function use(clients: Clients, step: number, config: Readonly<Record<strin
     await deleter.deleteTopicRecords({ topic: TOPIC, partitions });
   });
   await again(() => commitAsMember(kafka, { groupId: "shop", topic: TOPIC, partitions }));
-  await again(() => expectOffset(admin, "shop", step + 1));
+  await expectOffset(admin, "shop", step + 1);
 }
 
 /** Leaders move while brokers are replaced; the client's admin functions ask the old one some times, and give up. */
@@ -163,24 +163,39 @@ async function expectShares(shares: IdleShareGroup, isFirst: boolean): Promise<v
   await until("the share group is where it was", async () => (await shares.start()) === SHARES_FROM);
 }
 
-async function expectOffset(admin: Admin, groupId: string, offset: number): Promise<void> {
-  const [committed] = await admin.fetchOffsets({ groupId, topics: [TOPIC] });
-  const found = committed?.partitions.find(({ partition }) => partition === 0)?.offset;
-  check(`the offset of group ${groupId}`, found, String(offset));
-}
+const expectOffset = (admin: Admin, groupId: string, offset: number): Promise<void> =>
+  again(async () => {
+    const [committed] = await admin.fetchOffsets({ groupId, topics: [TOPIC] });
+    const found = committed?.partitions.find(({ partition }) => partition === 0)?.offset;
+    check(`the offset of group ${groupId}`, found, String(offset));
+  });
 
 /** An aborted and a committed transaction, whichever version has the coordinator and the leader. */
 async function expectTransactions(kafka: Kafka, cluster: RollingCluster, step: number): Promise<void> {
   const topic = `made-${step}`;
-  const producer = kafka.producer({ transactionalId: "roll", maxInFlightRequests: 1, idempotent: true });
-  await producer.connect();
-  for (const end of ["abort", "commit"] as const) {
-    const transaction = await producer.transaction();
-    await transaction.send({ topic, messages: [{ value: end }] });
-    await transaction[end]();
-  }
-  await producer.disconnect();
-  await until("only the committed record is read", async () => (await cluster.told("consume", topic)) === "commit\n");
+  // KafkaJS does not retry EndTxn when the coordinator moves. The outcome of such a commit is unknown.
+  const commits: string[] = [];
+  await again(async () => {
+    const producer = kafka.producer({ transactionalId: "roll", maxInFlightRequests: 1, idempotent: true });
+    try {
+      await producer.connect();
+      for (const end of ["abort", "commit"] as const) {
+        const transaction = await producer.transaction();
+        const value = `${end} ${commits.length}`;
+        await transaction.send({ topic, messages: [{ value }] });
+        if (end === "commit") commits.push(value);
+        await transaction[end]();
+      }
+    } finally {
+      await producer.disconnect();
+    }
+  });
+  await until("only the committed record is read", async () => {
+    const read = commits
+      .slice(0, -1)
+      .reduce((rest, unknown) => rest.replace(`${unknown}\n`, ""), await cluster.told("consume", topic));
+    return read === `${commits.at(-1)}\n`;
+  });
 }
 
 /** After the first transaction, the controller rejects brokers that would misread it. */
@@ -235,7 +250,7 @@ async function roll(released: string, options: Order): Promise<number> {
       await expectShares(shares, groupOffset === null);
       groupOffset = step;
       await expectGroup(admin, member, groupOffset);
-    } else if (groupOffset !== null) await again(() => expectOffset(admin, "modern", groupOffset!));
+    } else if (groupOffset !== null) await expectOffset(admin, "modern", groupOffset);
     if (churnsAfter.includes(step)) await churn(kafka, cluster);
     await advanced(lanes);
   }
@@ -281,6 +296,6 @@ try {
     );
   }
 } catch (error) {
-  process.stdout.write(`roll: ${Error.isError(error) ? error.message : String(error)}\n`);
+  process.stdout.write(`roll: ${Error.isError(error) ? error.stack : String(error)}\n`);
   process.exit(1);
 }
