@@ -22,7 +22,8 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const pause = (delayMs: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, delayMs));
 
 /** Metrics without series in this cluster: it has no operator, TLS, OAuth or ACLs, and no failures. */
-const ABSENT = "authorization|controller|certificate|oauth|operator|watch|stalled|cluster_(?:protection|roll|backup)";
+const ABSENT =
+  "authorization|controller|certificate|oauth|operator|watch|stalled|cluster_(?:protection|roll|backup|newer_backup)";
 const elsewhere = new RegExp(`^(?:tidemark_(?:${ABSENT})_|leader_election_|controller_runtime_|workqueue_)`);
 const beforeOurs = /^[^]*?\b(?=tidemark_(?:authorization|controller|certificate|oauth)_)/;
 
