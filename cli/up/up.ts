@@ -129,8 +129,9 @@ async function storageOf(
   options: UpOptions,
   resources: Resources | null,
 ): Promise<Pick<LocalOptions, "store" | "backup" | "restore">> {
-  const replaced = replacedCluster(options, rememberedBy(options));
-  const identity = replaced === null ? rememberedBy(options) : null;
+  const remembered = rememberedBy(options);
+  const replaced = replacedCluster(options, remembered);
+  const identity = replaced === null ? remembered : null;
   const store = typeof options.store === "string" ? parseStoreOption(options.store, process.env) : options.store;
   const backup = backupSettingsOf(options, { identity, store });
   const restore = await planRestore(options, {

@@ -1,4 +1,5 @@
 import { higherOffset, partitionKey } from "#base/ids.ts";
+import { overlaps } from "#base/offset-ranges.ts";
 import type { LostRange } from "#contract/backup.ts";
 import { isBadObjectError } from "../../tiering/format/bad-object.ts";
 import type { RemoteSegment } from "../../tiering/format/manifest.ts";
@@ -60,8 +61,8 @@ export async function lossesAgain(
   known: readonly Loss[],
 ): Promise<Loss[]> {
   const byPartition = Map.groupBy(known, ({ entry }) => partitionKey(entry));
-  const isKnown = ({ entry, from, to }: Piece): boolean =>
-    byPartition.get(partitionKey(entry))!.some((loss) => loss.from < to && from < loss.to);
+  const isKnown = (piece: Piece): boolean =>
+    byPartition.get(partitionKey(piece.entry))!.some((loss) => overlaps(loss, piece));
   const suspects = entries.filter((entry) => byPartition.has(partitionKey(entry)));
   return (await findLosses(backup, suspects, { downloads: isKnown })).filter(isKnown);
 }

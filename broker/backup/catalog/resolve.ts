@@ -28,8 +28,8 @@ export interface ResolvedPoint {
 
 const notFound = (message: string): BackupError => new BackupError("PointNotFound", message);
 
-export const listOf = (names: readonly string[]): string =>
-  names.slice(0, NAMED_MAX).join(", ") + (names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "");
+export const listOf = (names: readonly string[], max: number = NAMED_MAX): string =>
+  names.slice(0, max).join(", ") + (names.length > max ? ` and ${names.length - max} more` : "");
 
 /** Finds the target among all backups of the store. Rejects with an error that `failureOf` describes. */
 export async function resolveTarget(store: ObjectStore, target: RestoreTarget, nowMs: number): Promise<ResolvedPoint> {

@@ -3,6 +3,7 @@ import { instantText } from "#base/instant.ts";
 import type { BackupWindow, Problem } from "#contract/backup.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
 import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
+import { listOf } from "../catalog/resolve.ts";
 import type { Pin, StoredBackup } from "../catalog/stored-backup.ts";
 import { backupGenerations } from "./removal.ts";
 
@@ -26,9 +27,6 @@ export interface BackupHealth {
   /** Why expiry deletes nothing. */
   readonly outage: Problem | undefined;
 }
-
-const listText = (names: readonly string[]): string =>
-  names.slice(0, NAMES_MAX).join(", ") + (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "");
 
 /** Names what keeps deleted data in the bucket beyond its deadline, for the backup coordinator's reports. */
 export class ErasureDelays {
@@ -83,9 +81,9 @@ export class ErasureDelays {
     const remedy = "see `tidemark backup remove`";
     const old = this.#pins.filter(({ timeMs }) => timeMs < (window?.fromMs ?? 0)).sort((a, b) => a.timeMs - b.timeMs);
     const pins = old.map(({ name, timeMs }) => `${name} (${instantText(timeMs)})`);
-    if (pins.length > 0) add("Pinned", `pins older than the window: ${listText(pins)}; ${remedy}`);
+    if (pins.length > 0) add("Pinned", `pins older than the window: ${listOf(pins, NAMES_MAX)}; ${remedy}`);
     if (this.#generations.length > 0)
-      add("EarlierGeneration", `generations that do not expire: ${listText(this.#generations)}; ${remedy}`);
+      add("EarlierGeneration", `generations that do not expire: ${listOf(this.#generations, NAMES_MAX)}; ${remedy}`);
     if (failure !== null && window !== null)
       add("LastRestorePoint", `the last complete restore point (${instantText(window.toMs)}) stays until the next one`);
     if (outage !== undefined) add("Outage", outage.message);
