@@ -8,6 +8,8 @@ import { billOfMaterials, bundledComponents, type Component, licenceTexts } from
 /** What people, pods and charts start. The programs that these start are found by the build. */
 const PROGRAMS = [
   "cli/main.ts",
+  "cli/container/main.ts",
+  "cli/container/command.ts",
   "broker/pod-main.ts",
   "console/pod-main.ts",
   "operator/main.ts",

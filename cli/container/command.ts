@@ -1,0 +1,2 @@
+/* `tidemark` in the image. */
+await import("../main.ts");
