@@ -6,11 +6,8 @@ export interface ImageDescription {
   /** Full name with its tag, as containerd wants it: docker.io/local/tidemark:0.1.0. */
   readonly reference: string;
   readonly architecture: string;
-  readonly user: string;
-  readonly workingFolder: string;
-  readonly entrypoint: readonly string[];
-  readonly environment: readonly string[];
-  readonly labels: Readonly<Record<string, string>>;
+  /** The `config` object of the image specification: user, entry point, labels. */
+  readonly config: object;
   /** Lowest first. */
   readonly layers: readonly { readonly comment: string; readonly entries: readonly TarEntry[] }[];
 }
@@ -36,13 +33,7 @@ export function imageArchive(image: ImageDescription): ImageArchive {
       architecture: image.architecture,
       os: "linux",
       created: epoch,
-      config: {
-        User: image.user,
-        WorkingDir: image.workingFolder,
-        Entrypoint: image.entrypoint,
-        Env: image.environment,
-        Labels: image.labels,
-      },
+      config: image.config,
       rootfs: { type: "layers", diff_ids: layers.map(({ digest }) => `sha256:${digest}`) },
       history: layers.map(({ comment }) => ({ created: epoch, created_by: "charts/image/build.ts", comment })),
     }),

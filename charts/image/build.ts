@@ -7,7 +7,8 @@ import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type ImageArchive, imageArchive } from "./archive.ts";
 import { application, billEntry, packageEntries, type Platform } from "./production-files.ts";
-import { systemFiles, USER_ID } from "./system-files.ts";
+import { RUNTIME_CONFIG } from "./runtime-config.ts";
+import { systemFiles } from "./system-files.ts";
 
 const architectures: Readonly<Record<string, string>> = { x64: "amd64", arm64: "arm64" };
 
@@ -31,15 +32,14 @@ export async function tidemarkImage(
   return imageArchive({
     reference: options.reference,
     architecture: architectures[options.cpu] ?? stop(`no image is known for the processor ${options.cpu}`),
-    user: `${USER_ID}:${USER_ID}`,
-    workingFolder: "/app",
-    entrypoint: ["/usr/local/bin/node"],
-    environment: ["PATH=/usr/local/bin:/usr/bin:/bin", "NODE_ENV=production", "HOME=/tmp"],
-    labels: {
-      "org.opencontainers.image.title": "tidemark",
-      "org.opencontainers.image.description": description,
-      "org.opencontainers.image.licenses": license,
-      "org.opencontainers.image.version": version,
+    config: {
+      ...RUNTIME_CONFIG,
+      Labels: {
+        "org.opencontainers.image.title": "tidemark",
+        "org.opencontainers.image.description": description,
+        "org.opencontainers.image.licenses": license,
+        "org.opencontainers.image.version": version,
+      },
     },
     layers: [
       // What rarely changes lies below, so that a new version of ours moves a few megabytes.

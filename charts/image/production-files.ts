@@ -108,7 +108,7 @@ const startable: Readonly<Record<string, string>> = {
 
 /** The command as the kernel starts it, where there is neither a shell nor `env`. */
 const COMMAND = "usr/local/bin/tidemark";
-const launcher = '#!/usr/local/bin/node\nrequire("/app/dist/tidemark.cjs");\n';
+const launcher = '#!/usr/local/bin/node\nimport("/app/dist/cli-container-command.js");\n';
 
 /** The application as the image has it, and what of others is in it. */
 export interface Application {

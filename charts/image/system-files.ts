@@ -4,9 +4,8 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import type { Component } from "../../package/components.ts";
 import { debianPackagesOf } from "./debian-packages.ts";
+import { DATA_DIRECTORIES, USER_ID } from "./runtime-config.ts";
 import type { TarEntry } from "./tar.ts";
-
-export const USER_ID = 65532;
 
 /** What the C library opens by name when a host is looked up: no program is linked with these. */
 const resolverLibraries = ["libnss_dns.so.2", "libnss_files.so.2", "libresolv.so.2"];
@@ -80,7 +79,9 @@ export function systemFiles(options: { node: string; addOns: readonly string[] }
     // Node brings its own roots; these serve users who set SSL_CERT_FILE or --use-system-ca.
     ...(existsSync(certificateFile) ? [fileEntry(certificates, readFileSync(realpathSync(certificateFile)))] : []),
     { path: "tmp", kind: "folder", mode: 0o1777 },
-    { path: "var/lib/tidemark", kind: "folder", mode: 0o755 },
+    // A new volume inherits this owner and mode. An arbitrary uid (`--user 1000`, OpenShift) has group 0.
+    ...DATA_DIRECTORIES.map((at): TarEntry => ({ path: at.slice(1), kind: "folder", mode: 0o775, uid: USER_ID })),
+    { path: "etc/tidemark", kind: "folder", mode: 0o755 },
     { path: "app", kind: "folder", mode: 0o755 },
   ];
   return { entries, components: [runtime, ...debian.components] };

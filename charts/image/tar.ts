@@ -4,6 +4,8 @@ export interface TarEntry {
   readonly kind: "file" | "folder" | "link";
   /** Permission bits. */
   readonly mode: number;
+  /** The owner; root by default. The group is always root. */
+  readonly uid?: number;
   readonly content?: Buffer;
   /** Where a link leads. */
   readonly target?: string;
@@ -35,8 +37,8 @@ function header(entry: TarEntry): Buffer {
   };
   block.write(name, 0);
   octal(entry.mode, 100, 7);
-  // Owner root, modified at the epoch: the same content is the same archive, whoever builds it and when.
-  octal(0, 108, 7);
+  // Neither the user nor the time of the build is recorded, so the same content gives the same archive.
+  octal(entry.uid ?? 0, 108, 7);
   octal(0, 116, 7);
   octal(entry.content?.length ?? 0, 124, 11);
   octal(0, 136, 11);
