@@ -1,6 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
 import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { validateStaticConfig } from "#contract/config-validation.ts";
+import { withoutIgnoredKeys } from "#contract/ignored-keys.ts";
 
 /**
  * Kafka's settings for every process: defaults that depend on the number of brokers, then the Cluster's `own`.
@@ -27,7 +28,7 @@ export function clusterConfig(
     ...(isTemporary ? { "group.initial.rebalance.delay.ms": "0" } : {}),
   };
   const known = Object.entries(defaults).filter(([key]) => brokerConfigKeys.has(key));
-  const config = { ...Object.fromEntries(known), ...own };
+  const config = { ...Object.fromEntries(known), ...withoutIgnoredKeys(own) };
   const fault = validateStaticConfig(config);
   if (fault !== null) throw new TidemarkError("BAD_INPUT", `spec.config: ${fault}`);
   return config;

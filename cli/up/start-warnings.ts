@@ -1,4 +1,5 @@
 import { hasFileLocks } from "#adapters/file-lock.ts";
+import { ignoredKeysOf } from "#contract/ignored-keys.ts";
 import { quantityBytes } from "../../operator/resources/quantity.ts";
 import type { Resources } from "../../operator/resources/read.ts";
 import { freeBytes } from "../local/files.ts";
@@ -13,6 +14,8 @@ export function startWarnings(
     ...passedOver.map((name) => `${name} is skipped: it applies only on Kubernetes`),
     ...withoutEffect.map((field) => `${field} has no effect here: it applies only on Kubernetes`),
   ];
+  const ignored = ignoredKeysOf(cluster?.spec.config ?? {});
+  if (ignored.length > 0) warnings.push(`these keys of spec.config have no effect: ${ignored.join(", ")}`);
   if (!mustLogIn && cluster?.spec.authorization !== undefined) {
     warnings.push("every client has full access: only the first listener runs locally, and it has no authentication");
   }

@@ -61,7 +61,11 @@ async function configRules(): Promise<AllConfigRules> {
     import("#contract/config-validation.ts"),
   ]);
   return {
-    Cluster: { names: [...keys.brokerConfigKeys.keys()], validate: rules.validateStaticConfig },
+    Cluster: {
+      names: [...keys.brokerConfigKeys.keys()],
+      isKafkaOnly: rules.isKafkaOnlyKey,
+      validate: rules.validateClusterConfig,
+    },
     Topic: { names: [...keys.topicConfigKeys.keys()], validate: rules.validateTopicConfig },
   };
 }

@@ -3,7 +3,8 @@ import { brokerConfigKeys, groupConfigKeys, topicConfigKeys } from "./config-key
 import { listElements, numbersOfAddresses, saturated } from "./config-text.ts";
 import type { ConfigMap } from "./config-values.ts";
 import { startedLimitProblem } from "./group-limits.ts";
-import { fieldFor } from "./moved-keys.ts";
+import { isTuningKey, withoutIgnoredKeys } from "./ignored-keys.ts";
+import { unsupportedKeyProblem } from "./moved-keys.ts";
 import { offsetResetOf } from "./offset-reset.ts";
 
 /** Null, or one line that says which setting of a topic is wrong and why. */
@@ -20,10 +21,7 @@ export function lagProblem(config: ConfigMap): string | null {
   return `invalid value "${least}" for min.compaction.lag.ms: must be at most max.compaction.lag.ms, which is ${most}`;
 }
 
-function unknownBrokerKey(name: string): string {
-  const field = fieldFor(name);
-  return `unknown broker config ${name}${field === null ? "" : `; in a Cluster, set ${field} instead`}`;
-}
+const unknownBrokerKey = (name: string): string => unsupportedKeyProblem(name) ?? `unknown broker config ${name}`;
 
 /** Null, or one line that says which setting is wrong, for the static configuration that brokers are started with. */
 export const validateStaticConfig = (config: ConfigMap): string | null =>
@@ -31,6 +29,13 @@ export const validateStaticConfig = (config: ConfigMap): string | null =>
     const key = brokerConfigKeys.get(name);
     return key === undefined ? unknownBrokerKey(name) : problemOf(key, value);
   }) ?? startedLimitProblem(config);
+
+/** Like `validateStaticConfig`, for a Cluster's `spec.config`, which may also have keys without effect. */
+export const validateClusterConfig = (config: ConfigMap): string | null =>
+  validateStaticConfig(withoutIgnoredKeys(config));
+
+/** Whether `validateClusterConfig` accepts or explains a key that brokers lack, so that it is not a typo. */
+export const isKafkaOnlyKey = (name: string): boolean => isTuningKey(name) || unsupportedKeyProblem(name) !== null;
 
 /** Null, or one line that says which setting of a group is wrong by itself. The brokers limit some of them further. */
 export const validateGroupConfig = (config: ConfigMap): string | null =>

@@ -1,5 +1,6 @@
 import Type from "typebox";
 import type { ConfigKey } from "#contract/config-key.ts";
+import { isTuningKey } from "#contract/ignored-keys.ts";
 import { type Rule, rules } from "./cel.ts";
 import type { KnownKey, Structural } from "./schema.ts";
 
@@ -26,7 +27,8 @@ function typed(options: { keys: string; values: string; message: string }): Rule
   return {
     rule: null,
     message: options.message,
-    holds: (config: Config) => Object.entries(config).every(([key, value]) => !keys.test(key) || values.test(value)),
+    holds: (config: Config) =>
+      Object.entries(config).every(([key, value]) => !keys.test(key) || values.test(value) || isTuningKey(key)),
   };
 }
 

@@ -29,6 +29,8 @@ export interface Resources {
 export interface ConfigRules {
   /** Every key that exists. */
   readonly names: readonly string[];
+  /** Whether `validate` judges a key that is not in `names`. */
+  isKafkaOnly?(name: string): boolean;
   /** One line that says what is wrong with the values of known keys, or null. */
   validate(config: Readonly<Record<string, string>>): string | null;
 }
@@ -128,7 +130,7 @@ function checkTopic(topic: Topic, where: string, inFiles: Cluster | null, names:
 function checkConfig(resource: Cluster | Topic, where: string, rules: ConfigRules): void {
   const config = resource.spec.config ?? {};
   for (const key of Object.keys(config)) {
-    if (rules.names.includes(key)) continue;
+    if (rules.names.includes(key) || rules.isKafkaOnly?.(key) === true) continue;
     const meant = nearest(key, rules.names);
     const hint = meant === null ? "docs/reference/configuration.md lists the known keys" : `did you mean ${meant}?`;
     refuse(where, `spec.config.${show(key)} is an unknown key; ${hint}`);

@@ -1,5 +1,6 @@
 import type { ConfigKey } from "#contract/config-key.ts";
 import { brokerConfigKeys, groupConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
+import { FIXED_KEYS, TUNING_KEYS } from "#contract/ignored-keys.ts";
 
 const code = (text: string): string => `\`${text}\``;
 
@@ -35,19 +36,33 @@ function linesOf(keys: Table): string[] {
   return [`| ${header.join(" | ")} |`, `${"|---".repeat(header.length)}|`, ...rows];
 }
 
+const tableLines: Readonly<Record<string, readonly string[]>> = {
+  ...Object.fromEntries(Object.entries(tables).map(([heading, keys]) => [heading, linesOf(keys)])),
+  "### Tuning keys without effect": [
+    "| keys | why they have no effect |",
+    "|---|---|",
+    ...Object.entries(TUNING_KEYS).map(([reason, keys]) => `| ${keys.map(code).join(", ")} | ${reason} |`),
+  ],
+  "### Keys with a fixed value": [
+    "| key | accepted value | instead of another value |",
+    "|---|---|---|",
+    ...[...FIXED_KEYS].map(([key, { value, advice }]) => `| ${code(key)} | ${code(value)} | ${advice} |`),
+  ],
+};
+
 /** The page with the tables of `tables` as the keys say them; every other line stays. */
 export function configurationPage(page: string): string {
   const lines: string[] = [];
-  let table: Table | undefined;
+  let table: readonly string[] | undefined;
   let isWritten = false;
   for (const line of page.split("\n")) {
     if (line.startsWith("#")) {
-      table = tables[line];
+      table = tableLines[line];
       isWritten = false;
     }
     if (table === undefined || !line.startsWith("|")) lines.push(line);
     else if (!isWritten) {
-      lines.push(...linesOf(table));
+      lines.push(...table);
       isWritten = true;
     }
   }

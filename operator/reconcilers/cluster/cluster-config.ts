@@ -1,6 +1,7 @@
 import { canonicalBrokerConfig, validateStaticConfig } from "#contract/config-validation.ts";
 import { effectiveBrokerConfig, NO_BROKER_CONFIG } from "#contract/config-values.ts";
 import type { ConfigChange } from "#contract/control.ts";
+import { withoutIgnoredKeys } from "#contract/ignored-keys.ts";
 import type { ClusterOverview } from "../../ports/cluster-overview.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import { configTexts } from "../../resources/kafka-config.ts";
@@ -52,7 +53,7 @@ const problemOf = (config: Config): string | null =>
  */
 export function acceptConfig(cluster: ClusterResource, configMap: KubernetesObject | null): AcceptedConfig {
   const before = changedTowards({}, acceptedBefore(configMap)).config;
-  return changedTowards(before, configTexts(cluster.spec.config));
+  return changedTowards(before, withoutIgnoredKeys(configTexts(cluster.spec.config)));
 }
 
 /** Changes a valid configuration key by key, as far as it stays valid. One change may make another possible. */

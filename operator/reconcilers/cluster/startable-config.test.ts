@@ -60,3 +60,14 @@ test("a limit that another key depends on is kept when it is removed alone", () 
   const before = { [SESSION]: "90000", [SESSION_MAX]: "120000" };
   expect(accepted({ [SESSION]: "90000" }, before)).toEqual({ config: before, problems: [expect.any(String)] });
 });
+
+test("keys without effect are reported, and change neither the brokers' configuration nor their pods", async () => {
+  const world = new World();
+  await world.start({});
+  const before = world.kubernetes.writes.length;
+  world.edit({ config: { "num.io.threads": "8", "delete.topic.enable": "true" } });
+  await world.pass();
+  expect(world.condition("ConfigApplied")).toMatchObject({ status: "True", reason: "AppliedWithIgnoredKeys" });
+  expect(world.condition("ConfigApplied")?.message).toContain("delete.topic.enable, num.io.threads.");
+  expect(world.kubernetes.writes.slice(before).filter((one) => /ConfigMap|StatefulSet|Pod /.test(one))).toEqual([]);
+});

@@ -1,3 +1,4 @@
+import { ignoredKeysOf } from "#contract/ignored-keys.ts";
 import type { DiskShortage } from "#contract/rows.ts";
 import {
   type ClusterOverview,
@@ -8,6 +9,7 @@ import {
 } from "../../../ports/cluster-overview.ts";
 import { objectNameOf } from "../../../ports/kubernetes.ts";
 import type { ClusterConditionType } from "../../../resources/conditions.ts";
+import { configTexts } from "../../../resources/kafka-config.ts";
 import { listenersOf } from "../../../specs/broker-json.ts";
 import { consoleUrlOf } from "../../../specs/console-settings.ts";
 import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
@@ -351,6 +353,11 @@ function configOf(observed: ClusterObserved, facts: ClusterFacts): ConditionStat
     return condition("False", "Applying", "The configuration is being applied to running brokers.");
   if (facts.roll.kind !== "upToDate" || facts.hasOldTemplate)
     return condition("False", "Rolling", "Each broker applies the configuration when it restarts.");
+  const ignored = ignoredKeysOf(configTexts(observed.cluster.spec.config));
+  if (ignored.length > 0) {
+    const message = `These keys have no effect and can be removed: ${ignored.join(", ")}. All other keys are applied.`;
+    return condition("True", "AppliedWithIgnoredKeys", message);
+  }
   return condition("True", "Applied", "Every broker runs with this configuration.");
 }
 
