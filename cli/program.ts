@@ -1,8 +1,7 @@
 import { Command, Option } from "commander";
 import { VERSION } from "#adapters/version.ts";
 import { adminCommands } from "./admin-commands.ts";
-import { backupAndRestoreOptions } from "./backup/options.ts";
-import { registryOptions, registrySettings } from "./client/registry-options.ts";
+import { registryOptions } from "./client/registry-options.ts";
 import { consoleCommand } from "./console/command.ts";
 import { encodings } from "../client/consumer/json-line.ts";
 import {
@@ -12,73 +11,16 @@ import {
   dataOption,
   partitionOption,
   integerIn,
+  ONE_LINE_ERRORS,
   withOutput,
 } from "./terminal/command-options.ts";
+import { upCommand } from "./up/command.ts";
 
-function upCommand(): Command {
-  const command = new Command("up")
-    .summary("start a cluster on this machine, from the same YAML as on Kubernetes")
-    .description(
-      "Starts a controller and brokers as local processes, and keeps them running until ctrl-C.\n" +
-        "Without -f, the cluster has 3 brokers. An existing data directory is reopened with all its data.",
-    )
-    .option(
-      "-f, --file <file>",
-      "apply this YAML file with a Cluster, its Topics and its Users; repeatable",
-      collect,
-      [],
-    )
+function healthCommand(): Command {
+  return new Command("health")
+    .summary("exit with 0 if the cluster of `tidemark up` is ready and every broker is serving")
     .addOption(dataOption())
-    .option(
-      "--brokers <n>",
-      "number of brokers (default: spec.replicas of the file, the previous number, or 3)",
-      integerIn(1, 100),
-    )
-    .option("--scale-down", "allow fewer brokers than before: drain the surplus brokers and delete their directories")
-    .option(
-      "--port <port>",
-      "Kafka port of the first broker; further brokers use the following ports; 0 picks free ports",
-      integerIn(0, 65_535),
-    )
-    .option(
-      "--http-port <port>",
-      "serve the HTTP API, starting at this port; 0 picks free ports; unauthenticated unless the cluster " +
-        "requires authentication (default: from the file)",
-      integerIn(0, 65_535),
-    )
-    .option(
-      "--recover",
-      "rebuild the controller's lost, damaged or outdated metadata from the brokers, also while the cluster runs; " +
-        "every partition then waits for all its replicas",
-    )
-    .option(
-      "--secure",
-      "turn on TLS, authentication and ACLs, like security: Secure in a Cluster, for this and later starts; " +
-        "writes client.properties for Kafka clients to the data directory",
-    )
-    .option(
-      "--store <directory|url>",
-      "use this object store for tiered storage and backup, for this and later starts: a directory, or " +
-        "s3://BUCKET/PREFIX?endpoint=URL with credentials from AWS_ACCESS_KEY_ID, an AWS profile or pod identity",
-    )
-    .option("--no-store", "stop using the object store; rejected while a topic has data in it")
-    .addOption(
-      new Option(
-        "--temporary",
-        "use free ports and a temporary data directory that is deleted on exit (for tests)",
-      ).conflicts("data"),
-    )
-    .option(
-      "--until-stdin-ends",
-      "stop when standard input is closed, for example because the parent process exits or is killed",
-    )
-    .option("--no-restart", "do not restart brokers that exit, until this process receives SIGUSR2")
-    .option("--console", "start the web console (the default if standard error is a terminal, without --temporary)")
-    .option("--no-console", "do not start the web console");
-  for (const option of [...backupAndRestoreOptions(), ...registryOptions()]) command.addOption(option);
-  return command.action(async (options) => {
-    await (await import("./up/up.ts")).up({ ...options, registry: registrySettings(options) });
-  });
+    .action(async (options) => (await import("./local/health.ts")).health(options));
 }
 
 function statusCommand(): Command {
@@ -178,18 +120,12 @@ export function program(): Command {
   const root = new Command("tidemark")
     .description("A replicated log that speaks the Kafka protocol.")
     .version(VERSION, "--version", "print the version")
-    .configureOutput({ outputError: (text, write) => write(`tidemark: ${oneLine(text)}\n`) });
+    .configureOutput(ONE_LINE_ERRORS);
   const commands = [upCommand(), statusCommand(), produceCommand(), consumeCommand(), ...adminCommands()];
-  for (const command of [...commands, consoleCommand(), verifyCommand()]) root.addCommand(command);
+  for (const command of [...commands, consoleCommand(), verifyCommand(), healthCommand()]) root.addCommand(command);
   for (const command of [root, ...root.commands, ...root.commands.flatMap((one) => one.commands)]) {
     if (command !== root) command.copyInheritedSettings(root);
     command.exitOverride();
   }
   return root;
 }
-
-const oneLine = (text: string): string =>
-  text
-    .replace(/^error: /, "")
-    .trim()
-    .replaceAll(/\s*\n\s*/g, " ");

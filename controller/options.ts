@@ -32,6 +32,8 @@ export interface ControllerProcessOptions {
 export interface BrokerPlace {
   readonly id: number;
   readonly kafka: Address;
+  /** The advertised addresses of its other listeners. */
+  readonly advertised?: readonly Address[];
   readonly http: Address;
 }
 
@@ -57,7 +59,9 @@ export function isAmong(
   { id, http, endpoints }: { id: number; http: Address; endpoints: readonly Address[] },
 ): boolean {
   const place = places.find((one) => one.id === id);
-  return place !== undefined && isSame(place.http, http) && endpoints.every((one) => isSame(one, place.kafka));
+  if (place === undefined || !isSame(place.http, http)) return false;
+  const current = [place.kafka, ...(place.advertised ?? [])];
+  return endpoints.every((endpoint) => current.some((one) => isSame(one, endpoint)));
 }
 
 const isPlace = (value: unknown): value is BrokerPlace => {

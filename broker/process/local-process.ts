@@ -25,7 +25,15 @@ export async function runBroker(args: readonly string[]): Promise<void> {
         ? (certificates ?? undefined)
         : new CertificateFolder(tlsFolder, { clock: nodeClock, logger }, { trusted });
     const shownBy = ({ tls }: { tls: boolean }) => ({ certificates: tls ? forClients : undefined });
-    const listeners = [{ name, at, advertisedHost, advertisedPort: null, logins, ...shownBy(kafka) }];
+    const listeners = [
+      { name, at, advertisedHost, advertisedPort: null },
+      ...kafka.additional.map(({ name, bind, advertised }) => ({
+        name,
+        at: bind,
+        advertisedHost: advertised.host,
+        advertisedPort: advertised.port,
+      })),
+    ].map((listener) => ({ ...listener, logins, ...shownBy(kafka) }));
     await serve(
       {
         ...options,

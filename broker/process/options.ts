@@ -22,6 +22,8 @@ export interface BrokerOptions {
     readonly tls: boolean;
     /** How its clients log in; null: they need not. */
     readonly logins: ListenerLogins | null;
+    /** Further listeners with the same TLS and authentication settings. */
+    readonly additional: readonly { readonly name: string; readonly bind: Address; readonly advertised: Address }[];
   };
   readonly http: Address;
   /** Where the HTTP API listens; null: nowhere. */
@@ -77,6 +79,7 @@ export function parseBrokerOptions(json: string, source: string): BrokerOptions 
     "advertisedHost",
     "tls",
     "authentication",
+    "additional",
   ]);
   const level = root["logLevel"] ?? "info";
   if (!isLogLevel(level)) reader.fail("logLevel must be debug, info, warn or error");
@@ -91,6 +94,7 @@ export function parseBrokerOptions(json: string, source: string): BrokerOptions 
       advertisedHost: reader.text(kafka["advertisedHost"] ?? kafka["host"], "kafka.advertisedHost"),
       tls: kafka["tls"] === true,
       logins: loginsOf(reader, kafka["authentication"], "kafka.authentication"),
+      additional: additionalOf(reader, kafka["additional"] ?? []),
     },
     http: reader.address(reader.object(root["http"], "http", ["host", "port"]), "http"),
     api: apiOf(reader, root["api"]),
@@ -104,6 +108,18 @@ export function parseBrokerOptions(json: string, source: string): BrokerOptions 
     restore: restoreOf(reader, root["restore"]),
     logLevel: level,
   };
+}
+
+function additionalOf(reader: OptionsReader, value: unknown): BrokerOptions["kafka"]["additional"] {
+  if (!Array.isArray(value)) return reader.fail("kafka.additional must be a list");
+  return value.map((entry: unknown, index) => {
+    const path = `kafka.additional[${index}]`;
+    const fields = reader.object(entry, path, ["name", "bind", "advertised"]);
+    const address = (key: string): Address =>
+      reader.address(reader.object(fields[key], `${path}.${key}`, ["host", "port"]), `${path}.${key}`);
+    const name = reader.text(fields["name"], `${path}.name`);
+    return { name, bind: address("bind"), advertised: address("advertised") };
+  });
 }
 
 function apiOf(reader: OptionsReader, value: unknown): BrokerOptions["api"] {

@@ -8,10 +8,10 @@ import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { clusterIdAt } from "../client/same-cluster.ts";
 import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
-import { consoleFileAt } from "../local/console-files.ts";
+import { CONSOLE_PORT_DEFAULT, consoleFileAt } from "../local/console-files.ts";
 import { exitWith, FAILED, warn } from "../terminal/exit.ts";
 import { startLocalConsole } from "./local-console.ts";
-import { CONSOLE_PORT_DEFAULT, freeConsolePort, isBlockedByBrowsers } from "./ports.ts";
+import { freeConsolePort, isBlockedByBrowsers } from "./ports.ts";
 
 interface ServeOptions extends ClientOptions, RegistryOptions {
   readonly port?: number;

@@ -1,7 +1,12 @@
 import { TidemarkError } from "#base/errors.ts";
-import { consoleFileAt, consoleFileIn, readConsoleFile } from "../local/console-files.ts";
+import {
+  CONSOLE_PORT_DEFAULT,
+  type ConsoleFile,
+  consoleFileAt,
+  consoleFileIn,
+  readConsoleFile,
+} from "../local/console-files.ts";
 import { requestJson } from "../local/json-request.ts";
-import { CONSOLE_PORT_DEFAULT } from "./ports.ts";
 
 interface NewAddressOptions {
   readonly data: string;
@@ -11,7 +16,7 @@ interface NewAddressOptions {
 
 const RESPONSE_TIMEOUT_MS = 10_000;
 
-function runningConsole({ data, isDataNamed = false, port }: NewAddressOptions): { url: string; secret: string } {
+function runningConsole({ data, isDataNamed = false, port }: NewAddressOptions): ConsoleFile {
   const mayUseData = port === undefined || isDataNamed;
   const ofUp = readConsoleFile(consoleFileIn(data));
   if (ofUp !== null && (port === undefined || new URL(ofUp.url).port === String(port))) return ofUp;
@@ -25,12 +30,12 @@ function runningConsole({ data, isDataNamed = false, port }: NewAddressOptions):
 
 /** `tidemark console --new-address`. */
 export async function printNewAddress(options: NewAddressOptions): Promise<void> {
-  const { url, secret } = runningConsole(options);
+  const { url, publicUrl = url, secret } = runningConsole(options);
   const request = { timeoutMs: RESPONSE_TIMEOUT_MS, token: secret, body: {} };
   const response = await requestJson(`${url}api/address.create`, request);
   const { token } = (response?.body ?? {}) as { token?: unknown };
   if (typeof token !== "string" || !/^[\w-]+$/.test(token)) {
     throw new TidemarkError("PEER_UNREACHABLE", `the console at ${url} did not return an address; restart it`);
   }
-  process.stdout.write(`${url}#token=${token}\n`);
+  process.stdout.write(`${publicUrl}#token=${token}\n`);
 }

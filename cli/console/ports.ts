@@ -1,7 +1,6 @@
 import { firstFreePort } from "#adapters/free-port.ts";
 
 export const LOOPBACK = "127.0.0.1";
-export const CONSOLE_PORT_DEFAULT = 9080;
 
 /** Unprivileged ports to which browsers refuse to connect, because other protocols use them. */
 const BLOCKED_PORTS = [

@@ -51,7 +51,7 @@ async function portOf({ keptPort, firstPort, reservedPorts }: ConsoleStart): Pro
 }
 
 async function start(request: ConsoleStart): Promise<ConsoleStarted> {
-  const { data, clusterName, registry } = request;
+  const { data, clusterName, registry, listen, publicUrl } = request;
   try {
     const running = await startLocalConsole({
       clusterName,
@@ -60,7 +60,8 @@ async function start(request: ConsoleStart): Promise<ConsoleStarted> {
       isReadOnly: false,
       commandOptions: ["--data", data],
       logger,
-      port: await portOf(request),
+      ...(listen ?? { port: await portOf(request) }),
+      publicUrl: publicUrl ?? undefined,
       file: consoleFileIn(data),
       fileOptions: ["--data", data],
     });

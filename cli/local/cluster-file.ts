@@ -15,6 +15,8 @@ export interface ClusterFile {
   readonly supervisor: { readonly pid: number };
   readonly controller: ProcessEntry & { readonly url: string };
   readonly brokers: readonly BrokerEntry[];
+  /** Present until every broker is registered, and the Topics and Users of the files exist. */
+  readonly isStarting?: true;
 }
 
 export interface ProcessEntry {
@@ -26,7 +28,7 @@ export interface ProcessEntry {
 
 export interface BrokerEntry extends ProcessEntry {
   readonly id: number;
-  /** host:port for Kafka clients. */
+  /** host:port of the loopback listener. */
   readonly kafka: string;
   /** Base URL. */
   readonly http: string;
@@ -40,6 +42,10 @@ export interface Identity {
   /** Name of the Cluster resource. */
   readonly name: string;
   readonly ports: LocalPorts;
+  /** The port of the Cluster's first listener when a file was last applied. It shows whether the port was edited. */
+  readonly filePort?: number;
+  /** Present if the last start had listeners besides the loopback listener. A later start does not inherit them. */
+  readonly listeners?: { readonly defaultPort: number; readonly configured: readonly object[] };
   /** What brokers demand of clients; absent: nothing. */
   readonly security?: LocalSecurity;
   /** It was started with `--secure`: that counts wherever a Cluster does not say `security`. */

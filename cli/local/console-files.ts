@@ -5,10 +5,14 @@ import { object, text, whole } from "#base/shape.ts";
 import { makeFolder, readText, writeSecretFile } from "./files.ts";
 import { isAlive } from "./process-table.ts";
 
+export const CONSOLE_PORT_DEFAULT = 9080;
+
 /** How `tidemark console --new-address` reaches a running console. Only its owner can read the file. */
-interface ConsoleFile {
+export interface ConsoleFile {
   readonly pid: number;
   readonly url: string;
+  /** The URL for browsers, if it differs from `url`. */
+  readonly publicUrl?: string | undefined;
   readonly secret: string;
 }
 

@@ -1,4 +1,5 @@
 /* What `tidemark up` and its console's process send each other. They use IPC, so that no secret reaches a file. */
+import type { Address } from "#ports/network.ts";
 import type { RegistrySettings } from "../../client/schemas/registry-settings.ts";
 
 export interface ConsoleStart {
@@ -7,6 +8,10 @@ export interface ConsoleStart {
   readonly clusterName: string;
   readonly brokers: readonly string[];
   readonly registry: RegistrySettings | null;
+  /** Null: a loopback port, chosen by the fields below. */
+  readonly listen: Address | null;
+  /** Where browsers reach the console, if not at its bind address. */
+  readonly publicUrl: string | null;
   /** The port of an earlier start, which is used if it is free. */
   readonly keptPort: number | null;
   /** Otherwise the first free port from here on is used. */

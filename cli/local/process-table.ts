@@ -42,6 +42,11 @@ export function commandLine(pid: number): string | null {
 }
 
 function isSameFile(a: string, b: string): boolean {
-  const [one, other] = [a, b].map((file) => statSync(file, { bigint: true, throwIfNoEntry: false }));
-  return one !== undefined && other !== undefined && one.dev === other.dev && one.ino === other.ino;
+  try {
+    const [one, other] = [statSync(a, { bigint: true }), statSync(b, { bigint: true })];
+    return one.dev === other.dev && one.ino === other.ino;
+  } catch {
+    // The pid may have been reused, and the last argument of an unrelated process need not be a path.
+    return false;
+  }
 }

@@ -1,4 +1,4 @@
-import { Command, InvalidArgumentError, Option } from "commander";
+import { Command, InvalidArgumentError, Option, type OutputConfiguration } from "commander";
 import { outputs } from "./table.ts";
 
 /** Codecs that `produce` can write, by Kafka's names. */
@@ -6,6 +6,16 @@ export const codecNames = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 export type CodecName = (typeof codecNames)[number];
 
 const DATA_DEFAULT = "tidemark-data";
+
+const oneLine = (text: string): string =>
+  text
+    .replace(/^error: /, "")
+    .trim()
+    .replaceAll(/\s*\n\s*/g, " ");
+
+export const ONE_LINE_ERRORS: OutputConfiguration = {
+  outputError: (text, write) => write(`tidemark: ${oneLine(text)}\n`),
+};
 
 /** For options that may be given several times. */
 export const collect = (value: string, before: readonly string[]): string[] => [...before, value];

@@ -1,6 +1,8 @@
+import path from "node:path";
 import { TidemarkError } from "#base/errors.ts";
-import type { ClusterFile, ProcessEntry } from "../local/cluster-file.ts";
+import { CLUSTER_FILE, type ClusterFile, type ProcessEntry, readClusterFile } from "../local/cluster-file.ts";
 import { incarnationAt } from "../local/controller-client.ts";
+import { isDataDirectoryLocked } from "../local/directory-lock.ts";
 import { isAlive, runsWith } from "../local/process-table.ts";
 
 /**
@@ -25,6 +27,16 @@ export async function adoptableProcesses(
     ...running.brokers.map((broker) => look(broker.id, { ...broker, url: broker.http })),
   ]);
   return found;
+}
+
+/** For a data directory whose lock another supervisor holds. */
+export async function rejectLocked(folder: string): Promise<never> {
+  const pid = readClusterFile(path.join(folder, CLUSTER_FILE))?.supervisor.pid;
+  // A holder in another network namespace is not visible here, and its pid would name an unrelated process.
+  const says = (await isDataDirectoryLocked(folder))
+    ? `${pid === undefined ? "" : ` (pid ${pid})`}; stop it or use another --data`
+    : " in another container or on its host; stop it or use another volume";
+  throw new TidemarkError("FOLDER_IN_USE", `${folder} is in use by another \`tidemark up\`${says}`);
 }
 
 /** For a running process that cannot be adopted as it is. */

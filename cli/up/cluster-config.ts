@@ -9,7 +9,7 @@ import { withoutIgnoredKeys } from "#contract/ignored-keys.ts";
  */
 export function clusterConfig(
   own: Readonly<Record<string, string>>,
-  { brokers, running, isTemporary }: { brokers: number; running: number; isTemporary: boolean },
+  { brokers, running, isForTests }: { brokers: number; running: number; isForTests: boolean },
 ): Record<string, string> {
   const factor = Number(own["default.replication.factor"] ?? Math.min(3, brokers));
   if (factor > brokers) {
@@ -25,7 +25,7 @@ export function clusterConfig(
     "transaction.state.log.replication.factor": String(Math.min(3, brokers)),
     "transaction.state.log.min.isr": String(factor >= 3 ? 2 : 1),
     // A test has all its consumers at once, and would wait three seconds for others.
-    ...(isTemporary ? { "group.initial.rebalance.delay.ms": "0" } : {}),
+    ...(isForTests ? { "group.initial.rebalance.delay.ms": "0" } : {}),
   };
   const known = Object.entries(defaults).filter(([key]) => brokerConfigKeys.has(key));
   const config = { ...Object.fromEntries(known), ...withoutIgnoredKeys(own) };

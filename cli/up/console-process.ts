@@ -10,7 +10,7 @@ import type { ConsoleStart, ConsoleStarted } from "../local/console-messages.ts"
 import { boundLog, readText, removeFile, writeJson } from "../local/files.ts";
 import { lineFor } from "../terminal/exit.ts";
 import { childEnvironment, openToAppend } from "./child-process.ts";
-import { LOCAL_HOST } from "./port-plan.ts";
+import { LOCAL_HOST } from "./listener-plan.ts";
 
 const PROGRAM = new URL("../console/up-main.ts", import.meta.url);
 /** Above the first internal port: brokers that are added later get the ports in between. */
@@ -20,9 +20,10 @@ const RESTARTS_WINDOW_MS = 60_000;
 const LOG_BYTES_MAX = 32 * 1024 * 1024;
 const LOG_CHECK_MS = 5000;
 
-interface ConsoleProcessOptions extends Pick<ConsoleStart, "data" | "registry"> {
+interface ConsoleProcessOptions extends Pick<ConsoleStart, "data" | "registry" | "listen" | "publicUrl"> {
   readonly clock: Clock;
   readonly say: (line: string) => void;
+  readonly onLogFile: (file: string) => void;
 }
 
 /** Runs the console of a local cluster in a child process. No method throws: the cluster does not need its console. */
@@ -46,6 +47,7 @@ export class ConsoleProcess {
   /** Returns at once. The address, or the reason for a failure, is printed later. */
   start(): void {
     if (this.#isStopping) return;
+    this.#options.onLogFile(this.#logFile);
     try {
       this.#spawn(this.#request());
     } catch (error) {
@@ -65,7 +67,7 @@ export class ConsoleProcess {
   }
 
   #request(): ConsoleStart {
-    const { data, registry } = this.#options;
+    const { data, registry, listen, publicUrl } = this.#options;
     const file = path.join(data, IDENTITY_FILE);
     const identity = readIdentity(file);
     if (identity === null || identity === "unreadable") throw new TidemarkError("DISK_FAILED", `${file} is unreadable`);
@@ -74,6 +76,8 @@ export class ConsoleProcess {
     return {
       data,
       registry,
+      listen,
+      publicUrl,
       clusterName: identity.name,
       brokers: kafka.map((port) => `${LOCAL_HOST}:${port}`),
       keptPort: Number.isInteger(kept) && kept > 0 && kept <= 65_535 ? kept : null,

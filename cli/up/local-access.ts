@@ -7,9 +7,10 @@ import { loginsOf } from "../../operator/resources/security.ts";
 import { writeClientFile } from "../local/client-file.ts";
 import type { Identity, LocalSecurity } from "../local/cluster-file.ts";
 import type { ControllerAt } from "../local/controller-client.ts";
+import { tlsFolderOf } from "../local/tls-files.ts";
 import { AdminUser } from "./admin-user.ts";
 import type { Applied } from "./apply-topics.ts";
-import { LocalTls } from "./local-tls.ts";
+import { LocalTls, type TlsStart } from "./local-tls.ts";
 import { LocalUsers } from "./local-users.ts";
 
 /** A Cluster's spec, with everything written out that `security` stands for. */
@@ -96,8 +97,8 @@ export class LocalAccess {
    * The file with settings for Kafka clients; null when they need none.
    * @throws TidemarkError FOLDER_IN_USE for running processes without TLS. DISK_FULL, DISK_FAILED.
    */
-  begin({ isRunning, name, bootstrap }: { isRunning: boolean; name: string; bootstrap: string }): string | null {
-    this.#tls.begin({ isRunning, name, asks: this.#asksForTls });
+  begin(start: TlsStart, bootstrap: string): string | null {
+    this.#tls.begin(start, this.#asksForTls);
     return writeClientFile(this.#folder, bootstrap);
   }
 
@@ -118,6 +119,17 @@ export class LocalAccess {
   /** Replaces certificates that are damaged or about to expire. @throws TidemarkError DISK_FULL, DISK_FAILED */
   renewTls(options: { checksKey: boolean }): void {
     this.#tls.renew(options);
+  }
+
+  /** What every listener uses. Valid after `plan`. */
+  get protocols(): { readonly tls: boolean; readonly sasl: boolean } {
+    const tls = this.#asksForTls !== null || tlsFolderOf(this.#folder) !== null;
+    return { tls, sasl: (this.#security?.mechanisms.length ?? 0) > 0 };
+  }
+
+  /** TLS is on only because an earlier start turned it on. */
+  get inheritsTls(): boolean {
+    return this.#asksForTls === null && this.protocols.tls;
   }
 
   get mustLogIn(): boolean {

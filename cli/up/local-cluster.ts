@@ -5,7 +5,6 @@ import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
 import { nodeFlagsOf } from "#contract/node-flags.ts";
-import { HTTP_API_PORT } from "../../operator/resources/http-api.ts";
 import {
   CLUSTER_FILE,
   type ClusterFile,
@@ -23,22 +22,25 @@ import { boundLog, makeFolder, readText, removeFile, writeJson, writeSecretFile 
 import { lockDataDirectory } from "../local/directory-lock.ts";
 import { credentialsIn } from "../local/tls-files.ts";
 import { recoveryAdvice } from "../terminal/recovery-advice.ts";
-import { adoptableProcesses, rejectStray } from "./adoption.ts";
+import { adoptableProcesses, rejectLocked, rejectStray } from "./adoption.ts";
 import { applyNodes } from "./apply-nodes.ts";
 import { type Applied, applyTopics } from "./apply-topics.ts";
 import { clusterConfig } from "./cluster-config.ts";
+import { type HeapFlags, heapFlagsOf, memoryLimitBytes, NO_HEAP_FLAGS } from "./container.ts";
 import { CLUSTER_NAME_DEFAULT, identityOf } from "./directory-identity.ts";
 import { PLACE_FILE, placeOf } from "./directory-location.ts";
 import { FrozenProcesses } from "./frozen-processes.ts";
 import { KeptFiles } from "./kept-files.ts";
+import { addressText, checkProtocolNames, LOCAL_HOST } from "./listener-plan.ts";
 import { backupIdentityOf } from "./local-backup.ts";
 import { LocalAccess } from "./local-access.ts";
+import { LocalListeners } from "./local-listeners.ts";
 import { LocalMoves } from "./local-moves.ts";
 import type { LocalOptions } from "./local-options.ts";
 import { LocalRestore } from "./local-restore.ts";
 import { LocalScaling, rejectScaleDown } from "./local-scaling.ts";
 import { LocalStore } from "./local-store.ts";
-import { brokerAddresses, firstPorts, heldPorts, LOCAL_HOST, planPorts } from "./port-plan.ts";
+import { firstPorts } from "./port-plan.ts";
 import { type ClusterLinks, whenRegistered } from "./registration.ts";
 import { startWarnings } from "./start-warnings.ts";
 import { type ProcessExit, SupervisedProcess } from "./supervised-process.ts";
@@ -47,6 +49,8 @@ interface LocalEndpoints {
   readonly clock: Clock;
   /** One line for people. */
   say(line: string): void;
+  /** Called before the process of this log file starts or is adopted. */
+  readonly onLogFile: (file: string) => void;
 }
 
 export interface Ready {
@@ -63,8 +67,9 @@ const BROKERS_DEFAULT = 3;
 const LEARN_MS_FIRST = 150;
 const LEARN_MS = 40;
 /** Thousands of partitions take a slow disk so long to sync. */
-const BROKER_STOP_MS = 45_000;
-const CONTROLLER_STOP_MS = 5000;
+const STOP_MS = { broker: 45_000, controller: 5000 };
+/** Docker kills a container 10 s after SIGTERM. */
+const CONTAINER_STOP_MS = { broker: 8000, controller: 1000 };
 const LOG_BYTES_MAX = 32 * 1024 * 1024;
 const POLL_AGAIN_MS = 5000;
 const RESPONSE_TIMEOUT_MS = 5000;
@@ -88,6 +93,7 @@ interface Member {
 export class LocalCluster {
   readonly #clock: Clock;
   readonly #say: (line: string) => void;
+  readonly #onLogFile: (file: string) => void;
   readonly #options: LocalOptions;
   #lock: FolderLock | null = null;
   #clusterId = "";
@@ -96,6 +102,7 @@ export class LocalCluster {
   #token = "";
   readonly #kept: KeptFiles;
   readonly #access: LocalAccess;
+  readonly #listeners: LocalListeners;
   readonly #store: LocalStore;
   readonly #restore: LocalRestore;
   readonly #links: ClusterLinks;
@@ -103,6 +110,7 @@ export class LocalCluster {
   readonly #moves: LocalMoves;
   /** What each process is started with, by the file that it reads. */
   readonly #processOptions = new Map<string, object>();
+  #heapFlags: HeapFlags = NO_HEAP_FLAGS;
   #trouble = "";
   #ports: LocalPorts = { controller: 0, kafka: [], http: [], api: [] };
   #controller: Member | null = null;
@@ -115,9 +123,11 @@ export class LocalCluster {
   constructor(ports: LocalEndpoints, options: LocalOptions) {
     this.#clock = ports.clock;
     this.#say = (line) => ports.say(line);
+    this.#onLogFile = ports.onLogFile;
     this.#options = options;
     this.#kept = new KeptFiles({ clock: ports.clock, say: this.#say });
     this.#access = new LocalAccess(options, this.#say);
+    this.#listeners = new LocalListeners(options, this.#say);
     this.#store = new LocalStore(options.store, this.#say);
     this.#links = {
       clock: ports.clock,
@@ -150,8 +160,12 @@ export class LocalCluster {
   }
 
   get bootstrap(): string {
-    const { kafka } = firstPorts(this.#ports, this.#scaling.desired);
-    return kafka.map((port) => `${LOCAL_HOST}:${port}`).join(",");
+    return this.#listeners.bootstrap(firstPorts(this.#ports, this.#scaling.desired));
+  }
+
+  get #apiUrls(): string[] {
+    const host = this.#listeners.apiHost;
+    return this.#ports.api.map((port) => `${this.#access.scheme}://${addressText({ host, port })}`);
   }
 
   /**
@@ -162,8 +176,7 @@ export class LocalCluster {
   async start(): Promise<Ready> {
     const { folder } = this.#options;
     makeFolder(folder);
-    this.#lock = await lockDataDirectory(folder);
-    if (this.#lock === null) throw this.#inUse();
+    this.#lock = (await lockDataDirectory(folder)) ?? (await rejectLocked(folder));
     for (const part of ["logs", "run"]) makeFolder(path.join(folder, part));
     const { resources } = this.#options;
     const identity = identityOf({ ...this.#options, name: resources?.cluster?.metadata.name, say: this.#say });
@@ -172,11 +185,11 @@ export class LocalCluster {
     const adoptable = await adoptableProcesses(ours, (id) => this.#optionsFile(id));
     this.#settle({ isRunning: adoptable.size > 0 });
     if (this.#options.recovers && adoptable.has(-1)) rejectStray(-1, running?.controller.pid, "and does not recover");
-    await this.#plan(identity, { running, adoptable });
-    const subject = { name: this.#name, bootstrap: this.bootstrap };
-    const clientConfig = this.#access.begin({ isRunning: adoptable.size > 0, ...subject });
-    const place = { folder, brokers: this.#ports.kafka.length, mustLogIn: this.#access.mustLogIn };
-    for (const warning of startWarnings(resources, place)) this.#say(`warning: ${warning}`);
+    await this.#plan(identity, adoptable);
+    const { hosts, configured: listeners } = this.#listeners;
+    const clientConfig = this.#access.begin({ isRunning: adoptable.size > 0, name: this.#name, hosts }, this.bootstrap);
+    const planned = { brokers: this.#ports.kafka.length, access: this.#access, listeners };
+    for (const warning of startWarnings(this.#options, planned)) this.#say(`warning: ${warning}`);
     const fault = new Promise<never>((_resolve, reject) => {
       this.#startFault = reject;
     });
@@ -204,8 +217,8 @@ export class LocalCluster {
     const topics = await Promise.race([fault, applyTopics(this.#controllerAt(), resources?.topics ?? [])]);
     await this.#scaling.rebalance();
     this.#startFault = null;
-    const api = this.#ports.api.map((port) => `${this.#access.scheme}://${LOCAL_HOST}:${port}`);
-    return { bootstrap: this.bootstrap, api, clientConfig, applied: [...nodes, ...topics, ...users] };
+    this.#writeClusterFile();
+    return { bootstrap: this.bootstrap, api: this.#apiUrls, clientConfig, applied: [...nodes, ...topics, ...users] };
   }
 
   #renewAccess(): Promise<readonly Applied[]> {
@@ -237,13 +250,13 @@ export class LocalCluster {
   }
 
   async #scaleDown(): Promise<void> {
-    if (!(await this.#scaling.shrink((id) => this.#brokers[id]!.process.stop(BROKER_STOP_MS)))) return;
+    if (!(await this.#scaling.shrink((id) => this.#brokers[id]!.process.stop(STOP_MS.broker)))) return;
     this.#brokers.length = this.#scaling.desired;
     this.#ports = firstPorts(this.#ports, this.#scaling.desired);
     const file = this.#path(IDENTITY_FILE);
     const identity = readIdentity(file);
     if (identity !== null && identity !== "unreadable") writeIdentity(file, { ...identity, ports: this.#ports });
-    this.#updateControllerOptions({ brokers: brokerAddresses(this.#ports) });
+    this.#updateControllerOptions({ brokers: this.#listeners.brokerAddresses(this.#ports) });
     this.#writeClusterFile();
   }
 
@@ -277,13 +290,14 @@ export class LocalCluster {
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#pollTimer?.cancel();
+    const stopMs = this.#options.isContainer ? CONTAINER_STOP_MS : STOP_MS;
     const stopped = await Promise.all(
-      this.#brokers.map(async (broker) => ({ broker, wasClean: await broker.process.stop(BROKER_STOP_MS) })),
+      this.#brokers.map(async (broker) => ({ broker, wasClean: await broker.process.stop(stopMs.broker) })),
     );
     for (const { broker, wasClean } of stopped) {
-      if (!wasClean) this.#say(`broker ${broker.id} did not stop in ${BROKER_STOP_MS / 1000} s and was killed`);
+      if (!wasClean) this.#say(`broker ${broker.id} did not stop in ${stopMs.broker / 1000} s and was killed`);
     }
-    await this.#controller?.process.stop(CONTROLLER_STOP_MS);
+    await this.#controller?.process.stop(stopMs.controller);
     this.#release();
   }
 
@@ -320,45 +334,28 @@ export class LocalCluster {
     return { url, token: this.#token, credentials: credentialsIn(this.#options.folder) };
   }
 
-  #inUse(): TidemarkError {
-    const pid = readClusterFile(this.#path(CLUSTER_FILE))?.supervisor.pid;
-    const who = pid === undefined ? "another `tidemark up`" : `another \`tidemark up\` (pid ${pid})`;
-    return new TidemarkError(
-      "FOLDER_IN_USE",
-      `${this.#options.folder} is in use by ${who}; stop it or use another --data`,
-    );
-  }
-
   #optionsFile(id: number): string {
     return this.#path("run", id < 0 ? "controller.json" : `broker-${id}.json`);
   }
 
-  async #plan(
-    identity: Identity | null,
-    { running, adoptable }: { running: ClusterFile | null; adoptable: ReadonlySet<number> },
-  ): Promise<void> {
-    const { resources, port } = this.#options;
+  async #plan(identity: Identity | null, adoptable: ReadonlySet<number>): Promise<void> {
+    const { resources, isContainer, consolePort } = this.#options;
     const before = identity?.ports ?? null;
     const spec = resources?.cluster?.spec;
-    const desired = this.#options.brokers ?? spec?.replicas ?? before?.kafka.length ?? BROKERS_DEFAULT;
+    const desired =
+      this.#options.brokers ?? spec?.replicas ?? before?.kafka.length ?? (isContainer ? 1 : BROKERS_DEFAULT);
     const had = before?.kafka.length ?? 0;
     if (desired < had && !this.#options.mayScaleDown) rejectScaleDown(this.#options.folder, { had, desired });
     // Surplus brokers run until they are drained.
     const brokers = Math.max(had, desired);
-    const held = heldPorts(before, adoptable);
-    const first = port ?? (!before?.kafka[0] ? (spec?.listeners?.[0]?.port ?? null) : null);
-    const isMoving = running !== null && adoptable.size > 0 && port !== null && port !== 0 && port !== before?.kafka[0];
-    if (isMoving) {
-      const says = `is already running on ${running.bootstrap}; stop its processes before you change --port`;
-      throw new TidemarkError("FOLDER_IN_USE", `the cluster in ${this.#options.folder} ${says}`);
-    }
-    const { http } = spec ?? {};
-    const api = this.#options.httpPort ?? (http === undefined ? null : (http.port ?? HTTP_API_PORT));
-    this.#ports = await planPorts({ brokers, first, api, before, held });
+    if (isContainer) this.#heapFlags = heapFlagsOf(memoryLimitBytes(), { brokers, hasConsole: consolePort !== null });
+    const addresses = await this.#listeners.plan(identity, { brokers, adoptable });
+    this.#ports = addresses.ports;
     this.#clusterId = identity?.clusterId ?? randomBytes(16).toString("base64url");
     this.#name = identity?.name ?? resources?.cluster?.metadata.name ?? CLUSTER_NAME_DEFAULT;
-    const known = { clusterId: this.#clusterId, name: this.#name, ports: this.#ports };
+    const known = { clusterId: this.#clusterId, name: this.#name, ...addresses };
     const access = this.#access.plan(resources, identity);
+    checkProtocolNames(this.#listeners.configured, this.#access.protocols);
     const store = await this.#store.plan(identity, { clusterId: this.#clusterId, isRunning: adoptable.size > 0 });
     const backup = { ...backupIdentityOf(this.#options.backup, identity), ...this.#restore.identityField };
     this.#scaling.plan({ had, desired });
@@ -366,16 +363,18 @@ export class LocalCluster {
   }
 
   #launch(running: ClusterFile | null, adoptable: ReadonlySet<number>): void {
-    const config = clusterConfig(this.#options.resources?.cluster?.spec.config ?? {}, {
+    const { resources, listeners, isTemporary, isContainer } = this.#options;
+    const own = { ...resources?.cluster?.spec.config, ...this.#options.config };
+    const config = clusterConfig(own, {
       brokers: this.#scaling.desired,
       running: this.#ports.kafka.length,
-      isTemporary: this.#options.isTemporary,
+      isForTests: isTemporary || isContainer,
     });
     const controller = { host: LOCAL_HOST, port: this.#ports.controller };
     const clusterId = this.#clusterId;
     const dataFolder = (name: string): string => this.#path(name);
     const shown = { tokenFile: this.#path(TOKEN_FILE), ...this.#access.processOptions };
-    const places = brokerAddresses(this.#ports);
+    const places = this.#listeners.brokerAddresses(this.#ports);
     this.#controller = this.#member(null, {
       program: this.#options.programs.controller,
       http: controller,
@@ -393,7 +392,7 @@ export class LocalCluster {
     this.#brokers = places.map(({ id, kafka, http }) => {
       const apiPort = this.#ports.api[id];
       const access = this.#access.brokerOptions;
-      const api = apiPort === undefined ? {} : { api: { host: LOCAL_HOST, port: apiPort, ...access.api } };
+      const api = apiPort === undefined ? {} : { api: { host: listeners.bind, port: apiPort, ...access.api } };
       return this.#member(id, {
         program: this.#options.programs.broker,
         http,
@@ -402,7 +401,7 @@ export class LocalCluster {
           dataFolder: dataFolder(`broker-${id}`),
           clusterId,
           controller,
-          kafka: { ...kafka, ...access.kafka },
+          kafka: { ...kafka, ...access.kafka, ...this.#listeners.brokerOptions(id) },
           http,
           ...api,
           ...access.process,
@@ -428,6 +427,7 @@ export class LocalCluster {
 
   #startOrAdopt(running: ClusterFile | null, adoptable: ReadonlySet<number>): void {
     for (const member of this.#members) {
+      this.#onLogFile(member.process.options.logFile);
       const id = member.id ?? -1;
       const pid = (id < 0 ? running?.controller : running?.brokers.find((one) => one.id === id))?.pid ?? null;
       if (pid !== null && adoptable.has(id)) {
@@ -449,9 +449,10 @@ export class LocalCluster {
     const hasNewOptions = before?.trimEnd() !== JSON.stringify(options);
     if (hasNewOptions) writeJson(optionsFile, options, { survivesPowerCut: false });
     this.#processOptions.set(optionsFile, options);
+    const heapFlags = this.#heapFlags[id === null ? "controller" : "broker"];
     const process = new SupervisedProcess(this.#clock, {
       name,
-      args: [...FLAGS, ...(isTemporary ? ["--import", LIFELINE.href] : []), program, optionsFile],
+      args: [...FLAGS, ...heapFlags, ...(isTemporary ? ["--import", LIFELINE.href] : []), program, optionsFile],
       hasLifeline: isTemporary,
       logFile: this.#path("logs", `${name.replace(" ", "-")}.log`),
       restarts: id === null || this.#options.restarts,
@@ -502,6 +503,7 @@ export class LocalCluster {
   #writeClusterFile(): void {
     const controller = this.#controller;
     if (controller === null || this.#lock === null) return;
+    const api = this.#apiUrls;
     this.#kept.write(this.#path(CLUSTER_FILE), {
       bootstrap: this.bootstrap,
       clusterId: this.#clusterId,
@@ -513,10 +515,9 @@ export class LocalCluster {
         incarnation: broker.incarnation,
         kafka: `${LOCAL_HOST}:${this.#ports.kafka[id] ?? 0}`,
         http: broker.url,
-        ...(this.#ports.api[id] === undefined
-          ? {}
-          : { api: `${this.#access.scheme}://${LOCAL_HOST}:${this.#ports.api[id]}` }),
+        ...(api[id] === undefined ? {} : { api: api[id] }),
       })),
+      ...(this.#startFault === null ? {} : { isStarting: true }),
     } satisfies ClusterFile);
   }
 

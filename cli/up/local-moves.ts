@@ -22,13 +22,13 @@ interface MovesLinks extends ClusterLinks {
 
 const isSame = (a: object, b: object): boolean => JSON.stringify(a) === JSON.stringify(b);
 
-function settingsOf(resources: Resources | null): MoveSettings {
+function settingsOf(resources: Resources | null, overrides: ConfigMap): MoveSettings {
   const { metadata, spec } = resources?.cluster ?? {};
   const { annotations } = (metadata ?? {}) as { annotations?: Record<string, unknown> };
   const isPaused = String(annotations?.[PAUSE_ANNOTATION]) === "true";
   return {
     moves: { ...DEFAULT_MOVE_OPTIONS, balancing: balancingOptionsOf(spec?.balancing), isPaused },
-    reassignAfterMs: spec?.config?.[REASSIGN_AFTER_KEY] ?? null,
+    reassignAfterMs: overrides[REASSIGN_AFTER_KEY] ?? spec?.config?.[REASSIGN_AFTER_KEY] ?? null,
   };
 }
 
@@ -39,14 +39,16 @@ function settingsOf(resources: Resources | null): MoveSettings {
 export class LocalMoves {
   readonly #links: MovesLinks;
   readonly #changedResources: LocalOptions["changedResources"];
+  readonly #overrides: ConfigMap;
   #settings: MoveSettings;
   #config: ConfigMap = {};
   #isSent = true;
 
-  constructor({ resources, changedResources }: LocalOptions, links: MovesLinks) {
+  constructor({ resources, changedResources, config }: LocalOptions, links: MovesLinks) {
     this.#links = links;
     this.#changedResources = changedResources;
-    this.#settings = settingsOf(resources);
+    this.#overrides = config;
+    this.#settings = settingsOf(resources, config);
   }
 
   controllerOptions(config: ConfigMap): ControllerOptions {
@@ -71,7 +73,7 @@ export class LocalMoves {
       this.#links.say(`warning: keeping the previous settings: ${error.message}`);
       return null;
     });
-    const settings = resources === null ? this.#settings : settingsOf(resources);
+    const settings = resources === null ? this.#settings : settingsOf(resources, this.#overrides);
     const isChanged = !isSame(settings, this.#settings);
     this.#settings = settings;
     if (isChanged) this.#links.store(this.controllerOptions(this.#config));

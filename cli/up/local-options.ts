@@ -1,5 +1,6 @@
 import type { BackupSettings } from "#contract/backup.ts";
 import type { Resources } from "../../operator/resources/read.ts";
+import type { ListenerFlags } from "./listener-plan.ts";
 import type { RestoreChoice } from "./local-restore.ts";
 import type { StoreChoice } from "./local-store.ts";
 
@@ -19,6 +20,13 @@ export interface LocalOptions {
   readonly port: number | null;
   /** First port of the HTTP API; 0 = any free ones; null = as the files say, or it is not served. */
   readonly httpPort: number | null;
+  readonly listeners: ListenerFlags;
+  /** Null without the console, or if it picks a free port. */
+  readonly consolePort: number | null;
+  /** This is the main process of a container. */
+  readonly isContainer: boolean;
+  /** Broker configs that override the Cluster's. */
+  readonly config: Readonly<Record<string, string>>;
   /** Whether brokers are started again when they die. The controller always is. */
   readonly restarts: boolean;
   /** Whether the processes end with this one, however it ends. Otherwise the next start adopts them. */

@@ -2,12 +2,20 @@ import path from "node:path";
 import { TidemarkError } from "#base/errors.ts";
 import { renewTls, tlsFolderOf } from "../local/tls-files.ts";
 
+export interface TlsStart {
+  readonly isRunning: boolean;
+  readonly name: string;
+  /** The advertised hosts, for the certificate. */
+  readonly hosts: readonly string[];
+}
+
 /** The TLS of a cluster on this machine. */
 export class LocalTls {
   readonly #folder: string;
   readonly #say: (line: string) => void;
   /** Null: the cluster does not speak TLS. */
   #name: string | null = null;
+  #advertisedHosts: readonly string[] = [];
 
   constructor(folder: string, say: (line: string) => void) {
     this.#say = say;
@@ -19,7 +27,7 @@ export class LocalTls {
    * @param asks  what asks for TLS, for messages; null: nothing does.
    * @throws TidemarkError FOLDER_IN_USE for running processes without TLS. DISK_FULL, DISK_FAILED.
    */
-  begin({ isRunning, name, asks }: { isRunning: boolean; name: string; asks: string | null }): void {
+  begin({ isRunning, name, hosts }: TlsStart, asks: string | null): void {
     const isKnown = tlsFolderOf(this.#folder) !== null;
     if (!isKnown && asks === null) return;
     if (!isKnown && isRunning) {
@@ -27,11 +35,13 @@ export class LocalTls {
       throw new TidemarkError("FOLDER_IN_USE", `the cluster in ${this.#folder} ${says}`);
     }
     this.#name = name;
+    this.#advertisedHosts = hosts;
     this.renew({ checksKey: true });
   }
 
   /** Renews certificates that are about to expire. @throws TidemarkError DISK_FULL, DISK_FAILED */
-  renew(options: { checksKey: boolean }): void {
+  renew({ checksKey }: { checksKey: boolean }): void {
+    const options = { checksKey, advertisedHosts: this.#advertisedHosts };
     if (this.#name === null || !renewTls(this.#folder, this.#name, options)) return;
     const folder = path.join(this.#folder, "tls");
     this.#say(`warning: the CA in ${folder} was missing or damaged and has been replaced; give clients the new ca.crt`);

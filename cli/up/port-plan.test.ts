@@ -1,7 +1,8 @@
 import { createServer, type Server } from "node:net";
 import { afterEach, describe, expect, test } from "@jest/globals";
 import { anyPort, firstFreePort, freePorts, isPortFree } from "#adapters/free-port.ts";
-import { LOCAL_HOST, planPorts } from "./port-plan.ts";
+import { LOCAL_HOST } from "./listener-plan.ts";
+import { planPorts } from "./port-plan.ts";
 
 const servers: Server[] = [];
 

@@ -2,9 +2,9 @@ import { anyPort, firstFreePort, isPortFree } from "#adapters/free-port.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { Address } from "#ports/network.ts";
 import type { LocalPorts } from "../local/cluster-file.ts";
+import { LOCAL_HOST } from "./listener-plan.ts";
 
-export const LOCAL_HOST = "127.0.0.1";
-const KAFKA_PORT_DEFAULT = 9092;
+export const KAFKA_PORT_DEFAULT = 9092;
 /** HTTP ports are looked for this far above the first Kafka port. */
 const HTTP_DISTANCE = 1000;
 
@@ -17,6 +17,9 @@ interface PortRequest {
   readonly before: LocalPorts | null;
   /** Ports that processes about to be adopted have already: they need not be free. */
   readonly held: ReadonlySet<number>;
+  /** The ports of the configured listeners. Beside them, the loopback listener is internal and gets any free port. */
+  readonly listenerPorts?: readonly number[];
+  readonly consolePort?: number | null;
 }
 
 /** The ports of these running processes; −1 is the controller. */
@@ -43,24 +46,31 @@ export const brokerAddresses = ({ kafka, http }: LocalPorts): { id: number; kafk
  * @throws TidemarkError PORT_IN_USE, BAD_INPUT.
  */
 export async function planPorts(request: PortRequest): Promise<LocalPorts> {
-  const { before, held, brokers } = request;
-  const taken = new Set<number>();
+  const { before, held, brokers, listenerPorts = [], consolePort = null } = request;
+  const taken = new Set<number>(listenerPorts);
   const take = (port: number): number => {
     taken.add(port);
     return port;
   };
   const isOurs = async (port: number): Promise<boolean> => held.has(port) || (await isPortFree(LOCAL_HOST, port));
   const kafka: number[] = [];
-  for (let id = 0; id < brokers; id++) kafka.push(take(await kafkaPort(request, { id, kafka, isOurs })));
+  for (let id = 0; listenerPorts.length === 0 && id < brokers; id++) {
+    kafka.push(take(await kafkaPort(request, { id, kafka, isOurs })));
+  }
   const api: number[] = [];
   for (let id = 0; request.api !== null && id < brokers; id++) {
     api.push(take(await apiPort(request.api, { id, old: before?.api?.[id], taken, isOurs })));
   }
-  const near = (kafka[0] ?? KAFKA_PORT_DEFAULT) + HTTP_DISTANCE;
+  if (consolePort !== null && taken.has(consolePort)) {
+    throw new TidemarkError("BAD_INPUT", `a broker uses the console's port ${consolePort}; use another --console-port`);
+  }
+  if (consolePort !== null && !held.has(consolePort)) take(consolePort);
+  const near = (kafka[0] ?? listenerPorts[0] ?? KAFKA_PORT_DEFAULT) + HTTP_DISTANCE;
   const keepOrFind = async (old: number | undefined): Promise<number> => {
     if (old !== undefined && !taken.has(old) && (await isOurs(old))) return take(old);
     return take(await firstFreePort(LOCAL_HOST, Math.min(near, 60_000), taken));
   };
+  for (let id = kafka.length; id < brokers; id++) kafka.push(await keepOrFind(before?.kafka[id] || undefined));
   const http: number[] = [];
   for (let id = 0; id < brokers; id++) http.push(await keepOrFind(before?.http[id]));
   return { kafka, http, api, controller: await keepOrFind(before?.controller || undefined) };

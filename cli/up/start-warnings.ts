@@ -1,13 +1,16 @@
+import path from "node:path";
 import { hasFileLocks } from "#adapters/file-lock.ts";
 import { ignoredKeysOf } from "#contract/ignored-keys.ts";
 import { quantityBytes } from "../../operator/resources/quantity.ts";
-import type { Resources } from "../../operator/resources/read.ts";
 import { freeBytes } from "../local/files.ts";
+import { addressText, isLoopback, type Listener } from "./listener-plan.ts";
+import type { LocalAccess } from "./local-access.ts";
+import type { LocalOptions } from "./local-options.ts";
 
 /** What of the resources a cluster on this machine does otherwise than they say. */
 export function startWarnings(
-  resources: Resources | null,
-  { folder, brokers, mustLogIn }: { folder: string; brokers: number; mustLogIn: boolean },
+  { resources, folder, isContainer }: LocalOptions,
+  { brokers, access, listeners }: { brokers: number; access: LocalAccess; listeners: readonly Listener[] },
 ): string[] {
   const { cluster, passedOver = [], withoutEffect = [] } = resources ?? {};
   const warnings = [
@@ -16,8 +19,17 @@ export function startWarnings(
   ];
   const ignored = ignoredKeysOf(cluster?.spec.config ?? {});
   if (ignored.length > 0) warnings.push(`these keys of spec.config have no effect: ${ignored.join(", ")}`);
-  if (!mustLogIn && cluster?.spec.authorization !== undefined) {
+  if (!access.mustLogIn && cluster?.spec.authorization !== undefined) {
     warnings.push("every client has full access: only the first listener runs locally, and it has no authentication");
+  }
+  if (cluster && access.inheritsTls) {
+    const remedy = `for plaintext, stop the cluster and remove ${path.join(folder, "tls")}`;
+    warnings.push(`spec.listeners[0] has no tls, but the cluster keeps using TLS; ${remedy}`);
+  }
+  // A container's ports are reachable only where its user publishes them.
+  const exposed = isContainer ? undefined : listeners.find(({ bind }) => !isLoopback(bind.host));
+  if (exposed !== undefined && !access.restrictsAccess) {
+    warnings.push(`every client that reaches ${addressText(exposed.bind)} has full access; add --secure`);
   }
   if (!hasFileLocks()) {
     warnings.push(`this platform has no file lock add-on: never use ${folder} from two containers at the same time`);

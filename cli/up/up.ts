@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { nodeClock } from "#adapters/node-clock.ts";
+import { every } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { SecurityLevel } from "../../operator/resources/cluster-security.ts";
 import type { AllConfigRules, Resources } from "../../operator/resources/read.ts";
@@ -11,21 +12,25 @@ import { IDENTITY_FILE, type Identity, readIdentity } from "../local/cluster-fil
 import { entriesOf, readText, versionOf } from "../local/files.ts";
 import { isDataDirectoryLocked } from "../local/directory-lock.ts";
 import { launchContextOf, watchParent } from "../local/launch-context.ts";
+import { CONSOLE_PORT_DEFAULT } from "../local/console-files.ts";
 import type { ConsoleStart } from "../local/console-messages.ts";
 import { FAILED, lineFor } from "../terminal/exit.ts";
 import { shellCommand } from "#base/shell-command.ts";
 import { ConsoleProcess } from "./console-process.ts";
+import { checkVolume } from "./container.ts";
 import { CLUSTER_NAME_DEFAULT } from "./directory-identity.ts";
 import { recoverRunning } from "./live-recovery.ts";
 import { moveAside, replacedCluster, restoreRequestOf } from "./failed-restore.ts";
+import { ALL_INTERFACES, hasListeners, type ListenerFlags, LOCAL_HOST } from "./listener-plan.ts";
 import { LocalCluster, type Ready } from "./local-cluster.ts";
 import { restrictsAccess } from "./local-access.ts";
 import { type BackupOptions, backupSettingsOf } from "./local-backup.ts";
 import type { LocalOptions } from "./local-options.ts";
+import { LogPrinter } from "./log-printer.ts";
 import { planRestore, type RestoreOptions } from "./restore-plan.ts";
 import { parseStoreOption } from "../local/store-option.ts";
 
-interface UpOptions extends BackupOptions, RestoreOptions {
+interface UpOptions extends BackupOptions, RestoreOptions, Partial<ListenerFlags> {
   readonly file: readonly string[];
   readonly data: string;
   readonly brokers?: number;
@@ -41,9 +46,15 @@ interface UpOptions extends BackupOptions, RestoreOptions {
   readonly store?: string | false;
   /** Absent without `--console` and `--no-console`. */
   readonly console?: boolean;
+  readonly consolePort?: number;
+  readonly consoleUrl?: string;
+  readonly printLogs?: boolean;
+  readonly isContainer: boolean;
+  readonly config: LocalOptions["config"];
   readonly registry: ConsoleStart["registry"];
 }
 
+const PRINT_LOGS_MS = 200;
 const CONTROLLER = new URL("../../controller/main.ts", import.meta.url);
 const BROKER = new URL("../../broker/main.ts", import.meta.url);
 
@@ -80,7 +91,8 @@ function rememberedBy({ temporary, data }: UpOptions): Identity | null {
 const levelOf = (options: UpOptions): SecurityLevel =>
   options.secure === true || rememberedBy(options)?.isSecure === true ? "Secure" : "Open";
 
-async function readFiles(names: readonly string[], chosen: SecurityLevel): Promise<Resources | null> {
+async function readFiles(options: UpOptions): Promise<Resources | null> {
+  const { file: names, isContainer } = options;
   if (names.length === 0) return null;
   const files = names.map((name) => {
     const text = readText(name);
@@ -88,8 +100,8 @@ async function readFiles(names: readonly string[], chosen: SecurityLevel): Promi
     return { name, text };
   });
   const [{ readResources }, rules] = await Promise.all([import("../../operator/resources/read.ts"), configRules()]);
-  const resources = readResources(files, rules, chosen);
-  if (resources.cluster === null)
+  const resources = readResources(files, rules, levelOf(options), { impliesCluster: isContainer });
+  if (resources.cluster === null && !isContainer)
     throw new TidemarkError("BAD_INPUT", `${names.join(", ")}: contains no Cluster; add one`);
   return resources;
 }
@@ -102,11 +114,26 @@ function changeReader(options: UpOptions): LocalOptions["changedResources"] {
     // A pipe cannot be read again, and a caller may delete its files after the start.
     if (current.includes(null) || current.join() === known) return null;
     known = current.join();
-    return readFiles(options.file, levelOf(options));
+    return readFiles(options);
   };
 }
 
-const say = (line: string): void => void process.stderr.write(`${line}\n`);
+/** Null unless logs are printed. */
+let logs: LogPrinter | null = null;
+
+function say(line: string): void {
+  // The last lines of a process must precede the report of its exit.
+  logs?.print();
+  process.stderr.write(`${line}\n`);
+}
+
+function printLogs(): void {
+  logs = new LogPrinter(process.stdout);
+  every(nodeClock, PRINT_LOGS_MS, () => logs?.print());
+  process.on("exit", () => logs?.print());
+}
+
+const onLogFile = (file: string): void => logs?.follow(file);
 
 /** The controller repeats some warnings of the restore plan, which are printed only once. */
 const planWarnings = new Set<string>();
@@ -118,11 +145,34 @@ function sayOfCluster(line: string): void {
   if (!planWarnings.delete(line)) say(line);
 }
 
-/** By default only for a person at a terminal. */
-function consoleOf(options: UpOptions, data: string): ConsoleProcess | null {
-  const { registry } = options;
-  if (options.console ?? (process.stderr.isTTY && options.temporary !== true)) {
-    return new ConsoleProcess({ data, registry, clock: nodeClock, say });
+/** By default only at a terminal, outside a container. */
+function hasConsole(options: UpOptions): boolean {
+  const byDefault = process.stderr.isTTY && options.temporary !== true && !options.isContainer;
+  return options.console ?? ((options.consolePort ?? options.consoleUrl) !== undefined || byDefault);
+}
+
+type Addresses = Pick<LocalOptions, "listeners" | "port" | "httpPort" | "consolePort">;
+
+function addressesOf(options: UpOptions, resources: Resources | null): Addresses {
+  const { isContainer, bind = isContainer ? ALL_INTERFACES : LOCAL_HOST } = options;
+  const listeners = { listeners: options.listeners, advertisedListeners: options.advertisedListeners, bind };
+  // The file's ports are for the cluster that lasts: several temporary ones may run beside each other.
+  const anyPort = options.temporary === true && !hasListeners(listeners) ? 0 : null;
+  const fixedPort = isContainer || options.consoleUrl !== undefined ? CONSOLE_PORT_DEFAULT : null;
+  return {
+    listeners,
+    port: options.port ?? anyPort,
+    httpPort: options.httpPort ?? (resources?.cluster?.spec.http === undefined ? null : anyPort),
+    consolePort: hasConsole(options) ? (options.consolePort ?? fixedPort) : null,
+  };
+}
+
+function consoleOf(options: UpOptions, data: string, { listeners, consolePort }: Addresses): ConsoleProcess | null {
+  const { registry, consoleUrl: publicUrl = null } = options;
+  // A console that starts only by default stays on loopback, whatever `--bind` says.
+  const listen = consolePort === null ? null : { host: listeners.bind, port: consolePort };
+  if (hasConsole(options)) {
+    return new ConsoleProcess({ data, registry, listen, publicUrl, clock: nodeClock, say, onLogFile });
   }
   if (registry !== null) say("warning: --schema-registry has no effect without the console; add --console");
   return null;
@@ -171,12 +221,12 @@ function undoerOf(directory: string): (() => void) | null {
 /** `tidemark up`: runs until it is told to stop. The process ends here. */
 export async function up(options: UpOptions): Promise<never> {
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
+  if (options.isContainer) checkVolume(options.temporary === true ? tmpdir() : options.data);
   const changedResources = changeReader(options);
-  const resources = await readFiles(options.file, levelOf(options));
+  const resources = await readFiles(options);
   const storage = await storageOf(options, resources);
   const isTemporary = options.temporary === true;
-  // The file's ports are for the cluster that lasts: several temporary ones may run beside each other.
-  const anyPort = isTemporary ? 0 : null;
+  const addresses = addressesOf(options, resources);
   const folder = isTemporary ? mkdtempSync(path.join(tmpdir(), "tidemark-")) : path.resolve(options.data);
   const isRecovered =
     options.recover === true && !isTemporary && (await recoverRunning(folder, { clock: nodeClock, say }));
@@ -186,16 +236,18 @@ export async function up(options: UpOptions): Promise<never> {
     process.exit(0);
   }
   const undo = storage.restore.isRequested ? undoerOf(folder) : null;
+  if (options.printLogs === true || options.isContainer) printLogs();
   const cluster = new LocalCluster(
-    { clock: nodeClock, say: sayOfCluster },
+    { clock: nodeClock, say: sayOfCluster, onLogFile },
     {
       folder,
       resources,
       changedResources,
       brokers: options.brokers ?? null,
       mayScaleDown: options.scaleDown === true,
-      port: options.port ?? anyPort,
-      httpPort: options.httpPort ?? (resources?.cluster?.spec.http === undefined ? null : anyPort),
+      ...addresses,
+      isContainer: options.isContainer,
+      config: options.config,
       restarts: options.restart,
       isTemporary,
       recovers: options.recover === true && !isRecovered,
@@ -205,7 +257,7 @@ export async function up(options: UpOptions): Promise<never> {
       programs: programs(),
     },
   );
-  const webConsole = consoleOf(options, folder);
+  const webConsole = consoleOf(options, folder, addresses);
   const stop = async (): Promise<void> => {
     await webConsole?.stop();
     if (!isTemporary && (undo === null || !cluster.hasFailedEmpty)) return cluster.stop();
@@ -232,6 +284,7 @@ export async function up(options: UpOptions): Promise<never> {
 function announce({ bootstrap, api, clientConfig, applied }: Ready): void {
   const readyMs = Math.round(Date.now() - performance.timeOrigin);
   for (const { what, did } of applied) say(`${what}: ${did}`);
+  logs?.print();
   flushCompileCache();
   const http = api.length === 0 ? "" : `  http ${api.join(",")}`;
   const config = clientConfig === null ? "" : `  command-config ${clientConfig}`;

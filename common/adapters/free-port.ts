@@ -5,11 +5,15 @@ import { TidemarkError } from "../base/errors.ts";
 const PORT_MAX = 32_000;
 
 /** Whether a server can listen on the port at this moment. */
-export function isPortFree(host: string, port: number): Promise<boolean> {
+export const isPortFree = async (host: string, port: number): Promise<boolean> =>
+  (await listenFailure(host, port)) === null;
+
+/** The system's error code if a server cannot listen on the port at this moment; otherwise null. */
+export function listenFailure(host: string, port: number): Promise<string | null> {
   return new Promise((resolve) => {
     const server = createServer();
-    server.once("error", () => resolve(false));
-    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(true)));
+    server.once("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
+    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(null)));
   });
 }
 

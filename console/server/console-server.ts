@@ -80,7 +80,7 @@ export async function startConsole(
 }
 
 function validate({ authentication, listen: { host }, basePath }: ConsoleOptions): void {
-  if (authentication.kind === "address" && !isLoopback(host)) {
+  if (authentication.kind === "address" && authentication.isPublished !== true && !isLoopback(host)) {
     const message = `a console with the command's credentials must listen on a loopback address, not on ${host}`;
     throw new TidemarkError("BAD_INPUT", message);
   }

@@ -6,8 +6,13 @@ import type { RegistrySettings } from "../../client/schemas/registry-settings.ts
 import type { ClientSecurity } from "../../client/security.ts";
 
 export type Authentication =
-  /** Every session uses the credentials of `access`, and starts with a single-use token. Loopback only. */
-  | { readonly kind: "address"; readonly renewCommand: string }
+  /** Every session uses the credentials of `access`, and starts with a single-use token. */
+  | {
+      readonly kind: "address";
+      readonly renewCommand: string;
+      /** The user chose the bind address. Otherwise it must be a loopback address. */
+      readonly isPublished?: boolean;
+    }
   /** Every session uses the Kafka credentials that were entered, over the TLS settings of `access`. */
   | {
       readonly kind: "credentials";

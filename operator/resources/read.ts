@@ -52,12 +52,14 @@ interface Found {
 /**
  * Reads and checks resources out of YAML files of one or several documents.
  * @param chosen  what counts for a Cluster that does not say `security`.
+ * @param options.impliesCluster  accept Topics and Users without a Cluster.
  * @throws TidemarkError BAD_INPUT, one line: file, document, field, what is wrong and what to do.
  */
 export function readResources(
   files: readonly SourceFile[],
   rules: AllConfigRules,
   chosen: SecurityLevel = "Open",
+  { impliesCluster = false } = {},
 ): Resources {
   const passedOver: string[] = [];
   const found = files.flatMap((file) => readFile(file, passedOver));
@@ -69,11 +71,12 @@ export function readResources(
   if (second !== undefined)
     refuse(second.where, "is a second Cluster, but `up` runs only one; move it to a separate file");
   const cluster = (clusters[0]?.resource as Cluster | undefined) ?? null;
+  const referred = cluster ?? (impliesCluster ? impliedCluster(found, chosen) : null);
   const topics: Topic[] = [];
   const names = new Set<string>();
   for (const { resource, where } of found) {
     if (resource.kind !== "Topic") continue;
-    checkTopic(resource, where, cluster, names);
+    checkTopic(resource, where, referred, names);
     names.add(topicNameOf(resource));
     topics.push(resource);
   }
@@ -84,8 +87,20 @@ export function readResources(
     const says = "must have certificates.authorities: a Cluster has its own client CA only on Kubernetes";
     refuse(clusters[0]?.where ?? "", says);
   }
-  const users = usersIn(found, cluster, chosen);
+  const users = usersIn(found, referred, chosen);
   return { cluster, topics, users, withoutEffect: fieldsWithoutEffect(cluster, topics, users), passedOver };
+}
+
+/** The Cluster that the first resource names. Its size is unknown, so the controller checks replication factors. */
+function impliedCluster(found: readonly Found[], chosen: SecurityLevel): Cluster {
+  const user = found.find(({ resource }) => resource.kind === "User" && hasPassword(resource.spec));
+  if (user !== undefined && chosen === "Open") {
+    refuse(user.where, "a User requires authentication; add --secure, or a Cluster with security: Secure");
+  }
+  const [name = ""] = found.flatMap(({ resource }) =>
+    resource.kind === "Cluster" ? [] : resource.spec.clusterRef.name,
+  );
+  return { apiVersion: API_VERSION, kind: "Cluster", metadata: { name }, spec: { replicas: Infinity } };
 }
 
 /** The Cluster of the files, which is the one that the resource must name. */

@@ -311,7 +311,15 @@ const cli: readonly Layer[] = [
   },
   {
     path: "cli/up",
-    may: ["common", "cli/terminal", "cli/local", "cli/backup", "operator/resources", "operator/specs/naming"],
+    may: [
+      "common",
+      "cli/terminal",
+      "cli/local",
+      "cli/backup",
+      "cli/client/registry-options",
+      "operator/resources",
+      "operator/specs/naming",
+    ],
     hint: "the supervisor starts processes and queries them over HTTP: it imports none of their code",
   },
   {

@@ -18,7 +18,9 @@ export function hostOf({ headers }: IncomingMessage): { name: string; port: stri
 export function rejectForeignHost(request: IncomingMessage, { hosts, authentication }: ConsoleOptions): void {
   const name = hostOf(request)?.name ?? "";
   if (isLoopback(name) || (name !== "" && hosts.some((host) => host.toLowerCase() === name))) return;
-  const remedy = authentication.kind === "address" ? "use 127.0.0.1 or localhost" : "add it to spec.console.hosts";
+  const isPublished = authentication.kind === "address" && authentication.isPublished === true;
+  const localRemedy = `use 127.0.0.1 or localhost${isPublished ? ", or set --console-url" : ""}`;
+  const remedy = authentication.kind === "address" ? localRemedy : "add it to spec.console.hosts";
   const message =
     name === "" ? "the Host header is not valid" : `the console does not accept the host ${name}; ${remedy}`;
   throw new ProblemError({ kind: "denied", message });

@@ -1,0 +1,68 @@
+import { accessSync, constants, existsSync } from "node:fs";
+import { totalmem } from "node:os";
+import path from "node:path";
+import { TidemarkError } from "#base/errors.ts";
+
+const MEBIBYTE = 2 ** 20;
+const SUPERVISOR_MIB = 32;
+const CONSOLE_MIB = 96;
+const CONTROLLER_MIB_MIN = 64;
+const BROKER_MIB_MIN = 128;
+/** The controller's part of the memory beyond the minimum. */
+const CONTROLLER_SHARE = 1 / 8;
+/** As in a pod: the other half is for buffers and for Node itself. The controller has few buffers. */
+const BROKER_HEAP_SHARE = 0.5;
+const CONTROLLER_HEAP_SHARE = 0.75;
+
+export interface HeapFlags {
+  readonly broker: readonly string[];
+  readonly controller: readonly string[];
+}
+
+export const NO_HEAP_FLAGS: HeapFlags = { broker: [], controller: [] };
+
+/** The cgroup's memory limit; null if it has none. */
+export function memoryLimitBytes(): number | null {
+  const limitBytes = process.constrainedMemory();
+  return limitBytes > 0 && limitBytes < totalmem() ? limitBytes : null;
+}
+
+/**
+ * Divides a container's memory among its processes. A broker derives all its memory budgets from its heap limit.
+ * @throws TidemarkError BAD_INPUT if the limit is too small.
+ */
+export function heapFlagsOf(limitBytes: number | null, of: { brokers: number; hasConsole: boolean }): HeapFlags {
+  if (limitBytes === null) return NO_HEAP_FLAGS;
+  const { brokers, hasConsole } = of;
+  const limitMib = Math.floor(limitBytes / MEBIBYTE);
+  const neededMib = SUPERVISOR_MIB + CONTROLLER_MIB_MIN + brokers * BROKER_MIB_MIN + (hasConsole ? CONSOLE_MIB : 0);
+  if (limitMib < neededMib) {
+    const what = `${brokers} broker${brokers === 1 ? "" : "s"}${hasConsole ? " and the console" : ""}`;
+    const says = `the container's memory limit of ${limitMib} MiB is too small for ${what}`;
+    throw new TidemarkError("BAD_INPUT", `${says}; raise it to at least ${neededMib} MiB (--memory ${neededMib}m)`);
+  }
+  const spareMib = limitMib - neededMib;
+  const flags = (heapMib: number): string[] => [`--max-old-space-size=${Math.floor(heapMib)}`];
+  return {
+    broker: flags((BROKER_MIB_MIN + (spareMib * (1 - CONTROLLER_SHARE)) / brokers) * BROKER_HEAP_SHARE),
+    controller: flags((CONTROLLER_MIB_MIN + spareMib * CONTROLLER_SHARE) * CONTROLLER_HEAP_SHARE),
+  };
+}
+
+/** @throws TidemarkError DISK_FAILED if the container's user cannot create or write the data directory. */
+export function checkVolume(directory: string): void {
+  // If `run` exists, it belongs to the user of an earlier container, even on a volume that all users can write.
+  let existing = path.resolve(directory, "run");
+  while (!existsSync(existing)) existing = path.dirname(existing);
+  try {
+    accessSync(existing, constants.R_OK | constants.W_OK | constants.X_OK);
+  } catch (cause) {
+    const user = process.getuid?.();
+    const says =
+      (cause as NodeJS.ErrnoException).code === "EROFS"
+        ? "is read-only; mount a writable volume there"
+        : `is not writable by user ${user}; use a named volume, run \`chown -R ${user}\` on the mounted directory, ` +
+          "or run the container as the directory's owner (--user)";
+    throw new TidemarkError("DISK_FAILED", `the data directory ${directory} ${says}`, { cause });
+  }
+}
