@@ -91,6 +91,19 @@ spec:
                 - rule: "!has(self.config) || !has(self.config.replica__dot__reassign__dot__after__dot__ms) ||
                     string(self.config.replica__dot__reassign__dot__after__dot__ms).matches('^(-1|[+]?[0-9]{1,18})$')"
                   message: must have a config replica.reassign.after.ms of 0 or more milliseconds, or -1 to turn healing off
+                - rule: (!has(self.volumeMounts) || self.volumeMounts.all(m, has(self.volumes) && self.volumes.exists(v, v.name ==
+                    m.name))) && (!has(self.sidecars) || self.sidecars.all(s, (!has(s.volumeMounts) ||
+                    s.volumeMounts.all(m, has(self.volumes) && self.volumes.exists(v, v.name == m.name)))))
+                  message: must list the volume of every volume mount in volumes; the operator's volumes cannot be mounted
+                - rule: "!has(self.sidecars) || self.sidecars.all(s, !has(s.ports) || s.ports.all(p, p.containerPort != 8081 &&
+                    (!has(self.http) || p.containerPort != (has(self.http.port) ? self.http.port : 8082)) &&
+                    (has(self.listeners) ? self.listeners.all(l, l.port != p.containerPort) : p.containerPort !=
+                    9092)))"
+                  message: must not give a sidecar port 8081 or the port of a listener or of http; choose another
+                - rule: "!has(self.sidecars) || self.sidecars.all(s, !has(s.ports) || s.ports.all(p, !has(p.name) || (!(p.name in
+                    [r'http', r'http-api-port', r'internal']) && (!has(self.listeners) || self.listeners.all(l,
+                    !has(l.name) || l.name != p.name)))))"
+                  message: must not name a sidecar's port http, http-api-port, internal or like a listener; choose another name
                 - rule: "(has(self.config) && has(self.config.default__dot__replication__dot__factor) &&
                     string(self.config.default__dot__replication__dot__factor).matches('^[+]?[0-9]{1,18}$') ?
                     int(string(self.config.default__dot__replication__dot__factor)) : 0) <= self.replicas"
@@ -2962,6 +2975,580 @@ spec:
                   additionalProperties:
                     type: string
                     maxLength: 16384
+                logLevel:
+                  type: string
+                  description: Log level of the brokers. Changing it restarts them.
+                  enum:
+                    - debug
+                    - info
+                    - warn
+                    - error
+                env:
+                  type: array
+                  description: Additional environment variables of the broker container.
+                  maxItems: 32
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  items:
+                    type: object
+                    required:
+                      - name
+                    x-kubernetes-validations:
+                      - rule: "[has(self.value), has(self.valueFrom)].exists_one(isSet, isSet)"
+                        message: must have exactly one of value, valueFrom
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      name:
+                        type: string
+                        description: Name of the variable.
+                        maxLength: 128
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[A-Za-z_][A-Za-z0-9_]*$')
+                            message: must be letters, digits and '_', not beginning with a digit
+                          - rule: self == 'NODE_EXTRA_CA_CERTS' || !self.matches(r'^(PATH$|(POD|NODE|TIDEMARK|LD|OPENSSL|NAPI)_)')
+                            message: must not be PATH or begin with POD_, NODE_ (except NODE_EXTRA_CA_CERTS), TIDEMARK_, LD_, OPENSSL_ or NAPI_,
+                              which are reserved for the operator; remove the variable
+                          - rule: "!self.startsWith('KAFKA_')"
+                            message: must not begin with KAFKA_, because broker pods do not read these variables; use spec.config
+                      value:
+                        type: string
+                        description: Value of the variable.
+                        maxLength: 4096
+                      valueFrom:
+                        type: object
+                        description: Source of the value.
+                        x-kubernetes-validations:
+                          - rule: "[has(self.secretKeyRef), has(self.configMapKeyRef), has(self.fieldRef)].exists_one(isSet, isSet)"
+                            message: must have exactly one of secretKeyRef, configMapKeyRef, fieldRef
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          secretKeyRef:
+                            type: object
+                            description: A key of a Secret.
+                            required:
+                              - name
+                              - key
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              name:
+                                type: string
+                                description: Name of the object, in the Cluster's namespace.
+                                minLength: 1
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                    message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                              key:
+                                type: string
+                                description: Key in the object.
+                                maxLength: 253
+                                pattern: ^[-._a-zA-Z0-9]+$
+                              optional:
+                                type: boolean
+                                description: Whether the pod starts without the object or key.
+                          configMapKeyRef:
+                            type: object
+                            description: A key of a ConfigMap.
+                            required:
+                              - name
+                              - key
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              name:
+                                type: string
+                                description: Name of the object, in the Cluster's namespace.
+                                minLength: 1
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                    message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                              key:
+                                type: string
+                                description: Key in the object.
+                                maxLength: 253
+                                pattern: ^[-._a-zA-Z0-9]+$
+                              optional:
+                                type: boolean
+                                description: Whether the pod starts without the object or key.
+                          fieldRef:
+                            type: object
+                            description: A field of the pod.
+                            required:
+                              - fieldPath
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              fieldPath:
+                                type: string
+                                description: Path, such as metadata.name.
+                                minLength: 1
+                                maxLength: 400
+                volumes:
+                  type: array
+                  description: Additional volumes of broker pods.
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  items:
+                    type: object
+                    required:
+                      - name
+                    x-kubernetes-validations:
+                      - rule: "[has(self.configMap), has(self.secret), has(self.emptyDir), has(self.csi)].exists_one(isSet, isSet)"
+                        message: must have exactly one of configMap, secret, emptyDir, csi
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      name:
+                        type: string
+                        description: Name of the volume. In the pod it has the prefix custom-.
+                        minLength: 1
+                        maxLength: 56
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
+                      configMap:
+                        type: object
+                        description: Files from a ConfigMap.
+                        required:
+                          - name
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          name:
+                            type: string
+                            description: Name of the object, in the Cluster's namespace.
+                            minLength: 1
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                          items:
+                            type: array
+                            description: Keys to mount. If omitted, all keys.
+                            maxItems: 16
+                            items:
+                              type: object
+                              required:
+                                - key
+                                - path
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                key:
+                                  type: string
+                                  description: Key in the object.
+                                  maxLength: 253
+                                  pattern: ^[-._a-zA-Z0-9]+$
+                                path:
+                                  type: string
+                                  description: Path of the key's file.
+                                  maxLength: 255
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[.]?[-\w][-.\w]*(/[.]?[-\w][-.\w]*)*$')
+                                      message: must be a relative path without '..'
+                          defaultMode:
+                            type: integer
+                            description: Permission bits of the files.
+                            minimum: 0
+                            maximum: 511
+                          optional:
+                            type: boolean
+                            description: Whether the pod starts without the object or key.
+                      secret:
+                        type: object
+                        description: Files from a Secret.
+                        required:
+                          - secretName
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          secretName:
+                            type: string
+                            description: Name of the object, in the Cluster's namespace.
+                            minLength: 1
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                          items:
+                            type: array
+                            description: Keys to mount. If omitted, all keys.
+                            maxItems: 16
+                            items:
+                              type: object
+                              required:
+                                - key
+                                - path
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                key:
+                                  type: string
+                                  description: Key in the object.
+                                  maxLength: 253
+                                  pattern: ^[-._a-zA-Z0-9]+$
+                                path:
+                                  type: string
+                                  description: Path of the key's file.
+                                  maxLength: 255
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[.]?[-\w][-.\w]*(/[.]?[-\w][-.\w]*)*$')
+                                      message: must be a relative path without '..'
+                          defaultMode:
+                            type: integer
+                            description: Permission bits of the files.
+                            minimum: 0
+                            maximum: 511
+                          optional:
+                            type: boolean
+                            description: Whether the pod starts without the object or key.
+                      emptyDir:
+                        type: object
+                        description: A directory that is deleted with the pod.
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          medium:
+                            type: string
+                            description: If omitted, the node's disk.
+                            enum:
+                              - Memory
+                          sizeLimit:
+                            description: Maximum size in bytes.
+                            minimum: 1
+                            maxLength: 20
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$
+                      csi:
+                        type: object
+                        description: An ephemeral CSI volume, such as a secret store.
+                        required:
+                          - driver
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          driver:
+                            type: string
+                            description: Name of the CSI driver.
+                            minLength: 1
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                          readOnly:
+                            type: boolean
+                            description: Whether the volume is read-only.
+                          volumeAttributes:
+                            type: object
+                            description: Parameters of the driver.
+                            maxProperties: 16
+                            additionalProperties:
+                              type: string
+                              maxLength: 1024
+                volumeMounts:
+                  type: array
+                  description: Additional volume mounts of the broker container.
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - mountPath
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - mountPath
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      name:
+                        type: string
+                        description: Name of a volume in spec.volumes.
+                        minLength: 1
+                        maxLength: 56
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
+                      mountPath:
+                        type: string
+                        description: Path in the container, below /mnt/.
+                        maxLength: 255
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^/mnt/[.]?[-\w][-.\w]*(/[.]?[-\w][-.\w]*)*/?$')
+                            message: must be a path below /mnt/ without '..'
+                      subPath:
+                        type: string
+                        description: Path in the volume to mount instead of its root.
+                        maxLength: 255
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[.]?[-\w][-.\w]*(/[.]?[-\w][-.\w]*)*$')
+                            message: must be a relative path without '..'
+                      readOnly:
+                        type: boolean
+                        description: Whether the mount is read-only.
+                sidecars:
+                  type: array
+                  description: Additional containers of broker pods. They run as the pod's user, without capabilities and with a read-only
+                    root file system.
+                  maxItems: 4
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - image
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      name:
+                        type: string
+                        description: Name of the container.
+                        minLength: 1
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
+                          - rule: self != 'broker'
+                            message: must not be broker, which is the operator's container; choose another name
+                      image:
+                        type: string
+                        description: Image of the container.
+                        maxLength: 512
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^\S+$')
+                            message: must be an image name without spaces
+                      imagePullPolicy:
+                        type: string
+                        description: Pull policy of the image.
+                        enum:
+                          - Always
+                          - IfNotPresent
+                          - Never
+                      command:
+                        type: array
+                        description: Replaces the image's entry point.
+                        maxItems: 32
+                        items:
+                          type: string
+                          maxLength: 4096
+                      args:
+                        type: array
+                        description: Arguments of the entry point.
+                        maxItems: 32
+                        items:
+                          type: string
+                          maxLength: 4096
+                      env:
+                        type: array
+                        description: Environment variables of the container.
+                        maxItems: 32
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - name
+                        items:
+                          type: object
+                          required:
+                            - name
+                          x-kubernetes-validations:
+                            - rule: "[has(self.value), has(self.valueFrom)].exists_one(isSet, isSet)"
+                              message: must have exactly one of value, valueFrom
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            name:
+                              type: string
+                              description: Name of the variable.
+                              maxLength: 128
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z_][A-Za-z0-9_]*$')
+                                  message: must be letters, digits and '_', not beginning with a digit
+                            value:
+                              type: string
+                              description: Value of the variable.
+                              maxLength: 4096
+                            valueFrom:
+                              type: object
+                              description: Source of the value.
+                              x-kubernetes-validations:
+                                - rule: "[has(self.secretKeyRef), has(self.configMapKeyRef), has(self.fieldRef)].exists_one(isSet, isSet)"
+                                  message: must have exactly one of secretKeyRef, configMapKeyRef, fieldRef
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                secretKeyRef:
+                                  type: object
+                                  description: A key of a Secret.
+                                  required:
+                                    - name
+                                    - key
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: Name of the object, in the Cluster's namespace.
+                                      minLength: 1
+                                      maxLength: 253
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                          message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                                    key:
+                                      type: string
+                                      description: Key in the object.
+                                      maxLength: 253
+                                      pattern: ^[-._a-zA-Z0-9]+$
+                                    optional:
+                                      type: boolean
+                                      description: Whether the pod starts without the object or key.
+                                configMapKeyRef:
+                                  type: object
+                                  description: A key of a ConfigMap.
+                                  required:
+                                    - name
+                                    - key
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: Name of the object, in the Cluster's namespace.
+                                      minLength: 1
+                                      maxLength: 253
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                          message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                                    key:
+                                      type: string
+                                      description: Key in the object.
+                                      maxLength: 253
+                                      pattern: ^[-._a-zA-Z0-9]+$
+                                    optional:
+                                      type: boolean
+                                      description: Whether the pod starts without the object or key.
+                                fieldRef:
+                                  type: object
+                                  description: A field of the pod.
+                                  required:
+                                    - fieldPath
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    fieldPath:
+                                      type: string
+                                      description: Path, such as metadata.name.
+                                      minLength: 1
+                                      maxLength: 400
+                      ports:
+                        type: array
+                        description: Ports of the container. The operator's NetworkPolicy does not open them.
+                        maxItems: 8
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - containerPort
+                        items:
+                          type: object
+                          required:
+                            - containerPort
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            name:
+                              type: string
+                              description: Name of the port.
+                              minLength: 1
+                              maxLength: 15
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                  message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
+                            containerPort:
+                              type: integer
+                              description: Port number.
+                              minimum: 1024
+                              maximum: 65535
+                            protocol:
+                              type: string
+                              description: If omitted, TCP.
+                              enum:
+                                - TCP
+                                - UDP
+                      resources:
+                        type: object
+                        description: Resources of the container. There are no defaults.
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          requests:
+                            type: object
+                            description: Resources reserved for the container.
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              cpu:
+                                description: CPUs.
+                                minimum: 1
+                                maxLength: 20
+                                x-kubernetes-int-or-string: true
+                                pattern: ^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$
+                              memory:
+                                description: Memory in bytes.
+                                minimum: 1
+                                maxLength: 20
+                                x-kubernetes-int-or-string: true
+                                pattern: ^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$
+                              ephemeral-storage:
+                                description: Storage in bytes.
+                                minimum: 1
+                                maxLength: 20
+                                x-kubernetes-int-or-string: true
+                                pattern: ^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$
+                          limits:
+                            type: object
+                            description: Resource limits of the container.
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              cpu:
+                                description: CPUs.
+                                minimum: 1
+                                maxLength: 20
+                                x-kubernetes-int-or-string: true
+                                pattern: ^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$
+                              memory:
+                                description: Memory in bytes.
+                                minimum: 1
+                                maxLength: 20
+                                x-kubernetes-int-or-string: true
+                                pattern: ^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$
+                              ephemeral-storage:
+                                description: Storage in bytes.
+                                minimum: 1
+                                maxLength: 20
+                                x-kubernetes-int-or-string: true
+                                pattern: ^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$
+                      volumeMounts:
+                        type: array
+                        description: Volume mounts of the container.
+                        maxItems: 16
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - mountPath
+                        items:
+                          type: object
+                          required:
+                            - name
+                            - mountPath
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            name:
+                              type: string
+                              description: Name of a volume in spec.volumes.
+                              minLength: 1
+                              maxLength: 56
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                  message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
+                            mountPath:
+                              type: string
+                              description: Path in the container, below /.
+                              maxLength: 255
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^/[.]?[-\w][-.\w]*(/[.]?[-\w][-.\w]*)*/?$')
+                                  message: must be a path below / without '..'
+                            subPath:
+                              type: string
+                              description: Path in the volume to mount instead of its root.
+                              maxLength: 255
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[.]?[-\w][-.\w]*(/[.]?[-\w][-.\w]*)*$')
+                                  message: must be a relative path without '..'
+                            readOnly:
+                              type: boolean
+                              description: Whether the mount is read-only.
                 podDisruptionBudget:
                   type: object
                   description: "PodDisruptionBudget for the brokers: allows draining one node at a time."

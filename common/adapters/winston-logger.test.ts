@@ -18,3 +18,9 @@ test("a process whose log has no room on its disk goes on", () => {
   closeSync(full);
   expect({ stderr, status }).toEqual({ stderr: "goes on", status: 0 });
 });
+
+test("the log level suppresses lower levels, but not the audit log", () => {
+  const lines = `${program.replace('"info"', '"warn"')} logger.info("audit: login"); logger.warn("slow");`;
+  const { stdout } = spawnSync(process.execPath, ["--input-type=module", "-e", lines], { encoding: "utf8" });
+  expect(stdout.match(/(?<="message":")[^"]+/g)).toEqual(["audit: login", "slow"]);
+});

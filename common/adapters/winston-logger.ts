@@ -14,10 +14,15 @@ const STANDARD_OUTPUT = 1;
  * Writes one JSON object a line to standard output: time, level, message, the fields of `who`, and those of the call.
  */
 export function winstonLogger(who: Record<string, unknown>, level: LogLevel): Logger {
+  // The audit log has its own switch, so a higher log level must not suppress it.
+  const wanted = format((line) => {
+    const isAtLevel = levels.indexOf(line.level as LogLevel) >= levels.indexOf(level);
+    return isAtLevel || String(line.message).startsWith("audit: ") ? line : false;
+  });
   return createLogger({
-    level,
+    level: level === "debug" ? level : "info",
     defaultMeta: who,
-    format: format.combine(format.timestamp(), format.json()),
+    format: format.combine(wanted(), format.timestamp(), format.json()),
     transports: [isFile(STANDARD_OUTPUT) ? new transports.Stream({ stream: fileLines() }) : new transports.Console()],
   });
 }

@@ -27,6 +27,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "InsufficientCapacity",
   "InvalidAuthentication",
   "InvalidConfig",
+  "InvalidPodSettings",
   "InvalidUsername",
   "ListenerNotFound",
   "MadeByTool",

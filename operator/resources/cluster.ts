@@ -22,6 +22,7 @@ import { configSchema, numberIn, numberOf } from "./kafka-config.ts";
 import { annotationsSchema, labelKey, labelsSchema } from "./label-fields.ts";
 import { advertisedPortsFit, listenersSchema } from "./listeners.ts";
 import { objectStoreSchema } from "./object-store.ts";
+import { podAdditionFields, podAdditionRules } from "./pod-additions.ts";
 import { podFields } from "./pod-fields.ts";
 import { ENTRIES_MAX, grantSchema } from "./permissions.ts";
 import { restoreSchema } from "./restore.ts";
@@ -162,6 +163,7 @@ const specSchema = closed(
       ),
     ),
     ...podFields,
+    ...podAdditionFields,
     podDisruptionBudget: Type.Optional(
       enabledByDefault("PodDisruptionBudget for the brokers: allows draining one node at a time."),
     ),
@@ -193,6 +195,7 @@ const specSchema = closed(
       { ...secretsAreEncrypted },
       backupNeedsStore,
       healingDelayIsValid,
+      ...podAdditionRules,
       {
         rule: `${numberIn("self.config", DEFAULT_FACTOR, "0")} <= self.replicas`,
         message: `must have at least as many replicas as config ${DEFAULT_FACTOR}; lower that key or raise replicas`,

@@ -119,6 +119,9 @@ export const securitySettingsOf = (cluster: ClusterResource) => ({
   ...authorizationJson(cluster),
 });
 
+const DEFAULT_LOG_LEVEL = "info";
+const logLevelOf = ({ spec }: ClusterResource): string => spec.logLevel ?? DEFAULT_LOG_LEVEL;
+
 /** Changes with whatever makes a running broker's settings old. */
 export const configHash = (context: SpecContext): string =>
   hashOf({
@@ -133,6 +136,7 @@ export const configHash = (context: SpecContext): string =>
     ...httpApiOf(context.cluster),
     ...authorizationJson(context.cluster),
     ...objectStoreJson(context.cluster),
+    ...(logLevelOf(context.cluster) === DEFAULT_LOG_LEVEL ? {} : { logLevel: logLevelOf(context.cluster) }),
     // The platform reads these annotations when it creates a pod.
     ...serviceAccountMetadataOf(context.cluster),
   });
@@ -154,7 +158,7 @@ export function brokerJson(context: SpecContext): Record<string, unknown> {
     config: staticConfig(context.config, cluster.spec.replicas),
     ...authorizationJson(cluster),
     ...objectStoreJson(cluster),
-    logLevel: "info",
+    logLevel: logLevelOf(cluster),
   };
 }
 

@@ -8,6 +8,7 @@ import type { SpecContext } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { listenerVolumeOf } from "./listener-endpoints.ts";
 import { objectStoreMounts, objectStoreVolumes } from "./object-store.ts";
+import { type TemplateAdditions, templateAdditionsOf } from "./pod-additions.ts";
 import { schedulingOf } from "./scheduling.ts";
 import { acceptsServiceAccounts, accountKeysMount, accountKeysVolume } from "./service-accounts.ts";
 import { CONFIG_HASH_ANNOTATION, KUBECTL_RESTART_ANNOTATION, labelsOf, namesOf, RESTART_ANNOTATION } from "./naming.ts";
@@ -68,6 +69,7 @@ export function podTemplateOf(context: SpecContext): Record<string, unknown> {
   const { cluster } = context;
   const { metadata, spec } = cluster;
   const restartedAt = metadata.annotations?.[RESTART_ANNOTATION];
+  const additions = templateAdditionsOf(spec);
   return {
     metadata: {
       labels: { ...spec.podLabels, ...labelsOf(metadata.name) },
@@ -92,13 +94,17 @@ export function podTemplateOf(context: SpecContext): Record<string, unknown> {
       },
       ...schedulingOf(cluster),
       ...(spec.imagePullSecrets === undefined ? {} : { imagePullSecrets: spec.imagePullSecrets }),
-      containers: [container(context)],
-      volumes: volumes(context),
+      // The broker is first: kubectl and released operators read the first container.
+      containers: [
+        container(context, additions),
+        ...additions.sidecars.map((sidecar) => ({ ...sidecar, securityContext: RESTRICTED_CONTAINER })),
+      ],
+      volumes: [...volumes(context), ...additions.volumes],
     },
   };
 }
 
-function container(context: SpecContext): Record<string, unknown> {
+function container(context: SpecContext, additions: TemplateAdditions): Record<string, unknown> {
   const { cluster, brokerImage } = context;
   const { image, imagePullPolicy } = cluster.spec;
   const resources = resourcesOf(cluster);
@@ -109,7 +115,7 @@ function container(context: SpecContext): Record<string, unknown> {
     ...(imagePullPolicy === undefined ? {} : { imagePullPolicy }),
     command: ["node", ...NODE_FLAGS, ...heapFlags(resources), "broker/pod-main.ts"],
     workingDir: "/app",
-    env: environment(),
+    env: [...environment(), ...additions.env],
     ports: [
       ...listenersOf(cluster).map(({ name, port }) => ({ name, containerPort: port, protocol: "TCP" })),
       { name: BROKER_HTTP_PORT_NAME, containerPort: BROKER_HTTP_PORT, protocol: "TCP" },
@@ -134,6 +140,7 @@ function container(context: SpecContext): Record<string, unknown> {
       ...objectStoreMounts(cluster),
       { name: "data", mountPath: "/var/lib/tidemark" },
       { name: "tmp", mountPath: "/tmp" },
+      ...additions.volumeMounts,
     ],
   };
 }

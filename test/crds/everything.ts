@@ -56,6 +56,16 @@ const bucket = {
   encryption: { type: "aws:kms", kmsKeyId: "alias/tidemark" },
 };
 
+const keyRef = { name: "a", key: "a", optional: true };
+const env = [
+  { name: "A", value: "a" },
+  { name: "B", valueFrom: { secretKeyRef: keyRef } },
+  { name: "C", valueFrom: { configMapKeyRef: keyRef } },
+  { name: "D", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } },
+];
+const files = { items: [{ key: "a", path: "a" }], defaultMode: 0o440, optional: true };
+const volumeMounts = [{ name: "v1", mountPath: "/mnt/a", subPath: "a", readOnly: true }];
+
 export const wholeCluster: Value = {
   replicas: 100,
   security: "Secure",
@@ -131,6 +141,28 @@ export const wholeCluster: Value = {
   ],
   priorityClassName: "high",
   podSecurityContext: { runAsUser: 1000, runAsGroup: 0, fsGroup: 1000, supplementalGroups: [5] },
+  logLevel: "debug",
+  env,
+  volumes: [
+    { name: "v", configMap: { name: "a", ...files } },
+    { name: "v1", secret: { secretName: "a", ...files } },
+    { name: "v2", emptyDir: { medium: "Memory", sizeLimit: "1Mi" } },
+    { name: "v3", csi: { driver: "example.org", readOnly: true, volumeAttributes: { a: "a" } } },
+  ],
+  volumeMounts,
+  sidecars: [
+    {
+      name: "agent",
+      image: "agent:1",
+      imagePullPolicy: "Always",
+      command: ["a"],
+      args: ["a"],
+      env,
+      ports: [{ name: "agent", containerPort: 2020, protocol: "TCP" }],
+      resources: { requests: least, limits: most },
+      volumeMounts,
+    },
+  ],
   podLabels: { "example.org/team": "a" },
   podAnnotations: { "example.org/note": "anything at all" },
   podDisruptionBudget: { enabled: true },

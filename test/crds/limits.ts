@@ -35,6 +35,8 @@ interface Place {
   readonly value: unknown;
   readonly steps: readonly Step[];
   readonly isOptional: boolean;
+  /** The same place in later items of a list, for fields that exclude those of the first item. */
+  readonly alternatives?: readonly Place[];
 }
 interface Trial {
   readonly says: string;
@@ -59,8 +61,10 @@ function visit(place: Place, emit: Emit): void {
   // Its values are Kafka's, not the schema's.
   if (schema["x-tidemark-config-keys"] !== undefined) return;
   if (schema.properties !== undefined) visitFields(place, emit);
-  else if (schema.items !== undefined) visit(part(schema.items, (value as unknown[])[0], [...steps, 0]), emit);
-  else if (schema.patternProperties !== undefined) {
+  else if (schema.items !== undefined) {
+    const items = (value as unknown[]).map((item, index) => part(schema.items!, item, [...steps, index]));
+    visit({ ...items[0]!, alternatives: items.slice(1) }, emit);
+  } else if (schema.patternProperties !== undefined) {
     const [key = ""] = Object.keys(value as object);
     const values = Object.values(schema.patternProperties)[0] ?? {};
     visit(part(values, (value as Value)[key], [...steps, key]), emit);
@@ -74,7 +78,7 @@ const part = (schema: Schema, value: unknown, steps: readonly Step[], isOptional
   isOptional,
 });
 
-function visitFields({ schema, value, steps }: Place, emit: Emit): void {
+function visitFields({ schema, value, steps, alternatives = [] }: Place, emit: Emit): void {
   const required = schema.required ?? [];
   const unknown = { ...(value as Value), notAField: 1 };
   const isOpen = schema["x-kubernetes-preserve-unknown-fields"] === true;
@@ -92,7 +96,10 @@ function visitFields({ schema, value, steps }: Place, emit: Emit): void {
     }
     // Times are only tried with values that are rejected, so one that excludes another field may be absent.
     const given = (value as Value)[key] ?? (of.format === "date-time" ? "" : undefined);
-    visit(part(of, given, [...steps, key], !isRequired), emit);
+    const own = part(of, given, [...steps, key], !isRequired);
+    const others = alternatives.map((one) => part(of, (one.value as Value)[key], [...one.steps, key], !isRequired));
+    const [first = own, ...rest] = [own, ...others].filter((one) => one.value !== undefined);
+    visit({ ...first, alternatives: rest }, emit);
   }
 }
 
@@ -158,7 +165,7 @@ function textTrials(schema: Schema): Trial[] {
 /** A text of exactly so many characters that the schema's pattern allows. */
 function longest({ pattern = "" }: Schema, length: number): string {
   const labelKey = `${"a".repeat(Math.max(0, length - 64))}/${"a".repeat(63)}`;
-  const beginnings = ["", "User:", "http://", "/", "-----BEGIN CERTIFICATE-----"];
+  const beginnings = ["", "User:", "http://", "/", "/mnt/", "-----BEGIN CERTIFICATE-----"];
   const rule = `RULE:${"a".repeat(Math.max(0, length - 7))}//`;
   const candidates = [
     labelKey,
@@ -190,7 +197,10 @@ function varied(schema: Schema, first: unknown, index: number): unknown {
   if (typeof first === "number") return first + index;
   const item = first as Value;
   const keys = schema["x-kubernetes-list-map-keys"] ?? (typeof item["name"] === "string" ? ["name"] : []);
-  const changed = keys.map((key) => [key, `${String(item[key]).slice(0, 8)}${index}`]);
+  const changed = keys.map((key) => [
+    key,
+    typeof item[key] === "number" ? item[key] + index : `${String(item[key]).slice(0, 8)}${index}`,
+  ]);
   const port = typeof item["port"] === "number" ? { port: item["port"] + index } : {};
   return { ...item, ...Object.fromEntries(changed), ...port };
 }

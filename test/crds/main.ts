@@ -54,7 +54,8 @@ async function suites(server: ApiServer): Promise<Record<string, readonly Judged
 }
 
 /** "Cluster spec.listeners[0].port: the most" is about spec.listeners.port. */
-const fieldOf = ({ says }: CreateCase): string => (says.split(" ")[1] ?? "").replace(/:$/, "").replaceAll("[0]", "");
+const fieldOf = ({ says }: CreateCase): string =>
+  (says.split(" ")[1] ?? "").replace(/:$/, "").replaceAll(/\[\d+]/g, "");
 
 async function judgeAll(server: ApiServer): Promise<{ passed: number; failed: number }> {
   let [passed, failed] = [0, 0];

@@ -65,7 +65,9 @@ export const ruleRemovals = (server: ApiServer, kind: Kind, notices: readonly No
           await replaceSchema(server, kind, marked(rest, mark));
           await until(`${kind} has ${mark}`, () => knows(server, kind, mark));
         }
-        for (const { kind: of, about, judge } of notices) {
+        // The cases of the rule's own field are the likeliest to fail, which ends the search.
+        const ordered = notices.toSorted((a, b) => Number(b.about === path) - Number(a.about === path));
+        for (const { kind: of, about, judge } of ordered) {
           if (of === kind && touches(about, path) && (await judge()) !== null) return null;
         }
         return "no case fails";

@@ -24,17 +24,17 @@ spec:
         !(key in ['replicas', 'brokersPerNode', 'balancing', 'storage', 'objectStore', 'backup', 'restore', 'security',
         'listeners', 'http', 'console', 'authorization', 'config', 'rack', 'image', 'imagePullPolicy',
         'imagePullSecrets', 'resources', 'affinity', 'tolerations', 'topologySpreadConstraints', 'priorityClassName',
-        'podSecurityContext', 'podLabels', 'podAnnotations', 'podDisruptionBudget', 'networkPolicy', 'monitoring',
-        'allowedNamespaces'])).map(key, 'spec.' + key + '\\n').join('') + ('balancing' in one.spec ?
-        one.spec['balancing'].filter(key, !(key in ['enabled', 'excludedTopics', 'minGainPercent',
-        'cooldown'])).map(key, 'spec.balancing.' + key + '\\n').join('') : '') + ('storage' in one.spec ?
-        one.spec['storage'].filter(key, !(key in ['size', 'storageClass', 'ephemeral', 'replaceLostVolumes',
-        'deletionPolicy'])).map(key, 'spec.storage.' + key + '\\n').join('') : '') + ('objectStore' in one.spec ?
-        one.spec['objectStore'].filter(key, !(key in ['bucket', 'prefix', 'endpoint', 'region', 'forcePathStyle',
-        'credentials', 'caSecretName', 'encryption'])).map(key, 'spec.objectStore.' + key + '\\n').join('') +
-        ('credentials' in one.spec['objectStore'] ? one.spec['objectStore']['credentials'].filter(key, !(key in
-        ['secretName', 'podIdentity', 'serviceAccountAnnotations'])).map(key, 'spec.objectStore.credentials.' + key +
-        '\\n').join('') : '') + ('encryption' in one.spec['objectStore'] ?
+        'podSecurityContext', 'podLabels', 'podAnnotations', 'logLevel', 'env', 'volumes', 'volumeMounts', 'sidecars',
+        'podDisruptionBudget', 'networkPolicy', 'monitoring', 'allowedNamespaces'])).map(key, 'spec.' + key +
+        '\\n').join('') + ('balancing' in one.spec ? one.spec['balancing'].filter(key, !(key in ['enabled',
+        'excludedTopics', 'minGainPercent', 'cooldown'])).map(key, 'spec.balancing.' + key + '\\n').join('') : '') +
+        ('storage' in one.spec ? one.spec['storage'].filter(key, !(key in ['size', 'storageClass', 'ephemeral',
+        'replaceLostVolumes', 'deletionPolicy'])).map(key, 'spec.storage.' + key + '\\n').join('') : '') +
+        ('objectStore' in one.spec ? one.spec['objectStore'].filter(key, !(key in ['bucket', 'prefix', 'endpoint',
+        'region', 'forcePathStyle', 'credentials', 'caSecretName', 'encryption'])).map(key, 'spec.objectStore.' + key +
+        '\\n').join('') + ('credentials' in one.spec['objectStore'] ? one.spec['objectStore']['credentials'].filter(key,
+        !(key in ['secretName', 'podIdentity', 'serviceAccountAnnotations'])).map(key, 'spec.objectStore.credentials.' +
+        key + '\\n').join('') : '') + ('encryption' in one.spec['objectStore'] ?
         one.spec['objectStore']['encryption'].filter(key, !(key in ['type', 'kmsKeyId'])).map(key,
         'spec.objectStore.encryption.' + key + '\\n').join('') : '') : '') + ('backup' in one.spec ?
         one.spec['backup'].filter(key, !(key in ['window', 'interval', 'autoRestore'])).map(key, 'spec.backup.' + key +
@@ -240,9 +240,54 @@ spec:
         'spec.topologySpreadConstraints[].labelSelector.matchExpressions[].' + key + '\\n').join('')).join('') : '') :
         '')).join('') : '') + ('podSecurityContext' in one.spec ? one.spec['podSecurityContext'].filter(key, !(key in
         ['runAsUser', 'runAsGroup', 'fsGroup', 'supplementalGroups'])).map(key, 'spec.podSecurityContext.' + key +
-        '\\n').join('') : '') + ('podDisruptionBudget' in one.spec ? one.spec['podDisruptionBudget'].filter(key, !(key
-        in ['enabled'])).map(key, 'spec.podDisruptionBudget.' + key + '\\n').join('') : '') + ('networkPolicy' in
-        one.spec ? one.spec['networkPolicy'].filter(key, !(key in ['enabled'])).map(key, 'spec.networkPolicy.' + key +
+        '\\n').join('') : '') + ('env' in one.spec ? one.spec['env'].map(item1, item1.filter(key, !(key in ['name',
+        'value', 'valueFrom'])).map(key, 'spec.env[].' + key + '\\n').join('') + ('valueFrom' in item1 ?
+        item1['valueFrom'].filter(key, !(key in ['secretKeyRef', 'configMapKeyRef', 'fieldRef'])).map(key,
+        'spec.env[].valueFrom.' + key + '\\n').join('') + ('secretKeyRef' in item1['valueFrom'] ?
+        item1['valueFrom']['secretKeyRef'].filter(key, !(key in ['name', 'key', 'optional'])).map(key,
+        'spec.env[].valueFrom.secretKeyRef.' + key + '\\n').join('') : '') + ('configMapKeyRef' in item1['valueFrom'] ?
+        item1['valueFrom']['configMapKeyRef'].filter(key, !(key in ['name', 'key', 'optional'])).map(key,
+        'spec.env[].valueFrom.configMapKeyRef.' + key + '\\n').join('') : '') + ('fieldRef' in item1['valueFrom'] ?
+        item1['valueFrom']['fieldRef'].filter(key, !(key in ['fieldPath'])).map(key, 'spec.env[].valueFrom.fieldRef.' +
+        key + '\\n').join('') : '') : '')).join('') : '') + ('volumes' in one.spec ? one.spec['volumes'].map(item1,
+        item1.filter(key, !(key in ['name', 'configMap', 'secret', 'emptyDir', 'csi'])).map(key, 'spec.volumes[].' + key
+        + '\\n').join('') + ('configMap' in item1 ? item1['configMap'].filter(key, !(key in ['name', 'items',
+        'defaultMode', 'optional'])).map(key, 'spec.volumes[].configMap.' + key + '\\n').join('') + ('items' in
+        item1['configMap'] ? item1['configMap']['items'].map(item2, item2.filter(key, !(key in ['key',
+        'path'])).map(key, 'spec.volumes[].configMap.items[].' + key + '\\n').join('')).join('') : '') : '') + ('secret'
+        in item1 ? item1['secret'].filter(key, !(key in ['secretName', 'items', 'defaultMode', 'optional'])).map(key,
+        'spec.volumes[].secret.' + key + '\\n').join('') + ('items' in item1['secret'] ?
+        item1['secret']['items'].map(item2, item2.filter(key, !(key in ['key', 'path'])).map(key,
+        'spec.volumes[].secret.items[].' + key + '\\n').join('')).join('') : '') : '') + ('emptyDir' in item1 ?
+        item1['emptyDir'].filter(key, !(key in ['medium', 'sizeLimit'])).map(key, 'spec.volumes[].emptyDir.' + key +
+        '\\n').join('') : '') + ('csi' in item1 ? item1['csi'].filter(key, !(key in ['driver', 'readOnly',
+        'volumeAttributes'])).map(key, 'spec.volumes[].csi.' + key + '\\n').join('') : '')).join('') : '') +
+        ('volumeMounts' in one.spec ? one.spec['volumeMounts'].map(item1, item1.filter(key, !(key in ['name',
+        'mountPath', 'subPath', 'readOnly'])).map(key, 'spec.volumeMounts[].' + key + '\\n').join('')).join('') : '') +
+        ('sidecars' in one.spec ? one.spec['sidecars'].map(item1, item1.filter(key, !(key in ['name', 'image',
+        'imagePullPolicy', 'command', 'args', 'env', 'ports', 'resources', 'volumeMounts'])).map(key, 'spec.sidecars[].'
+        + key + '\\n').join('') + ('env' in item1 ? item1['env'].map(item2, item2.filter(key, !(key in ['name', 'value',
+        'valueFrom'])).map(key, 'spec.sidecars[].env[].' + key + '\\n').join('') + ('valueFrom' in item2 ?
+        item2['valueFrom'].filter(key, !(key in ['secretKeyRef', 'configMapKeyRef', 'fieldRef'])).map(key,
+        'spec.sidecars[].env[].valueFrom.' + key + '\\n').join('') + ('secretKeyRef' in item2['valueFrom'] ?
+        item2['valueFrom']['secretKeyRef'].filter(key, !(key in ['name', 'key', 'optional'])).map(key,
+        'spec.sidecars[].env[].valueFrom.secretKeyRef.' + key + '\\n').join('') : '') + ('configMapKeyRef' in
+        item2['valueFrom'] ? item2['valueFrom']['configMapKeyRef'].filter(key, !(key in ['name', 'key',
+        'optional'])).map(key, 'spec.sidecars[].env[].valueFrom.configMapKeyRef.' + key + '\\n').join('') : '') +
+        ('fieldRef' in item2['valueFrom'] ? item2['valueFrom']['fieldRef'].filter(key, !(key in ['fieldPath'])).map(key,
+        'spec.sidecars[].env[].valueFrom.fieldRef.' + key + '\\n').join('') : '') : '')).join('') : '') + ('ports' in
+        item1 ? item1['ports'].map(item2, item2.filter(key, !(key in ['name', 'containerPort', 'protocol'])).map(key,
+        'spec.sidecars[].ports[].' + key + '\\n').join('')).join('') : '') + ('resources' in item1 ?
+        item1['resources'].filter(key, !(key in ['requests', 'limits'])).map(key, 'spec.sidecars[].resources.' + key +
+        '\\n').join('') + ('requests' in item1['resources'] ? item1['resources']['requests'].filter(key, !(key in
+        ['cpu', 'memory', 'ephemeral-storage'])).map(key, 'spec.sidecars[].resources.requests.' + key + '\\n').join('')
+        : '') + ('limits' in item1['resources'] ? item1['resources']['limits'].filter(key, !(key in ['cpu', 'memory',
+        'ephemeral-storage'])).map(key, 'spec.sidecars[].resources.limits.' + key + '\\n').join('') : '') : '') +
+        ('volumeMounts' in item1 ? item1['volumeMounts'].map(item2, item2.filter(key, !(key in ['name', 'mountPath',
+        'subPath', 'readOnly'])).map(key, 'spec.sidecars[].volumeMounts[].' + key + '\\n').join('')).join('') :
+        '')).join('') : '') + ('podDisruptionBudget' in one.spec ? one.spec['podDisruptionBudget'].filter(key, !(key in
+        ['enabled'])).map(key, 'spec.podDisruptionBudget.' + key + '\\n').join('') : '') + ('networkPolicy' in one.spec
+        ? one.spec['networkPolicy'].filter(key, !(key in ['enabled'])).map(key, 'spec.networkPolicy.' + key +
         '\\n').join('') : '') + ('monitoring' in one.spec ? one.spec['monitoring'].filter(key, !(key in
         ['podMonitor'])).map(key, 'spec.monitoring.' + key + '\\n').join('') + ('podMonitor' in one.spec['monitoring'] ?
         one.spec['monitoring']['podMonitor'].filter(key, !(key in ['enabled', 'labels', 'annotations'])).map(key,

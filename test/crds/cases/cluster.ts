@@ -2,6 +2,7 @@ import { type CreateCase, cluster } from "../case.ts";
 import { backupCases } from "./backup.ts";
 import { balancingCases } from "./balancing.ts";
 import { consoleCases } from "./console.ts";
+import { podAdditionCases } from "./pod-additions.ts";
 import { objectStoreCases } from "./object-store.ts";
 
 const create = (says: string, over: Record<string, unknown>, rest: Partial<CreateCase> = {}): CreateCase => ({
@@ -469,6 +470,7 @@ export const clusterCases: readonly CreateCase[] = [
     },
   ),
   ...consoleCases,
+  ...podAdditionCases,
   ...objectStoreCases,
   ...backupCases,
   ...balancingCases,

@@ -37,11 +37,16 @@ export interface BrokerPod {
   readonly certificates: string | null;
   /** When `kubectl rollout restart` had been said last as it was made; null: never. */
   readonly kubectlRestart: string | null;
+  /** Set if the broker container is ready and another container is not, which makes the pod not ready. */
+  readonly unreadySidecar?: Sidecar;
 }
+
+type Sidecar = Pick<BrokerPod, "name" | "isRunning" | "waitsFor" | "waitsMessage" | "restarts">;
 
 interface ContainerStatus {
   readonly name: string;
   readonly image?: string;
+  readonly ready?: boolean;
   readonly restartCount?: number;
   readonly state?: ContainerState;
   readonly lastState?: ContainerState;
@@ -69,6 +74,7 @@ interface PodStatus {
   readonly podIP?: string;
   readonly conditions?: readonly PodCondition[];
   readonly containerStatuses?: readonly ContainerStatus[];
+  readonly initContainerStatuses?: readonly ContainerStatus[];
 }
 
 interface PodSpec {
@@ -110,6 +116,21 @@ function waitOf(
   return { waitsFor: reason, waitsMessage: waiting?.message ?? "" };
 }
 
+/** Includes the sidecars that a webhook has injected, which may be init containers. */
+function unreadySidecarOf({ containerStatuses = [], initContainerStatuses = [] }: PodStatus): Sidecar | undefined {
+  const sidecar = [...containerStatuses, ...initContainerStatuses].find(({ ready }) => ready === false);
+  if (sidecar === undefined) return undefined;
+  const { name, state, restartCount = 0 } = sidecar;
+  // The kubelet reports a container that keeps exiting alternately as terminated and as waiting.
+  const backingOff = state?.terminated && {
+    name,
+    state: { waiting: { reason: "CrashLoopBackOff" } },
+    lastState: state,
+  };
+  const isRunning = state?.running !== undefined;
+  return { name, isRunning, restarts: restartCount, ...waitOf(backingOff ?? sidecar, undefined) };
+}
+
 export function brokerPodOf(pod: KubernetesObject): BrokerPod | null {
   const broker = ordinalOf(pod.metadata.name);
   if (broker === null) return null;
@@ -119,13 +140,16 @@ export function brokerPodOf(pod: KubernetesObject): BrokerPod | null {
   const container = status.containerStatuses?.find(({ name }) => name === "broker");
   const isReady = conditions.some(({ type, status: is }) => type === "Ready" && is === "True");
   const unscheduled = conditions.find(({ type, status: is }) => type === "PodScheduled" && is === "False");
+  // Sidecars of a terminating pod exit before the broker does.
+  const isTerminating = pod.metadata.deletionTimestamp !== undefined;
+  const unreadySidecar = !isReady && !isTerminating && container?.ready === true ? unreadySidecarOf(status) : undefined;
   return {
     broker,
     name: pod.metadata.name,
     uid: pod.metadata.uid ?? "",
     revision: pod.metadata.labels?.["controller-revision-hash"] ?? "",
     isReady,
-    isTerminating: pod.metadata.deletionTimestamp !== undefined,
+    isTerminating,
     owner: pod.metadata.ownerReferences?.find(({ kind }) => kind === "StatefulSet")?.uid ?? null,
     isRunning: container?.state?.running !== undefined,
     ...waitOf(container, unscheduled),
@@ -141,6 +165,7 @@ export function brokerPodOf(pod: KubernetesObject): BrokerPod | null {
     kubectlRestart: pod.metadata.annotations?.[KUBECTL_RESTART_ANNOTATION] ?? null,
     certificates: pod.metadata.annotations?.[CERTIFICATES_ANNOTATION] ?? null,
     hasBrokerLabel: pod.metadata.labels?.["tidemark.dev/broker-id"] !== undefined,
+    ...(unreadySidecar && { unreadySidecar }),
   };
 }
 
@@ -148,8 +173,15 @@ export function brokerPodOf(pod: KubernetesObject): BrokerPod | null {
 const STARTS: ReadonlySet<string> = new Set(["ContainerCreating", "PodInitializing"]);
 
 /** Something keeps it from starting; that may pass. */
-export const cannotStart = ({ isRunning, waitsFor }: BrokerPod): boolean =>
+export const cannotStart = ({ isRunning, waitsFor }: BrokerPod | Sidecar): boolean =>
   !isRunning && waitsFor !== null && !STARTS.has(waitsFor);
+
+/** One sentence about a sidecar that cannot start or keeps exiting; null if the pod has none. */
+export function sidecarProblemOf({ name, unreadySidecar: sidecar }: BrokerPod): string | null {
+  if (sidecar === undefined || !cannotStart(sidecar)) return null;
+  const detail = sidecar.waitsMessage === "" ? "" : ` (${sidecar.waitsMessage})`;
+  return `Sidecar ${sidecar.name} of pod ${name} is not running: ${sidecar.waitsFor}${detail}.`;
+}
 
 const VOLUME_BINDING_MS = 60_000;
 
@@ -176,7 +208,8 @@ const CRASHES_MAX = 3;
 
 /** Nothing will come of it until somebody changes something. */
 export function isPermanentlyStuck(pod: BrokerPod, nowMs: number): boolean {
-  if (pod.isReady || pod.isRunning || pod.waitsFor === null) return false;
-  if (pod.waitsFor === "CrashLoopBackOff") return pod.restarts >= CRASHES_MAX;
-  return nowMs - pod.waitsSinceMs >= (GRACE_PERIODS_MS.get(pod.waitsFor) ?? Number.POSITIVE_INFINITY);
+  const { isRunning, waitsFor, restarts } = pod.unreadySidecar ?? pod;
+  if (pod.isReady || isRunning || waitsFor === null) return false;
+  if (waitsFor === "CrashLoopBackOff") return restarts >= CRASHES_MAX;
+  return nowMs - pod.waitsSinceMs >= (GRACE_PERIODS_MS.get(waitsFor) ?? Number.POSITIVE_INFINITY);
 }

@@ -1,5 +1,6 @@
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { authenticationProblems } from "../../../resources/authentication-problems.ts";
+import { podAdditionsProblem } from "../../../resources/pod-additions.ts";
 import { unknownFieldIn } from "../../../resources/unknown-fields.ts";
 import type { SpecContext } from "../../../specs/context.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
@@ -71,6 +72,7 @@ export function planHold(input: HoldInput): HoldPlan {
     securityRemoved(violated?.removed ?? [], lostLimits.length > 0) ??
     unknownFieldOf(applied) ??
     invalidAuthentication(applied) ??
+    invalidPodSettings(applied) ??
     otherRestoreHold(input) ??
     objectStoreHold(input);
   const isDue = stored === null ? requiresAnything(record) : canonical(stored) !== canonical(record);
@@ -116,6 +118,11 @@ function unknownFieldOf(cluster: ClusterResource): ConditionState | null {
 function invalidAuthentication({ spec }: ClusterResource): ConditionState | null {
   const [problem] = authenticationProblems(spec);
   return problem === undefined ? null : condition("False", "InvalidAuthentication", `${problem}. ${KEPT}`);
+}
+
+function invalidPodSettings({ spec }: ClusterResource): ConditionState | null {
+  const problem = podAdditionsProblem(spec);
+  return problem === null ? null : condition("False", "InvalidPodSettings", `${problem}. ${KEPT}`);
 }
 
 type Held = StoreHoldInput & { readonly hold: HoldPlan };

@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { brokerId, partitionIndex } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { brokerWith, idOf, overviewWith, partitionWith, tieringWith, topicWith } from "../../testing/fake-controls.ts";
-import type { BrokerPod } from "../observation/pods.ts";
+import { type BrokerPod, brokerPodOf } from "../observation/pods.ts";
 import { planRoll, type RollInput } from "./roll-plan.ts";
 
 const OLD = "r1";
@@ -309,5 +309,31 @@ describe("a roll with several brokers on each node", () => {
 
   test("leaves a broker running whose partition lacks a replica", () => {
     expect(next([4, 5], [named("orders-0", [1, 2])])).toEqual([3]);
+  });
+});
+
+describe("a sidecar that keeps exiting", () => {
+  function failing(broker: number, revision: string): BrokerPod {
+    const containerStatuses = [
+      { name: "agent", ready: false, restartCount: 3, state: { terminated: { exitCode: 1, containerID: "a" } } },
+      { name: "broker", ready: true, state: { running: {} } },
+    ];
+    const metadata = { name: `shop-broker-${broker}`, labels: { "controller-revision-hash": revision } };
+    return brokerPodOf({ apiVersion: "v1", kind: "Pod", metadata, status: { containerStatuses } })!;
+  }
+
+  test("fails the roll that adds it", () => {
+    expect(roll({ pods: [podWith(0), failing(1, NEW), podWith(2)] })).toEqual({
+      kind: "rollback",
+      message: "Sidecar agent of pod shop-broker-1 is not running: CrashLoopBackOff (exit code 1).",
+    });
+  });
+
+  test("in every pod is replaced one broker at a time", () => {
+    const beside = (pod: BrokerPod): RollInput["pods"] => [failing(0, OLD), pod, failing(2, OLD)];
+    expect(roll({ pods: beside(failing(1, OLD)) })).toMatchObject({ kind: "replace", pods: [{ broker: 1 }] });
+    expect(roll({ pods: beside(podWith(1, { isReady: false, isTerminating: true })) }).kind).toBe("wait");
+    expect(roll({ pods: beside(podWith(1, { isReady: false, revision: NEW })) }).kind).toBe("wait");
+    expect(roll({ pods: beside(podWith(1, { revision: NEW })) })).toMatchObject({ pods: [{ broker: 2 }] });
   });
 });

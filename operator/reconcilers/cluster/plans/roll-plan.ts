@@ -7,7 +7,7 @@ import {
   usedStoreOf,
   vacatedBrokers,
 } from "../../../ports/cluster-overview.ts";
-import { type BrokerPod, isPermanentlyStuck } from "../observation/pods.ts";
+import { type BrokerPod, isPermanentlyStuck, sidecarProblemOf } from "../observation/pods.ts";
 
 export interface RollInput {
   /** Pods that exist, in any order. */
@@ -72,10 +72,19 @@ export function planRoll(input: RollInput): RollPlan {
     vacated.has(broker) && (areOthersDone || old.some((pod) => pod.broker === broker));
   const plan = planRestarts({
     ...input,
-    pods: input.pods.filter((pod) => !isSkipped(pod.broker)),
+    pods: input.pods.filter((pod) => !isSkipped(pod.broker)).map((pod) => ignoringOldSidecar(pod, input)),
     brokers: input.brokers.filter((broker) => !isSkipped(broker)),
   });
   return plan.kind === "upToDate" ? (replaceDown(input, old) ?? plan) : plan;
+}
+
+/**
+ * A broker beside a failing sidecar still serves, so it restarts in turn like a ready broker. The roll does not wait
+ * for the sidecar of an old pod template, because the new template may be the fix.
+ */
+function ignoringOldSidecar(pod: BrokerPod, { updateRevision, alive }: RollInput): BrokerPod {
+  const isServing = pod.unreadySidecar !== undefined && alive.has(pod.broker);
+  return isServing && pod.revision !== updateRevision ? { ...pod, isReady: true } : pod;
 }
 
 /**
@@ -127,8 +136,9 @@ function missingBrokers({ pods, brokers }: RollInput): readonly number[] {
 }
 
 const says = (pod: BrokerPod, state = "has not come back"): string =>
+  sidecarProblemOf(pod) ??
   `Broker ${pod.broker} (pod ${pod.name}) ${state}: ${pod.waitsFor}` +
-  `${pod.waitsMessage === "" ? "" : ` (${pod.waitsMessage})`}.`;
+    `${pod.waitsMessage === "" ? "" : ` (${pod.waitsMessage})`}.`;
 
 /** Brokers that serve nobody and would start on an old template: nothing is lost by replacing them at once. */
 function replaceDown(input: RollInput, outdated: readonly BrokerPod[]): RollPlan | null {
@@ -254,7 +264,7 @@ function together(first: BrokerPod, mates: readonly BrokerPod[], status: Cluster
 }
 
 function waitsForBroker(pod: BrokerPod, status: ClusterOverview, nowMs: number): RollPlan {
-  if (isPermanentlyStuck(pod, nowMs)) return wait("WaitingForBroker", says(pod));
+  if (isPermanentlyStuck(pod, nowMs) || sidecarProblemOf(pod) !== null) return wait("WaitingForBroker", says(pod));
   // Every pod waits for its container, and many briefly for a node.
   if (pod.waitsFor !== null && !pod.isRunning) return wait("WaitingForBroker", says(pod, "is waiting to start"));
   const behind = tallyOf(status, pod, "behind");

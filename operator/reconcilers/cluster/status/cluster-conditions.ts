@@ -34,8 +34,9 @@ import { healingFieldOf, healingOf, withHealing } from "./healing-status.ts";
 import { nextStepsFor } from "./lost-broker.ts";
 import { objectStoreReadyOf } from "./object-store-condition.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
-import { cannotStart, isBindingVolume } from "../observation/pods.ts";
+import { cannotStart, isBindingVolume, sidecarProblemOf } from "../observation/pods.ts";
 import { recoveryRefusal } from "./recovery-request.ts";
+import { resourcesCompleteOf } from "./resources-condition.ts";
 import { restoredOf, restoreStatusOf, retentionPausedOf, unrestoredOf } from "./restore-status.ts";
 import { securedOf } from "./secured-condition.ts";
 import { certificatesOf } from "./security-conditions.ts";
@@ -172,10 +173,13 @@ function ownPods({ cluster, statefulSet, pods }: ClusterObserved): ClusterObserv
   return pods.filter((pod) => !pod.isTerminating && (pod.owner === null || pod.owner === uid));
 }
 
+const firstSidecarProblem = (pods: ClusterObserved["pods"]): string | undefined =>
+  pods.map(sidecarProblemOf).find((problem) => problem !== null);
+
 /** The reason that Kubernetes reports for a pod that does not start. */
 function podProblem({ pods, cluster, claims }: ObservedParts): string {
   const pod = pods.find((one) => !one.isRunning && one.waitsFor !== null);
-  if (pod === undefined) return "";
+  if (pod === undefined) return ` ${firstSidecarProblem(pods) ?? ""}`.trimEnd();
   const pending = claims.find(({ isPending, name }) => isPending && name.endsWith(pod.name));
   const storageClass = cluster.spec.storage?.storageClass ?? "the default";
   const volume =
@@ -248,6 +252,10 @@ function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, h
       `Broker ${keyless.join(", ")} has no key of an OAuth issuer, so clients with its tokens cannot authenticate ` +
       "there. The broker's log says why the keys cannot be fetched.";
     return condition("True", "OAuthKeysMissing", message);
+  }
+  const sidecar = firstSidecarProblem(observed.pods);
+  if (sidecar !== undefined) {
+    return condition("True", "SidecarFailing", `${sidecar} The pod is not ready until you fix or remove the sidecar.`);
   }
   return condition("False", "AllWell", "All brokers are running and in sync.");
 }
@@ -384,6 +392,7 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
   const restored = restoredOf(restoreInputOf(observed));
   const retention = retentionPausedOf(observed.cluster, status);
   const healing = healingOf(status, facts.replace);
+  const resources = resourcesCompleteOf(observed.cluster.spec);
   const states = {
     Ready: readyOf(observed, health),
     Progressing: progressingOf(observed, facts, health),
@@ -403,6 +412,7 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
     ...(newerBackup && { NewerBackupExists: newerBackup }),
     ...(restored && { Restored: restored }),
     ...(retention && { RetentionPaused: retention }),
+    ...(resources && { ResourcesComplete: resources }),
     OperatorMemorySufficient: operatorMemoryOf(observed.host),
     ReconciliationPaused: paused,
   };

@@ -1,0 +1,85 @@
+import { expect, test } from "@jest/globals";
+import type { ClusterSpec } from "../../resources/cluster.ts";
+import { podAdditionsProblem } from "../../resources/pod-additions.ts";
+import { namesOf } from "../../specs/naming.ts";
+import { RESTRICTED_CONTAINER } from "../../specs/pod.ts";
+import { World } from "../testing/world.ts";
+import { templateOf } from "./plans/stateful-set-plan.ts";
+import { resourcesCompleteOf } from "./status/resources-condition.ts";
+
+type Named = readonly { readonly name: string }[];
+interface PodSpec {
+  readonly volumes: Named;
+  readonly containers: readonly { readonly env: Named; readonly volumeMounts: Named }[];
+}
+
+const podSpecOf = (world: World): PodSpec =>
+  templateOf(world.kubernetes.see("StatefulSet", "shop-broker"))?.["spec"] as PodSpec;
+const restartsIn = (world: World): number =>
+  world.kubernetes.writes.filter((one) => one.startsWith("delete Pod")).length;
+
+test("variables, volumes and restricted sidecars are added without replacing the operator's own", async () => {
+  const world = new World();
+  await world.start({
+    env: [{ name: "TZ", value: "UTC" }],
+    volumes: [{ name: "token", emptyDir: {} }],
+    volumeMounts: [{ name: "token", mountPath: "/mnt/a" }],
+    sidecars: [{ name: "agent", image: "agent:1", volumeMounts: [{ name: "token", mountPath: "/a" }] }],
+  });
+  const { volumes, containers } = podSpecOf(world);
+  expect(volumes.map(({ name }) => name)).toEqual(expect.arrayContaining(["token", "custom-token"]));
+  expect(containers[0]?.volumeMounts).toContainEqual({ name: "custom-token", mountPath: "/mnt/a" });
+  expect(containers[1]).toEqual({
+    name: "agent",
+    image: "agent:1",
+    volumeMounts: [{ name: "custom-token", mountPath: "/a" }],
+    securityContext: RESTRICTED_CONTAINER,
+  });
+  const settable = containers[0]?.env.filter(
+    ({ name }) => podAdditionsProblem({ env: [{ name, value: "" }] }) === null,
+  );
+  expect(settable).toEqual([{ name: "TZ", value: "UTC" }]);
+});
+
+test("default values restart no broker, and another log level restarts each broker once", async () => {
+  const world = new World();
+  await world.start({});
+  world.edit({ logLevel: "info", env: [], volumes: [], volumeMounts: [], sidecars: [] });
+  await world.pass();
+  expect(restartsIn(world)).toBe(0);
+  world.edit({ logLevel: "debug" });
+  await world.pass(15_000);
+  expect(restartsIn(world)).toBe(3);
+  const files = Object.values(world.kubernetes.see("ConfigMap", namesOf("shop").configMap)?.["data"] ?? {});
+  expect(files).toContainEqual(expect.stringContaining('"logLevel":"debug"'));
+});
+
+test.each([
+  ["InvalidPodSettings", { env: [{ name: "NODE_OPTIONS", value: "--inspect" }] }],
+  ["InvalidPodSettings", { sidecars: "agent" }],
+  ["UnknownField", { volumes: [{ name: "a", hostPath: { path: "/a" } }] }],
+])("%s: the operator does not apply %j, which an older CRD has stored", async (reason, spec) => {
+  const world = new World();
+  await world.start({ env: [{ name: "TZ", value: "UTC" }] });
+  const before = podSpecOf(world);
+  world.edit(spec as Partial<ClusterSpec>);
+  await world.pass();
+  expect(world.condition("Stalled")).toMatchObject({ status: "True", reason });
+  expect([podSpecOf(world), restartsIn(world)]).toEqual([before, 0]);
+});
+
+test("additions must fit in the annotation that stores the previous pod template", () => {
+  const env = Array.from({ length: 17 }, (_, index) => ({ name: `A${index}`, value: "a".repeat(4096) }));
+  expect(podAdditionsProblem({ env })).toContain("at most 64 KiB");
+});
+
+test("incomplete resources cause a warning condition that does not block reconciliation", async () => {
+  const world = new World();
+  await world.start({ resources: { requests: { cpu: 1 } } });
+  expect(world.condition("ResourcesComplete")).toMatchObject({ status: "False", reason: "MemoryLimitMissing" });
+  expect(world.condition("Reconciled")?.status).toBe("True");
+  const limits = { memory: "1Gi" };
+  expect(resourcesCompleteOf({ resources: { limits } })?.reason).toBe("CpuRequestMissing");
+  expect(resourcesCompleteOf({ resources: { limits, requests: { cpu: 1 } } })?.status).toBe("True");
+  expect(resourcesCompleteOf({})).toBeNull();
+});
