@@ -1,0 +1,41 @@
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+
+class GreetingsTest {
+  private static final String IMAGE = System.getenv().getOrDefault("TIDEMARK_IMAGE", "docker.io/local/tidemark:0.3.0");
+
+  @Test
+  void aCommittedGreetingArrives() {
+    try (var tidemark = new TidemarkContainer(IMAGE)) {
+      tidemark.start();
+      String servers = tidemark.getBootstrapServers();
+
+      Map<String, Object> producerConfig = Map.of("bootstrap.servers", servers, "transactional.id", "greeter");
+      try (var producer = new KafkaProducer<>(producerConfig, new StringSerializer(), new StringSerializer())) {
+        producer.initTransactions();
+        producer.beginTransaction();
+        producer.send(new ProducerRecord<>("greetings", "hello"));
+        producer.commitTransaction();
+      }
+
+      Map<String, Object> consumerConfig = Map.of(
+          "bootstrap.servers", servers,
+          "group.id", "test",
+          "auto.offset.reset", "earliest",
+          "isolation.level", "read_committed");
+      try (var consumer = new KafkaConsumer<>(consumerConfig, new StringDeserializer(), new StringDeserializer())) {
+        consumer.subscribe(List.of("greetings"));
+        assertEquals("hello", consumer.poll(Duration.ofSeconds(60)).iterator().next().value());
+      }
+    }
+  }
+}
