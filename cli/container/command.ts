@@ -1,2 +1,14 @@
-/* `tidemark` in the image. */
-await import("../main.ts");
+/* `tidemark` in the image: the command line, with the container's cluster as its default. */
+import { existsSync } from "node:fs";
+import { dataDefault } from "../terminal/data-default.ts";
+import { exitWith, FAILED } from "../terminal/exit.ts";
+import { dataDirectory } from "./data-directory.ts";
+
+const args = process.argv.slice(2);
+// A `tidemark up` that bypasses the entry point keeps its usual directory, and so do the commands beside it.
+if (args[0] !== "up" && !existsSync(dataDefault.directory)) dataDefault.directory = dataDirectory();
+// The health check runs every few seconds, so it does not load the other commands.
+if (args.join() === "health") {
+  const { health } = await import("../local/health.ts");
+  await health({ data: dataDefault.directory }).catch((error: unknown) => exitWith(FAILED, error));
+} else await import("../main.ts");

@@ -1,22 +1,26 @@
 /** The program that the container's arguments select, and the arguments of that program. */
 export interface Invocation {
-  readonly program: "cluster" | "cli" | "node";
+  readonly program: "cluster" | "cli" | "node" | "shell";
   readonly args: readonly string[];
 }
 
 interface Lookups {
-  isUpOption(flag: string): boolean;
+  isUpOption(flag: string): Promise<boolean>;
   /** Whether Node would find a script with this name. */
   isScript(name: string): boolean;
 }
 
+/** The commands that Compose files give to Kafka's images. */
+const SHELL_COMMAND = /(^|[/.])(ba)?sh$|^\/etc\/(kafka|confluent)\/docker\//;
+
 /** Node was the entry point of 0.1.0 and 0.2.0, so all arguments that Node accepts still go to Node. */
-export function invocationOf(args: readonly string[], lookups: Lookups): Invocation {
+export async function invocationOf(args: readonly string[], lookups: Lookups): Promise<Invocation> {
   const [first, ...rest] = args;
   if (first === undefined) return { program: "cluster", args };
   if (first.startsWith("-")) {
-    return { program: lookups.isUpOption(first.replace(/=.*/s, "")) ? "cluster" : "node", args };
+    return { program: (await lookups.isUpOption(first.replace(/=.*/s, ""))) ? "cluster" : "node", args };
   }
+  if (SHELL_COMMAND.test(first)) return { program: "shell", args };
   if (!/^[a-z-]+$/.test(first) || first === "inspect" || lookups.isScript(first)) return { program: "node", args };
   if (first === "node") return { program: "node", args: rest };
   const words = first === "tidemark" ? rest : args;

@@ -1,8 +1,8 @@
-/* The image's entry point. */
-import { createRequire } from "node:module";
+/* The image's entry point (docs/get-started/container.md). */
+import { createRequire, enableCompileCache } from "node:module";
 import { constants } from "node:os";
 import path from "node:path";
-import { program } from "../program.ts";
+import { exitWith, FAILED, USAGE, warn } from "../terminal/exit.ts";
 import { invocationOf } from "./invocation.ts";
 
 function isScript(name: string): boolean {
@@ -14,15 +14,10 @@ function isScript(name: string): boolean {
   }
 }
 
-function isUpOption(flag: string): boolean {
-  const up = program().commands.find((command) => command.name() === "up");
-  return up?.options.some(({ long, short }) => flag === long || flag === short) === true;
+async function isUpOption(flag: string): Promise<boolean> {
+  const { upCommand } = await import("../up/command.ts");
+  return upCommand().options.some(({ long, short }) => flag === long || flag === short);
 }
-
-const invocation = invocationOf(process.argv.slice(2), { isScript, isUpOption });
-// Replacing this process leaves no parent behind, and Node's own flags take effect.
-if (invocation.program === "node")
-  process.execve?.(process.execPath, [process.execPath, ...invocation.args], process.env);
 
 // The kernel does not apply a signal's default action to PID 1.
 for (const signal of ["SIGTERM", "SIGINT"] as const) {
@@ -30,7 +25,23 @@ for (const signal of ["SIGTERM", "SIGINT"] as const) {
     if (process.listenerCount(signal) === 1) process.exit(128 + constants.signals[signal]);
   });
 }
+process.removeAllListeners("warning");
 
-const start = invocation.program === "cluster" ? ["up", "--data", "/var/lib/tidemark", "--brokers", "1"] : [];
-process.argv.splice(2, Infinity, ...start, ...invocation.args);
-await import("./command.ts");
+const { program, args } = await invocationOf(process.argv.slice(2), { isScript, isUpOption });
+switch (program) {
+  case "node":
+    // Replacing this process leaves no parent behind, and Node's own flags take effect.
+    process.execve?.(process.execPath, [process.execPath, ...args], process.env);
+    break;
+  case "shell":
+    warn(`cannot run ${args[0]}: the image has no shell; remove the command, or use one such as \`topics list\``);
+    process.exitCode = USAGE;
+    break;
+  case "cli":
+    process.argv.splice(2, Infinity, ...args);
+    await import("./command.ts");
+    break;
+  case "cluster":
+    enableCompileCache();
+    await (await import("./start.ts")).startCluster(args).catch((error: unknown) => exitWith(FAILED, error));
+}

@@ -1,11 +1,10 @@
 import { Command, InvalidArgumentError, Option, type OutputConfiguration } from "commander";
 import { outputs } from "./table.ts";
+import { dataDefault } from "./data-default.ts";
 
 /** Codecs that `produce` can write, by Kafka's names. */
 export const codecNames = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 export type CodecName = (typeof codecNames)[number];
-
-const DATA_DEFAULT = "tidemark-data";
 
 const oneLine = (text: string): string =>
   text
@@ -51,12 +50,14 @@ function folderName(text: string): string {
 }
 
 export const dataOption = (): Option =>
-  new Option("--data <directory>", "data directory of the cluster").argParser(folderName).default(DATA_DEFAULT);
+  new Option("--data <directory>", "data directory of the cluster")
+    .argParser(folderName)
+    .default(dataDefault.directory);
 
 const bootstrapOption = (): Option =>
   new Option(
     "--bootstrap-server, --bootstrap <host:port,…>",
-    `bootstrap brokers (default: the brokers of --data, or 127.0.0.1:9092 if ${DATA_DEFAULT} does not exist)`,
+    `bootstrap brokers (default: the brokers of --data, or 127.0.0.1:9092 if ${dataDefault.directory} does not exist)`,
   );
 
 /** A command that asks brokers as any Kafka client does. */
