@@ -92,6 +92,18 @@ console-pictures: setup ## Write the console's screenshots to docs/console/ (nee
 e2e: setup ## Kill, pause and restart real processes while clients write, then verify the records
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/e2e/failover.ts
 
+.PHONY: test-container
+test-container: setup ## Run the image with Podman (needs root; S=features: security, console, memory, backup and errors)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/container/main.ts $(S)
+
+.PHONY: test-compose
+test-compose: setup ## Run examples/compose (needs root, Podman and podman-compose)
+	@$(NODE) test/container/main.ts compose
+
+.PHONY: test-testcontainers
+test-testcontainers: setup ## Run examples/testcontainers (needs root, Podman, Java and Maven; S=node or S=java selects one)
+	@$(NODE) test/container/main.ts $(or $(S),node java)
+
 .PHONY: histories
 histories: setup ## Check transactions for anomalies while processes are killed and paused (MINUTES=10; needs Go)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/histories/main.ts $(MINUTES)
