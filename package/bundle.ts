@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { build, type BuildOptions, type Metafile, type OutputFile, type Plugin } from "esbuild";
 
@@ -13,6 +13,9 @@ const lateRequire = /createRequire\(import\.meta\.url\)\((?="[^"]+"\))/g;
 /** How our sources name a file beside them that is started, or read, when they run. */
 const neighbour = /new URL\("(\.{1,2}\/[^"]+)", import\.meta\.url\)/g;
 
+const typeImport = /^(?:import|export) type \{[^}]*\} from .*/gm;
+const relativeImport = /(?:from |import\()"(\.[^"]+\.ts)"/g;
+
 /** The build puts all modules into one folder: `broker/main.ts` becomes `broker-main.js`. */
 const builtName = (source: string): string => source.replace(/\.ts$/, "").replaceAll("/", "-");
 
@@ -26,14 +29,29 @@ export async function bundle(
   root: string,
   sources: readonly string[],
 ): Promise<{ modules: readonly OutputFile[]; inputs: Metafile }> {
-  const programs = new Set(sources);
-  // A program that another one starts is known once that one has been read; packages start none.
-  for (let known = 0; known < programs.size; ) {
-    known = programs.size;
-    await build({ ...settings(root, programs), packages: "external" });
+  const programs = programsStartedBy(root, sources);
+  for (;;) {
+    const known = programs.size;
+    const { metafile, outputFiles } = await build(settings(root, programs));
+    // The build adds any program that the search missed, and must then be repeated.
+    if (programs.size === known) return { modules: outputFiles, inputs: metafile };
   }
-  const { metafile, outputFiles } = await build(settings(root, programs));
-  return { modules: outputFiles, inputs: metafile };
+}
+
+/** `sources` and the programs that they start. A text search along relative imports is much cheaper than a build. */
+function programsStartedBy(root: string, sources: readonly string[]): Set<string> {
+  const programs = new Set(sources);
+  const files = new Set(sources);
+  for (const file of files) {
+    if (!existsSync(path.join(root, file))) continue;
+    const text = readFileSync(path.join(root, file), "utf8").replaceAll(typeImport, "");
+    const named = (pattern: RegExp): string[] =>
+      [...text.matchAll(pattern)].map(([, target = ""]) => path.posix.join(file, "..", target));
+    const started = named(neighbour).filter((source) => source.endsWith(".ts"));
+    for (const source of started) programs.add(source);
+    for (const source of [...started, ...named(relativeImport)]) files.add(source);
+  }
+  return programs;
 }
 
 /** A library of ours as one CommonJS module, which every test runner loads. Programs that it starts are not built. */
@@ -64,7 +82,8 @@ const settings = (root: string, programs: Set<string>) =>
     format: "esm",
     platform: "node",
     target: TARGET,
-    external: ADD_ONS,
+    // `debug` uses supports-color if it is installed. Only the test tools install it, and they must not affect a build.
+    external: [...ADD_ONS, "supports-color"],
     chunkNames: "part-[hash]",
     legalComments: "none",
     // V8 keeps every module's source in memory, at two bytes per character if one comment has a character beyond
@@ -88,9 +107,9 @@ function neighbours(root: string, programs: Set<string>): Plugin {
   return {
     name: "neighbours",
     setup(build) {
-      build.onLoad({ filter: /\.ts$/ }, async ({ path: file }) => {
+      build.onLoad({ filter: /\.ts$/ }, ({ path: file }) => {
         if (path.relative(root, file).includes("node_modules")) return null;
-        const text = (await readFile(file, "utf8")).replaceAll(lateRequire, "require(");
+        const text = readFileSync(file, "utf8").replaceAll(lateRequire, "require(");
         const contents = text.replaceAll(neighbour, (_, target: string) => {
           const source = path
             .relative(root, path.resolve(path.dirname(file), target))
