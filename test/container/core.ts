@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { inCluster, inPeer, onHost, ROOT, type Scenario, start, stop, whenHealthy } from "./containers.ts";
-import { logLine } from "./podman.ts";
+import { logLine } from "../../bench/systems/podman.ts";
 
 const HOST = "localhost:9092";
 

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { cpSync, existsSync } from "node:fs";
 import path from "node:path";
 import { IMAGE, onHost, READY, ROOT, type Scenario, whenHealthy, words } from "./containers.ts";
-import { logLine, logsOf, outputOf, until } from "./podman.ts";
+import { logLine, logsOf, outputOf, until } from "../../bench/systems/podman.ts";
 
 const DOWNLOAD_TIMEOUT_MS = 600_000;
 

@@ -14,7 +14,7 @@ import {
   whenHealthy,
   words,
 } from "./containers.ts";
-import { logLine, logsOf, outcomeOf, podman } from "./podman.ts";
+import { logLine, logsOf, outcomeOf, podman } from "../../bench/systems/podman.ts";
 
 const USER = `apiVersion: tidemark.dev/v1alpha1
 kind: User

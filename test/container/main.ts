@@ -4,7 +4,7 @@ import { IMAGE, ROOT, type Scenario } from "./containers.ts";
 import { core } from "./core.ts";
 import * as examples from "./examples.ts";
 import * as features from "./features.ts";
-import { outputOf, podman, withPodman } from "./podman.ts";
+import { outputOf, podman, withPodman } from "../../bench/systems/podman.ts";
 
 const scenarios = new Map<string, Scenario>(Object.entries({ core, ...features, ...examples }));
 
