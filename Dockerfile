@@ -1,14 +1,15 @@
-# The image of operator and broker. `make image` builds the same layout without Docker.
-# Any base with glibc and Node 26 at /usr/local/bin/node will do.
+# Builds the same layout as the daemonless build of `make image`. With Podman, `--format docker` keeps the health check.
+# BASE provides Node 26, npm and glibc. Only Node and its libraries go into the image.
 ARG BASE=docker.io/library/node:26-slim
 
 FROM ${BASE} AS build
+USER 0
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 COPY .ci/package.json .ci/
 # Scripts are not needed: native add-ons come as packages of their own.
 RUN npm ci --ignore-scripts
-COPY LICENSE ./
+COPY LICENSE tsconfig.json ./
 COPY common common
 COPY broker broker
 COPY controller controller
@@ -20,11 +21,15 @@ COPY package package
 COPY charts/image charts/image
 RUN node charts/image/stage.ts /stage
 
-FROM ${BASE}
+FROM scratch
+COPY --from=build /stage/system /
 COPY --from=build /stage/packages /
 COPY --from=build /stage/application /
+# These settings repeat charts/image/runtime-config.ts.
 WORKDIR /app
-# A user whom the platform chose is in no /etc/passwd, and has no home but this.
-ENV NODE_ENV=production HOME=/tmp
 USER 65532:65532
-ENTRYPOINT ["/usr/local/bin/node"]
+ENV PATH=/usr/local/bin:/usr/bin:/bin NODE_ENV=production HOME=/tmp
+EXPOSE 9092/tcp
+VOLUME /var/lib/tidemark
+HEALTHCHECK --interval=5s --timeout=10s --start-period=60s --retries=3 CMD ["/usr/local/bin/tidemark", "health"]
+ENTRYPOINT ["/usr/local/bin/node", "/app/dist/cli-container-main.js"]

@@ -11,6 +11,7 @@ GIVEN_SEED := $(if $(filter file,$(origin SEED)),,--seed $(SEED))
 IMAGE ?= docker.io/local/tidemark:$(shell sed -n 's/^  "version": "\(.*\)",/\1/p' package.json)
 FROM ?= $(shell $(NODE) -p 'require("./test/compat/releases.ts").NEWEST_RELEASE')
 OUT ?= .cache/tidemark-image.tar
+IMAGE_FLAGS = --arch "$(ARCH)" --builder "$(BUILDER)" --base "$(BASE_IMAGE)"
 # Jest, its workers and the processes that tests start all use the compile cache that `make setup` fills.
 JEST := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/tidemark" \
 	$(NODE) --experimental-vm-modules --disable-warning=ExperimentalWarning node_modules/jest/bin/jest.js
@@ -230,6 +231,10 @@ bench-backup: setup ## Measure backup and restore in 20 minutes (ARGS="loss comm
 bench-console: setup ## Measure the web console in four minutes (ARGS="search idle" selects parts; --smoke tests the run)
 	@$(NODE) bench/console/main.ts $(ARGS)
 
+.PHONY: bench-container
+bench-container: setup ## Measure the container's startup and idle memory beside Kafka (needs root and Podman; ARGS=--help)
+	@$(NODE) bench/container/main.ts $(ARGS)
+
 .PHONY: conformance
 conformance: setup ## Test third-party clients and write docs/reference/compatibility.md (ARGS=--secure: TLS and authentication)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts $(ARGS)
@@ -260,12 +265,24 @@ dump-check: setup ## Run Apache Kafka's DumpLogSegments on files that our broker
 	@$(NODE) test/dump-log-segments.ts
 
 .PHONY: image
-image: setup ## Build the container image as a tar file, without Docker (IMAGE=name:tag, OUT=file)
-	@mkdir -p $(dir $(OUT)) && $(NODE) charts/image/build.ts $(OUT) $(IMAGE)
+image: setup ## Build the container image as a tar file (IMAGE=name:tag, OUT=file, ARCH=amd64|arm64|both, BUILDER=docker)
+	@$(NODE) charts/image/build.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
+
+.PHONY: release
+release: setup ## Build images, chart, npm tarball, SBOMs and checksums, and print the push commands (REGISTRY=host/path)
+	@$(NODE) charts/release.ts --registry "$(REGISTRY)" $(IMAGE_FLAGS)
+
+.PHONY: test-dockerfile
+test-dockerfile: setup ## Build the Dockerfile and compare it with the daemonless build (needs root, Podman and debootstrap)
+	@$(NODE) test/image/dockerfile.ts
+
+.PHONY: test-image-arm
+test-image-arm: setup ## Run a broker from the arm64 image's files under emulation (needs qemu-user-static)
+	@$(NODE) test/image/arm64.ts
 
 .PHONY: kind
 kind: setup ## Install the chart and quickstart on a three-node kind cluster, or on the cluster of KUBECONFIG
-	@mkdir -p $(dir $(OUT)) && $(NODE) charts/kind.ts $(OUT) $(IMAGE)
+	@$(NODE) charts/kind.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
 
 .PHONY: package-check
 package-check: setup ## Install the package from a tarball and from a git URL, then produce and consume a record

@@ -12,7 +12,8 @@ const LIMIT_MS = 5 * 60_000;
 const OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
 
 export interface FaultOptions {
-  readonly kubeconfig: string;
+  /** The flags of kubectl that select the cluster. */
+  readonly config: readonly string[];
   /** Namespace of the operator. */
   readonly namespace: string;
   /** The image, for the pod that writes. */
@@ -46,13 +47,14 @@ const faults = (kubectl: Kubectl, namespace: string): readonly { readonly what: 
   },
 ];
 
+export const BROKER_SELECTOR = "--selector=tidemark.dev/cluster=quickstart,app.kubernetes.io/component=broker";
+
 /** The uids of the brokers' pods. */
 const brokers = async (kubectl: Kubectl): Promise<string[]> => {
-  const selector = "--selector=tidemark.dev/cluster=quickstart,app.kubernetes.io/component=broker";
-  return (await kubectl("get", "pods", selector, "--output=jsonpath={.items[*].metadata.uid}")).split(" ");
+  return (await kubectl("get", "pods", BROKER_SELECTOR, "--output=jsonpath={.items[*].metadata.uid}")).split(" ");
 };
 
-async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+export async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
   const end = performance.now() + LIMIT_MS;
   while (!(await isSo())) {
     if (performance.now() > end) throw new Error(`${what}: not within ${LIMIT_MS / 1000} s`);
@@ -77,8 +79,7 @@ export function misread(
  * @throws Error that says what went wrong.
  */
 export async function hurt(options: FaultOptions, say: (line: string) => void): Promise<void> {
-  const { kubeconfig, namespace, image } = options;
-  const config = ["--kubeconfig", kubeconfig];
+  const { config, namespace, image } = options;
   const kubectl: Kubectl = async (...args) => {
     const { stdout } = await promisify(execFile)("kubectl", [...config, ...args], { maxBuffer: OUTPUT_BYTES_MAX });
     return stdout;

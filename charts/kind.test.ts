@@ -1,6 +1,7 @@
+import { PassThrough } from "node:stream";
 import { expect, test } from "@jest/globals";
 import { misread } from "./kind-faults.ts";
-import { missingTools, steps } from "./kind.ts";
+import { isConfirmed, missingTools, steps } from "./kind.ts";
 
 const options = {
   archive: "image.tar",
@@ -25,8 +26,39 @@ test("a cluster of another kind is used as it is, and only through its own kubec
   expect(others[0]?.args).toContain("image.tag=0.1.0");
 });
 
+test("every command names the context that the user confirmed", () => {
+  const lines = steps({ ...options, makesCluster: false, context: "staging" }).map(({ args }) => args.join(" "));
+  expect(lines.filter((line) => !/--(?:kube-)?context staging/.test(line))).toEqual([]);
+});
+
+test("a kind cluster in KUBECONFIG gets the local image loaded, and pulls an image of a registry", () => {
+  const own = { ...options, makesCluster: false, context: "kind-mine" };
+  expect(steps(own)[0]?.args).toEqual(["load", "image-archive", "image.tar", "--name", "mine"]);
+  expect(steps({ ...own, reference: "registry.example/tidemark:1" })[0]?.command).toBe("helm");
+});
+
+test("a second run waits until every broker runs the new image", () => {
+  const awaited = steps({ ...options, reference: "a/b:new" }).find((step) => step.awaited)?.awaited;
+  expect(["", "a/b:old a/b:new", "a/b:new a/b:new"].map((images) => awaited?.isIn(images))).toEqual([
+    false,
+    false,
+    true,
+  ]);
+});
+
+test.each([
+  ["production", true, "y\n", true],
+  ["production", true, "\n", false],
+  ["production", true, "", false],
+  ["production", false, "", true],
+  ["kind-mine", true, "", true],
+])("the context %s, terminal %s, answer %j: confirmed is %s", async (context, isTTY, answer, expected) => {
+  const input = Object.assign(new PassThrough().end(answer), { isTTY });
+  expect(await isConfirmed(context, { input, output: new PassThrough() })).toBe(expected);
+});
+
 test("tools that are missing are named, each that the cluster needs", () => {
-  expect(missingTools(true, [])).toEqual(["docker", "kind", "kubectl", "helm"]);
+  expect(missingTools(true, [])).toEqual(["kind", "kubectl", "helm"]);
   expect(missingTools(false, [])).toEqual(["kubectl", "helm"]);
 });
 

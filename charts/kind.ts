@@ -1,13 +1,17 @@
 /*
- * Tidemark on a Kubernetes of three nodes in Docker: `node charts/kind.ts OUT.tar NAME:TAG`. It makes the cluster with
- * kind, loads the image, installs the chart, applies the quickstart, sends a record through it and runs `helm test`.
+ * Tidemark on a Kubernetes of three nodes with kind: `node charts/kind.ts OUT.tar NAME:TAG`. It creates the cluster,
+ * loads the image, installs the chart, applies the quickstart, sends a record through it and runs `helm test`.
  * Then it kills and restarts brokers and operator while records are written. With KUBECONFIG set that cluster is used:
- * its nodes must be able to pull the image.
+ * unless it is a kind cluster, its nodes must be able to pull the image.
  */
-import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import path from "node:path";
-import { hurt } from "./kind-faults.ts";
+import { createInterface } from "node:readline";
+import { parseArgs } from "node:util";
+import { BUILD_FLAGS, buildImage } from "./image/build.ts";
+import { architecturesOf, builderFor, runningEngine, thisHost } from "./image/builders.ts";
+import { print, run, runTarget } from "./image/commands.ts";
+import { BROKER_SELECTOR, hurt, until } from "./kind-faults.ts";
 
 const NAME = "tidemark";
 const root = path.resolve(import.meta.dirname, "..");
@@ -22,6 +26,8 @@ export interface Step {
   readonly command: string;
   readonly args: readonly string[];
   readonly input?: string;
+  /** The command is repeated until this accepts its output. */
+  readonly awaited?: { readonly what: string; isIn(output: string): boolean };
 }
 
 export interface KindOptions {
@@ -35,26 +41,56 @@ export interface KindOptions {
   readonly makesCluster: boolean;
   /** Whether kind has one of our name already. */
   readonly isThere: boolean;
+  /** The context of the user's kubeconfig. Every command names it, because the current context can change. */
+  readonly context?: string | undefined;
+}
+
+type Target = Pick<KindOptions, "kubeconfig" | "context">;
+
+const flagsOf = ({ kubeconfig, context }: Target, contextFlag = "--context"): string[] => [
+  // Only the variable KUBECONFIG, which the commands inherit, can list several files.
+  ...(kubeconfig.includes(path.delimiter) ? [] : ["--kubeconfig", kubeconfig]),
+  ...(context === undefined ? [] : [contextFlag, context]),
+];
+
+const kindNameOf = (context = ""): string | undefined => /^kind-(.+)/.exec(context)?.[1];
+
+/** The kind cluster that the image is built for and loaded into; undefined if the nodes pull the image. */
+function clusterToLoad({ makesCluster, context, reference }: KindOptions): string | undefined {
+  if (makesCluster) return NAME;
+  return reference.startsWith("docker.io/local/") ? kindNameOf(context) : undefined;
 }
 
 /** All that is run, in order. */
-export function steps({ archive, reference, kubeconfig, makesCluster, isThere }: KindOptions): Step[] {
-  const config = ["--kubeconfig", kubeconfig];
+export function steps(options: KindOptions): Step[] {
+  const { archive, reference, makesCluster, isThere } = options;
+  const config = flagsOf(options);
+  const cluster = clusterToLoad(options);
   const colon = reference.lastIndexOf(":");
   const image = [`image.repository=${reference.slice(0, colon)}`, `image.tag=${reference.slice(colon + 1)}`];
   const settings = image.flatMap((value) => ["--set", value]);
   const kubectl = (...args: string[]): Step => ({ command: "kubectl", args: [...config, ...args] });
-  const helm = (...args: string[]): Step => ({ command: "helm", args: [...args, ...config, "--namespace", NAME] });
+  const helm = (...args: string[]): Step => ({
+    command: "helm",
+    args: [...args, ...flagsOf(options, "--kube-context"), "--namespace", NAME],
+  });
   const client = ["exec", "-i", "quickstart-broker-0", "--", "tidemark"];
   const bootstrap = ["--bootstrap", "quickstart-bootstrap:9092"];
-  const make: Step[] = [
-    isThere
-      ? { command: "kind", args: ["export", "kubeconfig", "--name", NAME, ...config] }
-      : { command: "kind", args: ["create", "cluster", "--name", NAME, "--config", "-", ...config], input: NODES },
-    { command: "kind", args: ["load", "image-archive", archive, "--name", NAME] },
-  ];
+  const make: Step = isThere
+    ? { command: "kind", args: ["export", "kubeconfig", "--name", NAME, ...config] }
+    : { command: "kind", args: ["create", "cluster", "--name", NAME, "--config", "-", ...config], input: NODES };
+  const rollout: Step = {
+    ...kubectl("get", "pods", BROKER_SELECTOR, "--output=jsonpath={.items[*].spec.containers[0].image}"),
+    awaited: {
+      what: `every broker runs ${reference}`,
+      isIn: (output) => output.split(" ").every((one) => one.endsWith(reference.slice(colon))),
+    },
+  };
   return [
-    ...(makesCluster ? make : []),
+    ...(makesCluster ? [make] : []),
+    ...(cluster === undefined
+      ? []
+      : [{ command: "kind", args: ["load", "image-archive", archive, "--name", cluster] }]),
     helm(
       "upgrade",
       "--install",
@@ -65,6 +101,8 @@ export function steps({ archive, reference, kubeconfig, makesCluster, isThere }:
       ...settings,
     ),
     kubectl("apply", "-f", quickstart),
+    // After an upgrade, the Cluster is still Reconciled until the new operator starts the rolling restart.
+    rollout,
     kubectl("wait", "--for=condition=Reconciled", "--timeout=5m", "cluster.tidemark.dev/quickstart"),
     kubectl("wait", "--for=condition=Reconciled", "--timeout=2m", "topic.tidemark.dev/cities"),
     { ...kubectl(...client, "produce", "cities", ...bootstrap), input: "hello\n" },
@@ -75,46 +113,80 @@ export function steps({ archive, reference, kubeconfig, makesCluster, isThere }:
 
 /** Programs that are needed and not on the PATH. */
 export const missingTools = (makesCluster: boolean, folders: readonly string[]): string[] =>
-  [...(makesCluster ? ["docker", "kind"] : []), "kubectl", "helm"].filter(
+  [...(makesCluster ? ["kind"] : []), "kubectl", "helm"].filter(
     (tool) => !folders.some((folder) => existsSync(path.join(folder, tool))),
   );
 
-function stop(why: string): never {
-  process.stderr.write(`kind: ${why}\n`);
-  process.exit(1);
+/** Whether the user agrees to change the cluster of `context`. Only a terminal is asked, and not for a kind cluster. */
+export async function isConfirmed(
+  context: string,
+  { input, output }: { input: NodeJS.ReadableStream & { isTTY?: boolean }; output: NodeJS.WritableStream },
+): Promise<boolean> {
+  if (kindNameOf(context) !== undefined || input.isTTY !== true) return true;
+  output.write(`${context} is not a kind cluster. Install Tidemark there, and kill its pods as a test? [y/N] `);
+  using lines = createInterface({ input });
+  for await (const line of lines) return /^y(?:es)?$/i.test(line.trim());
+  return false;
+}
+
+/** Prints the cluster that will be changed. @throws Error if the user declines. */
+async function chooseTarget(given: string): Promise<Target> {
+  if (given === "") {
+    const kubeconfig = path.join(root, ".cache", "kind.kubeconfig");
+    print(`kind: this creates or changes the kind cluster ${NAME} (context kind-${NAME} in ${kubeconfig})`);
+    return { kubeconfig };
+  }
+  const context = run("kubectl", ["config", "current-context"]);
+  const server = run("kubectl", ["config", "view", "--minify", "--output=jsonpath={.clusters[0].cluster.server}"]);
+  print(`kind: this changes the cluster at ${server} (context ${context} in KUBECONFIG=${given})`);
+  if (await isConfirmed(context, { input: process.stdin, output: process.stderr }))
+    return { kubeconfig: given, context };
+  throw new Error("nothing was changed; unset KUBECONFIG to use a kind cluster");
+}
+
+/** Builds the image. Its id is in its tag, because Kubernetes replaces pods only if the image's name changes. */
+async function withBuiltImage(
+  options: KindOptions,
+  flags: Record<keyof typeof BUILD_FLAGS, string>,
+): Promise<KindOptions> {
+  const host = thisHost();
+  const [architecture, other] = architecturesOf(flags.arch || host.cpu);
+  if (other !== undefined) throw new Error("ARCH must be the architecture of the nodes, amd64 or arm64");
+  const engine = process.env["KIND_EXPERIMENTAL_PROVIDER"] || runningEngine(host);
+  if (engine === undefined) throw new Error("install and start Docker or Podman first");
+  // kind would choose an installed Docker even if it is not running.
+  if (engine === "podman") process.env["KIND_EXPERIMENTAL_PROVIDER"] = engine;
+  const isThere = run("kind", ["get", "clusters"]).split("\n").includes(NAME);
+  const build = { architecture, builder: builderFor(host, architecture, flags.builder), base: flags.base };
+  const reference = await buildImage({
+    ...build,
+    out: options.archive,
+    reference: options.reference,
+    hasIdInTag: true,
+  });
+  return { ...options, isThere, reference };
 }
 
 async function main(): Promise<void> {
-  const [archive, reference] = process.argv.slice(2);
-  if (archive === undefined || reference === undefined) stop("usage: node charts/kind.ts OUT.tar NAME:TAG");
+  const { values, positionals } = parseArgs({ options: BUILD_FLAGS, allowPositionals: true });
+  const [archive, reference] = positionals;
+  if (archive === undefined || reference === undefined) throw new Error("usage: node charts/kind.ts OUT.tar NAME:TAG");
   const given = process.env["KUBECONFIG"] ?? "";
   const makesCluster = given === "";
   const missing = missingTools(makesCluster, (process.env["PATH"] ?? "").split(path.delimiter));
-  if (missing.length > 0) stop(`install ${missing.join(", ")} first`);
-  if (makesCluster && spawnSync("docker", ["info"]).status !== 0) stop("Docker does not answer: start it first");
-  const clusters = makesCluster ? spawnSync("kind", ["get", "clusters"], { encoding: "utf8" }).stdout.split("\n") : [];
-  if (makesCluster) {
-    const built = spawnSync(process.execPath, [path.join(root, "charts/image/build.ts"), archive, reference], {
-      stdio: "inherit",
-    });
-    if (built.status !== 0) process.exit(1);
+  if (missing.length > 0) throw new Error(`install ${missing.join(", ")} first`);
+  let options: KindOptions = { archive, reference, makesCluster, isThere: false, ...(await chooseTarget(given)) };
+  if (clusterToLoad(options) !== undefined) options = await withBuiltImage(options, values);
+  else print(`kind: the nodes must be able to pull ${reference}; to roll out a changed image, give it a new tag`);
+  for (const { command, args, input = "", awaited } of steps(options)) {
+    print(`${command} ${args.join(" ")}`);
+    if (awaited === undefined) run(command, args, { input, stdio: ["pipe", "inherit", "inherit"] });
+    else await until(awaited.what, async () => awaited.isIn(run(command, args)));
   }
-  const kubeconfig = makesCluster ? path.join(root, ".cache", "kind.kubeconfig") : given;
-  for (const step of steps({ archive, reference, kubeconfig, makesCluster, isThere: clusters.includes(NAME) })) {
-    process.stdout.write(`${step.command} ${step.args.join(" ")}\n`);
-    const { status } = spawnSync(step.command, step.args, {
-      input: step.input ?? "",
-      stdio: ["pipe", "inherit", "inherit"],
-    });
-    if (status !== 0) stop(`${step.command} ${step.args[0]} failed; what it said is above`);
-  }
-  try {
-    await hurt({ kubeconfig, namespace: NAME, image: reference }, (line) => void process.stdout.write(`${line}\n`));
-  } catch (error) {
-    stop(Error.isError(error) ? error.message : String(error));
-  }
+  const config = flagsOf(options);
+  await hurt({ config, namespace: NAME, image: options.reference }, print);
   const remove = makesCluster ? `; \`kind delete cluster --name ${NAME}\` removes it` : "";
-  process.stdout.write(`kind: the quickstart runs; kubectl --kubeconfig ${kubeconfig} get ${NAME}${remove}\n`);
+  print(`kind: the quickstart runs; kubectl ${config.join(" ")} get ${NAME}${remove}`);
 }
 
-if (import.meta.main) await main();
+if (import.meta.main) await runTarget("kind", main);

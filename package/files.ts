@@ -28,6 +28,8 @@ export interface Built {
   readonly files: readonly BuiltFile[];
   /** Packages of others that are in them. */
   readonly components: readonly Component[];
+  /** The files that were bundled, relative to the checkout. */
+  readonly sources: readonly string[];
 }
 
 /** All of `dist/`, of the sources at `root`: what npm packs is what the image has. */
@@ -52,5 +54,5 @@ export async function builtFiles(root: string): Promise<Built> {
     text("LICENSES-OF-OTHERS.txt", licenceTexts(components)),
     text("sbom.cdx.json", billOfMaterials(version, components)),
   ];
-  return { files, components };
+  return { files, components, sources: Object.keys({ ...inputs.inputs, ...web.inputs.inputs }) };
 }

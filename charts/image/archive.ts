@@ -1,20 +1,20 @@
 import { createHash } from "node:crypto";
-import { tarOf, type TarEntry } from "./tar.ts";
+import { tarOf, tarPieces, type TarEntry } from "./tar.ts";
 
 /** What an image says of itself. */
 export interface ImageDescription {
   /** Full name with its tag, as containerd wants it: docker.io/local/tidemark:0.1.0. */
-  readonly reference: string;
+  referenceOf(id: string): string;
   readonly architecture: string;
   /** The `config` object of the image specification: user, entry point, labels. */
   readonly config: object;
   /** Lowest first. */
-  readonly layers: readonly { readonly comment: string; readonly entries: readonly TarEntry[] }[];
+  readonly layers: Readonly<Record<string, readonly TarEntry[]>>;
 }
 
 /** An image as one archive, and the digest of its configuration: its id wherever it is loaded. */
 export interface ImageArchive {
-  readonly content: Buffer;
+  readonly pieces: readonly Buffer[];
   readonly id: string;
 }
 
@@ -24,7 +24,7 @@ const epoch = "1970-01-01T00:00:00Z";
 
 /** Builds a docker-archive, which `ctr images import`, `docker load`, `kind load` and `skopeo` read. */
 export function imageArchive(image: ImageDescription): ImageArchive {
-  const layers = image.layers.map(({ comment, entries }) => {
+  const layers = Object.entries(image.layers).map(([comment, entries]) => {
     const content = tarOf(entries);
     return { comment, content, digest: sha256(content) };
   });
@@ -40,13 +40,17 @@ export function imageArchive(image: ImageDescription): ImageArchive {
   );
   const id = sha256(configuration);
   const manifest = [
-    { Config: `${id}.json`, RepoTags: [image.reference], Layers: layers.map(({ digest }) => `${digest}/layer.tar`) },
+    {
+      Config: `${id}.json`,
+      RepoTags: [image.referenceOf(id)],
+      Layers: layers.map(({ digest }) => `${digest}/layer.tar`),
+    },
   ];
   const file = (path: string, content: Buffer): TarEntry => ({ path, kind: "file", mode: 0o644, content });
-  const content = tarOf([
+  const pieces = tarPieces([
     file("manifest.json", Buffer.from(JSON.stringify(manifest))),
     file(`${id}.json`, configuration),
     ...layers.map((layer) => file(`${layer.digest}/layer.tar`, layer.content)),
   ]);
-  return { content, id: `sha256:${id}` };
+  return { pieces, id };
 }

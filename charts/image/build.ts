@@ -1,75 +1,124 @@
 /*
- * Builds the project's image without Docker: `node charts/image/build.ts OUT.tar NAME:TAG`. The machine that builds
- * gives Node and its libraries (Linux with glibc); everything else comes from the checkout. The same checkout on the
- * same machine gives the same bytes.
+ * Builds the image as a docker-archive. The daemonless build takes Node and its libraries from this machine, and the
+ * same checkout on the same machine gives the same bytes. Where it cannot work, Docker or Podman builds the Dockerfile.
  */
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
-import { type ImageArchive, imageArchive } from "./archive.ts";
-import { application, billEntry, packageEntries, type Platform } from "./production-files.ts";
+import { parseArgs } from "node:util";
+import { type Built, builtFiles } from "../../package/files.ts";
+import { imageArchive } from "./archive.ts";
+import { type Architecture, ARCHITECTURES, architecturesOf, type Builder, builderFor, thisHost } from "./builders.ts";
+import { inTemporaryDirectory, print, run, runTarget } from "./commands.ts";
+import { crossBinaries } from "./cross-files.ts";
+import { hostBinaries, imageLayers } from "./layers.ts";
 import { RUNTIME_CONFIG } from "./runtime-config.ts";
-import { systemFiles } from "./system-files.ts";
 
-const architectures: Readonly<Record<string, string>> = { x64: "amd64", arm64: "arm64" };
+const USAGE = "usage: node charts/image/build.ts OUT.tar NAME:TAG [--arch ARCH] [--builder BUILDER] [--base IMAGE]";
+const root = path.resolve(import.meta.dirname, "..", "..");
 
-function stop(message: string): never {
-  process.stderr.write(`image: ${message}\n`);
-  process.exit(1);
+/** The flags of every program that builds the image. An empty value selects the default. */
+export const BUILD_FLAGS = {
+  arch: { type: "string", default: "" },
+  builder: { type: "string", default: "" },
+  base: { type: "string", default: "" },
+} as const;
+
+export interface ImageBuild {
+  readonly out: string;
+  readonly reference: string;
+  readonly architecture: Architecture;
+  readonly builder: Builder;
+  /** The Dockerfile's `BASE`; empty for its default. */
+  readonly base: string;
+  /** Whether to append the image's id to the tag, so that a changed image has a new name. */
+  readonly hasIdInTag?: boolean;
 }
 
-/** The image of the checkout at `root`, run by the Node at `node`. */
-export async function tidemarkImage(
-  root: string,
-  options: { reference: string; node: string; cpu: string },
-): Promise<ImageArchive> {
-  const platform: Platform = { os: "linux", cpu: options.cpu, libc: "glibc" };
-  const packages = packageEntries(root, platform);
-  const addOns = packages.filter(({ path: at }) => at.endsWith(".node")).map(({ path: at }) => at.slice("app/".length));
-  const system = systemFiles({ node: options.node, addOns: addOns.map((at) => path.join(root, at)) });
-  const { entries, components } = await application(root, platform);
-  const bill = billEntry(root, [...system.components, ...components]);
+const referenceOf = ({ reference, hasIdInTag }: ImageBuild, id: string): string =>
+  hasIdInTag ? `${reference}-${id.slice(0, 12)}` : reference;
+
+function labels(): Record<string, string> {
   const { version, license, description } = JSON.parse(readFileSync(path.join(root, "package.json"), "utf8"));
-  return imageArchive({
-    reference: options.reference,
-    architecture: architectures[options.cpu] ?? stop(`no image is known for the processor ${options.cpu}`),
-    config: {
-      ...RUNTIME_CONFIG,
-      Labels: {
-        "org.opencontainers.image.title": "tidemark",
-        "org.opencontainers.image.description": description,
-        "org.opencontainers.image.licenses": license,
-        "org.opencontainers.image.version": version,
-      },
-    },
-    layers: [
-      // What rarely changes lies below, so that a new version of ours moves a few megabytes.
-      { comment: "Node and its libraries", entries: system.entries },
-      { comment: "dependencies", entries: packages },
-      { comment: "broker and operator", entries: [...entries, bill] },
-    ],
-  });
+  return {
+    "org.opencontainers.image.title": "tidemark",
+    "org.opencontainers.image.description": description,
+    "org.opencontainers.image.licenses": license,
+    "org.opencontainers.image.version": version,
+  };
+}
+
+/** The bundle is the same for every architecture. */
+let bundled: Built | undefined;
+
+async function buildDaemonless(build: ImageBuild): Promise<string> {
+  const { architecture } = build;
+  const built = (bundled ??= await builtFiles(root));
+  const isNative = ARCHITECTURES[architecture].cpu === process.arch;
+  if (!isNative) print(`image: downloading Node, native add-ons and Debian's libraries for ${architecture}`);
+  const layers = await inTemporaryDirectory((directory) =>
+    imageLayers(root, built, isNative ? hostBinaries(root) : crossBinaries(root, architecture, directory)),
+  );
+  const config = { ...RUNTIME_CONFIG, Labels: labels() };
+  const { pieces, id } = imageArchive({ referenceOf: (id) => referenceOf(build, id), architecture, config, layers });
+  for (const piece of pieces) appendFileSync(build.out, piece);
+  return id;
+}
+
+function buildDockerfile(build: ImageBuild): string {
+  const { builder, reference } = build;
+  const args = [
+    ...["--platform", `linux/${build.architecture}`, "--tag", reference],
+    ...(build.base === "" ? [] : ["--build-arg", `BASE=${build.base}`]),
+    ...Object.entries(labels()).flatMap(([key, value]) => ["--label", `${key}=${value}`]),
+  ];
+  // Podman's default format has no health check. Docker's attestations would turn the image into an index.
+  const env = { ...process.env, BUILDAH_FORMAT: "docker", BUILDX_NO_DEFAULT_ATTESTATIONS: "1" };
+  run(builder, ["build", ...args, root], { env, stdio: "inherit" });
+  const id = run(builder, ["image", "inspect", "--format", "{{.Id}}", reference]).replace("sha256:", "");
+  run(builder, ["tag", reference, referenceOf(build, id)]);
+  run(builder, ["save", "--output", build.out, referenceOf(build, id)]);
+  return id;
+}
+
+/** Writes one archive, and returns the name of its image. A failed build leaves the previous archive unchanged. */
+export async function buildImage(build: ImageBuild): Promise<string> {
+  if (!/^[a-z0-9.-]+(?::\d+)?(?:\/[a-z0-9._-]+)+:[\w.-]+$/.test(build.reference)) {
+    throw new Error(`"${build.reference}" is not a full name with a tag, such as docker.io/local/tidemark:0.1.0`);
+  }
+  if (build.builder === "daemonless" && build.base !== "") {
+    throw new Error("BASE_IMAGE applies only to the Dockerfile: add BUILDER=docker or BUILDER=podman");
+  }
+  const partial = { ...build, out: `${build.out}.partial` };
+  mkdirSync(path.dirname(build.out), { recursive: true });
+  rmSync(partial.out, { force: true });
+  try {
+    const id = build.builder === "daemonless" ? await buildDaemonless(partial) : buildDockerfile(partial);
+    renameSync(partial.out, build.out);
+    const megabytes = (statSync(build.out).size / 1e6).toFixed(1);
+    print(`image: ${referenceOf(build, id)}  ${megabytes} MB  sha256:${id}  ${build.out}`);
+    return referenceOf(build, id);
+  } finally {
+    rmSync(partial.out, { force: true });
+  }
 }
 
 async function main(): Promise<void> {
-  const [out, reference] = process.argv.slice(2);
-  if (out === undefined || reference === undefined) stop("usage: node charts/image/build.ts OUT.tar NAME:TAG");
-  if (!/^[a-z0-9.-]+(?::\d+)?(?:\/[a-z0-9._-]+)+:[\w.-]+$/.test(reference)) {
-    stop(`"${reference}" is not a full name with a tag, such as docker.io/local/tidemark:0.1.0`);
-  }
-  if (process.platform !== "linux") stop("Node and its libraries are taken from this machine: it must be Linux");
-  const root = path.resolve(import.meta.dirname, "..", "..");
-  const { content, id } = await tidemarkImage(root, { reference, node: process.execPath, cpu: process.arch });
-  // Under its name it is whole, or it is not there.
-  writeFileSync(`${out}.partial`, content);
-  renameSync(`${out}.partial`, out);
-  const megabytes = (content.length / 1e6).toFixed(1);
-  process.stdout.write(`image: ${reference}  ${megabytes} MB  ${id}  ${out}\n`);
+  const { values, positionals } = parseArgs({ options: BUILD_FLAGS, allowPositionals: true });
+  const [out, reference] = positionals;
+  if (out === undefined || reference === undefined) throw new Error(USAGE);
+  const host = thisHost();
+  const architectures = architecturesOf(values.arch || host.cpu);
+  const builds = architectures.map(
+    (architecture): ImageBuild => ({
+      // A docker-archive cannot hold two images with one name.
+      out: architectures.length === 1 ? out : `${out.replace(/\.tar$/, "")}-${architecture}.tar`,
+      reference,
+      architecture,
+      builder: builderFor(host, architecture, values.builder),
+      base: values.base,
+    }),
+  );
+  for (const build of builds) await buildImage(build);
 }
 
-if (import.meta.main) {
-  try {
-    await main();
-  } catch (error) {
-    stop(Error.isError(error) ? error.message : String(error));
-  }
-}
+if (import.meta.main) await runTarget("image", main);

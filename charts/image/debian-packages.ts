@@ -10,19 +10,8 @@ export interface DebianPackages {
   readonly entries: readonly TarEntry[];
 }
 
-function answerOf(command: string, args: readonly string[]): string | null {
-  const { status, stdout } = spawnSync(command, args, { encoding: "utf8" });
-  return status === 0 ? stdout : null;
-}
-
-/** Libraries are listed under /lib, which may be a link to /usr/lib. */
-function ownerOf(file: string): string | null {
-  for (const name of [realpathSync(file), realpathSync(file).replace(/^\/usr/, ""), file]) {
-    const owner = /^([^:,\s]+)/.exec(answerOf("dpkg-query", ["--search", name]) ?? "")?.[1];
-    if (owner !== undefined) return owner;
-  }
-  return null;
-}
+/** The exit code is ignored: a search fails if any one of its paths is unknown. */
+const dpkgQuery = (args: readonly string[]): string => spawnSync("dpkg-query", args, { encoding: "utf8" }).stdout ?? "";
 
 const fileEntry = (path: string, content: string | Buffer): TarEntry => ({
   path,
@@ -33,10 +22,17 @@ const fileEntry = (path: string, content: string | Buffer): TarEntry => ({
 
 /** The packages that have `files`; none on a Linux of another kind. */
 export function debianPackagesOf(files: readonly string[]): DebianPackages {
-  const names = [...new Set(files.map(ownerOf).filter((name) => name !== null))].sort();
-  const found = names.map((name) => {
-    const status = answerOf("dpkg-query", ["--status", name]) ?? "";
+  // A package lists a library under /lib or under /usr/lib, and the first may be a link to the second.
+  const paths = files.flatMap((file) => [realpathSync(file), realpathSync(file).replace(/^\/usr/, "")]);
+  const owners = new Set(dpkgQuery(["--search", ...paths]).match(/^[^\s,]+(?=: |, )/gm));
+  return describePackages([...owners].sort().map((name) => dpkgQuery(["--status", name])));
+}
+
+/** Describes packages by their entries in dpkg's status file. Licences do not depend on the architecture. */
+export function describePackages(statuses: readonly string[]): DebianPackages {
+  const found = statuses.map((status) => {
     const field = (key: string): string => new RegExp(`^${key}: (.*)$`, "m").exec(status)?.[1] ?? "";
+    const name = field("Package");
     const licence = readFileSync(`/usr/share/doc/${name}/copyright`, "utf8");
     const purl = `pkg:deb/debian/${name}@${encodeURIComponent(field("Version"))}?arch=${field("Architecture")}`;
     return {

@@ -1,21 +1,28 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { lstatSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { expect, jest, test } from "@jest/globals";
-import { bundle } from "../../package/bundle.ts";
-import { tidemarkImage } from "./build.ts";
-import { application, packageEntries, productionPackages } from "./production-files.ts";
-import { systemFiles } from "./system-files.ts";
-import { tarOf, type TarEntry } from "./tar.ts";
+import { builtFiles } from "../../package/files.ts";
+import { imageArchive } from "./archive.ts";
+import { librariesNeededBy, loaderOf } from "./elf.ts";
+import { hostBinaries, imageLayers } from "./layers.ts";
+import { linuxOn, packageComponents, productionPackages } from "./production-files.ts";
+import { RUNTIME_CONFIG, SECOND_NS } from "./runtime-config.ts";
+import { hostLibraries, type LibrarySource, systemFiles } from "./system-files.ts";
+import { tarOf, type TarEntry, withFolders } from "./tar.ts";
 
-// A whole image is built several times, on machines that have other work.
+// A test builds the whole image, on machines that have other work.
 jest.setTimeout(300_000);
 
 const root = path.resolve(import.meta.dirname, "..", "..");
 const node = path.join(root, "node_modules", "node", "bin", "node");
-const platform = { os: "linux", cpu: process.arch, libc: "glibc" };
-const built = application(root, platform);
+const platform = linuxOn(process.arch);
+const built = await builtFiles(root);
+const layers = imageLayers(root, built, hostBinaries(root));
+const entries = Object.values(layers).flat();
+const entryAt = (at: string): TarEntry | undefined => entries.find((entry) => entry.path === at);
+const dockerfile = readFileSync(path.join(root, "Dockerfile"), "utf8");
 
 const inFolder = (use: (folder: string) => void): void => {
   const folder = mkdtempSync(path.join(tmpdir(), "tidemark-image-"));
@@ -45,11 +52,17 @@ test("a path that does not fit an archive is refused, not cut", () => {
   expect(() => tarOf([{ path: "x".repeat(101), kind: "file", mode: 0o644 }])).toThrow("too long");
 });
 
-test("the same checkout gives the same image", async () => {
-  const build = () => tidemarkImage(root, { reference: "docker.io/local/tidemark:test", node, cpu: process.arch });
-  const [first, second] = [await build(), await build()];
+test("the same layers give the same image, and changed layers give another id and tag", () => {
+  const build = (application: readonly TarEntry[]): { id: string; content: Buffer } => {
+    const image = { architecture: "amd64", config: RUNTIME_CONFIG, layers: { application } };
+    const { id, pieces } = imageArchive({ ...image, referenceOf: (digest) => `local/tidemark:${digest}` });
+    return { id, content: Buffer.concat(pieces) };
+  };
+  const [first, second] = [build(layers.application), build(layers.application.toReversed())];
   expect(second.id).toBe(first.id);
   expect(second.content.equals(first.content)).toBe(true);
+  expect(first.content.includes(`"local/tidemark:${first.id}"`)).toBe(true);
+  expect(build(layers.application.slice(1)).id).not.toBe(first.id);
 });
 
 test("packages for development and for other platforms stay out", () => {
@@ -68,9 +81,10 @@ test("a package that production needs and that is not installed stops the build 
   });
 });
 
-test("the image names every package that it has, with its licence", async () => {
-  const { components, entries } = await built;
-  const names = components.map(({ name }) => name);
+test("the image names every package that it has, with its licence", () => {
+  const components = [...built.components, ...packageComponents(root, platform)];
+  const sbom = JSON.parse(String(entryAt("app/sbom.cdx.json")?.content)) as { components: { name: string }[] };
+  const names = sbom.components.map(({ name }) => name);
   expect(names).toEqual(expect.arrayContaining(["winston", "snappy", "@kubernetes/client-node"]));
   expect(components.filter(({ licence }) => licence === null)).toEqual([]);
   const texts = String(entries.find(({ path: at }) => at.endsWith("LICENSES-OF-OTHERS.txt"))?.content);
@@ -79,14 +93,15 @@ test("the image names every package that it has, with its licence", async () => 
   expect(texts).toContain("\npreact 11.");
   expect(texts).toMatch(/@bufbuild\/protobuf \S+ \(.*\)\n\nCopyright 2008 Google/);
   expect(names).not.toContain("esbuild");
+  expect(names).not.toContain("supports-color");
 });
 
-test("the Dockerfile has whatever the build reads", async () => {
-  const dockerfile = readFileSync(path.join(root, "Dockerfile"), "utf8");
+test("the Dockerfile has whatever the build reads", () => {
   const admitted = readFileSync(path.join(root, ".dockerignore"), "utf8").split("\n");
-  const { inputs } = await bundle(root, ["cli/main.ts", "operator/main.ts"]);
-  const ours = Object.keys(inputs.inputs).filter((file) => !/^node_modules|^<|:/.test(file));
+  const ours = built.sources.filter((file) => !/^node_modules|^<|:/.test(file));
   const folders = new Set([...ours.map((file) => file.split("/")[0]), "charts/image"]);
+  expect(dockerfile).toMatch(/^COPY .*tsconfig\.json/m);
+  expect(admitted).toContain("!tsconfig.json");
   expect(folders.size).toBeGreaterThan(5);
   for (const folder of folders) {
     expect(dockerfile).toContain(`\nCOPY ${folder} ${folder}\n`);
@@ -94,17 +109,12 @@ test("the Dockerfile has whatever the build reads", async () => {
   }
 });
 
-test("what pods and people start runs with the image's own files and libraries only", async () => {
-  const packages = packageEntries(root, platform);
-  const addOns = packages.filter((entry) => entry.path.endsWith(".node"));
-  const addOnFiles = addOns.map((entry) => path.join(root, entry.path.slice("app/".length)));
-  const { entries: system } = systemFiles({ node, addOns: addOnFiles });
-  const { entries } = await built;
+test("what pods and people start runs with the image's own files and libraries only", () => {
   inFolder((folder) => {
-    writeFileSync(path.join(folder, "image.tar"), tarOf([...system, ...packages, ...entries]));
+    writeFileSync(path.join(folder, "image.tar"), tarOf(entries));
     execFileSync("tar", ["-xf", "image.tar"], { cwd: folder });
     const at = (pattern: RegExp): string =>
-      path.join(folder, system.find((entry) => pattern.test(entry.path))?.path ?? "missing");
+      path.join(folder, entries.find((entry) => pattern.test(entry.path))?.path ?? "missing");
     const loader = ["--inhibit-cache", "--library-path", path.dirname(at(/libc\.so\.6$/)), at(/bin\/node$/)];
     const said = (program: string, ...args: string[]): string => {
       const env = { HOME: folder, KUBERNETES_SERVICE_HOST: "127.0.0.1" };
@@ -113,6 +123,7 @@ test("what pods and people start runs with the image's own files and libraries o
     };
     // Each but the command misses what its pod would tell it, and says so in one line once all of it is loaded.
     expect(said("cli/main.ts", "--help")).toContain("Usage: tidemark");
+    expect(said(path.relative("/app", RUNTIME_CONFIG.Entrypoint[1]), "topics", "--help")).toContain("Usage: tidemark");
     expect(said("operator/cli/main.ts", "--help")).toContain("Usage: tidemark");
     expect(said("broker/pod-main.ts")).toMatch(/^tidemark broker: cannot read [^\n]*broker\.json[^\n]*\n$/);
     expect(said("console/pod-main.ts")).toMatch(/^tidemark console: TIDEMARK_CONSOLE is missing[^\n]*\n$/);
@@ -121,22 +132,59 @@ test("what pods and people start runs with the image's own files and libraries o
   });
 });
 
-test("the image's user is not root, and it has somewhere to write", () => {
-  const { entries: system } = systemFiles({ node, addOns: [] });
-  expect(String(system.find((entry) => entry.path === "etc/passwd")?.content)).toContain("tidemark:x:65532:65532");
-  expect(system.find((entry) => entry.path === "tmp")?.mode).toBe(0o1777);
-  expect(existsSync(node)).toBe(true);
+test("the image's user is not root; that user and group 0 can write the data directories", () => {
+  expect(String(entryAt("etc/passwd")?.content)).toContain(`tidemark:x:${RUNTIME_CONFIG.User}:`);
+  expect(RUNTIME_CONFIG.User).toBe("65532:65532");
+  expect(entryAt("tmp")?.mode).toBe(0o1777);
+  for (const at of ["var/lib/tidemark", "var/lib/kafka/data"])
+    expect(entryAt(at)).toMatchObject({ uid: 65532, mode: 0o775 });
 });
 
-test("what the Dockerfile stages is what the image has", async () => {
-  const { entries: ours } = await built;
+test("the loader is at the path that Node names, even if ldd reports another path, as on Arch Linux", () => {
+  const program = entryAt("usr/local/bin/node")?.content ?? Buffer.alloc(0);
+  const { files, directory } = hostLibraries.resolve([node]);
+  const aliases = files.map((file) => `/proc/self/root${file}`);
+  const libraries: LibrarySource = { ...hostLibraries, resolve: () => ({ files: aliases, directory }) };
+  const paths = systemFiles({ node, addOns: [], libraries }).entries.map((entry) => `/${entry.path}`);
+  expect(paths).toEqual(expect.arrayContaining([loaderOf(program), `${directory}/libc.so.6`]));
+  expect(librariesNeededBy(program)).toContain("libstdc++.so.6");
+});
+
+test("a second build, as the Dockerfile stages it, has the same files with the same bytes and modes", () => {
   inFolder((folder) => {
     execFileSync(node, [path.join(root, "charts/image/stage.ts"), folder]);
-    const staged = String(execFileSync("find", [".", "!", "-type", "d"], { cwd: folder }))
-      .trim()
-      .split("\n");
-    const entries = [...packageEntries(root, platform), ...ours].map((entry) => entry.path);
-    entries.push("app/sbom.cdx.json");
-    expect(staged.map((name) => name.replace(/^\.\/(?:packages|application)\//, "")).sort()).toEqual(entries.sort());
+    for (const [layer, ofLayer] of Object.entries(layers)) {
+      const expected = withFolders(ofLayer);
+      expect([...readdirSync(path.join(folder, layer), { recursive: true, encoding: "utf8" })].sort()).toEqual(
+        expected.map((entry) => entry.path),
+      );
+      const different = expected.filter(({ path: at, mode, content, target }) => {
+        const file = path.join(folder, layer, at);
+        if (target !== undefined) return readlinkSync(file) !== target;
+        return (lstatSync(file).mode & 0o7777) !== mode || content?.equals(readFileSync(file)) === false;
+      });
+      expect(different.map((entry) => entry.path)).toEqual([]);
+    }
   });
+});
+
+test("the Dockerfile has the layers and the settings of the daemonless build", () => {
+  const { User, WorkingDir, Env, ExposedPorts, Volumes, Entrypoint, Healthcheck: health } = RUNTIME_CONFIG;
+  const list = (words: readonly string[]): string => `["${words.join('", "')}"]`;
+  const times = Object.entries({
+    interval: health.Interval,
+    timeout: health.Timeout,
+    "start-period": health.StartPeriod,
+  });
+  const flags = times.map(([name, durationNs]) => `--${name}=${durationNs / SECOND_NS}s`).join(" ");
+  expect(dockerfile.split("\nFROM scratch\n")[1]?.match(/^\w.*/gm)).toEqual([
+    ...Object.keys(layers).map((layer) => `COPY --from=build /stage/${layer} /`),
+    `WORKDIR ${WorkingDir}`,
+    `USER ${User}`,
+    `ENV ${Env.join(" ")}`,
+    `EXPOSE ${Object.keys(ExposedPorts).join(" ")}`,
+    `VOLUME ${Object.keys(Volumes).join(" ")}`,
+    `HEALTHCHECK ${flags} --retries=${health.Retries} CMD ${list(health.Test.slice(1))}`,
+    `ENTRYPOINT ${list(Entrypoint)}`,
+  ]);
 });

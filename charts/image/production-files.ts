@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";
 import { billOfMaterials, type Component, componentIn, inOrder } from "../../package/components.ts";
-import { builtFiles } from "../../package/files.ts";
+import type { Built } from "../../package/files.ts";
 import type { TarEntry } from "./tar.ts";
 
 /** The platform of an image, in npm's words. */
@@ -11,9 +11,12 @@ export interface Platform {
   readonly libc: string;
 }
 
+export const linuxOn = (cpu: string): Platform => ({ os: "linux", cpu, libc: "glibc" });
+
 /** One package of package-lock.json, as far as it matters here. */
 interface LockedPackage {
   readonly version?: string;
+  readonly integrity?: string;
   readonly link?: boolean;
   readonly dev?: boolean;
   readonly devOptional?: boolean;
@@ -29,20 +32,25 @@ const fits = (allowed: readonly string[] | undefined, value: string): boolean =>
 /**
  * Folders of the packages that run in production on `platform`, as package-lock.json has them. Packages of types only
  * are left out: nothing imports them at run time.
- * @throws Error if one that is needed is not installed under `root`.
  */
-export function productionPackages(root: string, platform: Platform): string[] {
+export function lockedPackages(root: string, platform: Platform): [string, LockedPackage][] {
   const lock = JSON.parse(readFileSync(path.join(root, "package-lock.json"), "utf8")) as {
     packages: Record<string, LockedPackage>;
   };
-  return Object.entries(lock.packages)
+  return Object.entries(lock.packages).filter(([folder, locked]) => {
+    // The rest are folders of the repository itself.
+    if (!folder.startsWith("node_modules/") || locked.link === true) return false;
+    // `devOptional` marks a development dependency that a production package would use if it were there.
+    if (locked.dev === true || locked.devOptional === true || folder.includes("node_modules/@types/")) return false;
+    if (!fits(locked.os, platform.os) || !fits(locked.cpu, platform.cpu)) return false;
+    return fits(locked.libc, platform.libc);
+  });
+}
+
+/** The directories of the locked packages under `root`. @throws Error if a required package is not installed. */
+export function productionPackages(root: string, platform: Platform): string[] {
+  return lockedPackages(root, platform)
     .filter(([folder, locked]) => {
-      // The rest are folders of the repository itself.
-      if (!folder.startsWith("node_modules/") || locked.link === true) return false;
-      // `devOptional` marks a development dependency that a production package would use if it were there.
-      if (locked.dev === true || locked.devOptional === true || folder.includes("node_modules/@types/")) return false;
-      if (!fits(locked.os, platform.os) || !fits(locked.cpu, platform.cpu)) return false;
-      if (!fits(locked.libc, platform.libc)) return false;
       if (existsSync(path.join(root, folder, "package.json"))) return true;
       if (locked.optional === true) return false;
       throw new Error(`${folder} is needed in production and not installed: run make setup`);
@@ -110,17 +118,10 @@ const startable: Readonly<Record<string, string>> = {
 const COMMAND = "usr/local/bin/tidemark";
 const launcher = '#!/usr/local/bin/node\nimport("/app/dist/cli-container-command.js");\n';
 
-/** The application as the image has it, and what of others is in it. */
-export interface Application {
-  readonly entries: readonly TarEntry[];
-  readonly components: readonly Component[];
-}
-
 /** What the package has, below `app/`, with the paths by which it is started. */
-export async function application(root: string, platform: Platform): Promise<Application> {
-  const { files, components } = await builtFiles(root);
+export function applicationEntries(root: string, { files }: Built): TarEntry[] {
   const link = (at: string, target: string): TarEntry => ({ path: at, kind: "link", mode: 0o777, target });
-  const entries = [
+  return [
     ...files.map(({ name, content, isCommand }) => ({
       path: `app/dist/${name}`,
       kind: "file" as const,
@@ -135,9 +136,10 @@ export async function application(root: string, platform: Platform): Promise<App
     link("app/operator/cli/tidemark", `/${COMMAND}`),
     ...["package.json", "LICENSE"].map((file) => entryOf(root, file)),
   ];
-  const addOns = productionPackages(root, platform).map((folder) => componentIn(path.join(root, folder)));
-  return { entries, components: [...components, ...addOns] };
 }
+
+export const packageComponents = (root: string, platform: Platform): Component[] =>
+  productionPackages(root, platform).map((folder) => componentIn(path.join(root, folder)));
 
 /** The image's bill of materials, in place of the package's. */
 export function billEntry(root: string, components: readonly Component[]): TarEntry {

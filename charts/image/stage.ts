@@ -1,28 +1,26 @@
-/*
- * Writes what the image has beside Node for a builder that brings its own (the Dockerfile), each layer in a folder as
- * from "/" on: `node charts/image/stage.ts DIR` creates DIR/packages and DIR/application.
- */
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+/* Writes the image's layers for the Dockerfile, each into a subdirectory: `node charts/image/stage.ts DIRECTORY`. */
+import { chmodSync, chownSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { application, billEntry, packageEntries } from "./production-files.ts";
+import { builtFiles } from "../../package/files.ts";
+import { runTarget } from "./commands.ts";
+import { hostBinaries, imageLayers } from "./layers.ts";
+import { type TarEntry, withFolders } from "./tar.ts";
 
-const folder = process.argv[2];
-if (folder === undefined) {
-  process.stderr.write("usage: node charts/image/stage.ts DIRECTORY\n");
-  process.exit(1);
+function write(entry: TarEntry, file: string): void {
+  if (entry.target !== undefined) return symlinkSync(entry.target, file);
+  if (entry.kind === "folder") mkdirSync(file, { recursive: true });
+  else writeFileSync(file, entry.content ?? "");
+  // A mode that is given at creation is subject to the umask.
+  chmodSync(file, entry.mode);
+  // Only root can change an owner. The Dockerfile runs this program as root.
+  if (entry.uid !== undefined && process.getuid?.() === 0) chownSync(file, entry.uid, 0);
 }
-const root = path.resolve(import.meta.dirname, "..", "..");
-const platform = { os: "linux", cpu: process.arch, libc: "glibc" };
-const { entries, components } = await application(root, platform);
-const layers = {
-  packages: packageEntries(root, platform),
-  application: [...entries, billEntry(root, components)],
-};
-for (const [layer, entries] of Object.entries(layers)) {
-  for (const entry of entries) {
-    const target = path.join(folder, layer, entry.path);
-    mkdirSync(path.dirname(target), { recursive: true });
-    if (entry.target !== undefined) symlinkSync(entry.target, target);
-    else writeFileSync(target, entry.content ?? "", { mode: entry.mode });
+
+await runTarget("stage", async () => {
+  const directory = process.argv[2];
+  if (directory === undefined) throw new Error("usage: node charts/image/stage.ts DIRECTORY");
+  const root = path.resolve(import.meta.dirname, "..", "..");
+  for (const [layer, entries] of Object.entries(imageLayers(root, await builtFiles(root), hostBinaries(root)))) {
+    for (const entry of withFolders(entries)) write(entry, path.join(directory, layer, entry.path));
   }
-}
+});

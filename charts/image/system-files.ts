@@ -1,9 +1,10 @@
-import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import path from "node:path";
+import { rootCertificates } from "node:tls";
 import type { Component } from "../../package/components.ts";
-import { debianPackagesOf } from "./debian-packages.ts";
+import { run } from "./commands.ts";
+import { type DebianPackages, debianPackagesOf } from "./debian-packages.ts";
+import { loaderOf, stripped } from "./elf.ts";
 import { DATA_DIRECTORIES, USER_ID } from "./runtime-config.ts";
 import type { TarEntry } from "./tar.ts";
 
@@ -25,28 +26,38 @@ const fileEntry = (target: string, content: Buffer, mode = 0o644): TarEntry => (
   content,
 });
 
-/** Shared libraries of programs and native add-ons, under the names by which the loader looks for them. */
-function librariesOf(programs: readonly string[]): string[] {
-  const listed = programs.map((program) => execFileSync("ldd", [program], { encoding: "utf8" })).join("");
-  const missing = /(\S+) => not found/.exec(listed);
-  if (missing !== null) throw new Error(`${missing[1]} is not on this machine, and Node or an add-on needs it`);
-  const libraries = [...listed.matchAll(/(?:=> )?(\/\S+) \(0x/g)].map((match) => match[1] as string);
-  const libraryFolder = path.dirname(libraries.find((name) => name.includes("libc.so")) ?? "/lib/none");
-  const resolvers = resolverLibraries.map((name) => path.join(libraryFolder, name)).filter((name) => existsSync(name));
-  return [...new Set([...libraries, ...resolvers])].sort();
+/** The shared libraries of one architecture. */
+export interface LibrarySource {
+  /** The files of all libraries of `programs`, including the loader, and a directory that the loader searches. */
+  resolve(programs: readonly string[]): { readonly files: readonly string[]; readonly directory: string };
+  packagesOf(files: readonly string[]): DebianPackages;
 }
 
-/** A program without the names of its functions, a quarter of Node: only a debugger reads them. */
-function withoutSymbols(program: string): Buffer {
-  const folder = mkdtempSync(path.join(tmpdir(), "tidemark-image-"));
-  try {
-    const small = path.join(folder, "program");
-    const { status } = spawnSync("strip", ["-o", small, program]);
-    // A machine without binutils makes a larger image.
-    return readFileSync(status === 0 ? small : program);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+const libcDirectory = (files: readonly string[]): string =>
+  path.dirname(files.find((file) => file.includes("/libc.so")) ?? "/lib/none");
+
+export const hostLibraries: LibrarySource = {
+  resolve(programs) {
+    const listed = programs.map((program) => run("ldd", [program])).join("\n");
+    const missing = /(\S+) => not found/.exec(listed);
+    if (missing !== null) throw new Error(`${missing[1]} is not on this machine, and Node or an add-on needs it`);
+    const files = listed.match(/\/\S+(?= \(0x)/g) ?? [];
+    return { files, directory: libcDirectory(files) };
+  },
+  packagesOf: debianPackagesOf,
+};
+
+/**
+ * Maps paths in the image to library files. The kernel opens the loader at the path in Node's header, which `ldd` may
+ * report under another name. The image has no ld.so.cache, so all other libraries go into a default directory.
+ */
+function libraryFiles(source: LibrarySource, programs: readonly string[], loader: string): Map<string, string> {
+  const { files, directory } = source.resolve(programs);
+  const resolvers = resolverLibraries.map((name) => path.join(libcDirectory(files), name)).filter(existsSync);
+  const targetOf = (name: string): string => (name === path.basename(loader) ? loader : path.join(directory, name));
+  const libraries = new Map([...files, ...resolvers].map((file) => [targetOf(path.basename(file)), file]));
+  if (!libraries.has(loader)) throw new Error(`Node's loader ${loader} was not found: use BUILDER=docker`);
+  return libraries;
 }
 
 /** Node as a component, with the licences of all that is in it; the npm package has them in a package of its own. */
@@ -55,29 +66,30 @@ function nodeComponent(node: string): Component {
   const folder = path.resolve(path.dirname(realpathSync(node)), "..");
   const place = [path.join(folder, platform), folder].find((one) => existsSync(path.join(one, "LICENSE")));
   if (place === undefined) throw new Error(`${node} has lost its LICENSE: remove node_modules and run make setup`);
-  const version = execFileSync(node, ["-p", "process.versions.node"], { encoding: "utf8" }).trim();
+  const version = process.versions.node;
   const texts = [readFileSync(path.join(place, "LICENSE"), "utf8")];
   return { name: "node", version, licence: "MIT", purl: `pkg:generic/node@${version}`, texts };
 }
 
 /** The root file system without the application: Node, the libraries it needs, a user, certificates, `/tmp`. */
-export function systemFiles(options: { node: string; addOns: readonly string[] }): {
+export function systemFiles(options: { node: string; addOns: readonly string[]; libraries?: LibrarySource }): {
   readonly entries: readonly TarEntry[];
   readonly components: readonly Component[];
 } {
-  const { node } = options;
-  const libraries = librariesOf([node, ...options.addOns]);
-  const certificateFile = `/${certificates}`;
-  const debian = debianPackagesOf(libraries);
+  const { node, libraries: source = hostLibraries } = options;
+  const program = readFileSync(node);
+  const libraries = libraryFiles(source, [node, ...options.addOns], loaderOf(program));
+  const roots = existsSync(`/${certificates}`) ? readFileSync(`/${certificates}`) : `${rootCertificates.join("\n")}\n`;
+  const debian = source.packagesOf([...libraries.values()]);
   const runtime = nodeComponent(node);
   const entries: TarEntry[] = [
-    fileEntry("usr/local/bin/node", withoutSymbols(node), 0o755),
+    fileEntry("usr/local/bin/node", stripped(program), 0o755),
     fileEntry("usr/share/doc/node/LICENSE", Buffer.from(runtime.texts.join("\n"))),
-    ...libraries.map((name) => fileEntry(name, readFileSync(realpathSync(name)), 0o755)),
+    ...[...libraries].map(([target, file]) => fileEntry(target, readFileSync(file), 0o755)),
     ...debian.entries,
     ...Object.entries(configuration).map(([name, text]) => fileEntry(name, Buffer.from(text))),
     // Node brings its own roots; these serve users who set SSL_CERT_FILE or --use-system-ca.
-    ...(existsSync(certificateFile) ? [fileEntry(certificates, readFileSync(realpathSync(certificateFile)))] : []),
+    fileEntry(certificates, Buffer.from(roots)),
     { path: "tmp", kind: "folder", mode: 0o1777 },
     // A new volume inherits this owner and mode. An arbitrary uid (`--user 1000`, OpenShift) has group 0.
     ...DATA_DIRECTORIES.map((at): TarEntry => ({ path: at.slice(1), kind: "folder", mode: 0o775, uid: USER_ID })),

@@ -54,7 +54,7 @@ function header(entry: TarEntry): Buffer {
 }
 
 /** Adds the folders that the paths imply, so that an archive is whole. */
-function withFolders(entries: readonly TarEntry[]): TarEntry[] {
+export function withFolders(entries: readonly TarEntry[]): TarEntry[] {
   const all = new Map<string, TarEntry>();
   for (const { path } of entries) {
     const parts = path.split("/").slice(0, -1);
@@ -68,7 +68,10 @@ function withFolders(entries: readonly TarEntry[]): TarEntry[] {
 }
 
 /** A ustar archive of the entries, sorted by path. The same entries in any order give the same bytes. */
-export function tarOf(entries: readonly TarEntry[]): Buffer {
+export const tarOf = (entries: readonly TarEntry[]): Buffer => Buffer.concat(tarPieces(entries));
+
+/** The bytes of `tarOf` in pieces, without a copy of the contents. */
+export function tarPieces(entries: readonly TarEntry[]): Buffer[] {
   const pieces: Buffer[] = [];
   for (const entry of withFolders(entries)) {
     pieces.push(header(entry));
@@ -78,5 +81,5 @@ export function tarOf(entries: readonly TarEntry[]): Buffer {
     if (rest > 0) pieces.push(Buffer.alloc(BLOCK_BYTES - rest));
   }
   pieces.push(Buffer.alloc(2 * BLOCK_BYTES));
-  return Buffer.concat(pieces);
+  return pieces;
 }

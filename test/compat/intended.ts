@@ -130,6 +130,11 @@ export const corrected: readonly Corrected[] = [
     test: "client/admin/retention-preview.test.ts",
   },
   {
+    title: "`make kind` asks on a terminal before it uses a non-kind context",
+    reason: "An exported KUBECONFIG made it install the chart and kill pods in any cluster, without a warning.",
+    test: "charts/kind.test.ts",
+  },
+  {
     title: "New clusters re-create the replicas of a broker that stays down",
     reason: "Partitions stayed under-replicated beside idle brokers.",
     test: "controller/healing/healing.test.ts",

@@ -3,7 +3,8 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "nod
 import path from "node:path";
 import type { Address } from "#ports/network.ts";
 import { cpuSeconds, residentBytes } from "../../bench/measurement/machine.ts";
-import { application } from "../../charts/image/production-files.ts";
+import { applicationEntries } from "../../charts/image/production-files.ts";
+import { builtFiles } from "../../package/files.ts";
 import { OPERATOR_NODE_FLAGS } from "../../operator/adapters/v8-settings.ts";
 
 export const HOST = "127.0.0.1";
@@ -13,8 +14,7 @@ export const HOST = "127.0.0.1";
  * operator would also hold Node's compiler for TypeScript in memory.
  */
 export async function buildOperator({ root, folder }: { root: string; folder: string }): Promise<string> {
-  const { entries } = await application(root, { os: process.platform, cpu: process.arch, libc: "glibc" });
-  for (const entry of entries) {
+  for (const entry of applicationEntries(root, await builtFiles(root))) {
     if (entry.content === undefined) continue;
     const file = path.join(folder, entry.path);
     mkdirSync(path.dirname(file), { recursive: true });

@@ -29,7 +29,7 @@ export async function compileAssets(root: string): Promise<{ assets: WebAssets; 
     charset: "utf8",
     jsx: "automatic",
     jsxImportSource: "preact",
-    // The image is built without the tsconfig files, and must get the same assets.
+    // The assets must not depend on which tsconfig files a build has.
     tsconfigRaw: {},
     define: { "process.env.NODE_ENV": '"production"' },
     legalComments: "none",

@@ -1,0 +1,49 @@
+import { cpSync, existsSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { print, run } from "../../charts/image/commands.ts";
+
+const root = path.resolve(import.meta.dirname, "..", "..");
+
+/** A minimal Debian as a tar file. It takes minutes to create, so it is cached. */
+function debianArchive(scratch: string): string {
+  const archive = path.join(root, ".cache", "debian-bookworm.tar");
+  if (existsSync(archive)) return archive;
+  print(`creating ${archive} with debootstrap (once)`);
+  // debootstrap mounts /proc and /sys in its target. In a mount namespace, no mount outlives a failure.
+  run("unshare", ["--mount", "debootstrap", "--variant=minbase", "--include=libatomic1", "bookworm", scratch]);
+  mkdirSync(path.dirname(archive), { recursive: true });
+  run("tar", ["-cf", `${archive}.partial`, "-C", scratch, "--exclude=./dev/*", "--exclude=./var/cache/apt", "."]);
+  renameSync(`${archive}.partial`, archive);
+  return archive;
+}
+
+/** Fills an npm cache with the locked packages, because the build runs without a network. */
+function fillNpmCache({ cache, scratch }: { cache: string; scratch: string }): void {
+  for (const file of ["package.json", "package-lock.json", ".npmrc", ".ci/package.json"]) {
+    cpSync(path.join(root, file), path.join(scratch, file));
+  }
+  run("npm", ["ci", "--ignore-scripts", "--cache", cache], { cwd: scratch });
+  rmSync(scratch, { recursive: true });
+}
+
+/** Writes a root file system that replaces node:26-slim, for `podman import`. Needs the network. */
+export function writeBaseImage(out: string): void {
+  const files = `${out}.files`;
+  const at = (name: string): string => path.join(files, "usr", "local", name);
+  cpSync(debianArchive(`${out}.debian`), out);
+  cpSync(process.execPath, at("bin/node"));
+  cpSync(path.join(root, `node_modules/node/node_modules/node-linux-${process.arch}/LICENSE`), at("LICENSE"));
+  cpSync(path.join(run("npm", ["root", "--global"], { cwd: files }), "npm"), at("lib/node_modules/npm"), {
+    recursive: true,
+    dereference: true,
+  });
+  symlinkSync("../lib/node_modules/npm/bin/npm-cli.js", at("bin/npm"));
+  fillNpmCache({ cache: at("npm-cache"), scratch: `${out}.project` });
+  mkdirSync(at("etc"));
+  // The cache's keys contain the registry's address.
+  const registry = run("npm", ["config", "get", "registry"]);
+  writeFileSync(at("etc/npmrc"), `offline=true\ncache=/usr/local/npm-cache\nregistry=${registry}\n`);
+  // Podman rejects an archive that has a path twice, and Debian has the parent directories.
+  const added = ["bin/node", "bin/npm", "LICENSE", "lib/node_modules", "npm-cache", "etc/npmrc"];
+  run("tar", ["-rf", out, "-C", files, ...added.map((name) => `./usr/local/${name}`)]);
+}

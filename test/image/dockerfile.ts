@@ -1,0 +1,78 @@
+/* Builds the Dockerfile as `make image` does on macOS, compares the image with the daemonless build, and runs it. */
+import assert from "node:assert/strict";
+import { hash } from "node:crypto";
+import { lstatSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import path from "node:path";
+import { buildImage } from "../../charts/image/build.ts";
+import { architecturesOf, type Builder } from "../../charts/image/builders.ts";
+import { print } from "../../charts/image/commands.ts";
+import { unpackImage } from "../../charts/image/unpack.ts";
+import { logLine, outputOf, podman, withPodman } from "../../bench/systems/podman.ts";
+import { writeBaseImage } from "./base-image.ts";
+
+const BASE = "localhost/base:test";
+/** The content of these files depends on the package versions of the base image or of the machine. */
+const FROM_DISTRIBUTION = /\.so\.\d|\/copyright$|^var\/lib\/dpkg\/|^etc\/(?:ssl|os-release)|^app\/sbom/;
+
+interface Image {
+  readonly reference: string;
+  readonly config: object;
+  readonly files: readonly string[];
+}
+
+const listingOf = (directory: string): string[] =>
+  readdirSync(directory, { recursive: true, encoding: "utf8" })
+    .sort()
+    .map((name) => {
+      const file = path.join(directory, name);
+      const stats = lstatSync(file);
+      const line = `${name} ${stats.mode.toString(8)} ${stats.uid}:${stats.gid}`;
+      if (stats.isSymbolicLink()) return `${line} -> ${readlinkSync(file)}`;
+      return stats.isFile() && !FROM_DISTRIBUTION.test(name) ? `${line} ${hash("sha256", readFileSync(file))}` : line;
+    });
+
+async function build(builder: Builder, directory: string): Promise<Image> {
+  const into = path.join(directory, builder);
+  const out = `${into}.tar`;
+  const [architecture] = architecturesOf(process.arch);
+  const base = builder === "daemonless" ? "" : BASE;
+  const reference = await buildImage({
+    out,
+    reference: `localhost/tidemark:${builder}`,
+    architecture,
+    builder,
+    base,
+    hasIdInTag: true,
+  });
+  await podman("load", "--input", out);
+  const [{ Config, Healthcheck }] = JSON.parse(await podman("image", "inspect", reference));
+  delete Config.Labels["io.buildah.version"];
+  await unpackImage({ archive: out, into });
+  return { reference, config: { Healthcheck, ...Config }, files: listingOf(into) };
+}
+
+async function exchangeRecord({ reference }: Image, flags: readonly string[]): Promise<void> {
+  const container = await podman("run", "--detach", ...flags, reference);
+  await logLine(container, /^ready/m);
+  await podman("healthcheck", "run", container);
+  const tidemark = ["podman", "exec", "--interactive", container, "tidemark"];
+  await outputOf([...tidemark, "topics", "create", "greetings"]);
+  await outputOf([...tidemark, "produce", "greetings"], { input: "hello\n" });
+  assert.equal(await outputOf([...tidemark, "consume", "greetings"]), "hello");
+  await podman("stop", container);
+}
+
+await withPodman({
+  prepare: async (directory) => writeBaseImage(path.join(directory, "base.tar")),
+  async run(directory) {
+    await podman("import", path.join(directory, "base.tar"), BASE);
+    const [actual, expected] = [await build("podman", directory), await build("daemonless", directory)];
+    assert.deepEqual([actual.files, actual.config], [expected.files, expected.config]);
+    print(
+      `dockerfile: both builds have the same settings, and the same ${actual.files.length} paths, modes and owners`,
+    );
+    await exchangeRecord(actual, []);
+    await exchangeRecord(actual, ["--user", "12345:0"]);
+    print("dockerfile: the image is healthy and returns a record, as its own user and as 12345:0");
+  },
+});
