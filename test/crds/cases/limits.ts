@@ -1,4 +1,5 @@
-import type { CreateCase, Kind, StatusCase, Value } from "../case.ts";
+import { podAdditionFields } from "../../../operator/resources/pod-additions.ts";
+import { type CreateCase, cluster, type Kind, type StatusCase, type Value } from "../case.ts";
 import {
   wholeCluster,
   wholeClusterStatus,
@@ -52,11 +53,20 @@ const specs: readonly [Kind, Value][] = [
   ["MetadataShard", wholeShard],
 ];
 
+/** The API server's time grows with the object, so a case has either the pod additions or the other fields. */
+function reduced({ says, value }: Limit): Value {
+  const field = /^spec\.(\w+)/.exec(says)?.[1];
+  if (field === undefined) return value;
+  const isAddition = field in podAdditionFields;
+  const part = Object.fromEntries(Object.entries(value).filter(([key]) => key in podAdditionFields === isAddition));
+  return isAddition ? cluster(part) : part;
+}
+
 export const limitCases: readonly CreateCase[] = specs.flatMap(([kind, whole]) =>
   sectionOf(kind, "spec", whole).map((limit) => ({
     says: `${kind} ${limit.says}`,
     kind,
-    spec: limit.value,
+    spec: reduced(limit),
     ...refusalOf(limit),
   })),
 );
