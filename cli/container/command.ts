@@ -2,11 +2,14 @@
 import { existsSync } from "node:fs";
 import { dataDefault } from "../terminal/data-default.ts";
 import { exitWith, FAILED } from "../terminal/exit.ts";
-import { dataDirectory } from "./data-directory.ts";
+import { dataDirectory, isBrokerDirectory } from "./data-directory.ts";
 
 const args = process.argv.slice(2);
 // A `tidemark up` that bypasses the entry point keeps its usual directory, and so do the commands beside it.
-if (args[0] !== "up" && !existsSync(dataDefault.directory)) dataDefault.directory = dataDirectory();
+const hasOwnCluster = args[0] === "up" || existsSync(dataDefault.directory);
+const data = dataDirectory();
+// In a broker's pod, errors must not advise starting a cluster on the broker's volume.
+if (!hasOwnCluster && !isBrokerDirectory(data)) dataDefault.directory = data;
 // The health check runs every few seconds, so it does not load the other commands.
 if (args.join() === "health") {
   const { health } = await import("../local/health.ts");

@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import path from "node:path";
 import { listElements } from "#contract/config-text.ts";
 import { readText } from "../local/files.ts";
 import { type Environment, kafkaSettingsOf } from "./kafka-settings.ts";
@@ -22,6 +24,9 @@ export function dataDirectoryOf(env: Environment, mountTable: string): string {
   const isOnVolume = (directory: string): boolean => volumes.some((volume) => `${directory}/`.startsWith(volume));
   return env["TIDEMARK_DATA"] || ([...configured, ...KAFKA_DIRECTORIES].find(isOnVolume) ?? IMAGE_VOLUME);
 }
+
+/** Whether the directory belongs to a single broker: Kafka's, or that of a Tidemark pod. */
+export const isBrokerDirectory = (directory: string): boolean => existsSync(path.join(directory, "meta.properties"));
 
 /** The entry point, the health check and `docker exec` have the same environment and mounts, so they agree. */
 export const dataDirectory = (): string => dataDirectoryOf(process.env, readText("/proc/mounts") ?? "");

@@ -43,5 +43,7 @@ switch (program) {
     break;
   case "cluster":
     enableCompileCache();
+    // Errors quote the command line in their advice.
+    process.argv.splice(2, Infinity, "up", ...args);
     await (await import("./start.ts")).startCluster(args).catch((error: unknown) => exitWith(FAILED, error));
 }

@@ -6,7 +6,7 @@ import { withoutControls } from "#base/printable.ts";
 import { entriesOf } from "../local/files.ts";
 import { runUp } from "../up/command.ts";
 import { ADVERTISED_FILE_VARIABLE, advertisedListenersIn } from "./advertised-file.ts";
-import { dataDirectory, IMAGE_VOLUME } from "./data-directory.ts";
+import { dataDirectory, IMAGE_VOLUME, isBrokerDirectory } from "./data-directory.ts";
 import { translateKafkaVariables } from "./kafka-variables.ts";
 
 const RESOURCE_DIRECTORY = "/etc/tidemark";
@@ -23,7 +23,7 @@ function startProblem(args: readonly string[], data: string): string | null {
   if (existsSync(KAFKA_PROPERTIES)) {
     return `${KAFKA_PROPERTIES} is not supported; remove the mount, and set its configs as KAFKA_* variables`;
   }
-  if (!existsSync(path.join(data, "meta.properties"))) return null;
+  if (!isBrokerDirectory(data)) return null;
   const advice = "mount an empty volume, and copy the topics that you need with MirrorMaker 2";
   return `${data} has the data of a Kafka broker (meta.properties), which Tidemark cannot use; ${advice}`;
 }
