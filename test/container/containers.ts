@@ -24,7 +24,9 @@ export async function start(options: string, args = ""): Promise<string> {
 
 /** Stops the container `kafka`, which must exit cleanly, and removes it. */
 export async function stop(): Promise<void> {
+  const startMs = performance.now();
   await podman("stop", "--time", "60", "kafka");
+  process.stdout.write(`    stopped in ${Math.round(performance.now() - startMs)} ms\n`);
   assert.equal(await podman("inspect", "--format", "{{.State.ExitCode}}", "kafka"), "0");
   assert.doesNotMatch(await logsOf("kafka"), /was killed/);
   await podman("rm", "kafka");

@@ -100,7 +100,7 @@ export const backup: Scenario = {
   async run() {
     // The image's second data directory is writable, so a new volume there is too.
     const store = "-v store:/var/lib/kafka/data -e TIDEMARK_DATA=/var/lib/tidemark";
-    const args = "--store /var/lib/kafka/data --backup --auto-restore";
+    const args = "--store /var/lib/kafka/data --backup";
     for (const record of ["stopped", "killed", "last"]) {
       await start(`${store} -v backed-up:/var/lib/tidemark`, args);
       await inCluster("produce events", { input: `${record}\n` });
@@ -110,7 +110,7 @@ export const backup: Scenario = {
       if (record === "killed") await podman("kill", "kafka").then(() => podman("rm", "--force", "kafka"));
       else await stop();
     }
-    await start(store, args);
+    await start(store, `${args} --auto-restore`);
     assert.equal(await inCluster("consume events"), "stopped\nkilled\nlast");
     await stop();
   },
@@ -149,7 +149,8 @@ export const errors: Scenario = {
       [`${IMAGE} bash -c true`, /no shell/],
     ];
     for (const [command, line] of mistakes) {
-      const { code, stdout, stderr } = await outcomeOf(words(`podman run --rm ${command}`));
+      // Without systemd, Podman prints its own errors about scheduling the health check.
+      const { code, stdout, stderr } = await outcomeOf(words(`podman run --rm --no-healthcheck ${command}`));
       process.stdout.write(`    ${stderr}`);
       assert.ok(code === 1 || code === 2, `${command} exited with ${code}`);
       assert.match(stdout + stderr, /^tidemark: .*\n$/);
