@@ -8,6 +8,8 @@ import { isAlive } from "../../local/process-table.ts";
 const MAIN = path.resolve("cli/main.ts");
 /** The launcher `cli/tidemark` sets the same. Without it, every run loads Node's type stripper for the entry point. */
 const NODE_COMPILE_CACHE = path.resolve("node_modules/.cache/tidemark");
+/** What `up` and `produce` print when they have waited for ten seconds, as any run can on a slow machine. */
+const WAIT_NOTICES = /^(?:still waiting for .*|.*; retrying for up to two minutes)\n/gm;
 
 /** The output and exit code of one run of the command. */
 export interface CommandResult {
@@ -21,7 +23,7 @@ export interface CommandResult {
 export class Run {
   readonly process: ChildProcess;
   out = "";
-  err = "";
+  #err = "";
   readonly #whenExit: Promise<number | null>;
   #wake: (() => void)[] = [];
 
@@ -35,9 +37,14 @@ export class Run {
     void this.#whenExit.then(() => this.#wakeAll());
   }
 
+  /** Standard error without the notices that depend on the machine's speed. Use `says` to expect such a notice. */
+  get err(): string {
+    return this.#err.replaceAll(WAIT_NOTICES, "");
+  }
+
   #take({ out = "", err = "" }: { out?: string; err?: string }): void {
     this.out += out;
-    this.err += err;
+    this.#err += err;
     this.#wakeAll();
   }
 
@@ -47,8 +54,8 @@ export class Run {
 
   /** Resolves when `text` was printed; fails when the command ended without it. */
   async says(text: string): Promise<void> {
-    while (!`${this.out}\n${this.err}`.includes(text)) {
-      if (this.process.exitCode !== null) throw new Error(`ended without "${text}": ${this.out}${this.err}`);
+    while (!`${this.out}\n${this.#err}`.includes(text)) {
+      if (this.process.exitCode !== null) throw new Error(`ended without "${text}": ${this.out}${this.#err}`);
       await new Promise<void>((resolve) => this.#wake.push(resolve));
     }
   }
