@@ -101,7 +101,7 @@ test("records are written and read back, and everything made is removed", async 
     ]);
     expect([...api.objects.keys()]).toEqual([]);
   });
-}, 60_000);
+});
 
 test("a cluster that does not become Ready fails it with the condition's own words, and is removed", async () => {
   const api = await apiServer({ status: "False", reason: "BrokersStarting", message: "the image cannot be pulled" });
@@ -121,4 +121,4 @@ test("something left behind fails it by name", async () => {
     const { failure } = await run(api, { bootstrap, timeoutMs: 3000 });
     expect(failure).toBe("persistentvolumeclaims of tidemark-test were not deleted");
   });
-}, 60_000);
+});

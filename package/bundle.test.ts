@@ -36,4 +36,4 @@ test("what is built does not depend on the order in which programs are found", a
   const built = async (sources: string[]) =>
     (await bundle(root, sources)).modules.map(({ path: file, hash }) => [file, hash]);
   expect(await built(programs.toReversed())).toEqual(await built(programs));
-}, 120_000);
+});

@@ -3,14 +3,12 @@ import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
 import { isAlive } from "../cli/local/process-table.ts";
 import { until } from "../cli/up/testing/site.ts";
 import type { Credentials } from "./index.d.cts";
 import { startCluster } from "./start-cluster.ts";
-
-jest.setTimeout(60_000);
 
 let place: string;
 const placeBefore = process.env["TMPDIR"];

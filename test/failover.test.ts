@@ -1,9 +1,7 @@
 /* The one test of `make test` that starts a real cluster. The others are integration tests, in test/e2e/. */
-import { afterAll, expect, jest, test } from "@jest/globals";
+import { afterAll, expect, test } from "@jest/globals";
 import { until } from "../cli/up/testing/site.ts";
 import { byKey, LiveSite, linesOf } from "./e2e/live-site.ts";
-
-jest.setTimeout(120_000);
 
 const site = new LiveSite();
 

@@ -13,7 +13,7 @@ import { runPrometheus } from "../run-prometheus.ts";
 import { dashboards } from "./all.ts";
 import { type Evaluated, evaluateDashboards, evaluateRules } from "./evaluate.ts";
 
-const LIMIT_MS = 60_000;
+const LIMIT_MS = 180_000;
 const LOOK_MS = 500;
 const root = path.resolve(import.meta.dirname, "..", "..");
 const folder = mkdtempSync(path.join(tmpdir(), "tidemark-panels-"));

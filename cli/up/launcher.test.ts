@@ -2,11 +2,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import path from "node:path";
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { isAlive } from "../local/process-table.ts";
 import { Site, until } from "./testing/site.ts";
-
-jest.setTimeout(60_000);
 
 let site: Site;
 let launched: ChildProcess | null = null;

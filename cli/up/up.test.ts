@@ -1,15 +1,13 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import path from "node:path";
-import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import type { ClusterFile } from "../local/cluster-file.ts";
 import { isAlive } from "../local/process-table.ts";
 import { type Run, Site, until } from "./testing/site.ts";
 
 /** Programs that only look like a controller and brokers: what is tested here is the watch over processes. */
 const programs = { TIDEMARK_PROGRAMS: path.resolve("cli/up/testing") };
-
-jest.setTimeout(120_000);
 
 let site: Site;
 const up = (...args: string[]): Run => site.up(...args);

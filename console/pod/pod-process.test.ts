@@ -35,4 +35,4 @@ test("the pod starts without brokers, and exits with 0 on SIGTERM", async () => 
     ["console started", "console stopping"],
     [0, null],
   ]);
-}, 60_000);
+});

@@ -1,4 +1,4 @@
-import { afterEach, expect, jest, test } from "@jest/globals";
+import { afterEach, expect, test } from "@jest/globals";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { until } from "../../cli/up/testing/site.ts";
@@ -8,8 +8,6 @@ import { SupervisedController } from "./supervised-controller.ts";
 import { creationOf, QUIET_NETWORK } from "./testing/host.ts";
 import { STANDSTILL_MS, ThreadRun } from "./thread-run.ts";
 import { pingedClock } from "./thread-service.ts";
-
-jest.setTimeout(120_000);
 
 const clock = new FakeClock();
 let control: SupervisedController;

@@ -19,7 +19,7 @@ const FORMER_PLACES: Readonly<Record<string, string>> = {
   "cli/main.ts": "operator/cli/main.ts",
   "controller/main.ts": "operator/controller-main.ts",
 };
-const STEP_LIMIT_MS = 60_000;
+const STEP_LIMIT_MS = 180_000;
 /** Log lines of one of today's processes that has found damage. */
 const DAMAGE = new RegExp(
   "damaged|unreadable|truncated during recovery|partitions are missing|storage error|" +

@@ -16,7 +16,7 @@ beforeAll(async () => {
     TestBrowser.launch(),
   ]);
   await site.json("backup", "restore-topic", "orders", "--as", "copy");
-}, 60_000);
+});
 
 afterAll(async () => {
   await Promise.all([browser.close(), site.dispose()]);
@@ -30,4 +30,4 @@ test("the overview has the backup's window and age, and says how to resume reten
   await expectText(section, "None");
   await expectText(section, "Retention is paused for 1 restored topic");
   await inspect(page, "backup");
-}, 30_000);
+});

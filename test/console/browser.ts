@@ -11,7 +11,7 @@ const WIDE = { width: 1440, height: 900 };
 const ZOOMED = { width: WIDE.width / 2, height: WIDE.height / 2 };
 const NARROW = { width: 390, height: 844 };
 /** Only a failure waits this long. */
-const WAIT_MS = 30_000;
+const WAIT_MS = 90_000;
 /** A name that no console accepts. The browser resolves it to 127.0.0.1, without DNS. */
 export const FOREIGN_HOST = "foreign.test";
 

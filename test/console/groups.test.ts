@@ -11,8 +11,6 @@ import { expectText, inspect, TestBrowser } from "./browser.ts";
 import { joinGroup } from "./group-members.ts";
 import { ConsoleSite } from "./harness.ts";
 
-jest.setTimeout(120_000);
-
 const MINUTE_MS = 60_000;
 
 let site: ConsoleSite;

@@ -9,7 +9,7 @@ beforeAll(async () => {
   const topics = { orders: { partitions: 1, replicationFactor: 2 }, wide: { partitions: 1, replicationFactor: 3 } };
   const options = { brokers: 3, topics, args: ["--no-restart"] };
   [site, browser] = await Promise.all([ConsoleSite.start(options), TestBrowser.launch()]);
-}, 60_000);
+});
 
 afterAll(() => Promise.all([browser.close(), site.dispose()]));
 
@@ -33,4 +33,4 @@ test("the Brokers page shows load, and the countdown, progress and obstacles of 
 
   await page.getByRole("link", { name: "Overview" }).click();
   await expectText(page, "replica.reassign.after.ms");
-}, 90_000);
+});

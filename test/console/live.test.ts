@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/globals";
+import { afterAll, afterEach, beforeAll, expect, test } from "@jest/globals";
 import type { Locator, Page } from "playwright-core";
 import { until } from "../../cli/up/testing/site.ts";
 import { alterConfigs } from "../../client/admin/config-requests.ts";
@@ -12,8 +12,6 @@ import type { RunningConsole } from "../../console/server/console-server.ts";
 import { ConsoleClient } from "../../console/server/testing/console-client.ts";
 import { expectText, inspect, TestBrowser } from "./browser.ts";
 import { ConsoleSite } from "./harness.ts";
-
-jest.setTimeout(90_000);
 
 const ALL_BROKERS = { kind: "broker", name: "" } as const;
 const TENANTS = {

@@ -10,7 +10,7 @@ let browser: TestBrowser;
 beforeAll(async () => {
   const options = { brokers: 2, topics: { t: { partitions: 1 } }, args: ["--no-restart"] };
   [site, browser] = await Promise.all([ConsoleSite.start(options), TestBrowser.launch()]);
-}, 60_000);
+});
 
 afterAll(() => Promise.all([browser.close(), site.dispose()]));
 
@@ -44,4 +44,4 @@ test("status and the console name the awaited broker, and the command that they 
     out: "every partition has a leader\n",
     err: "",
   });
-}, 90_000);
+});

@@ -2,14 +2,12 @@ import { once } from "node:events";
 import { createServer as createHttpServer, request as httpRequest } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { pipeline } from "node:stream";
-import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/globals";
+import { afterAll, afterEach, beforeAll, expect, test } from "@jest/globals";
 import type { Page } from "playwright-core";
 import { until } from "../../cli/up/testing/site.ts";
 import { FakeRegistry, withSchemaId } from "../../client/schemas/testing/fake-registry.ts";
 import { expectText, FOREIGN_HOST, inspect, TestBrowser } from "./browser.ts";
 import { ConsoleSite } from "./harness.ts";
-
-jest.setTimeout(120_000);
 
 let site: ConsoleSite;
 let browser: TestBrowser;

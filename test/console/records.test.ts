@@ -82,7 +82,7 @@ beforeAll(async () => {
     { key: BINARY, value: BINARY, headers: { b: "1", 1: "2" } },
     { key: "null", value: MARKUP },
   ]);
-}, 60_000);
+});
 afterEach(() => browser.closePages());
 afterAll(async () => {
   server.close();

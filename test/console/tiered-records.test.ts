@@ -41,7 +41,7 @@ beforeAll(async () => {
     const found = await site.admin.call((kafka) => offsetsOnLeader(kafka, addressOf(site.access.brokers[0]!), query));
     return found.every(({ offset }) => offset === 2n);
   });
-}, 60_000);
+});
 
 afterAll(async () => {
   server.close();
@@ -55,7 +55,7 @@ test("the console, the command and the HTTP API read records that are only in th
   expect(await site.consume("small")).toEqual(["a:v", "b:v"]);
   const response = await fetch(`${site.clusterFile().brokers[0]!.api}/topics/small/records`);
   expect((await response.text()).trim().split("\n")).toHaveLength(2);
-}, 30_000);
+});
 
 test("a search waits for a slow download, and skips no offsets", async () => {
   const query = { topic: "searched", partitions: null, isCommittedOnly: false, filter: null };
@@ -63,4 +63,4 @@ test("a search waits for a slow download, and skips no offsets", async () => {
   const events = await server.stream("records.read", input);
   expect(events.flatMap(({ notes }) => notes)).toEqual([]);
   expect(events.flatMap(({ rows }) => rows).map(({ offset }) => offset)).toEqual([0, 1]);
-}, 30_000);
+});

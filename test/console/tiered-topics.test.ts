@@ -34,7 +34,7 @@ beforeAll(async () => {
     [0, 1].map((partition) => ({ partition, value })),
   );
   await until(async () => (await listed()).some(({ remoteBytes }) => (remoteBytes ?? 0) > 400_000));
-}, 60_000);
+});
 
 afterAll(async () => {
   await Promise.all([browser.close(), site.dispose()]);
@@ -48,7 +48,7 @@ test("tidemark topics has the local and remote sizes while a listed topic is tie
   );
   expect(await topics("show", "history")).toMatch(/END +LOCAL +REMOTE\n(.* 200\.\d kB\n){2}$/);
   expect(await topics("show", "plain")).toMatch(/ END\n/);
-}, 30_000);
+});
 
 test("the console has the remote size of a tiered topic and of its partitions", async () => {
   const page = await browser.open(await site.console(), { path: "topics" });
@@ -59,4 +59,4 @@ test("the console has the remote size of a tiered topic and of its partitions", 
   await expectText(page, "Remote size");
   await expectText(page.getByRole("row").last(), "200 kB");
   await inspect(page, "tiered-partitions");
-}, 30_000);
+});

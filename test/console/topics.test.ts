@@ -37,7 +37,7 @@ beforeAll(async () => {
     { topic: "orders", partition: 0, offset: 3n },
     { topic: "payments", partition: 0, offset: 0n },
   ]);
-}, 60_000);
+});
 afterEach(() => browser.closePages());
 afterAll(() => Promise.all([browser.close(), site.dispose()]));
 

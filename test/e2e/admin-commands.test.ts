@@ -1,8 +1,6 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
+import { afterAll, beforeAll, describe, expect, test } from "@jest/globals";
 import type { CommandResult } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 describe("the commands that administer", () => {
   const site = new LiveSite();

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
 import path from "node:path";
 import { crc32 } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
+import { afterAll, beforeAll, describe, expect, test } from "@jest/globals";
 import { socketStream } from "#adapters/socket-stream.ts";
 import type { PartitionIndex } from "#base/ids.ts";
 import { TestClient } from "../../broker/testing/test-client.ts";
@@ -19,8 +19,6 @@ import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
-
-jest.setTimeout(60_000);
 
 const MEBIBYTE = 1024 * 1024;
 const TOPIC_RESOURCE = 2;

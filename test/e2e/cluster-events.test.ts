@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { afterEach, expect, jest, test } from "@jest/globals";
+import { afterEach, expect, test } from "@jest/globals";
 import type { ClusterEvent } from "#contract/cluster-events.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { clusterEvents, topicDetails } from "../../client/admin/cluster-events.ts";
@@ -9,8 +9,6 @@ import { KafkaClient } from "../../client/kafka-client.ts";
 import type { Connection } from "../../client/network/connection.ts";
 import { addressOf, directDial } from "../../client/network/dial.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const CLUSTER = `apiVersion: tidemark.dev/v1alpha1
 kind: Cluster

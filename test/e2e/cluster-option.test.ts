@@ -2,12 +2,10 @@ import { createServer } from "node:net";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, jest, test } from "@jest/globals";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "@jest/globals";
 import { FakeApiServer } from "../../operator/adapters/kubernetes/testing/fake-api-server.ts";
 import { Run, type CommandResult } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const CLUSTERS = "/apis/tidemark.dev/v1alpha1/namespaces/shop/clusters";
 const clusterOf = (more: object = {}, status: object = {}) => ({

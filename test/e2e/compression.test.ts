@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
+import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { CompressionTypes, Kafka, logLevel, type Producer } from "kafkajs";
 import {
   batchPositions,
@@ -10,8 +10,6 @@ import {
   hasValidCrc,
 } from "../../broker/wire/records/record-batch.ts";
 import { LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const TYPES = ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"] as const;
 const topic = (type: string): string => `---

@@ -1,9 +1,7 @@
 import { cpSync, renameSync } from "node:fs";
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "../../cli/up/testing/site.ts";
 import { byKey, LiveSite, linesOf } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 let original: LiveSite;
 let copy: LiveSite;

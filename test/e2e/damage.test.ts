@@ -1,10 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "../../cli/up/testing/site.ts";
 import { LiveSite, linesOf } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 let site: LiveSite;
 

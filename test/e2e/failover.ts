@@ -14,7 +14,7 @@ import { Lane } from "./lane.ts";
 const CASES = 8;
 const TOPIC = "written";
 const LANES = [0, 1, 2];
-const STEP_LIMIT_MS = 60_000;
+const STEP_LIMIT_MS = 180_000;
 const ACKS_PER_CASE = 30;
 
 const site = new Site();

@@ -1,7 +1,5 @@
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { byKey, LiveSite, linesOf } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 let site: LiveSite;
 

@@ -1,11 +1,9 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { afterAll, expect, jest, test } from "@jest/globals";
+import { afterAll, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { byKey, LiveSite, linesOf } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const RESOURCES = `apiVersion: tidemark.dev/v1alpha1
 kind: Cluster

@@ -1,14 +1,12 @@
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import path from "node:path";
-import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
+import { afterAll, beforeAll, describe, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
 import { partitionOfKey } from "../../broker/http/api/produce/partitioner.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { curl, events, eventsIn, get, lineIn, lines, post, produce } from "./http-client.ts";
 import { LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const PARTITIONS = 4;
 const NDJSON = "application/x-ndjson";

@@ -1,14 +1,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { newCertificate } from "#adapters/tls/authority.ts";
 import { authorityOf, thisHour } from "#adapters/tls/testing/certificates.ts";
 import { Producer, stringSerializers } from "@platformatic/kafka";
 import { Kafka, type KafkaConfig, logLevel } from "kafkajs";
 import { TokenMaker } from "../../broker/security/testing/token-maker.ts";
 import { LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 let site: LiveSite;
 

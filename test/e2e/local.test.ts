@@ -1,11 +1,9 @@
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
-import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { isAlive } from "../../cli/local/process-table.ts";
 import { Run, until } from "../../cli/up/testing/site.ts";
 import { byKey, LiveSite, linesOf } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 let site: LiveSite;
 

@@ -1,11 +1,9 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
+import { afterAll, beforeAll, describe, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
 import { type Run, until } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const topic = (name: string, minIsr: number): string => `---
 apiVersion: tidemark.dev/v1alpha1

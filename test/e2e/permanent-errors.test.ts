@@ -1,11 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
+import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { withAdmin } from "../../cli/client/with-admin.ts";
 import { FakeApiServer } from "../../operator/adapters/kubernetes/testing/fake-api-server.ts";
 import { LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const CLUSTER = `apiVersion: tidemark.dev/v1alpha1
 kind: Cluster

@@ -1,15 +1,13 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { Admin } from "@platformatic/kafka";
-import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
+import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { type Consumer, Kafka, logLevel } from "./kafkajs.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { controllerAdmin } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const RESOURCES = `apiVersion: tidemark.dev/v1alpha1
 kind: Cluster

@@ -1,11 +1,9 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { afterAll, expect, jest, test } from "@jest/globals";
+import { afterAll, expect, test } from "@jest/globals";
 import { stringify } from "yaml";
 import { type Run, until } from "../../cli/up/testing/site.ts";
 import { byKey, linesOf, LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const site = new LiveSite();
 const file = path.join(site.folder, "cluster.yaml");

@@ -1,11 +1,9 @@
 import { readdirSync } from "node:fs";
 import path from "node:path";
-import { afterAll, expect, jest, test } from "@jest/globals";
+import { afterAll, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
 import { until } from "../../cli/up/testing/site.ts";
 import { LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const site = new LiveSite();
 afterAll(() => site.dispose());

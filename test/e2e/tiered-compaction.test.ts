@@ -1,12 +1,10 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { afterAll, expect, jest, test } from "@jest/globals";
+import { afterAll, expect, test } from "@jest/globals";
 import { SCRATCH_DIRECTORY } from "../../broker/tiering/compaction/scratch-directory.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { LiveSite } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const KEYS = 1000;
 const root = mkdtempSync(path.join(tmpdir(), "tidemark-tiered-compaction-"));

@@ -1,12 +1,10 @@
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { afterEach, expect, jest, test } from "@jest/globals";
+import { afterEach, expect, test } from "@jest/globals";
 import type { TopicTiering } from "#contract/tiering.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { LiveSite, linesOf } from "./live-site.ts";
-
-jest.setTimeout(120_000);
 
 const sites: LiveSite[] = [];
 const stores: string[] = [];

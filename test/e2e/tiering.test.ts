@@ -8,7 +8,8 @@ import { type S3Server, STORE_ENV } from "../../bench/systems/s3-server.ts";
 import { startTestServer } from "../object-store/test-server.ts";
 import { LiveSite } from "./live-site.ts";
 
-jest.setTimeout(120_000);
+// Some tests start four clusters.
+jest.setTimeout(300_000);
 
 const root = mkdtempSync(path.join(tmpdir(), "tidemark-tiering-"));
 const clusterFile = path.join(root, "cluster.yaml");

@@ -97,4 +97,4 @@ test("no truncation and no hostile length of a recorded frame does more than be 
   expect(tally).toMatchObject({ frames: frames.length, failures: 0 });
   expect(tally["refused"]).toBeGreaterThan(100_000);
   expect(tally["decoded"]).toBeGreaterThan(100_000);
-}, 120_000);
+});

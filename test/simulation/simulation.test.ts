@@ -28,17 +28,17 @@ describe("the simulator", () => {
       expect(counters["ackedRecords"]).toBeGreaterThanOrEqual(2000);
       expect(counters["faults"]).toBeGreaterThanOrEqual(10);
     }
-  }, 120_000);
+  });
 
   test("runs a seed the same way each time, alone or after others", async () => {
     const [alone, after] = await Promise.all([run(["--seed", "8"]), run(["--seed", "7", "--seeds", "2"])]);
     expect(alone.seeds[0]?.digest).toBe(after.seeds[1]?.digest);
     expect(alone.seeds[0]?.counters).toEqual(after.seeds[1]?.counters);
-  }, 120_000);
+  });
 
   test("finds a planted bug by an invariant, and says so by its exit code", async () => {
     const { lines, exitCode } = await run(["--seed", "1", "--seeds", "20", "--plant", "ack-on-append"]);
     expect(lines.some((line) => /^seed \d+ breaks invariant [12] /.test(line))).toBe(true);
     expect(exitCode).toBe(1);
-  }, 120_000);
+  });
 });

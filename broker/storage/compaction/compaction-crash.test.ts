@@ -1,9 +1,6 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import { CompactedLife, compactAtRandom } from "../testing/compacted-life.ts";
 import { seededRandom } from "../testing/log-fixture.ts";
-
-// Some hundred lives each: seconds, and many of them where others compute besides.
-jest.setTimeout(120_000);
 
 const small = { segmentBytes: 500, indexIntervalBytes: 100 };
 

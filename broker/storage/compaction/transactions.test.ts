@@ -1,4 +1,4 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
 import { readEndMarker } from "../../wire/records/end-marker.ts";
 import {
@@ -14,9 +14,6 @@ import type { LogConfig } from "../log-config.ts";
 import { seededRandom } from "../testing/log-fixture.ts";
 import { doSomething, TransactionalLife, transactAtRandom } from "../testing/transactional-life.ts";
 import { applyRetention } from "../testing/retention.ts";
-
-// Some hundred lives: seconds, and many of them where others compute besides.
-jest.setTimeout(120_000);
 
 const small = { segmentBytes: 500, indexIntervalBytes: 100, deleteRetentionMs: 1000 };
 

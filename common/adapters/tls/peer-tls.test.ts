@@ -143,7 +143,7 @@ test("a port that accepts TLS closes at once, and its silent clients with it", a
     expect(silentClient.destroyed).toBe(true);
   }
   // Each port would wait ten seconds for a silent client.
-}, 20_000);
+});
 
 test("a server with a certificate of another cluster is sent nothing, not even the token", async () => {
   const heard: Buffer[] = [];

@@ -1,10 +1,8 @@
 import { execFileSync } from "node:child_process";
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { GROUP, LINES, PIN, RESTORED_TOPIC, TIERED_TOPIC, TOPIC } from "./backup.ts";
 import { fixtureOf, STORE_WRITERS } from "./fixtures.ts";
-
-jest.setTimeout(120_000);
 
 let site: LiveSite;
 let store: LiveSite;

@@ -1,12 +1,10 @@
 import { execFileSync } from "node:child_process";
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "../../../cli/up/testing/site.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { askCoordinator, GroupMember } from "../group-member.ts";
 import { fixtureOf, WRITERS } from "./fixtures.ts";
 import { CONSUMERS, SETTING, SHARE_OFFSETS, SHARERS, TOPIC } from "./grouped.ts";
-
-jest.setTimeout(120_000);
 
 let site: LiveSite;
 beforeEach(() => {

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
-import { afterEach, describe, expect, jest, test } from "@jest/globals";
+import { afterEach, describe, expect, test } from "@jest/globals";
 import { NodeDisk } from "#adapters/node-disk.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { brokerId } from "#base/ids.ts";
@@ -17,8 +17,6 @@ import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts
 import { until } from "../../../cli/up/testing/site.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { BATCH_RECORDS, type Stored, type StoredProducer, worldOf } from "./world.ts";
-
-jest.setTimeout(120_000);
 
 const OUT_OF_ORDER = { kind: "refused", errorCode: 45 };
 const sites: LiveSite[] = [];

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { afterEach, expect, jest, test } from "@jest/globals";
+import { afterEach, expect, test } from "@jest/globals";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { silent } from "#base/logging.ts";
 import { Site } from "../../../cli/up/testing/site.ts";
@@ -11,8 +11,6 @@ import { ShardStore } from "../../../operator/adapters/kubernetes/shard-store.ts
 import { FakeApi, FakeShardObjects } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { accessOf, PASSWORD } from "./access.ts";
 import { fixtureOf, type Writer, WRITERS } from "./fixtures.ts";
-
-jest.setTimeout(120_000);
 
 const at = (name: string): string => path.join(import.meta.dirname, name);
 const storedBy = (writer: Writer) =>

@@ -1,11 +1,9 @@
 import { execFileSync } from "node:child_process";
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "../../../cli/up/testing/site.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { fixtureOf, WRITERS } from "./fixtures.ts";
 import { Packer } from "./sharing.ts";
-
-jest.setTimeout(120_000);
 
 let site: LiveSite;
 beforeEach(() => {

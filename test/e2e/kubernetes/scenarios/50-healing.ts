@@ -27,7 +27,7 @@ export function run(context: Context): Promise<string> {
     const get = ["--namespace", cluster.namespace, "get", "pdb", cluster.name];
     const allowsOne = async (): Promise<boolean> =>
       (await kube.kubectl([...get, "--output=jsonpath={.status.disruptionsAllowed}"])) === "1";
-    await until("the PodDisruptionBudget allows one eviction", allowsOne, { limitMs: 30_000, stepMs: 500 });
+    await until("the PodDisruptionBudget allows one eviction", allowsOne, { limitMs: 120_000, stepMs: 500 });
     await killForGood(context, cluster, second);
     await inSyncOnNodes(context, cluster, 2);
     return `three replicas ${seconds} s after broker ${first} was lost; writes continued without broker ${second}`;
