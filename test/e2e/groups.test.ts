@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
+import { committedOffsets } from "./committed-offsets.ts";
 import { type Consumer as ClassicConsumer, Kafka, logLevel } from "./kafkajs.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
@@ -67,7 +68,7 @@ describe("a consumer group of a real client", () => {
   const committed = async (): Promise<number> => {
     const admin = kafka.admin();
     await admin.connect();
-    const [topic] = await admin.fetchOffsets({ groupId: GROUP, topics: [TOPIC] });
+    const [topic] = await committedOffsets(admin, { groupId: GROUP, topics: [TOPIC] });
     await admin.disconnect();
     return (topic?.partitions ?? []).reduce((sum, { offset }) => sum + Math.max(0, Number(offset)), 0);
   };

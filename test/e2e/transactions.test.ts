@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
 import { Kafka, logLevel, type Producer, type Transaction } from "kafkajs";
+import { committedOffsets } from "./committed-offsets.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { LiveSite } from "./live-site.ts";
 
@@ -67,7 +68,7 @@ test("the offsets of consumers that a transaction commits count when it does", a
   const admin = kafka.admin();
   await admin.connect();
   const committed = async (): Promise<string | undefined> => {
-    const [topic] = await admin.fetchOffsets({ groupId: "readers", topics: [TOPIC] });
+    const [topic] = await committedOffsets(admin, { groupId: "readers", topics: [TOPIC] });
     return topic?.partitions.find(({ partition }) => partition === 0)?.offset;
   };
   const upTo = (offset: string) => ({

@@ -435,6 +435,7 @@ const around: readonly Layer[] = [
       "cli/client/running",
       "cli/local/controller-client",
       "cli/up/testing/site",
+      "test/e2e/committed-offsets",
     ],
     hint: "drivers use only their client; query broker state through test/conformance/cluster.ts",
   },

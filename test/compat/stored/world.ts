@@ -1,4 +1,5 @@
 import { type Admin, Kafka, logLevel } from "kafkajs";
+import { committedOffsets } from "../../e2e/committed-offsets.ts";
 import type { Site } from "../../../cli/up/testing/site.ts";
 
 /** A record as `tidemark consume --json` prints it with bytes in base64. */
@@ -83,7 +84,7 @@ async function topicOf(site: Site, admin: Admin, topic: string): Promise<StoredT
 }
 
 async function groupOf(admin: Admin, groupId: string): Promise<World["groups"][string]> {
-  const topics = await admin.fetchOffsets({ groupId });
+  const topics = await committedOffsets(admin, { groupId });
   const committed = topics.flatMap(({ topic, partitions }) =>
     partitions.map(({ partition, offset, metadata }) => [`${topic}-${partition}`, [offset, metadata]] as const),
   );

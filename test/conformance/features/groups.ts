@@ -1,3 +1,4 @@
+import { committedOffsets } from "../../e2e/committed-offsets.ts";
 import { until } from "../cluster.ts";
 import type { Driven, Verbs } from "../driver.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
@@ -49,7 +50,7 @@ export async function readOn(bench: Bench, first: Driven, other: Driven): Promis
 async function uncommitted({ cluster, topic }: Bench): Promise<string | null> {
   const [ends, [committed]] = await Promise.all([
     cluster.admin.fetchTopicOffsets(topic),
-    cluster.admin.fetchOffsets({ groupId: topic, topics: [topic] }),
+    committedOffsets(cluster.admin, { groupId: topic, topics: [topic] }),
   ]);
   for (const { partition, high } of ends) {
     const found = committed?.partitions.find((row) => row.partition === partition)?.offset;

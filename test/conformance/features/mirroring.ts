@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import kafkajs, { type Admin, type Kafka } from "kafkajs";
+import { committedOffsets } from "../../e2e/committed-offsets.ts";
 import { type Access, javaSettings } from "../access.ts";
 import { until } from "../cluster.ts";
 import { KafkaNode } from "../kafka-node.ts";
@@ -139,7 +140,7 @@ async function move(java: Command, folder: string, of: { from: Side; to: Side; t
         await from.admin.alterConfigs({ validateOnly: false, resources });
         await untilSet(to, topic, Object.fromEntries(configEntries));
         await until("the group's offset has arrived", async () => {
-          const [found] = await to.admin.fetchOffsets({ groupId: topic, topics: [topic] });
+          const [found] = await committedOffsets(to.admin, { groupId: topic, topics: [topic] });
           return found?.partitions[0]?.offset === String(before);
         });
       })(),

@@ -1,3 +1,4 @@
+import { committedOffsets } from "../../e2e/committed-offsets.ts";
 import { until } from "../cluster.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 
@@ -34,7 +35,7 @@ const endings: Feature = {
 
 /** What the group has committed of the topic's only partition; −1 without a commit. */
 async function committedOf({ cluster, topic: groupId }: Bench, topic: string): Promise<number> {
-  const [read] = await cluster.admin.fetchOffsets({ groupId, topics: [topic] });
+  const [read] = await committedOffsets(cluster.admin, { groupId, topics: [topic] });
   return Number(read?.partitions[0]?.offset ?? -1);
 }
 

@@ -1,3 +1,4 @@
+import { committedOffsets } from "../committed-offsets.ts";
 import { type Consumer, Kafka, logLevel } from "../kafkajs.ts";
 import { until } from "./cluster/shell.ts";
 import type { LoadTarget } from "./load.ts";
@@ -116,7 +117,7 @@ export class GroupMembers {
     const least = this.#partitions.map(({ committed }) => committed);
     const admin = this.#kafka.admin();
     await admin.connect();
-    const [found] = await admin.fetchOffsets({ groupId: this.group, topics: [this.#target.topic] });
+    const [found] = await committedOffsets(admin, { groupId: this.group, topics: [this.#target.topic] });
     await admin.disconnect();
     const told = new Map(found?.partitions.map(({ partition, offset }) => [partition, Number(offset)]));
     least.forEach((committed, partition) => {

@@ -1,3 +1,4 @@
+import { committedOffsets } from "../../committed-offsets.ts";
 import { until } from "../cluster/shell.ts";
 import type { Context, Written } from "../context.ts";
 import { GROUP, type Place, VERSION } from "../kube.ts";
@@ -32,7 +33,7 @@ async function identityOf(context: Context): Promise<string> {
   const { status } = await kube.condition("Cluster", cluster, { type: "Ready" });
   const topic = await kube.condition("Topic", { namespace: NAMESPACE, name: TOPIC }, { type: "Ready" });
   const offsets = await context.asked(await context.bootstrap(cluster), (admin) =>
-    admin.fetchOffsets({ groupId: READER, topics: [TOPIC] }),
+    committedOffsets(admin, { groupId: READER, topics: [TOPIC] }),
   );
   const settings = await context.asked(await context.bootstrap(cluster), (admin) =>
     admin.describeConfigs({ includeSynonyms: false, resources: [{ type: 2, name: TOPIC }] }),
