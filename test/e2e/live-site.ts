@@ -3,6 +3,9 @@ import { controllerOf } from "../../cli/client/running.ts";
 import { type ControllerStatus, controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
 import { type Run, Site, type CommandResult } from "../../cli/up/testing/site.ts";
 
+const START_ATTEMPTS = 3;
+const PORT_TAKEN = /could not start: .* is in use; stop its process/;
+
 /** Keyed lines for `produce`: fifty keys in turn. */
 export const linesOf = (count: number, from = 0): string[] =>
   Array.from({ length: count }, (_, n) => `key-${n % 50}:value ${n + from}`);
@@ -16,10 +19,17 @@ export function byKey(lines: readonly string[]): Record<string, string[]> {
 
 /** A cluster of real processes, used through the command as people use it. */
 export class LiveSite extends Site {
+  /** Starts again if a concurrent test took a free port after `up` had chosen it and before a process bound it. */
   async started(...args: string[]): Promise<Run> {
-    const run = this.up(...args);
-    await run.says("ready in ");
-    return run;
+    for (let attempt = 1; ; attempt++) {
+      const run = this.up(...args);
+      try {
+        await run.says("ready in ");
+        return run;
+      } catch (error) {
+        if (attempt === START_ATTEMPTS || !PORT_TAKEN.test((await run.told()).err)) throw error;
+      }
+    }
   }
 
   /** What a command says of this site. */
