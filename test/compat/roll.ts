@@ -25,6 +25,8 @@ import { finishTieredLoad, STORE_CONFIG, startTieredLoad, supportsStore } from "
 const TOPIC = "written";
 const LANES = [0, 1, 2];
 const ACKS_PER_STEP = 20;
+/** By default, the classic group would wait three seconds for more members at every step. */
+const GROUP_CONFIG = { "group.initial.rebalance.delay.ms": "0" };
 
 type Step = readonly [who: "supervisor" | "controller" | number, by: "today's" | "the released", signal?: "SIGKILL"];
 
@@ -214,8 +216,10 @@ async function roll(released: string, options: Order): Promise<number> {
   const cluster = new RollingCluster(released, { speaksTls });
   const onExit = (): void => cluster.dispose();
   process.once("exit", onExit);
+  // Today's `up` adopts a cluster without its resource file, so that cluster must have the default config.
+  const groupConfig = order.some(([who]) => who === "supervisor") ? {} : GROUP_CONFIG;
   await cluster.start(
-    { ...(hasStore ? STORE_CONFIG : {}), ...(churnsAfter.length > 0 ? CHURN_CONFIG : {}) },
+    { ...groupConfig, ...(hasStore ? STORE_CONFIG : {}), ...(churnsAfter.length > 0 ? CHURN_CONFIG : {}) },
     { hasStore },
   );
   const { bootstrap } = cluster;
