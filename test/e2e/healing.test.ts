@@ -19,6 +19,11 @@ spec: {clusterRef: {name: four}, partitions: 4, replicationFactor: 3, config: {m
 const site = new LiveSite();
 afterAll(() => site.dispose());
 
+async function healAfter(delayMs: number): Promise<void> {
+  const setting = `replica.reassign.after.ms=${delayMs}`;
+  expect(await site.told("configs", "set", "--broker", "all", setting)).toMatchObject({ code: 0 });
+}
+
 test("a healed cluster survives the loss of a second broker, and the first gets its replicas back", async () => {
   const file = path.join(site.folder, "four.yaml");
   writeFileSync(file, RESOURCES);
@@ -36,9 +41,7 @@ test("a healed cluster survives the loss of a second broker, and the first gets 
 
   site.killBroker(3);
   await write();
-  expect(await site.told("configs", "set", "--broker", "all", "replica.reassign.after.ms=1000")).toMatchObject({
-    code: 0,
-  });
+  await healAfter(1000);
   await until(async () => {
     await write();
     return (await site.isWhole()) && !(await assignments()).flat().includes(brokerId(3));
@@ -46,8 +49,13 @@ test("a healed cluster survives the loss of a second broker, and the first gets 
   site.killBroker(2);
   await write();
 
+  // A broker that starts a second later than broker 3 would be healed too, which can reorder the replicas.
+  await healAfter(600_000);
   await site.stop(run);
   await site.started("-f", file);
+  await until(() => site.isWhole());
+  // The delay also limits how long broker 3 must be up before it receives replicas.
+  await healAfter(1000);
   await until(async () => JSON.stringify(await assignments()) === JSON.stringify(original));
   expect(byKey(await site.consume("orders"))).toEqual(byKey(written));
 });
