@@ -3,6 +3,7 @@ import { createServer } from "node:net";
 import path from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import type { ClusterFile } from "../local/cluster-file.ts";
+import { healthProblem } from "../local/health.ts";
 import { isAlive } from "../local/process-table.ts";
 import { type Run, Site, until } from "./testing/site.ts";
 
@@ -31,7 +32,9 @@ describe("tidemark up", () => {
     expect(file.brokers.map(({ id }) => id)).toEqual([0, 1, 2]);
     const pids = [file.controller, ...file.brokers].map(({ pid }) => pid ?? 0);
     expect(pids.every((pid) => isAlive(pid))).toBe(true);
+    await until(async () => (await healthProblem(site.folder)) === null);
     expect(await stop(run)).toBe(0);
+    expect(await healthProblem(site.folder)).toContain("no cluster is running");
     expect(pids.some((pid) => isAlive(pid))).toBe(false);
     expect(existsSync(path.join(site.folder, "cluster.json"))).toBe(false);
   });

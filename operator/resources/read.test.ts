@@ -326,3 +326,11 @@ describe("resources that are wrong are refused with one line", () => {
     expect(nearest("qqqq", ["partitions", "config"])).toBeNull();
   });
 });
+
+test("with an implied Cluster, a file may have only Topics, and Users if the cluster is secure", () => {
+  const text = topic("{clusterRef: {name: c}, replicationFactor: 3}") + user("{clusterRef: {name: c}}");
+  const readAs = (level: "Open" | "Secure") =>
+    readResources([{ name: "a.yaml", text }], rules, level, { impliesCluster: true });
+  expect(readAs("Secure")).toMatchObject({ cluster: null, topics: [{ kind: "Topic" }], users: [{ kind: "User" }] });
+  expect(() => readAs("Open")).toThrow("add --secure");
+});
