@@ -75,6 +75,7 @@ const POLL_AGAIN_MS = 5000;
 const RESPONSE_TIMEOUT_MS = 5000;
 const FLAGS = nodeFlagsOf(process.versions.node);
 const LIFELINE = new URL("./lifeline.ts", import.meta.url);
+const START_COLLECTION = new URL("./start-collection.ts", import.meta.url);
 
 interface Member {
   readonly id: number | null;
@@ -443,16 +444,17 @@ export class LocalCluster {
     { program, http, options }: { program: string; http: { host: string; port: number }; options: object },
   ): Member {
     const name = id === null ? "controller" : `broker ${id}`;
-    const { isTemporary } = this.#options;
+    const { isTemporary, isContainer } = this.#options;
     const optionsFile = this.#optionsFile(id ?? -1);
     const before = readText(optionsFile);
     const hasNewOptions = before?.trimEnd() !== JSON.stringify(options);
     if (hasNewOptions) writeJson(optionsFile, options, { survivesPowerCut: false });
     this.#processOptions.set(optionsFile, options);
     const heapFlags = this.#heapFlags[id === null ? "controller" : "broker"];
+    const imports = [...(isTemporary ? [LIFELINE] : []), ...(isContainer ? [START_COLLECTION] : [])];
     const process = new SupervisedProcess(this.#clock, {
       name,
-      args: [...FLAGS, ...heapFlags, ...(isTemporary ? ["--import", LIFELINE.href] : []), program, optionsFile],
+      args: [...FLAGS, ...heapFlags, ...imports.flatMap(({ href }) => ["--import", href]), program, optionsFile],
       hasLifeline: isTemporary,
       logFile: this.#path("logs", `${name.replace(" ", "-")}.log`),
       restarts: id === null || this.#options.restarts,

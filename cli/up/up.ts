@@ -273,6 +273,7 @@ export async function up(options: UpOptions): Promise<never> {
   try {
     announce(await cluster.start());
     webConsole?.start();
+    if (options.isContainer) await import("./start-collection.ts");
   } catch (error) {
     say(`tidemark: ${lineFor(error)}`);
     await stop();

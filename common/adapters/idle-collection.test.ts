@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { FakeClock } from "../base/testing/fake-clock.ts";
-import { collectWhenIdle } from "./idle-collection.ts";
+import { collectAfterStart, collectWhenIdle } from "./idle-collection.ts";
 
 test("garbage goes half a minute after work has ended, never during it, and not again for a little", async () => {
   const clock = new FakeClock();
@@ -22,4 +22,15 @@ test("garbage goes half a minute after work has ended, never during it, and not 
   state.garbageBytes = 20e6;
   await clock.advance(300_000);
   expect(state.garbageBytes).toBe(20e6);
+});
+
+test("the garbage of the start is collected once, in the first idle second", async () => {
+  const clock = new FakeClock();
+  const state = { usedMs: 0, collections: 0 };
+  collectAfterStart(clock, { usedMs: () => state.usedMs, heldBytes: () => 0, collect: () => void state.collections++ });
+  state.usedMs = 500;
+  await clock.advance(1000);
+  expect(state.collections).toBe(0);
+  await clock.advance(10_000);
+  expect(state.collections).toBe(1);
 });

@@ -63,3 +63,16 @@ export function collectWhenIdle(clock: Clock, collected = thisProcess): Timer {
     usedMs = collected.usedMs();
   });
 }
+
+const START_LOOK_MS = 1000;
+/** Over so short a time, one heartbeat or health check is a larger share. */
+const START_IDLE_SHARE = 0.05;
+
+/** Gives back the memory that loading the program has left behind: once, in the first idle second. */
+export function collectAfterStart(clock: Clock, collected = thisProcess): void {
+  const usedMs = collected.usedMs();
+  clock.after(START_LOOK_MS, () => {
+    if (collected.usedMs() - usedMs < START_IDLE_SHARE * START_LOOK_MS) collected.collect();
+    else collectAfterStart(clock, collected);
+  });
+}
