@@ -61,8 +61,8 @@ export function checkVolume(directory: string): void {
     const says =
       (cause as NodeJS.ErrnoException).code === "EROFS"
         ? "is read-only; mount a writable volume there"
-        : `is not writable by user ${user}; use a named volume, run \`chown -R ${user}\` on the mounted directory, ` +
-          "or run the container as the directory's owner (--user)";
+        : `is not writable by user ${user}; mount a new named volume at /var/lib/tidemark, ` +
+          `run \`chown -R ${user}\` on the mounted directory, or run the container as its owner (--user)`;
     throw new TidemarkError("DISK_FAILED", `the data directory ${directory} ${says}`, { cause });
   }
 }
