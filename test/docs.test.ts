@@ -39,6 +39,7 @@ const noReasons = new Set([
   "Pending",
   "ResizeError",
   "LoadBalancer",
+  "Gateway",
   "All",
   "Names",
   "Same",

@@ -51,6 +51,7 @@ export const kinds = {
   PodMonitor: { apiVersion: "monitoring.coreos.com/v1", plural: "podmonitors" },
   /** Of cert-manager. */
   Certificate: { apiVersion: "cert-manager.io/v1", plural: "certificates" },
+  TLSRoute: { apiVersion: "gateway.networking.k8s.io/v1", plural: "tlsroutes" },
 } as const;
 
 export type Kind = keyof typeof kinds;
@@ -156,6 +157,8 @@ export interface Kubernetes {
   list(kind: Kind, options: ListOptions): Promise<Outcome<readonly KubernetesObject[]>>;
   /** Server-side apply as `tidemark-operator`, by force: exactly these fields are ours. */
   apply(object: KubernetesObject): Promise<Outcome<KubernetesObject>>;
+  /** Server-side apply as `tidemark-operator-retained`: these fields stay even if `apply` omits them. */
+  retain(object: KubernetesObject): Promise<Outcome<KubernetesObject>>;
   /** Server-side apply of `status` alone, as `tidemark-operator-status`. */
   applyStatus(object: KubernetesObject): Promise<Outcome<KubernetesObject>>;
   /** Only if nothing of that name is there. */

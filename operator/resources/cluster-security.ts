@@ -20,7 +20,10 @@ interface SecuredSpec {
   readonly security?: SecurityLevel;
   readonly authorization?: object;
   readonly http?: Endpoint;
-  readonly listeners?: readonly (Endpoint & { readonly authentication?: Authentication })[];
+  readonly listeners?: readonly (Endpoint & {
+    readonly authentication?: Authentication;
+    readonly expose?: { readonly type: string };
+  })[];
 }
 
 interface Authentication {
@@ -75,6 +78,20 @@ export const requiresAuthenticatingListener = {
       authentication !== undefined || own === "Secure";
     return !isNeeded || listeners.some(isClosed);
   },
+};
+
+/** A rule of spec, because `spec.security` can turn TLS on. */
+export const routesNeedTls = {
+  rule:
+    "!has(self.listeners) || self.listeners.all(one, !has(one.expose) || one.expose.type != 'tlsroute' || " +
+    `has(one.tls) || ${LEVEL})`,
+  message:
+    "must have tls: {} or security: Secure on a tlsroute listener: the Gateway passes TLS through to the brokers",
+  holds: ({ security, listeners = [] }: SecuredSpec) =>
+    listeners.every(
+      ({ expose, tls, security: own = security }) =>
+        expose?.type !== "tlsroute" || tls !== undefined || own === "Secure",
+    ),
 };
 
 const NEEDS_TLS =

@@ -3,7 +3,12 @@ import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { backupNeedsStore, backupSchema } from "./backup.ts";
 import { balancingSchema } from "./balancing.ts";
 import { rules } from "./cel.ts";
-import { secretsAreEncrypted, securitySchema, requiresAuthenticatingListener } from "./cluster-security.ts";
+import {
+  routesNeedTls,
+  secretsAreEncrypted,
+  securitySchema,
+  requiresAuthenticatingListener,
+} from "./cluster-security.ts";
 import { clusterStatusSchema } from "./cluster-status.ts";
 import { consoleSchema } from "./console.ts";
 import {
@@ -21,6 +26,7 @@ import { httpPortIsFree, httpSchema } from "./http-api.ts";
 import { configSchema, numberIn, numberOf } from "./kafka-config.ts";
 import { annotationsSchema, labelKey, labelsSchema } from "./label-fields.ts";
 import { advertisedPortsFit, listenersSchema } from "./listeners.ts";
+import { peersNeedPolicy, peersSchema } from "./network-peers.ts";
 import { objectStoreSchema } from "./object-store.ts";
 import { podAdditionFields, podAdditionRules } from "./pod-additions.ts";
 import { podFields } from "./pod-fields.ts";
@@ -110,6 +116,10 @@ const monitoringSchema = closed(
         { description: "PodMonitor for the brokers; requires the Prometheus operator." },
       ),
     ),
+    networkPolicyPeers: peersSchema(
+      "Sources that may scrape metrics on port 8081, besides the brokers and the operator. If omitted, pods of any " +
+        "namespace with the label app.kubernetes.io/name: prometheus.",
+    ),
   },
   { description: "Monitoring of the brokers.", ...onKubernetes },
 );
@@ -170,7 +180,7 @@ const specSchema = closed(
     networkPolicy: Type.Optional(
       enabledByDefault(
         "NetworkPolicy: the Kafka and HTTP API ports are open to all; port 8081 only to brokers, the operator " +
-          "and Prometheus.",
+          "and Prometheus. networkPolicyPeers in listeners, http and monitoring replace these sources.",
       ),
     ),
     monitoring: Type.Optional(monitoringSchema),
@@ -193,6 +203,8 @@ const specSchema = closed(
       { ...httpPortIsFree },
       { ...requiresAuthenticatingListener },
       { ...secretsAreEncrypted },
+      routesNeedTls,
+      peersNeedPolicy,
       backupNeedsStore,
       healingDelayIsValid,
       ...podAdditionRules,

@@ -1,29 +1,21 @@
 import Type, { type Static } from "typebox";
 import { matching, rules } from "./cel.ts";
 import { closed, objectName, onKubernetes } from "./fields.ts";
-import { labelSelector } from "./label-fields.ts";
 import { tlsSchema } from "./listener-tls.ts";
+import { peerSelectors } from "./network-peers.ts";
 import { resourcesSchema } from "./pod-fields.ts";
 
 export const IDLE_TIMEOUT_SECONDS = 1800;
 
-const peerSchema = closed(
-  {
-    namespaceSelector: Type.Optional(
-      labelSelector("Namespaces of the pods; {} selects all. If omitted, the Cluster's namespace."),
-    ),
-    podSelector: Type.Optional(labelSelector("Pods in those namespaces. If omitted, all.")),
-  },
-  {
-    description: "Pods that may connect, as in a NetworkPolicy.",
-    ...rules({
-      rule: "has(self.namespaceSelector) || has(self.podSelector)",
-      message: "must have a namespaceSelector or a podSelector",
-      holds: (peer: { namespaceSelector?: object; podSelector?: object }) =>
-        (peer.namespaceSelector ?? peer.podSelector) !== undefined,
-    }),
-  },
-);
+const peerSchema = closed(peerSelectors, {
+  description: "Pods that may connect, as in a NetworkPolicy.",
+  ...rules({
+    rule: "has(self.namespaceSelector) || has(self.podSelector)",
+    message: "must have a namespaceSelector or a podSelector",
+    holds: (peer: { namespaceSelector?: object; podSelector?: object }) =>
+      (peer.namespaceSelector ?? peer.podSelector) !== undefined,
+  }),
+});
 
 const registrySchema = closed(
   {

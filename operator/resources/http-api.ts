@@ -4,6 +4,7 @@ import { securitySchema } from "./cluster-security.ts";
 import { closed } from "./fields.ts";
 import { tlsSchema } from "./listener-tls.ts";
 import { BROKER_HTTP_PORT, DEFAULT_LISTENERS } from "./listeners.ts";
+import { peersSchema } from "./network-peers.ts";
 
 /** That of REST Proxy, whose clients come here. */
 export const HTTP_API_PORT = 8082;
@@ -40,6 +41,9 @@ export const httpSchema = closed(
         "Secure: tls defaults to {}, and clients must authenticate. Open: only explicit settings apply. Defaults " +
           "to the Cluster's security.",
       ),
+    ),
+    networkPolicyPeers: peersSchema(
+      "Sources that may connect to the API, besides the Cluster's brokers; [] admits no others. If omitted, all.",
     ),
   },
   {

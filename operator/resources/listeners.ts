@@ -3,7 +3,9 @@ import { matching, rules } from "./cel.ts";
 import { closed, onKubernetes } from "./fields.ts";
 import { labelKey } from "./label-fields.ts";
 import { securitySchema } from "./cluster-security.ts";
+import { exposeSchema } from "./listener-expose.ts";
 import { tlsSchema } from "./listener-tls.ts";
+import { cidrSchema, peersSchema } from "./network-peers.ts";
 import { authenticationSchema } from "./security.ts";
 
 /** What brokers, operator and Prometheus talk to: a port of every broker pod that no listener may take. */
@@ -64,10 +66,11 @@ const listenerSchema = closed({
       ...byDefault("internal"),
       description:
         "internal: reachable inside Kubernetes. nodeport: a node port for each broker. loadbalancer: a load " +
-        "balancer for each broker and one for the bootstrap address.",
+        "balancer for each broker and one for the bootstrap address. For cluster-ip and tlsroute, see expose.",
       "x-tidemark-kubernetes-only": ["nodeport", "loadbalancer"],
     }),
   ),
+  expose: Type.Optional(exposeSchema),
   tls: Type.Optional(
     tlsSchema(
       "Turns on TLS. With {}, the Cluster's own CA signs the certificate; clients find the CA certificate in the " +
@@ -134,6 +137,17 @@ const listenerSchema = closed({
     ),
     ...onKubernetes,
   }),
+  loadBalancerSourceRanges: Type.Optional(
+    Type.Array(cidrSchema, {
+      maxItems: 64,
+      description: "Client address ranges that the load balancers admit. If omitted or [], all addresses.",
+      ...onKubernetes,
+    }),
+  ),
+  networkPolicyPeers: peersSchema(
+    "Sources that may connect to the listener, besides the Cluster's brokers and console; [] admits no others. " +
+      "If omitted, all sources.",
+  ),
 });
 
 type Listener = Type.Static<typeof listenerSchema>;
@@ -156,15 +170,28 @@ export const listenersSchema = Type.Array(listenerSchema, {
     },
     {
       rule:
-        `self.all(one, (${isOutside}) || !(has(one.nodePort) || has(one.serviceAnnotations) || ` +
-        "has(one.brokerServiceAnnotations)))",
+        `self.all(one, (${isOutside}) || !(has(one.nodePort) || (!has(one.expose) && ` +
+        "(has(one.serviceAnnotations) || has(one.brokerServiceAnnotations)))))",
       message:
         "must have nodePort, serviceAnnotations and brokerServiceAnnotations only with type nodeport or " +
-        "loadbalancer, which have their own Services; remove them, or set the type",
+        "loadbalancer (annotations also with expose); remove them, or set the type",
       holds: (listeners: readonly Listener[]) =>
         listeners.every(
-          ({ type = "internal", nodePort, serviceAnnotations, brokerServiceAnnotations }) =>
-            type !== "internal" || (nodePort ?? serviceAnnotations ?? brokerServiceAnnotations) === undefined,
+          ({ type = "internal", expose, nodePort, serviceAnnotations, brokerServiceAnnotations }) =>
+            type !== "internal" ||
+            (nodePort === undefined &&
+              (expose !== undefined || (serviceAnnotations ?? brokerServiceAnnotations) === undefined)),
+        ),
+    },
+    {
+      rule: `self.all(one, !has(one.expose) || !((${isOutside}) || has(one.advertisedHost)))`,
+      message:
+        "must not have expose together with advertisedHost or with type nodeport or loadbalancer; use " +
+        "expose.hostTemplate and expose.type",
+      holds: (listeners: readonly Listener[]) =>
+        listeners.every(
+          ({ expose, type = "internal", advertisedHost }) =>
+            expose === undefined || (type === "internal" && advertisedHost === undefined),
         ),
     },
     {
@@ -172,6 +199,13 @@ export const listenersSchema = Type.Array(listenerSchema, {
       message: "must have a loadBalancerClass only with type loadbalancer; remove it, or set the type",
       holds: (listeners: readonly Listener[]) =>
         listeners.every(({ type, loadBalancerClass }) => type === "loadbalancer" || loadBalancerClass === undefined),
+    },
+    {
+      rule: "self.all(one, !has(one.loadBalancerSourceRanges) || (has(one.type) && one.type == 'loadbalancer'))",
+      message:
+        "must have loadBalancerSourceRanges only with type loadbalancer; for other types, use networkPolicyPeers",
+      holds: (listeners: readonly Listener[]) =>
+        listeners.every((one) => one.type === "loadbalancer" || one.loadBalancerSourceRanges === undefined),
     },
     {
       rule: "self.all(one, self.exists_one(other, other.port == one.port))",

@@ -6,6 +6,7 @@ import { ADMIN_PRINCIPAL } from "#contract/users.ts";
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import type { ClusterSpec } from "../resources/cluster.ts";
 import { HTTP_API_PORT } from "../resources/http-api.ts";
+import { advertisedHostOf, TLS_ROUTE_PORT } from "../resources/listener-expose.ts";
 import { BROKER_HTTP_PORT, DEFAULT_LISTENERS } from "../resources/listeners.ts";
 import { namespaceOf, type SpecContext } from "./context.ts";
 import { loginsOf } from "../resources/security.ts";
@@ -37,7 +38,17 @@ export type Listener = Written & Required<Pick<Written, "name" | "type">>;
 export function listenersOf({ spec: { listeners = [] } }: ClusterResource): readonly Listener[] {
   const [byDefault] = DEFAULT_LISTENERS;
   if (listeners.length === 0) return [byDefault];
-  return listeners.map((one) => ({ ...one, name: one.name ?? byDefault.name, type: one.type ?? byDefault.type }));
+  return listeners.map((one) =>
+    withExposedAddress({ ...one, name: one.name ?? byDefault.name, type: one.type ?? byDefault.type }),
+  );
+}
+
+/** `type` stays internal, because older operators read these listeners from the ConfigMap (ADR 61). */
+function withExposedAddress(listener: Listener): Listener {
+  if (listener.expose === undefined) return listener;
+  const { type, hostTemplate = `{pod}-${listener.name}.{namespace}.svc` } = listener.expose;
+  const defaults = type === "tlsroute" ? { advertisedPort: TLS_ROUTE_PORT } : {};
+  return { ...defaults, ...listener, advertisedHost: advertisedHostOf(hostTemplate) };
 }
 
 const isDynamic = (key: string): boolean => (brokerConfigKeys.get(key)?.update ?? "readOnly") !== "readOnly";

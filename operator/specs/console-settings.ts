@@ -81,6 +81,12 @@ const canLimitSampler = (cluster: ClusterResource): boolean =>
   protectionOf(cluster).authorization === "Enforce" &&
   cluster.spec.authorization?.superUsers?.includes(principalOf(SAMPLER_USER)) !== true;
 
+/** Name of the listener that the console connects to; null if no console runs. */
+export function consoleListenerOf(cluster: ClusterResource): string | null {
+  const listener = cluster.spec.console && listenerFor(cluster, cluster.spec.console);
+  return listener === undefined || "reason" in listener ? null : listener.name;
+}
+
 function loginOf(cluster: ClusterResource, listener: Listener): ConsoleSettings["login"] {
   const passwordMechanism = passwordMechanismOf(listener);
   return {

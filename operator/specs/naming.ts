@@ -50,6 +50,8 @@ export const RESTORED_FROM_ANNOTATION = "tidemark.dev/restored-from";
 
 /** On Services: the class of load balancers that was asked for, which cannot change on them. */
 export const BALANCER_CLASS_ANNOTATION = "tidemark.dev/load-balancer-class";
+/** On Services: the `loadBalancerSourceRanges` that a second field manager retains. */
+export const SOURCE_RANGES_ANNOTATION = "tidemark.dev/retained-source-ranges";
 
 /** On claims: the storage class that was asked for; "" for the namespace's default. */
 export const STORAGE_CLASS_ANNOTATION = "tidemark.dev/storage-class";

@@ -1,6 +1,8 @@
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import { BROKER_HTTP_PORT, BROKER_HTTP_PORT_NAME } from "../resources/listeners.ts";
 import { httpApiPortOf, listenersOf, OPERATOR_SERVICE } from "./broker-json.ts";
+import { consoleSelectorOf } from "./console.ts";
+import { consoleListenerOf } from "./console-settings.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { labelsOf, retainedLabelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
@@ -13,15 +15,27 @@ const meta = (cluster: ClusterResource, name: string) => ({
   ownerReferences: [ownerOf(cluster)],
 });
 
+const tcp = (port: number): object => ({ port, protocol: "TCP" });
+
 /**
  * Kafka's listeners, and the HTTP API where there is one, are open to all; the brokers' own HTTP port, which
  * replication and metrics share, to brokers of this cluster, to the operator, and to whoever scrapes. Every request
- * that could do harm there needs the token besides.
+ * that could do harm there needs the token besides. `networkPolicyPeers` replace "all" and the scrapers.
  */
 export function networkPolicyOf(cluster: ClusterResource, operatorNamespace: string): KubernetesObject {
   const { name } = cluster.metadata;
   const apiPort = httpApiPortOf(cluster);
-  const open = [...listenersOf(cluster).map(({ port }) => port), ...(apiPort === null ? [] : [apiPort])];
+  const { http, monitoring } = cluster.spec;
+  const consoleOn = (listener: string): object[] =>
+    consoleListenerOf(cluster) === listener ? [{ podSelector: { matchLabels: consoleSelectorOf(name) } }] : [];
+  const ports = [
+    ...listenersOf(cluster).map(({ name: listener, port, networkPolicyPeers: peers }) => ({
+      port,
+      peers: peers && [...consoleOn(listener), ...peers],
+    })),
+    ...(apiPort === null ? [] : [{ port: apiPort, peers: http?.networkPolicyPeers }]),
+  ];
+  const open = ports.filter(({ peers }) => peers === undefined).map(({ port }) => tcp(port));
   const brokers = { podSelector: { matchLabels: selectorOf(name) } };
   const operator = {
     namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": operatorNamespace } },
@@ -39,8 +53,13 @@ export function networkPolicyOf(cluster: ClusterResource, operatorNamespace: str
       podSelector: { matchLabels: selectorOf(name) },
       policyTypes: ["Ingress"],
       ingress: [
-        { ports: open.map((port) => ({ port, protocol: "TCP" })) },
-        { from: [brokers, operator, scrapers], ports: [{ port: BROKER_HTTP_PORT, protocol: "TCP" }] },
+        // A rule with empty `ports` would open all ports, and one with an empty `from` would admit all sources.
+        ...(open.length === 0 ? [] : [{ ports: open }]),
+        ...ports.flatMap(({ port, peers }) => (peers ? [{ from: [brokers, ...peers], ports: [tcp(port)] }] : [])),
+        {
+          from: [brokers, operator, ...(monitoring?.networkPolicyPeers ?? [scrapers])],
+          ports: [tcp(BROKER_HTTP_PORT)],
+        },
       ],
     },
   };

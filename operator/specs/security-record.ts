@@ -7,12 +7,14 @@ import { HTTP_ENDPOINT } from "./listener-endpoints.ts";
 import { SECURITY_RECORD_ANNOTATION } from "./naming.ts";
 import { type LostProtection, lostProtections, type Protection, protectionOf } from "./protection.ts";
 import { securedCluster } from "./secured-cluster.ts";
+import type { SourceRestriction } from "./source-restrictions.ts";
 
 /** What the operator last required of a Cluster's clients. It is stored outside the Cluster (ADR 36). */
 export interface SecurityRecord {
   readonly protection: Protection;
   /** `spec.allowedNamespaces.limits`, if it had entries. */
   readonly limits?: readonly TenantLimits[];
+  readonly sources?: readonly SourceRestriction[];
 }
 
 /** @param tokenSecret  the Secret with the internal token. @returns null if there is no valid record. */

@@ -53,7 +53,7 @@ export const bootstrapServiceOf = (cluster: ClusterResource): KubernetesObject =
       type: "ClusterIP",
       selector: selectorOf(cluster.metadata.name),
       ports: listenersOf(cluster)
-        .filter(({ type }) => type === "internal")
+        .filter((listener) => !isExternal(listener))
         .map(portOf),
     },
   });
@@ -69,9 +69,16 @@ export const httpServiceOf = (cluster: ClusterResource, port: number): Kubernete
     },
   });
 
-export const isExternal = ({ type }: Listener): boolean => type !== "internal";
+/** Whether the listener has its own Services. */
+export const isExternal = ({ type, expose }: Listener): boolean => type !== "internal" || expose !== undefined;
 
-const kubernetesType = ({ type }: Listener): string => (type === "nodeport" ? "NodePort" : "LoadBalancer");
+const SERVICE_TYPES = { internal: "ClusterIP", nodeport: "NodePort", loadbalancer: "LoadBalancer" } as const;
+/** The API server rejects the field on a ClusterIP Service. */
+const TRAFFIC_POLICIES = {
+  internal: {},
+  nodeport: { externalTrafficPolicy: "Cluster" },
+  loadbalancer: { externalTrafficPolicy: "Local" },
+} as const;
 
 /** The node port that a broker's Service must have; null where Kubernetes chooses it. */
 export const wantedNodePort = ({ type, advertisedPort }: Listener, broker: number): number | null =>
@@ -100,9 +107,10 @@ export function externalServicesOf(cluster: ClusterResource, brokers: readonly n
   return listenersOf(cluster)
     .filter(isExternal)
     .flatMap((listener) => {
-      const { loadBalancerClass, nodePort = null } = listener;
+      const { loadBalancerClass, loadBalancerSourceRanges = [], nodePort = null } = listener;
       const type = {
-        type: kubernetesType(listener),
+        type: SERVICE_TYPES[listener.type],
+        ...(loadBalancerSourceRanges.length === 0 ? {} : { loadBalancerSourceRanges }),
         ...(loadBalancerClass === undefined ? {} : { loadBalancerClass }),
       };
       const labels = { [LISTENER_LABEL]: listener.name };
@@ -121,7 +129,7 @@ export function externalServicesOf(cluster: ClusterResource, brokers: readonly n
             ...type,
             ports: [portOutside(listener, wantedNodePort(listener, broker))],
             publishNotReadyAddresses: true,
-            externalTrafficPolicy: listener.type === "nodeport" ? "Cluster" : "Local",
+            ...TRAFFIC_POLICIES[listener.type],
             selector: { ...selectorOf(name), "statefulset.kubernetes.io/pod-name": names.pod(broker) },
           },
         }),

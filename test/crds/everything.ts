@@ -5,6 +5,10 @@ const selector = {
   matchLabels: { app: "a" },
   matchExpressions: [{ key: "app", operator: "In", values: ["a"] }],
 };
+const networkPolicyPeers = [
+  { ipBlock: { cidr: "10.0.0.0/8", except: ["10.1.0.0/16"] } },
+  { namespaceSelector: selector, podSelector: selector },
+];
 const nodeTerm = {
   matchExpressions: [{ key: "zone", operator: "In", values: ["a"] }],
   matchFields: [{ key: "metadata.name", operator: "In", values: ["a"] }],
@@ -94,9 +98,24 @@ export const wholeCluster: Value = {
       serviceAnnotations: { "example.org/scheme": "internal" },
       brokerServiceAnnotations: { "example.org/hostname": "broker-{ordinal}.example.org" },
       loadBalancerClass: "example.org/fast",
+      loadBalancerSourceRanges: ["10.0.0.0/8"],
+    },
+    {
+      name: "b",
+      port: 9094,
+      tls: {},
+      authentication: {},
+      expose: {
+        type: "tlsroute",
+        hostTemplate: "{pod}.example.org",
+        bootstrap: { host: "kafka.example.org", port: 443 },
+        parentRefs: [{ name: "a", namespace: "a", sectionName: "a", port: 443, kind: "Gateway", group: "a.io" }],
+        routeAnnotations: { "example.org/ttl": "60" },
+      },
+      networkPolicyPeers,
     },
   ],
-  http: { port: 8082, tls, security: "Open" },
+  http: { port: 8082, tls, security: "Open", networkPolicyPeers },
   console: {
     listener: "a",
     anonymous: "ReadOnly",
@@ -166,8 +185,11 @@ export const wholeCluster: Value = {
   podLabels: { "example.org/team": "a" },
   podAnnotations: { "example.org/note": "anything at all" },
   podDisruptionBudget: { enabled: true },
-  networkPolicy: { enabled: false },
-  monitoring: { podMonitor: { enabled: true, labels: { release: "a" }, annotations: { note: "a" } } },
+  networkPolicy: { enabled: true },
+  monitoring: {
+    networkPolicyPeers,
+    podMonitor: { enabled: true, labels: { release: "a" }, annotations: { note: "a" } },
+  },
   allowedNamespaces: {
     from: "Names",
     names: ["a"],

@@ -48,9 +48,16 @@ spec:
         ('encryption' in one.spec['restore']['source'] ? one.spec['restore']['source']['encryption'].filter(key, !(key
         in ['type', 'kmsKeyId'])).map(key, 'spec.restore.source.encryption.' + key + '\\n').join('') : '') : '') : '') +
         ('listeners' in one.spec ? one.spec['listeners'].map(item1, item1.filter(key, !(key in ['name', 'port', 'type',
-        'tls', 'authentication', 'security', 'advertisedHost', 'advertisedPort', 'nodePort', 'serviceAnnotations',
-        'brokerServiceAnnotations', 'loadBalancerClass'])).map(key, 'spec.listeners[].' + key + '\\n').join('') + ('tls'
-        in item1 ? item1['tls'].filter(key, !(key in ['secretName', 'issuerRef', 'hosts'])).map(key,
+        'expose', 'tls', 'authentication', 'security', 'advertisedHost', 'advertisedPort', 'nodePort',
+        'serviceAnnotations', 'brokerServiceAnnotations', 'loadBalancerClass', 'loadBalancerSourceRanges',
+        'networkPolicyPeers'])).map(key, 'spec.listeners[].' + key + '\\n').join('') + ('expose' in item1 ?
+        item1['expose'].filter(key, !(key in ['type', 'hostTemplate', 'bootstrap', 'parentRefs',
+        'routeAnnotations'])).map(key, 'spec.listeners[].expose.' + key + '\\n').join('') + ('bootstrap' in
+        item1['expose'] ? item1['expose']['bootstrap'].filter(key, !(key in ['host', 'port'])).map(key,
+        'spec.listeners[].expose.bootstrap.' + key + '\\n').join('') : '') + ('parentRefs' in item1['expose'] ?
+        item1['expose']['parentRefs'].map(item2, item2.filter(key, !(key in ['name', 'namespace', 'sectionName', 'port',
+        'kind', 'group'])).map(key, 'spec.listeners[].expose.parentRefs[].' + key + '\\n').join('')).join('') : '') :
+        '') + ('tls' in item1 ? item1['tls'].filter(key, !(key in ['secretName', 'issuerRef', 'hosts'])).map(key,
         'spec.listeners[].tls.' + key + '\\n').join('') + ('issuerRef' in item1['tls'] ?
         item1['tls']['issuerRef'].filter(key, !(key in ['name', 'kind', 'group'])).map(key,
         'spec.listeners[].tls.issuerRef.' + key + '\\n').join('') : '') : '') + ('authentication' in item1 ?
@@ -62,12 +69,41 @@ spec:
         item1['authentication'] ? item1['authentication']['certificates'].filter(key, !(key in ['mode', 'authorities',
         'mappingRules'])).map(key, 'spec.listeners[].authentication.certificates.' + key + '\\n').join('') : '') +
         ('serviceAccounts' in item1['authentication'] ? item1['authentication']['serviceAccounts'].filter(key, !(key in
-        [])).map(key, 'spec.listeners[].authentication.serviceAccounts.' + key + '\\n').join('') : '') : '')).join('') :
-        '') + ('http' in one.spec ? one.spec['http'].filter(key, !(key in ['port', 'tls', 'security'])).map(key,
-        'spec.http.' + key + '\\n').join('') + ('tls' in one.spec['http'] ? one.spec['http']['tls'].filter(key, !(key in
-        ['secretName', 'issuerRef', 'hosts'])).map(key, 'spec.http.tls.' + key + '\\n').join('') + ('issuerRef' in
-        one.spec['http']['tls'] ? one.spec['http']['tls']['issuerRef'].filter(key, !(key in ['name', 'kind',
-        'group'])).map(key, 'spec.http.tls.issuerRef.' + key + '\\n').join('') : '') : '') : '') + ('console' in
+        [])).map(key, 'spec.listeners[].authentication.serviceAccounts.' + key + '\\n').join('') : '') : '') +
+        ('networkPolicyPeers' in item1 ? item1['networkPolicyPeers'].map(item2, item2.filter(key, !(key in
+        ['namespaceSelector', 'podSelector', 'ipBlock'])).map(key, 'spec.listeners[].networkPolicyPeers[].' + key +
+        '\\n').join('') + ('namespaceSelector' in item2 ? item2['namespaceSelector'].filter(key, !(key in
+        ['matchLabels', 'matchExpressions'])).map(key, 'spec.listeners[].networkPolicyPeers[].namespaceSelector.' + key
+        + '\\n').join('') + ('matchExpressions' in item2['namespaceSelector'] ?
+        item2['namespaceSelector']['matchExpressions'].map(item3, item3.filter(key, !(key in ['key', 'operator',
+        'values'])).map(key, 'spec.listeners[].networkPolicyPeers[].namespaceSelector.matchExpressions[].' + key +
+        '\\n').join('')).join('') : '') : '') + ('podSelector' in item2 ? item2['podSelector'].filter(key, !(key in
+        ['matchLabels', 'matchExpressions'])).map(key, 'spec.listeners[].networkPolicyPeers[].podSelector.' + key +
+        '\\n').join('') + ('matchExpressions' in item2['podSelector'] ?
+        item2['podSelector']['matchExpressions'].map(item3, item3.filter(key, !(key in ['key', 'operator',
+        'values'])).map(key, 'spec.listeners[].networkPolicyPeers[].podSelector.matchExpressions[].' + key +
+        '\\n').join('')).join('') : '') : '') + ('ipBlock' in item2 ? item2['ipBlock'].filter(key, !(key in ['cidr',
+        'except'])).map(key, 'spec.listeners[].networkPolicyPeers[].ipBlock.' + key + '\\n').join('') : '')).join('') :
+        '')).join('') : '') + ('http' in one.spec ? one.spec['http'].filter(key, !(key in ['port', 'tls', 'security',
+        'networkPolicyPeers'])).map(key, 'spec.http.' + key + '\\n').join('') + ('tls' in one.spec['http'] ?
+        one.spec['http']['tls'].filter(key, !(key in ['secretName', 'issuerRef', 'hosts'])).map(key, 'spec.http.tls.' +
+        key + '\\n').join('') + ('issuerRef' in one.spec['http']['tls'] ?
+        one.spec['http']['tls']['issuerRef'].filter(key, !(key in ['name', 'kind', 'group'])).map(key,
+        'spec.http.tls.issuerRef.' + key + '\\n').join('') : '') : '') + ('networkPolicyPeers' in one.spec['http'] ?
+        one.spec['http']['networkPolicyPeers'].map(item1, item1.filter(key, !(key in ['namespaceSelector',
+        'podSelector', 'ipBlock'])).map(key, 'spec.http.networkPolicyPeers[].' + key + '\\n').join('') +
+        ('namespaceSelector' in item1 ? item1['namespaceSelector'].filter(key, !(key in ['matchLabels',
+        'matchExpressions'])).map(key, 'spec.http.networkPolicyPeers[].namespaceSelector.' + key + '\\n').join('') +
+        ('matchExpressions' in item1['namespaceSelector'] ? item1['namespaceSelector']['matchExpressions'].map(item2,
+        item2.filter(key, !(key in ['key', 'operator', 'values'])).map(key,
+        'spec.http.networkPolicyPeers[].namespaceSelector.matchExpressions[].' + key + '\\n').join('')).join('') : '') :
+        '') + ('podSelector' in item1 ? item1['podSelector'].filter(key, !(key in ['matchLabels',
+        'matchExpressions'])).map(key, 'spec.http.networkPolicyPeers[].podSelector.' + key + '\\n').join('') +
+        ('matchExpressions' in item1['podSelector'] ? item1['podSelector']['matchExpressions'].map(item2,
+        item2.filter(key, !(key in ['key', 'operator', 'values'])).map(key,
+        'spec.http.networkPolicyPeers[].podSelector.matchExpressions[].' + key + '\\n').join('')).join('') : '') : '') +
+        ('ipBlock' in item1 ? item1['ipBlock'].filter(key, !(key in ['cidr', 'except'])).map(key,
+        'spec.http.networkPolicyPeers[].ipBlock.' + key + '\\n').join('') : '')).join('') : '') : '') + ('console' in
         one.spec ? one.spec['console'].filter(key, !(key in ['listener', 'anonymous', 'readOnly', 'tls', 'plaintext',
         'hosts', 'basePath', 'idleTimeoutSeconds', 'schemaRegistry', 'networkPolicyPeers', 'resources'])).map(key,
         'spec.console.' + key + '\\n').join('') + ('tls' in one.spec['console'] ? one.spec['console']['tls'].filter(key,
@@ -288,43 +324,57 @@ spec:
         '')).join('') : '') + ('podDisruptionBudget' in one.spec ? one.spec['podDisruptionBudget'].filter(key, !(key in
         ['enabled'])).map(key, 'spec.podDisruptionBudget.' + key + '\\n').join('') : '') + ('networkPolicy' in one.spec
         ? one.spec['networkPolicy'].filter(key, !(key in ['enabled'])).map(key, 'spec.networkPolicy.' + key +
-        '\\n').join('') : '') + ('monitoring' in one.spec ? one.spec['monitoring'].filter(key, !(key in
-        ['podMonitor'])).map(key, 'spec.monitoring.' + key + '\\n').join('') + ('podMonitor' in one.spec['monitoring'] ?
-        one.spec['monitoring']['podMonitor'].filter(key, !(key in ['enabled', 'labels', 'annotations'])).map(key,
-        'spec.monitoring.podMonitor.' + key + '\\n').join('') : '') : '') + ('allowedNamespaces' in one.spec ?
-        one.spec['allowedNamespaces'].filter(key, !(key in ['from', 'names', 'access', 'adoption', 'limits'])).map(key,
-        'spec.allowedNamespaces.' + key + '\\n').join('') + ('access' in one.spec['allowedNamespaces'] ?
-        one.spec['allowedNamespaces']['access'].map(item1, item1.filter(key, !(key in ['namespaces', 'topics', 'groups',
-        'transactionalIds', 'allow'])).map(key, 'spec.allowedNamespaces.access[].' + key + '\\n').join('')).join('') :
-        '') + ('adoption' in one.spec['allowedNamespaces'] ? one.spec['allowedNamespaces']['adoption'].map(item1,
-        item1.filter(key, !(key in ['namespaces', 'topics'])).map(key, 'spec.allowedNamespaces.adoption[].' + key +
-        '\\n').join('')).join('') : '') + ('limits' in one.spec['allowedNamespaces'] ?
-        one.spec['allowedNamespaces']['limits'].map(item1, item1.filter(key, !(key in ['namespaces', 'topicPrefixes',
-        'maxPartitions', 'maxQuotas'])).map(key, 'spec.allowedNamespaces.limits[].' + key + '\\n').join('') +
-        ('maxQuotas' in item1 ? item1['maxQuotas'].filter(key, !(key in ['producerByteRate', 'consumerByteRate',
-        'requestPercentage', 'controllerMutationRate'])).map(key, 'spec.allowedNamespaces.limits[].maxQuotas.' + key +
-        '\\n').join('') : '')).join('') : '') : '') : request.kind.kind == 'Topic' ? one.spec.filter(key, !(key in
-        ['clusterRef', 'topicName', 'partitions', 'replicationFactor', 'config', 'unmanagedConfig',
+        '\\n').join('') : '') + ('monitoring' in one.spec ? one.spec['monitoring'].filter(key, !(key in ['podMonitor',
+        'networkPolicyPeers'])).map(key, 'spec.monitoring.' + key + '\\n').join('') + ('podMonitor' in
+        one.spec['monitoring'] ? one.spec['monitoring']['podMonitor'].filter(key, !(key in ['enabled', 'labels',
+        'annotations'])).map(key, 'spec.monitoring.podMonitor.' + key + '\\n').join('') : '') + ('networkPolicyPeers' in
+        one.spec['monitoring'] ? one.spec['monitoring']['networkPolicyPeers'].map(item1, item1.filter(key, !(key in
+        ['namespaceSelector', 'podSelector', 'ipBlock'])).map(key, 'spec.monitoring.networkPolicyPeers[].' + key +
+        '\\n').join('') + ('namespaceSelector' in item1 ? item1['namespaceSelector'].filter(key, !(key in
+        ['matchLabels', 'matchExpressions'])).map(key, 'spec.monitoring.networkPolicyPeers[].namespaceSelector.' + key +
+        '\\n').join('') + ('matchExpressions' in item1['namespaceSelector'] ?
+        item1['namespaceSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key', 'operator',
+        'values'])).map(key, 'spec.monitoring.networkPolicyPeers[].namespaceSelector.matchExpressions[].' + key +
+        '\\n').join('')).join('') : '') : '') + ('podSelector' in item1 ? item1['podSelector'].filter(key, !(key in
+        ['matchLabels', 'matchExpressions'])).map(key, 'spec.monitoring.networkPolicyPeers[].podSelector.' + key +
+        '\\n').join('') + ('matchExpressions' in item1['podSelector'] ?
+        item1['podSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key', 'operator',
+        'values'])).map(key, 'spec.monitoring.networkPolicyPeers[].podSelector.matchExpressions[].' + key +
+        '\\n').join('')).join('') : '') : '') + ('ipBlock' in item1 ? item1['ipBlock'].filter(key, !(key in ['cidr',
+        'except'])).map(key, 'spec.monitoring.networkPolicyPeers[].ipBlock.' + key + '\\n').join('') : '')).join('') :
+        '') : '') + ('allowedNamespaces' in one.spec ? one.spec['allowedNamespaces'].filter(key, !(key in ['from',
+        'names', 'access', 'adoption', 'limits'])).map(key, 'spec.allowedNamespaces.' + key + '\\n').join('') +
+        ('access' in one.spec['allowedNamespaces'] ? one.spec['allowedNamespaces']['access'].map(item1,
+        item1.filter(key, !(key in ['namespaces', 'topics', 'groups', 'transactionalIds', 'allow'])).map(key,
+        'spec.allowedNamespaces.access[].' + key + '\\n').join('')).join('') : '') + ('adoption' in
+        one.spec['allowedNamespaces'] ? one.spec['allowedNamespaces']['adoption'].map(item1, item1.filter(key, !(key in
+        ['namespaces', 'topics'])).map(key, 'spec.allowedNamespaces.adoption[].' + key + '\\n').join('')).join('') : '')
+        + ('limits' in one.spec['allowedNamespaces'] ? one.spec['allowedNamespaces']['limits'].map(item1,
+        item1.filter(key, !(key in ['namespaces', 'topicPrefixes', 'maxPartitions', 'maxQuotas'])).map(key,
+        'spec.allowedNamespaces.limits[].' + key + '\\n').join('') + ('maxQuotas' in item1 ?
+        item1['maxQuotas'].filter(key, !(key in ['producerByteRate', 'consumerByteRate', 'requestPercentage',
+        'controllerMutationRate'])).map(key, 'spec.allowedNamespaces.limits[].maxQuotas.' + key + '\\n').join('') :
+        '')).join('') : '') : '') : request.kind.kind == 'Topic' ? one.spec.filter(key, !(key in ['clusterRef',
+        'topicName', 'partitions', 'replicationFactor', 'config', 'unmanagedConfig', 'deletionPolicy'])).map(key,
+        'spec.' + key + '\\n').join('') + ('clusterRef' in one.spec ? one.spec['clusterRef'].filter(key, !(key in
+        ['name', 'namespace'])).map(key, 'spec.clusterRef.' + key + '\\n').join('') : '') : request.kind.kind == 'User'
+        ? one.spec.filter(key, !(key in ['clusterRef', 'username', 'authentication', 'access', 'acls', 'quotas',
+        'secretName', 'secretMetadata', 'passwordSecretRef', 'passwordOverlapSeconds', 'listener',
         'deletionPolicy'])).map(key, 'spec.' + key + '\\n').join('') + ('clusterRef' in one.spec ?
         one.spec['clusterRef'].filter(key, !(key in ['name', 'namespace'])).map(key, 'spec.clusterRef.' + key +
-        '\\n').join('') : '') : request.kind.kind == 'User' ? one.spec.filter(key, !(key in ['clusterRef', 'username',
-        'authentication', 'access', 'acls', 'quotas', 'secretName', 'secretMetadata', 'passwordSecretRef',
-        'passwordOverlapSeconds', 'listener', 'deletionPolicy'])).map(key, 'spec.' + key + '\\n').join('') +
-        ('clusterRef' in one.spec ? one.spec['clusterRef'].filter(key, !(key in ['name', 'namespace'])).map(key,
-        'spec.clusterRef.' + key + '\\n').join('') : '') + ('authentication' in one.spec ?
-        one.spec['authentication'].filter(key, !(key in ['type'])).map(key, 'spec.authentication.' + key +
-        '\\n').join('') : '') + ('access' in one.spec ? one.spec['access'].map(item1, item1.filter(key, !(key in
-        ['topics', 'groups', 'transactionalIds', 'roles', 'allow'])).map(key, 'spec.access[].' + key +
-        '\\n').join('')).join('') : '') + ('acls' in one.spec ? one.spec['acls'].map(item1, item1.filter(key, !(key in
-        ['type', 'resource', 'operations', 'host'])).map(key, 'spec.acls[].' + key + '\\n').join('') + ('resource' in
-        item1 ? item1['resource'].filter(key, !(key in ['type', 'name', 'patternType'])).map(key,
-        'spec.acls[].resource.' + key + '\\n').join('') : '')).join('') : '') + ('quotas' in one.spec ?
-        one.spec['quotas'].filter(key, !(key in ['producerByteRate', 'consumerByteRate', 'requestPercentage',
-        'controllerMutationRate'])).map(key, 'spec.quotas.' + key + '\\n').join('') : '') + ('secretMetadata' in
-        one.spec ? one.spec['secretMetadata'].filter(key, !(key in ['labels', 'annotations'])).map(key,
-        'spec.secretMetadata.' + key + '\\n').join('') : '') + ('passwordSecretRef' in one.spec ?
-        one.spec['passwordSecretRef'].filter(key, !(key in ['name', 'key'])).map(key, 'spec.passwordSecretRef.' + key +
-        '\\n').join('') : '') : '').split('\\n'))"
+        '\\n').join('') : '') + ('authentication' in one.spec ? one.spec['authentication'].filter(key, !(key in
+        ['type'])).map(key, 'spec.authentication.' + key + '\\n').join('') : '') + ('access' in one.spec ?
+        one.spec['access'].map(item1, item1.filter(key, !(key in ['topics', 'groups', 'transactionalIds', 'roles',
+        'allow'])).map(key, 'spec.access[].' + key + '\\n').join('')).join('') : '') + ('acls' in one.spec ?
+        one.spec['acls'].map(item1, item1.filter(key, !(key in ['type', 'resource', 'operations', 'host'])).map(key,
+        'spec.acls[].' + key + '\\n').join('') + ('resource' in item1 ? item1['resource'].filter(key, !(key in ['type',
+        'name', 'patternType'])).map(key, 'spec.acls[].resource.' + key + '\\n').join('') : '')).join('') : '') +
+        ('quotas' in one.spec ? one.spec['quotas'].filter(key, !(key in ['producerByteRate', 'consumerByteRate',
+        'requestPercentage', 'controllerMutationRate'])).map(key, 'spec.quotas.' + key + '\\n').join('') : '') +
+        ('secretMetadata' in one.spec ? one.spec['secretMetadata'].filter(key, !(key in ['labels',
+        'annotations'])).map(key, 'spec.secretMetadata.' + key + '\\n').join('') : '') + ('passwordSecretRef' in
+        one.spec ? one.spec['passwordSecretRef'].filter(key, !(key in ['name', 'key'])).map(key,
+        'spec.passwordSecretRef.' + key + '\\n').join('') : '') : '').split('\\n'))"
     - name: added
       expression: variables.unknown[0].filter(path, !(path in variables.unknown[1]))
   validations:

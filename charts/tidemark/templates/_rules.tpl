@@ -39,6 +39,10 @@
 - apiGroups: [cert-manager.io]
   resources: [certificates]
   verbs: [get, list, create, patch, delete]
+# A tlsroute listener has TLSRoutes. The operator needs no access to Gateways.
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [tlsroutes]
+  verbs: [list, create, patch, delete]
 # Broker pods are watched, labelled with their ids, and deleted one at a time in a roll.
 - apiGroups: [""]
   resources: [pods]

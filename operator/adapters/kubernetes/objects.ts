@@ -28,6 +28,7 @@ export interface ObjectsClient extends WatchClient {
 
 const MANAGER = "tidemark-operator";
 const STATUS_MANAGER = "tidemark-operator-status";
+const RETAINING_MANAGER = "tidemark-operator-retained";
 const TIMEOUT_MS = 10_000;
 const APPLY = "application/apply-patch+yaml";
 const MERGE = "application/merge-patch+json";
@@ -95,6 +96,11 @@ export class KubernetesObjects implements Kubernetes {
 
   async apply(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
     const path = `${objectPath(referenceOf(object))}?fieldManager=${MANAGER}&force=true`;
+    return outcomeOf(await this.#ask({ method: "PATCH", path, body: object, contentType: APPLY }));
+  }
+
+  async retain(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
+    const path = `${objectPath(referenceOf(object))}?fieldManager=${RETAINING_MANAGER}&force=true`;
     return outcomeOf(await this.#ask({ method: "PATCH", path, body: object, contentType: APPLY }));
   }
 

@@ -252,7 +252,7 @@ function possible(actions: readonly Action[], unread: ReadonlySet<Kind>): readon
 }
 
 /** Time until the next reconcile, unless a watch triggers one earlier. */
-function restOf(observed: ClusterObserved, { roll, scale, newAddresses }: ClusterFacts): number {
+function restOf(observed: ClusterObserved, { roll, scale, newAddresses, routes }: ClusterFacts): number {
   const { unread, status, waitsFor, certificates, statefulSet, hold } = observed;
   if (hold.conditionState !== null && unread.size === 0 && status?.condition === "active") return RESYNC_MS;
   // A roll is polled only once the StatefulSet has an update revision. Until then, a watch event triggers the
@@ -262,6 +262,8 @@ function restOf(observed: ClusterObserved, { roll, scale, newAddresses }: Cluste
   const isWaiting = unread.size > 0 || isRolling || scale.conditionState !== null || status?.condition !== "active";
   if (isWaiting) return WAITING_MS;
   if (waitsFor !== null || newAddresses.length > 0 || awaitsReports(status)) return TURN_MS;
+  // TLSRoutes and their CRD are not watched.
+  if (routes.conditionState !== null && routes.conditionState.status !== "True") return TURN_MS;
   // The waits of healing and of a replacement end without a commit, and Nodes are not watched.
   if ((status.healing?.brokers.length ?? 0) > 0 || observed.volumes.lost.length > 0) return TURN_MS;
   return certificates.isForeign ? FOREIGN_MS : RESYNC_MS;

@@ -27,6 +27,8 @@ export class FakeKubernetes implements Kubernetes {
   readonly failures = new Map<string, Failed>();
   isTopicEstablished = true;
   readonly #objects = new Map<string, KubernetesObject>();
+  /** The fields of the second field manager, by uid. */
+  readonly #retained = new Map<string | undefined, KubernetesObject>();
   readonly #watchers: Watcher[] = [];
   #version = 0;
   #uid = 0;
@@ -74,7 +76,17 @@ export class FakeKubernetes implements Kubernetes {
         return { kind: "conflict", status: 409, message: "the object has been modified" };
       }
       const status = old?.["status"];
-      return this.#store({ ...object, ...(status === undefined ? {} : { status }) });
+      const retained = this.#retained.get(old?.metadata.uid);
+      const applied = retained === undefined ? object : (merged(retained, object) as KubernetesObject);
+      return this.#store({ ...applied, ...(status === undefined ? {} : { status }) });
+    });
+  }
+
+  /** A field that is no longer retained disappears with the next `apply`. */
+  retain(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
+    return this.#write("retain", object, () => {
+      this.#retained.set(object.metadata.uid, object);
+      return this.#store(merged(this.#objects.get(keyOfObject(object)), object) as KubernetesObject);
     });
   }
 

@@ -62,7 +62,9 @@ export const behaviours: readonly Behaviour[] = [
       let seen = 0;
       for (const file of files) {
         for (const document of parseAllDocuments(readFileSync(path.join(folder, file), "utf8"))) {
-          const body = document.toJS() as { kind: Kind };
+          const body = document.toJS() as { apiVersion: string; kind: Kind };
+          // Kubernetes scenario 53 applies the Gateway, with its CRD.
+          if (body.apiVersion.startsWith("gateway.networking.k8s.io/")) continue;
           const target = `${pathOf(body.kind)}?dryRun=All&fieldValidation=Strict`;
           const fault = faultOf(await server.call({ method: "POST", path: target, body }), undefined);
           if (fault !== null) return `${file}: ${body.kind} ${fault}`;

@@ -3,6 +3,7 @@ import { backupCases } from "./backup.ts";
 import { balancingCases } from "./balancing.ts";
 import { consoleCases } from "./console.ts";
 import { podAdditionCases } from "./pod-additions.ts";
+import { networkCases } from "./network.ts";
 import { objectStoreCases } from "./object-store.ts";
 
 const create = (says: string, over: Record<string, unknown>, rest: Partial<CreateCase> = {}): CreateCase => ({
@@ -471,6 +472,7 @@ export const clusterCases: readonly CreateCase[] = [
   ),
   ...consoleCases,
   ...podAdditionCases,
+  ...networkCases,
   ...objectStoreCases,
   ...backupCases,
   ...balancingCases,

@@ -18,6 +18,18 @@ const refusedByRules: Readonly<Record<string, string>> = {
   "spec.listeners[0].type: internal": "only with type nodeport or loadbalancer",
   "spec.listeners[0].type: nodeport": "must have a loadBalancerClass only with type loadbalancer",
   "spec.listeners[0].authentication.oauth.jwksUrl: as long as may be": "must have a jwksUrl that starts with https://",
+  "spec.listeners[1].expose.type: cluster-ip": "only with type tlsroute",
+  "spec.listeners[1].expose.hostTemplate: as long as may be": "contains {ordinal} or {pod}",
+  "spec.listeners[0].loadBalancerSourceRanges[0]: as long as may be": "must be a CIDR range",
+  ...Object.fromEntries(
+    ["listeners[1]", "http", "monitoring"].flatMap((parent) =>
+      ["cidr", "except[0]"].map((field) => [
+        `spec.${parent}.networkPolicyPeers[0].ipBlock.${field}: as long as may be`,
+        "must be a CIDR range",
+      ]),
+    ),
+  ),
+  "spec.networkPolicy.enabled: false": "enable the NetworkPolicy",
   "spec.console.anonymous: ReadWrite": "must not have both anonymous: ReadWrite and readOnly: true",
   "spec.console.plaintext: true": "must not have both tls and plaintext: true",
   "spec.objectStore.credentials.podIdentity: true": "must have either secretName or podIdentity: true",
@@ -53,13 +65,21 @@ const specs: readonly [Kind, Value][] = [
   ["MetadataShard", wholeShard],
 ];
 
-/** The API server's time grows with the object, so a case has either the pod additions or the other fields. */
+/** Fields of a Cluster that rules relate to each other. The remaining fields form one more group. */
+const GROUPS: readonly (readonly string[])[] = [
+  Object.keys(podAdditionFields),
+  ["listeners", "http", "security", "authorization"],
+  ["monitoring", "networkPolicy"],
+  ["affinity", "tolerations", "topologySpreadConstraints"],
+];
+const groupOf = (field: string): number => GROUPS.findIndex((group) => group.includes(field));
+
+/** The API server's time grows with the object, so a case has only the fields of one group. */
 function reduced({ says, value }: Limit): Value {
   const field = /^spec\.(\w+)/.exec(says)?.[1];
   if (field === undefined) return value;
-  const isAddition = field in podAdditionFields;
-  const part = Object.fromEntries(Object.entries(value).filter(([key]) => key in podAdditionFields === isAddition));
-  return isAddition ? cluster(part) : part;
+  const part = Object.fromEntries(Object.entries(value).filter(([key]) => groupOf(key) === groupOf(field)));
+  return groupOf(field) === -1 ? part : cluster(part);
 }
 
 export const limitCases: readonly CreateCase[] = specs.flatMap(([kind, whole]) =>

@@ -88,6 +88,16 @@ spec:
                     'Secure'))"
                   message: "must have tls: {} on a listener with certificates or with the mechanism PLAIN, which sends passwords in clear
                     text; set plainWithoutTls: true to allow PLAIN without TLS"
+                - rule: "!has(self.listeners) || self.listeners.all(one, !has(one.expose) || one.expose.type != 'tlsroute' || has(one.tls)
+                    || (has(one.security) ? one.security == 'Secure' : has(self.security) && self.security ==
+                    'Secure'))"
+                  message: "must have tls: {} or security: Secure on a tlsroute listener: the Gateway passes TLS through to the brokers"
+                - rule: "!has(self.networkPolicy) || !has(self.networkPolicy.enabled) || self.networkPolicy.enabled ||
+                    !((has(self.listeners) && self.listeners.exists(one, has(one.networkPolicyPeers))) ||
+                    (has(self.http) && has(self.http.networkPolicyPeers)) || (has(self.monitoring) &&
+                    has(self.monitoring.networkPolicyPeers)))"
+                  message: "must not have networkPolicyPeers in listeners, http or monitoring with networkPolicy.enabled: false; enable
+                    the NetworkPolicy, or remove the peers"
                 - rule: "!has(self.backup) || has(self.objectStore)"
                   message: must have an objectStore if it has backup; add objectStore, or remove backup
                 - rule: "!has(self.config) || !has(self.config.replica__dot__reassign__dot__after__dot__ms) ||
@@ -517,12 +527,17 @@ spec:
                     - rule: "self.all(one, self.exists_one(other, (has(other.name) ? other.name : 'internal') == (has(one.name) ? one.name :
                         'internal')))"
                       message: must have unique names; a listener without a name is named internal
-                    - rule: self.all(one, (has(one.type) && one.type != 'internal') || !(has(one.nodePort) || has(one.serviceAnnotations) ||
-                        has(one.brokerServiceAnnotations)))
-                      message: must have nodePort, serviceAnnotations and brokerServiceAnnotations only with type nodeport or loadbalancer,
-                        which have their own Services; remove them, or set the type
+                    - rule: self.all(one, (has(one.type) && one.type != 'internal') || !(has(one.nodePort) || (!has(one.expose) &&
+                        (has(one.serviceAnnotations) || has(one.brokerServiceAnnotations)))))
+                      message: must have nodePort, serviceAnnotations and brokerServiceAnnotations only with type nodeport or loadbalancer
+                        (annotations also with expose); remove them, or set the type
+                    - rule: self.all(one, !has(one.expose) || !((has(one.type) && one.type != 'internal') || has(one.advertisedHost)))
+                      message: must not have expose together with advertisedHost or with type nodeport or loadbalancer; use
+                        expose.hostTemplate and expose.type
                     - rule: self.all(one, !has(one.loadBalancerClass) || (has(one.type) && one.type == 'loadbalancer'))
                       message: must have a loadBalancerClass only with type loadbalancer; remove it, or set the type
+                    - rule: self.all(one, !has(one.loadBalancerSourceRanges) || (has(one.type) && one.type == 'loadbalancer'))
+                      message: must have loadBalancerSourceRanges only with type loadbalancer; for other types, use networkPolicyPeers
                     - rule: self.all(one, self.exists_one(other, other.port == one.port))
                       message: must have unique ports; give every listener its own port
                     - rule: self.all(one, !has(one.type) || one.type != 'nodeport' || !has(one.advertisedPort) ||
@@ -556,11 +571,125 @@ spec:
                       type:
                         type: string
                         description: "internal: reachable inside Kubernetes. nodeport: a node port for each broker. loadbalancer: a load
-                          balancer for each broker and one for the bootstrap address."
+                          balancer for each broker and one for the bootstrap address. For cluster-ip and tlsroute, see
+                          expose."
                         enum:
                           - internal
                           - nodeport
                           - loadbalancer
+                      expose:
+                        type: object
+                        description: Exposes the listener through one proxy or Gateway. The listener's type must be internal or omitted.
+                        required:
+                          - type
+                        x-kubernetes-validations:
+                          - rule: self.type != 'tlsroute' || (has(self.parentRefs) && has(self.bootstrap) && has(self.hostTemplate) &&
+                              self.hostTemplate.matches(r'[{](ordinal|pod|nodeId|nodePodName)[}]'))
+                            message: "must have parentRefs, bootstrap.host and a hostTemplate that contains {ordinal} or {pod} with type tlsroute:
+                              the Gateway selects the broker by its host name"
+                          - rule: self.type == 'tlsroute' || !(has(self.parentRefs) || has(self.routeAnnotations))
+                            message: must have parentRefs and routeAnnotations only with type tlsroute; remove them, or set the type
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          type:
+                            type: string
+                            description: "cluster-ip: a ClusterIP Service for each broker and one for the bootstrap address, for your own proxy.
+                              tlsroute: also a Gateway API TLSRoute for each Service; advertisedPort defaults to 443."
+                            enum:
+                              - cluster-ip
+                              - tlsroute
+                          hostTemplate:
+                            type: string
+                            description: Host of each broker at the proxy; may contain {ordinal} (or {nodeId}), {pod} (or {nodePodName}) and
+                              {namespace}. With cluster-ip, defaults to the DNS name of the broker's Service.
+                            minLength: 1
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([a-z0-9]|[{](ordinal|pod|nodeId|nodePodName|namespace)[}])+(([.]|-+)([a-z0-9]|[{](ordinal|pod|nodeId|nodePodName|namespace)[}])+)*$')
+                                message: must be a lower-case host name, which may contain the placeholders {ordinal}, {pod} and {namespace}
+                          bootstrap:
+                            type: object
+                            description: Bootstrap address at the proxy. With cluster-ip, defaults to the bootstrap Service.
+                            required:
+                              - host
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              host:
+                                type: string
+                                description: Bootstrap host. The listener's certificate covers it.
+                                minLength: 1
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                    message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                              port:
+                                type: integer
+                                description: Bootstrap port. Defaults to the port that broker 0 advertises.
+                                minimum: 1
+                                maximum: 65535
+                          parentRefs:
+                            type: array
+                            description: Gateways that the TLSRoutes attach to.
+                            minItems: 1
+                            maxItems: 8
+                            items:
+                              type: object
+                              required:
+                                - name
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                  description: Name of the Gateway.
+                                  minLength: 1
+                                  maxLength: 253
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                      message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                                namespace:
+                                  type: string
+                                  description: Namespace of the Gateway. If omitted, the Cluster's namespace.
+                                  minLength: 1
+                                  maxLength: 63
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                      message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
+                                sectionName:
+                                  type: string
+                                  description: Name of the Gateway's listener. If omitted, all that match.
+                                  minLength: 1
+                                  maxLength: 253
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                      message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                                port:
+                                  type: integer
+                                  description: Port of the Gateway's listener. It does not change advertisedPort.
+                                  minimum: 1
+                                  maximum: 65535
+                                kind:
+                                  type: string
+                                  description: Kind of the parent, such as ListenerSet.
+                                  minLength: 1
+                                  maxLength: 63
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[A-Za-z][A-Za-z0-9]*$')
+                                      message: must be a kind such as Gateway
+                                group:
+                                  type: string
+                                  description: API group of the parent.
+                                  minLength: 1
+                                  maxLength: 253
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                      message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                          routeAnnotations:
+                            type: object
+                            description: Annotations of the TLSRoutes, for example for ExternalDNS.
+                            maxProperties: 32
+                            additionalProperties:
+                              type: string
+                              maxLength: 4096
                       tls:
                         type: object
                         description: Turns on TLS. With {}, the Cluster's own CA signs the certificate; clients find the CA certificate in the
@@ -871,6 +1000,150 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                             message: must be a label key, such as topology.kubernetes.io/zone
+                      loadBalancerSourceRanges:
+                        type: array
+                        description: Client address ranges that the load balancers admit. If omitted or [], all addresses.
+                        maxItems: 64
+                        items:
+                          type: string
+                          description: An IP address range, such as 10.0.0.0/8.
+                          minLength: 1
+                          maxLength: 49
+                          x-kubernetes-validations:
+                            - rule: isCIDR(self)
+                              message: must be a CIDR range, such as 10.0.0.0/8 or 192.0.2.7/32
+                      networkPolicyPeers:
+                        type: array
+                        description: Sources that may connect to the listener, besides the Cluster's brokers and console; [] admits no others.
+                          If omitted, all sources.
+                        maxItems: 16
+                        items:
+                          type: object
+                          description: A source that may connect, as in a NetworkPolicy.
+                          x-kubernetes-validations:
+                            - rule: has(self.ipBlock) != (has(self.namespaceSelector) || has(self.podSelector))
+                              message: must have either an ipBlock or selectors (namespaceSelector, podSelector)
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            namespaceSelector:
+                              type: object
+                              description: Namespaces of the pods; {} selects all. If omitted, the Cluster's namespace.
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                matchLabels:
+                                  type: object
+                                  description: Required labels.
+                                  maxProperties: 32
+                                  additionalProperties:
+                                    type: string
+                                    maxLength: 63
+                                    pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                                matchExpressions:
+                                  type: array
+                                  description: Requirements that must all hold.
+                                  maxItems: 16
+                                  items:
+                                    type: object
+                                    required:
+                                      - key
+                                      - operator
+                                    x-kubernetes-preserve-unknown-fields: true
+                                    properties:
+                                      key:
+                                        type: string
+                                        description: Label key that the selector applies to.
+                                        minLength: 1
+                                        maxLength: 317
+                                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                      operator:
+                                        type: string
+                                        description: How the label is compared.
+                                        enum:
+                                          - In
+                                          - NotIn
+                                          - Exists
+                                          - DoesNotExist
+                                      values:
+                                        type: array
+                                        description: Values for In and NotIn.
+                                        maxItems: 64
+                                        items:
+                                          type: string
+                                          maxLength: 63
+                                          pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                            podSelector:
+                              type: object
+                              description: Pods in those namespaces. If omitted, all.
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                matchLabels:
+                                  type: object
+                                  description: Required labels.
+                                  maxProperties: 32
+                                  additionalProperties:
+                                    type: string
+                                    maxLength: 63
+                                    pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                                matchExpressions:
+                                  type: array
+                                  description: Requirements that must all hold.
+                                  maxItems: 16
+                                  items:
+                                    type: object
+                                    required:
+                                      - key
+                                      - operator
+                                    x-kubernetes-preserve-unknown-fields: true
+                                    properties:
+                                      key:
+                                        type: string
+                                        description: Label key that the selector applies to.
+                                        minLength: 1
+                                        maxLength: 317
+                                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                      operator:
+                                        type: string
+                                        description: How the label is compared.
+                                        enum:
+                                          - In
+                                          - NotIn
+                                          - Exists
+                                          - DoesNotExist
+                                      values:
+                                        type: array
+                                        description: Values for In and NotIn.
+                                        maxItems: 64
+                                        items:
+                                          type: string
+                                          maxLength: 63
+                                          pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                            ipBlock:
+                              type: object
+                              description: Source addresses, as the broker's node sees them.
+                              required:
+                                - cidr
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                cidr:
+                                  type: string
+                                  description: An IP address range, such as 10.0.0.0/8.
+                                  minLength: 1
+                                  maxLength: 49
+                                  x-kubernetes-validations:
+                                    - rule: isCIDR(self)
+                                      message: must be a CIDR range, such as 10.0.0.0/8 or 192.0.2.7/32
+                                except:
+                                  type: array
+                                  description: Excluded parts of the range.
+                                  maxItems: 16
+                                  items:
+                                    type: string
+                                    description: An IP address range, such as 10.0.0.0/8.
+                                    minLength: 1
+                                    maxLength: 49
+                                    x-kubernetes-validations:
+                                      - rule: isCIDR(self)
+                                        message: must be a CIDR range, such as 10.0.0.0/8 or 192.0.2.7/32
                 http:
                   type: object
                   description: HTTP API for applications (docs/reference/http.md). It requires authentication only if it is Secure or all
@@ -955,6 +1228,137 @@ spec:
                       enum:
                         - Secure
                         - Open
+                    networkPolicyPeers:
+                      type: array
+                      description: Sources that may connect to the API, besides the Cluster's brokers; [] admits no others. If omitted, all.
+                      maxItems: 16
+                      items:
+                        type: object
+                        description: A source that may connect, as in a NetworkPolicy.
+                        x-kubernetes-validations:
+                          - rule: has(self.ipBlock) != (has(self.namespaceSelector) || has(self.podSelector))
+                            message: must have either an ipBlock or selectors (namespaceSelector, podSelector)
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          namespaceSelector:
+                            type: object
+                            description: Namespaces of the pods; {} selects all. If omitted, the Cluster's namespace.
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              matchLabels:
+                                type: object
+                                description: Required labels.
+                                maxProperties: 32
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                              matchExpressions:
+                                type: array
+                                description: Requirements that must all hold.
+                                maxItems: 16
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    key:
+                                      type: string
+                                      description: Label key that the selector applies to.
+                                      minLength: 1
+                                      maxLength: 317
+                                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                    operator:
+                                      type: string
+                                      description: How the label is compared.
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      type: array
+                                      description: Values for In and NotIn.
+                                      maxItems: 64
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                          podSelector:
+                            type: object
+                            description: Pods in those namespaces. If omitted, all.
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              matchLabels:
+                                type: object
+                                description: Required labels.
+                                maxProperties: 32
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                              matchExpressions:
+                                type: array
+                                description: Requirements that must all hold.
+                                maxItems: 16
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    key:
+                                      type: string
+                                      description: Label key that the selector applies to.
+                                      minLength: 1
+                                      maxLength: 317
+                                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                    operator:
+                                      type: string
+                                      description: How the label is compared.
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      type: array
+                                      description: Values for In and NotIn.
+                                      maxItems: 64
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                          ipBlock:
+                            type: object
+                            description: Source addresses, as the broker's node sees them.
+                            required:
+                              - cidr
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              cidr:
+                                type: string
+                                description: An IP address range, such as 10.0.0.0/8.
+                                minLength: 1
+                                maxLength: 49
+                                x-kubernetes-validations:
+                                  - rule: isCIDR(self)
+                                    message: must be a CIDR range, such as 10.0.0.0/8 or 192.0.2.7/32
+                              except:
+                                type: array
+                                description: Excluded parts of the range.
+                                maxItems: 16
+                                items:
+                                  type: string
+                                  description: An IP address range, such as 10.0.0.0/8.
+                                  minLength: 1
+                                  maxLength: 49
+                                  x-kubernetes-validations:
+                                    - rule: isCIDR(self)
+                                      message: must be a CIDR range, such as 10.0.0.0/8 or 192.0.2.7/32
                 console:
                   type: object
                   description: "Web console: a Deployment and the Service NAME-console (docs/how-to/console.md). Changing it restarts no
@@ -3565,7 +3969,7 @@ spec:
                 networkPolicy:
                   type: object
                   description: "NetworkPolicy: the Kafka and HTTP API ports are open to all; port 8081 only to brokers, the operator and
-                    Prometheus."
+                    Prometheus. networkPolicyPeers in listeners, http and monitoring replace these sources."
                   default:
                     enabled: true
                   x-kubernetes-preserve-unknown-fields: true
@@ -3617,6 +4021,138 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 16384
+                    networkPolicyPeers:
+                      type: array
+                      description: "Sources that may scrape metrics on port 8081, besides the brokers and the operator. If omitted, pods of
+                        any namespace with the label app.kubernetes.io/name: prometheus."
+                      maxItems: 16
+                      items:
+                        type: object
+                        description: A source that may connect, as in a NetworkPolicy.
+                        x-kubernetes-validations:
+                          - rule: has(self.ipBlock) != (has(self.namespaceSelector) || has(self.podSelector))
+                            message: must have either an ipBlock or selectors (namespaceSelector, podSelector)
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          namespaceSelector:
+                            type: object
+                            description: Namespaces of the pods; {} selects all. If omitted, the Cluster's namespace.
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              matchLabels:
+                                type: object
+                                description: Required labels.
+                                maxProperties: 32
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                              matchExpressions:
+                                type: array
+                                description: Requirements that must all hold.
+                                maxItems: 16
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    key:
+                                      type: string
+                                      description: Label key that the selector applies to.
+                                      minLength: 1
+                                      maxLength: 317
+                                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                    operator:
+                                      type: string
+                                      description: How the label is compared.
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      type: array
+                                      description: Values for In and NotIn.
+                                      maxItems: 64
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                          podSelector:
+                            type: object
+                            description: Pods in those namespaces. If omitted, all.
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              matchLabels:
+                                type: object
+                                description: Required labels.
+                                maxProperties: 32
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                              matchExpressions:
+                                type: array
+                                description: Requirements that must all hold.
+                                maxItems: 16
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    key:
+                                      type: string
+                                      description: Label key that the selector applies to.
+                                      minLength: 1
+                                      maxLength: 317
+                                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                    operator:
+                                      type: string
+                                      description: How the label is compared.
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      type: array
+                                      description: Values for In and NotIn.
+                                      maxItems: 64
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                          ipBlock:
+                            type: object
+                            description: Source addresses, as the broker's node sees them.
+                            required:
+                              - cidr
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              cidr:
+                                type: string
+                                description: An IP address range, such as 10.0.0.0/8.
+                                minLength: 1
+                                maxLength: 49
+                                x-kubernetes-validations:
+                                  - rule: isCIDR(self)
+                                    message: must be a CIDR range, such as 10.0.0.0/8 or 192.0.2.7/32
+                              except:
+                                type: array
+                                description: Excluded parts of the range.
+                                maxItems: 16
+                                items:
+                                  type: string
+                                  description: An IP address range, such as 10.0.0.0/8.
+                                  minLength: 1
+                                  maxLength: 49
+                                  x-kubernetes-validations:
+                                    - rule: isCIDR(self)
+                                      message: must be a CIDR range, such as 10.0.0.0/8 or 192.0.2.7/32
                 allowedNamespaces:
                   type: object
                   description: Namespaces whose Topics and Users may refer to this Cluster.

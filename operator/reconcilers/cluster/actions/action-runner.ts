@@ -17,6 +17,8 @@ export class ActionRunner {
   readonly #caches: Caches;
   readonly #applied: ApplyMemory;
   readonly #refusals: Map<string, string>;
+  /** Keys of the previous run's apply actions. */
+  #appliedKeys: ReadonlySet<string> = new Set();
   #rebalanceLeft: number | null = null;
 
   /** The runner updates `refusals`, which holds the errors of rejected actions by action key. */
@@ -48,6 +50,7 @@ export class ActionRunner {
       this.#caches.get(kind as OwnedKind, { namespace, name }) ??
       others.find((other) => other.kind === kind && other.metadata.name === name) ??
       null;
+    this.#forgetUnwanted(actions);
     const changes: string[] = [];
     let hasFailed = false;
     let remaining: number | null = null;
@@ -62,7 +65,7 @@ export class ActionRunner {
         // exception is a rejected update: it would be rejected again, and would block every roll.
         isStale ||= action.kind === "apply" && action.ifVersion !== undefined && !done.isRefused;
         // Later actions may restart brokers, which then could not start.
-        if (action.kind === "apply" && NEEDED.has(action.object.kind)) break;
+        if (action.kind === "apply" && (action.isRequired === true || NEEDED.has(action.object.kind))) break;
         continue;
       }
       this.#refusals.delete(action.key);
@@ -76,6 +79,13 @@ export class ActionRunner {
     }
     this.#rebalanceLeft = remaining;
     return hasFailed;
+  }
+
+  /** An object that was rejected and then removed from the spec has no later action that would clear its error. */
+  #forgetUnwanted(actions: readonly Action[]): void {
+    const keys = new Set(actions.filter(({ kind }) => kind === "apply").map(({ key }) => key));
+    for (const key of this.#appliedKeys) if (!keys.has(key)) this.#refusals.delete(key);
+    this.#appliedKeys = keys;
   }
 
   /** `changes`: collects applied objects, for one Event about all of them. */

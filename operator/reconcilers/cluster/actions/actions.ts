@@ -12,7 +12,11 @@ export type Action =
       readonly object: KubernetesObject;
       /** If the object has another resourceVersion, the plan is stale: nothing is applied, and no pod deleted. */
       readonly ifVersion?: string | undefined;
+      /** If this action fails, the later actions are skipped. */
+      readonly isRequired?: boolean;
     }
+  /** See `Kubernetes.retain`. */
+  | { readonly kind: "retain"; readonly key: string; readonly object: KubernetesObject }
   /** Does nothing when an object of that name exists. */
   | { readonly kind: "create"; readonly key: string; readonly object: KubernetesObject }
   | {
@@ -39,7 +43,7 @@ export interface ObjectIdentity {
   /** Left alone as well when it has changed since this version. */
   readonly resourceVersion?: string;
 }
-type OtherKind = "PodDisruptionBudget" | "NetworkPolicy" | "PodMonitor";
+type OtherKind = "PodDisruptionBudget" | "NetworkPolicy" | "PodMonitor" | "TLSRoute";
 
 /** Keys of the actions whose refusals have conditions of their own. */
 export const RESIZE_KEY = "resize";

@@ -1,5 +1,6 @@
 import type { ConfigChange } from "#contract/control.ts";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { hasPeers } from "../../../resources/network-peers.ts";
 import { httpApiPortOf, listenersOf } from "../../../specs/broker-json.ts";
 import { isConsoleObject } from "../../../specs/console.ts";
 import type { SpecContext } from "../../../specs/context.ts";
@@ -14,6 +15,7 @@ import { type Action, apply, ask, CONFIG_KEY, claimIdentity, identityOf, podIden
 import type { BudgetPlan } from "../plans/budget-plan.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
 import { reclassedServices } from "../listeners/outside-services.ts";
+import { sourceRangeActions } from "../listeners/source-ranges.ts";
 import type { ReplacePlan } from "../plans/replace-plan.ts";
 import type { RollPlan } from "../plans/roll-plan.ts";
 import type { ScalePlan } from "../plans/scale-plan.ts";
@@ -34,11 +36,16 @@ export function objectActions(context: SpecContext, { budget, ifVersion }: Budge
     headlessServiceOf(cluster),
     ...(hasInternalListener(cluster) ? [bootstrapServiceOf(cluster)] : []),
     ...(apiPort === null ? [] : [httpServiceOf(cluster, apiPort)]),
-    ...(networkPolicy?.enabled === false ? [] : [networkPolicyOf(cluster, operatorNamespace)]),
     ...(monitoring?.podMonitor?.enabled === true ? [podMonitorOf(cluster)] : []),
   ];
   const budgets = podDisruptionBudget?.enabled === false ? [] : [disruptionBudgetOf(cluster, budget)];
-  return [...objects.map(apply), ...budgets.map((object) => ({ ...apply(object), ifVersion }))];
+  const policies = networkPolicy?.enabled === false ? [] : [networkPolicyOf(cluster, operatorNamespace)];
+  return [
+    ...objects.map(apply),
+    ...budgets.map((object) => ({ ...apply(object), ifVersion })),
+    // If the API server rejects a peer, new brokers must not start without any NetworkPolicy.
+    ...policies.map((object) => ({ ...apply(object), isRequired: hasPeers(cluster.spec) })),
+  ];
 }
 
 /** The Services for clients outside Kubernetes. One whose class has changed is deleted; the next look creates it. */
@@ -48,6 +55,7 @@ export function outsideServiceActions(
 ): Action[] {
   const reclassed = reclassedServices(wanted, present);
   const names = new Set(reclassed.map(({ metadata }) => metadata.name));
+  const applied = wanted.filter(({ metadata }) => !names.has(metadata.name));
   return [
     ...reclassed
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
@@ -59,7 +67,8 @@ export function outsideServiceActions(
           says: `Recreating Service ${service.metadata.name}, because its loadBalancerClass is immutable.`,
         }),
       ),
-    ...wanted.filter(({ metadata }) => !names.has(metadata.name)).map(apply),
+    ...sourceRangeActions(applied, present),
+    ...applied.map(apply),
   ];
 }
 

@@ -169,7 +169,8 @@ export class ListenerCertificates {
     const inspected = files === undefined ? null : issuer.inspect(files, nowMs);
     const usable = typeof inspected === "string" ? null : inspected;
     const told = listener === null ? [] : advertisedHosts(cluster, listener, at);
-    const names = [...told, ...(tls.hosts ?? [])].filter((host) => !host.startsWith("*."));
+    const bootstrap = listener?.expose?.bootstrap?.host ?? [];
+    const names = [told, bootstrap, tls.hosts ?? []].flat().filter((host) => !host.startsWith("*."));
     const uncovered = given === null || usable === null ? undefined : names.find((host) => !usable.covers(host));
     return {
       of: name === HTTP_ENDPOINT ? "the HTTP API" : `listener ${name}`,

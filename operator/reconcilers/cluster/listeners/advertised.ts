@@ -1,6 +1,7 @@
 import { type AddressParts, filledAddress } from "#contract/address-template.ts";
 import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { advertisedPortOf } from "../../../resources/listeners.ts";
 import { type Listener, listenersOf } from "../../../specs/broker-json.ts";
 import type { AdvertisedAddress } from "../../../specs/context.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
@@ -99,6 +100,11 @@ export function bootstrapOf(
   const { name, namespace = "default" } = cluster.metadata;
   const names = namesOf(name);
   if (!isExternal(listener)) return `${names.bootstrap}.${namespace}.svc:${listener.port}`;
+  if (listener.expose !== undefined) {
+    const { bootstrap } = listener.expose;
+    if (bootstrap === undefined) return `${names.listener(listener.name)}.${namespace}.svc:${listener.port}`;
+    return joined(bootstrap.host, bootstrap.port ?? advertisedPortOf(listener.advertisedPort ?? listener.port, 0));
+  }
   const service = services.find(({ metadata }) => metadata.name === names.listener(listener.name));
   if (listener.type === "nodeport") {
     const port = nodePort(service);

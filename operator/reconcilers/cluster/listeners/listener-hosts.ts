@@ -67,6 +67,9 @@ export function verifiedHosts(cluster: ClusterResource, { listener, tls }: Endpo
   const named = (tls.hosts ?? []).filter((host) => !host.startsWith("*."));
   if (listener === null) return [inside(names.http), ...named];
   const brokers = advertisedHosts(cluster, listener, at);
+  if (listener.expose !== undefined) {
+    return [...brokers, listener.expose.bootstrap?.host ?? inside(names.listener(listener.name)), ...named];
+  }
   if (listener.advertisedHost !== undefined) return [...brokers, ...named];
   const balancer = balancerHost(at.services.find(({ metadata }) => metadata.name === names.listener(listener.name)));
   const bootstrap = isExternal(listener) ? balancer : inside(names.bootstrap);
@@ -86,7 +89,8 @@ export function certifiedHosts(cluster: ClusterResource, { listener, tls }: Endp
     return [...new Set([...namesOfService(names.bootstrap), ...pods, ...told, ...own])];
   }
   const service = names.listener(listener.name);
-  const first = balancerHost(at.services.find(({ metadata }) => metadata.name === service));
+  const first =
+    listener.expose?.bootstrap?.host ?? balancerHost(at.services.find(({ metadata }) => metadata.name === service));
   const outside = [...(first === null ? [] : [first]), ...advertisedHosts(cluster, listener, at)];
   return [...new Set([...outside, ...namesOfService(service), ...own])];
 }

@@ -30,5 +30,13 @@ export function servedCluster(
   const http = httpBefore(cluster, at.configMap);
   const isSame = canonical([before, http]) === canonical([listenersOf(cluster), cluster.spec.http]);
   if (isSame) return cluster;
-  return { ...cluster, spec: { ...cluster.spec, listeners: [...before], ...(http === undefined ? {} : { http }) } };
+  const desired = new Map(listenersOf(cluster).map((one) => [one.name, one]));
+  const listeners = before.map((one) => ({ ...one, ...peersOf(desired.get(one.name)) }));
+  const api = http && { http: { ...http, ...peersOf(cluster.spec.http) } };
+  return { ...cluster, spec: { ...cluster.spec, listeners, ...api } };
 }
+
+type Peers = Pick<Listener, "networkPolicyPeers">;
+
+/** Peers need no restart, so they do not wait for the other changes. */
+const peersOf = ({ networkPolicyPeers }: Peers = {}): Peers => (networkPolicyPeers ? { networkPolicyPeers } : {});

@@ -8,6 +8,7 @@ import type { VolumesObserved } from "./lost-volumes.ts";
 import type { Racks } from "./node-racks.ts";
 import type { HostObserved } from "../status/operator-conditions.ts";
 import type { BrokerPod } from "./pods.ts";
+import type { RoutesObserved } from "./route-observer.ts";
 import type { SharingObserved } from "./shared-nodes.ts";
 import type { Claim } from "../plans/storage-plan.ts";
 
@@ -55,6 +56,7 @@ export interface ClusterObserved {
   readonly certificates: CertificatesObserved;
   readonly hold: HoldPlan;
   readonly services: readonly KubernetesObject[];
+  readonly routes: RoutesObserved;
   /** Budgets, policies, monitors and the like: what is looked up by kind and name. */
   readonly others: readonly KubernetesObject[];
   readonly pods: readonly BrokerPod[];

@@ -11,6 +11,7 @@ import { LostVolumes } from "./lost-volumes.ts";
 import { NO_RACKS, type NodeRacks } from "./node-racks.ts";
 import type { HostObserved } from "../status/operator-conditions.ts";
 import { brokerPodOf } from "./pods.ts";
+import { RouteObserver } from "./route-observer.ts";
 import { observeSharing } from "./shared-nodes.ts";
 import { replicasOf } from "../plans/stateful-set-plan.ts";
 import { claimOf } from "../plans/storage-plan.ts";
@@ -21,6 +22,7 @@ export class ClusterObserver {
   readonly #caches: Caches;
   readonly #nodeRacks: NodeRacks;
   readonly #lostVolumes: LostVolumes;
+  readonly #routes: RouteObserver;
   readonly #settings: OperatorSettings;
   /** Containers whose end the controller was told of. */
   readonly #ended = new Set<string>();
@@ -36,6 +38,7 @@ export class ClusterObserver {
     this.#caches = caches;
     this.#nodeRacks = nodeRacks;
     this.#lostVolumes = new LostVolumes(ports);
+    this.#routes = new RouteObserver(ports.kubernetes);
     this.#settings = settings;
   }
 
@@ -50,6 +53,7 @@ export class ClusterObserver {
   ): Promise<Omit<ClusterObserved, "certificates" | "hold">> {
     const name = objectNameOf(cluster);
     const names = namesOf(name.name);
+    const routes = await this.#routes.observe(cluster);
     const { statefulSet, pods } = this.#brokersOf(name);
     for (const { ended, broker } of pods) {
       if (ended === null || this.#ended.has(ended)) continue;
@@ -73,7 +77,9 @@ export class ClusterObserver {
       ].flatMap((secret) => this.#caches.get("Secret", { ...name, name: secret }) ?? []),
       hasCertificate: at.hasCertificate,
       services: this.#caches.of("Service", name),
+      routes,
       others: [
+        ...routes.objects,
         ...this.#caches.of("PodDisruptionBudget", name),
         ...this.#caches.of("NetworkPolicy", name),
         ...(await this.#podMonitor(cluster)),

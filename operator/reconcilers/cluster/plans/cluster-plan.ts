@@ -1,7 +1,8 @@
-import { configKeyOf, configMapOf } from "../../../specs/broker-json.ts";
+import { configKeyOf, configMapOf, listenersOf } from "../../../specs/broker-json.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { endpointsOf } from "../../../specs/listener-endpoints.ts";
 import { isEphemeral, storageSizeOf } from "../../../specs/stateful-set.ts";
+import { hasRoutes } from "../../../specs/tls-routes.ts";
 import { conditionOf } from "../../conditions.ts";
 import { type Action, apply, ask, RESIZE_KEY } from "../actions/actions.ts";
 import { type Advertised, advertisedOf, brokersWithStaleAddress } from "../listeners/advertised.ts";
@@ -30,6 +31,7 @@ import { areLocationsKnown, planRacks, type RackPlan } from "./rack-plan.ts";
 import { planReplace, type ReplacePlan } from "./replace-plan.ts";
 import { keptRestoreOf, restoreActions, withRestore } from "./restore-plan.ts";
 import { planRoll, type RollPlan } from "./roll-plan.ts";
+import { planRoutes, type RoutePlan, routableBrokers, routeActions } from "./route-plan.ts";
 import { planScale, type ScalePlan } from "./scale-plan.ts";
 import { servedCluster } from "../listeners/served-listeners.ts";
 import { planSpread, type SpreadPlan, schedulableBrokers } from "./spread-plan.ts";
@@ -65,6 +67,9 @@ export interface ClusterFacts {
   readonly isCertified: boolean;
   /** The Cluster, but with the listeners that its brokers currently serve instead of the desired ones. */
   readonly served: ClusterResource;
+  readonly routes: RoutePlan;
+  /** New brokers or changed listeners wait until a Gateway accepts their routes. */
+  readonly awaitsRoutes: boolean;
   readonly roll: RollPlan;
   /** The observed StatefulSet does not have the desired template yet: a roll is about to start. */
   readonly hasOldTemplate: boolean;
@@ -87,7 +92,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
   const rack = planRacks(observed);
   const scale = scaleOf(observed, rack);
   const brokers = Math.max(cluster.spec.replicas, replicasOf(statefulSet) ?? 0, scale.replicas);
-  const { wanted, served, advertised, isCertified, startable } = effectiveListeners(observed, brokers);
+  const { wanted, served, advertised, startable, ...listenerFacts } = effectiveListeners(observed, brokers);
   const accepted = acceptConfig(cluster, observed.configMap);
   const context = withCertificateOf(statefulSet, status, {
     cluster: withRestore(served, keptRestoreOf({ ...observed, status })),
@@ -113,7 +118,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
   const facts: ClusterFacts = {
     accepted,
     advertised: wanted,
-    isCertified,
+    ...listenerFacts,
     served,
     roll,
     hasOldTemplate: hasOldTemplate(statefulSet, context),
@@ -132,6 +137,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
   const actions: Action[] = [
     ...objectActions(context, budget),
     ...outsideServiceActions(outside, observed.services),
+    ...routeActions(observed, facts.routes, { served, brokers }),
     apply(configMapOf(context, { ownedKeys: dynamic.ownedKeys, kept: keptVersions(observed) })),
     ...certificateActions(observed),
     ...unwantedObjectActions(observed, { served, outside }),
@@ -147,9 +153,8 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     ...replaceActions(observed, replace),
     ...(budget.mayRestart ? rollActions(observed, roll) : []),
   ];
-  const { conditionState, recordActions } = observed.hold;
-  const allowed = conditionState === null ? actions : heldActions(actions, observed, context);
-  return { actions: [...recordActions, ...allowed], facts };
+  const allowed = observed.hold.conditionState === null ? actions : heldActions(actions, observed, context);
+  return { actions: [...observed.hold.recordActions, ...allowed], facts };
 }
 
 /** Pods may change their nodes during a roll, so replicas are moved apart only while no broker restarts. */
@@ -160,20 +165,25 @@ function placementActions({ rack, spread, roll }: ClusterFacts): Action[] {
 }
 
 /** The desired listeners, and the listeners that brokers keep until the desired listeners are ready. */
-function effectiveListeners(
-  { cluster, statefulSet, services, configMap, certificates, pods }: ClusterObserved,
-  brokers: number,
-) {
+function effectiveListeners(observed: ClusterObserved, brokers: number) {
+  const { cluster, statefulSet, services, configMap, certificates, pods } = observed;
   const hasCertificates = (one: ClusterResource): boolean =>
     endpointsOf(one).every(({ name }) => certificates.ready.has(name));
   const wanted = advertisedOf(cluster, services, brokers);
   const isCertified = hasCertificates(cluster);
-  const isReady = isCertified && wanted.ready >= (replicasOf(statefulSet) ?? 0);
+  const routes = planRoutes(observed, brokers);
+  const present = replicasOf(statefulSet) ?? 0;
+  const isRouted = routes.unaccepted.every(({ broker }) => broker === null || broker >= present);
+  const isReady = isCertified && isRouted && wanted.ready >= present;
   const served = servedCluster(cluster, { configMap, isReady });
   const advertised = served === cluster ? wanted : advertisedOf(served, services, brokers);
+  const routable = listenersOf(served).some(hasRoutes) ? routableBrokers(routes, pods) : brokers;
+  const awaitsRoutes = (served !== cluster && !isRouted) || Math.max(routable, present) < brokers;
   /** Number of brokers that have their addresses and certificates, and may be scheduled now. */
-  const startable = hasCertificates(served) ? Math.min(advertised.ready, schedulableBrokers(cluster.spec, pods)) : 0;
-  return { wanted, served, advertised, isCertified, startable };
+  const startable = hasCertificates(served)
+    ? Math.min(advertised.ready, routable, schedulableBrokers(cluster.spec, pods))
+    : 0;
+  return { wanted, served, advertised, isCertified, startable, routes, awaitsRoutes };
 }
 
 /** A Cluster keeps its current image until it is its turn to roll, even if other fields change. */

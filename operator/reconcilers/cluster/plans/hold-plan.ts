@@ -20,6 +20,13 @@ import {
   type SecurityRecord,
   securityRecordIn,
 } from "../../../specs/security-record.ts";
+import {
+  OPEN_SETTINGS,
+  removedRestrictions,
+  restrictionText,
+  type SourceRestriction,
+  sourceRestrictionsOf,
+} from "../../../specs/source-restrictions.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import { type Action, apply, identityOf } from "../actions/actions.ts";
 import { type RunningProtection, runningProtectionOf } from "../security/running-protection.ts";
@@ -67,9 +74,15 @@ export function planHold(input: HoldInput): HoldPlan {
   const current = isApplied ? desired : (stored?.protection ?? running.template ?? NO_PROTECTION);
   const lostLimits = removedLimits(stored, applied);
   const limits = applied.spec.allowedNamespaces?.limits ?? lostLimits;
-  const record = { protection: violated?.protection ?? current, ...(limits.length === 0 ? {} : { limits }) };
+  const lostSources = removedRestrictions(stored?.sources, applied);
+  const sources = [...sourceRestrictionsOf(applied), ...lostSources];
+  const record = {
+    protection: violated?.protection ?? current,
+    ...(limits.length === 0 ? {} : { limits }),
+    ...(sources.length === 0 ? {} : { sources }),
+  };
   const conditionState =
-    securityRemoved(violated?.removed ?? [], lostLimits.length > 0) ??
+    securityRemoved(violated?.removed ?? [], lostLimits.length > 0, lostSources) ??
     unknownFieldOf(applied) ??
     invalidAuthentication(applied) ??
     invalidPodSettings(applied) ??
@@ -79,8 +92,10 @@ export function planHold(input: HoldInput): HoldPlan {
   return { conditionState, record, running, recordActions: isDue && tokenSecret ? [write(record, tokenSecret)] : [] };
 }
 
-const requiresAnything = ({ protection: { ports, authorization }, limits }: SecurityRecord): boolean =>
-  limits !== undefined || authorization !== "None" || ports.some(({ tls, authentication }) => tls || authentication);
+const requiresAnything = ({ protection: { ports, authorization }, limits, sources }: SecurityRecord): boolean =>
+  (limits ?? sources) !== undefined ||
+  authorization !== "None" ||
+  ports.some(({ tls, authentication }) => tls || authentication);
 
 const write = (record: SecurityRecord, tokenSecret: KubernetesObject): Action => ({
   kind: "patch",
@@ -91,7 +106,11 @@ const write = (record: SecurityRecord, tokenSecret: KubernetesObject): Action =>
 
 const KEPT = "The operator keeps the running configuration and restarts no broker.";
 
-function securityRemoved(removed: readonly LostProtection[], hasLostLimits: boolean): ConditionState | null {
+function securityRemoved(
+  removed: readonly LostProtection[],
+  hasLostLimits: boolean,
+  lostSources: readonly SourceRestriction[],
+): ConditionState | null {
   const parts = [...Map.groupBy(removed, ({ name }) => name)].map(([name, lost]) => {
     const ports = lost.flatMap(({ port }) => (port === null ? [] : portText(port)));
     return `${name === "tls" ? "TLS" : name}${ports.length === 0 ? "" : ` on ${ports.join(" and ")}`}`;
@@ -101,6 +120,8 @@ function securityRemoved(removed: readonly LostProtection[], hasLostLimits: bool
     parts.push("tenant limits");
     instructions.push("allowedNamespaces.limits: []");
   }
+  parts.push(...lostSources.map(restrictionText));
+  instructions.push(...new Set(lostSources.map(({ field }) => OPEN_SETTINGS[field])));
   if (parts.length === 0) return null;
   const next =
     "Apply the Cluster's complete manifest again: a rollback of the chart can prune fields. " +

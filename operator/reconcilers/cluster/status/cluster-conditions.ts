@@ -298,6 +298,10 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
     const message = `Service ${advertised.waiting.join(", ")} has no address yet; ${next}.`;
     return condition("False", "WaitingForAddress", message);
   }
+  if (facts.awaitsRoutes) {
+    const message = "New brokers and changed listeners wait until a Gateway accepts their TLSRoutes; see RoutesReady.";
+    return condition("False", "WaitingForRoute", message);
+  }
   if (!facts.isCertified) {
     const next = facts.served === observed.cluster ? "brokers start" : "listeners change";
     return condition("False", "WaitingForCertificate", `A listener has no certificate yet; ${next} when it has one.`);
@@ -407,6 +411,7 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
     CertificatesValid: certificatesOf(certificates, observed.nowMs),
     Secured: securedWithConsole(secured, facts.console?.running ?? null),
     ...(facts.console && { ConsoleReady: facts.console.ready }),
+    ...(facts.routes.conditionState && { RoutesReady: facts.routes.conditionState }),
     ...(objectStore && { ObjectStoreReady: objectStore }),
     ...(backup && { BackupReady: backup }),
     ...(newerBackup && { NewerBackupExists: newerBackup }),
@@ -432,6 +437,7 @@ function openOf(states: Readonly<Record<string, ConditionState | undefined>>): (
     unless("CertificatesValid", ({ status, reason }) => status === "True" || reason === "NamesMissing"),
     // Released versions stored the keys of tiering without effect, so NotConfigured does not fail such a Cluster.
     unless("ObjectStoreReady", ({ status, reason }) => status !== "False" || reason === "NotConfigured"),
+    unless("RoutesReady", ({ status }) => status === "True"),
     unless("Progressing", ({ reason }) => reason === "UpToDate"),
     unless("ConfigApplied", ({ status }) => status === "True"),
     unless("StorageResized", ({ status }) => status === "True"),
