@@ -35,9 +35,9 @@ async function suites(server: ApiServer): Promise<Record<string, readonly Judged
   const creates = [...clusterCases, ...topicCases, ...userCases];
   const changes = [...updateCases, ...userUpdates];
   const notices: readonly Notice[] = [
-    ...creates.map((one) => ({ kind: one.kind, about: "", judge: () => judgeCreate(server, one) })),
-    ...changes.map((one) => ({ kind: one.kind, about: "", judge: () => judgeUpdate(server, one) })),
-    ...limitCases.map((one) => ({ kind: one.kind, about: fieldOf(one), judge: () => judgeCreate(server, one) })),
+    ...creates.map((one) => ({ ...one, about: "", judge: () => judgeCreate(server, one) })),
+    ...changes.map((one) => ({ ...one, about: "", judge: () => judgeUpdate(server, one) })),
+    ...limitCases.map((one) => ({ ...one, about: fieldOf(one), judge: () => judgeCreate(server, one) })),
   ];
   return {
     rules: creates.map((one) => ({ says: `${one.kind}: ${one.says}`, judge: () => judgeCreate(server, one) })),

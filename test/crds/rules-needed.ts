@@ -9,6 +9,7 @@ type Steps = readonly string[];
 interface Found {
   readonly path: string;
   readonly rule: string;
+  readonly message: string;
   /** Where its node is in the schema, and which of the node's rules it is. */
   readonly steps: Steps;
   readonly index: number;
@@ -16,8 +17,8 @@ interface Found {
 
 /** Every rule in a schema. */
 function* rulesIn(node: Node, path: string, steps: Steps): Generator<Found> {
-  const own = (node["x-kubernetes-validations"] ?? []) as { rule: string }[];
-  for (const [index, { rule }] of own.entries()) yield { path, rule, steps, index };
+  const own = (node["x-kubernetes-validations"] ?? []) as { rule: string; message: string }[];
+  for (const [index, { rule, message }] of own.entries()) yield { path, rule, message, steps, index };
   for (const [key, part] of Object.entries((node["properties"] ?? {}) as Record<string, Node>)) {
     yield* rulesIn(part, path === "" ? key : `${path}.${key}`, [...steps, "properties", key]);
   }
@@ -37,6 +38,8 @@ export interface Notice {
   readonly kind: Kind;
   /** The field that it is about; "" = any. */
   readonly about: string;
+  /** A part of the error that the case expects. */
+  readonly refused?: string;
   judge(): Promise<string | null>;
 }
 
@@ -53,27 +56,37 @@ function apart(rules: Iterable<Found>): Found[][] {
   return groups;
 }
 
+/** The cases that may notice the rule's absence, the likeliest first: the search ends at the first that fails. */
+function candidates(notices: readonly Notice[], { path, message }: Found): Notice[] {
+  const rankOf = ({ about, refused }: Notice): number => {
+    if (refused === undefined) return 3;
+    if (about === "") return message.includes(refused) || refused.includes(message) ? 0 : 2;
+    return about === path || about.slice(0, about.lastIndexOf(".")) === path ? 1 : 3;
+  };
+  return notices.filter(({ about }) => touches(about, path)).sort((a, b) => rankOf(a) - rankOf(b));
+}
+
 /** For every rule of a kind: it is taken away, and then some case must fail, or the rule or a case is one too many. */
-export const ruleRemovals = (server: ApiServer, kind: Kind, notices: readonly Notice[]) =>
-  apart(rulesIn(schemaOf(kind) as Node, "", [])).flatMap((group, number) => {
+export function ruleRemovals(server: ApiServer, kind: Kind, notices: readonly Notice[]) {
+  const schema = schemaOf(kind) as Node;
+  return apart(rulesIn(schema, "", [])).flatMap((group, number) => {
     const mark = `mark${number}`;
-    const rest = group.reduce((node, { steps, index }) => without(node, steps, index), schemaOf(kind) as Node);
-    return group.map(({ path, rule }, place) => ({
-      says: `${kind} ${path} without ${rule}`,
+    const rest = group.reduce((node, { steps, index }) => without(node, steps, index), schema);
+    return group.map((found, place) => ({
+      says: `${kind} ${found.path} without ${found.rule}`,
       async judge(): Promise<string | null> {
         if (place === 0) {
           await replaceSchema(server, kind, marked(rest, mark));
           await until(`${kind} has ${mark}`, () => knows(server, kind, mark));
         }
-        // The cases of the rule's own field are the likeliest to fail, which ends the search.
-        const ordered = notices.toSorted((a, b) => Number(b.about === path) - Number(a.about === path));
-        for (const { kind: of, about, judge } of ordered) {
-          if (of === kind && touches(about, path) && (await judge()) !== null) return null;
+        for (const { kind: of, judge } of candidates(notices, found)) {
+          if (of === kind && (await judge()) !== null) return null;
         }
         return "no case fails";
       },
     }));
   });
+}
 
 /** Whether a schema with this field is in force: a new one counts a little after it is written. */
 async function knows(server: ApiServer, kind: Kind, mark: string): Promise<boolean> {
