@@ -68,6 +68,10 @@ format: setup ## Format all files
 compat: setup ## Check that all released commands, routes, APIs, configs, resources, values, metrics and targets exist
 	@$(NODE) test/compat/main.ts
 
+.PHONY: compat-listeners
+compat-listeners: setup ## Check that no released operator creates load balancers for cluster-ip or tlsroute listeners
+	@$(NODE) test/compat/listeners.ts
+
 .PHONY: compat-roll
 compat-roll: setup ## Test a rolling upgrade and rollback while clients write (FROM=14566eb selects the old release)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM)

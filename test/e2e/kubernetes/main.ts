@@ -86,6 +86,7 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "backed-up",
     "backed-up-copy",
     "outside",
+    "gateway",
     "closed",
     "metadata-lost",
     "healed",
