@@ -532,6 +532,10 @@ spec:
                     - rule: self.all(one, !has(one.expose) || !((has(one.type) && one.type != 'internal') || has(one.advertisedHost)))
                       message: must not have expose together with advertisedHost or with type nodeport or loadbalancer; use
                         expose.hostTemplate and expose.type
+                    - rule: self.all(one, !has(one.expose) || !has(one.expose.hostTemplate) ||
+                        one.expose.hostTemplate.matches(r'[{](ordinal|pod|nodeId|nodePodName)[}]') ||
+                        (has(one.advertisedPort) && string(one.advertisedPort).endsWith('{ordinal}')))
+                      message: "must have {ordinal} in expose.hostTemplate or in advertisedPort: each broker needs its own address"
                     - rule: self.all(one, !has(one.loadBalancerClass) || (has(one.type) && one.type == 'loadbalancer'))
                       message: must have a loadBalancerClass only with type loadbalancer; remove it, or set the type
                     - rule: self.all(one, !has(one.loadBalancerSourceRanges) || (has(one.type) && one.type == 'loadbalancer'))

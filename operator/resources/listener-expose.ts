@@ -10,7 +10,7 @@ import { closed, namespaceName, objectName, onKubernetes } from "./fields.ts";
 export const GATEWAY_GROUP = "gateway.networking.k8s.io";
 export const TLS_ROUTE_PORT = 443;
 
-const BROKER_PLACEHOLDER = "[{](ordinal|pod|nodeId|nodePodName)[}]";
+export const BROKER_PLACEHOLDER = "[{](ordinal|pod|nodeId|nodePodName)[}]";
 const WORD = "([a-z0-9]|[{](ordinal|pod|nodeId|nodePodName|namespace)[}])+";
 
 const port = (description: string) => Type.Optional(Type.Integer({ minimum: 1, maximum: 65_535, description }));

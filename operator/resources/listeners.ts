@@ -3,7 +3,7 @@ import { matching, rules } from "./cel.ts";
 import { closed, onKubernetes } from "./fields.ts";
 import { labelKey } from "./label-fields.ts";
 import { securitySchema } from "./cluster-security.ts";
-import { exposeSchema } from "./listener-expose.ts";
+import { BROKER_PLACEHOLDER, exposeSchema } from "./listener-expose.ts";
 import { tlsSchema } from "./listener-tls.ts";
 import { cidrSchema, peersSchema } from "./network-peers.ts";
 import { authenticationSchema } from "./security.ts";
@@ -192,6 +192,19 @@ export const listenersSchema = Type.Array(listenerSchema, {
         listeners.every(
           ({ expose, type = "internal", advertisedHost }) =>
             expose === undefined || (type === "internal" && advertisedHost === undefined),
+        ),
+    },
+    {
+      rule:
+        "self.all(one, !has(one.expose) || !has(one.expose.hostTemplate) || " +
+        `one.expose.hostTemplate.matches(r'${BROKER_PLACEHOLDER}') || ` +
+        "(has(one.advertisedPort) && string(one.advertisedPort).endsWith('{ordinal}')))",
+      message: "must have {ordinal} in expose.hostTemplate or in advertisedPort: each broker needs its own address",
+      holds: (listeners: readonly Listener[]) =>
+        listeners.every(
+          ({ expose, advertisedPort = "" }) =>
+            expose?.hostTemplate === undefined ||
+            new RegExp(BROKER_PLACEHOLDER).test(`${expose.hostTemplate}:${advertisedPort}`),
         ),
     },
     {

@@ -34,6 +34,8 @@ export const networkCases: readonly CreateCase[] = [
   listener("expose and advertisedHost", { advertisedHost: "a", expose: PROXIED }, "use expose.hostTemplate"),
   listener("cluster-ip and annotations", { expose: PROXIED, serviceAnnotations: { a: "b" } }),
   listener("cluster-ip and a node port", { expose: PROXIED, nodePort: 30_100 }, "only with type nodeport"),
+  listener("one address for all brokers", { expose: { ...PROXIED, hostTemplate: "a" } }, "needs its own address"),
+  listener("a port for each broker", { expose: { ...PROXIED, hostTemplate: "a" }, advertisedPort: "9100+{ordinal}" }),
   listener("cluster-ip and a Gateway", routed(PROXIED), "only with type tlsroute"),
   listener("TLSRoutes", routed({})),
   listener("TLSRoutes and security: Secure", { security: "Secure", expose: ROUTED }),
