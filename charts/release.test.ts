@@ -18,5 +18,5 @@ test("without a registry, no step publishes to a public default", () => {
   const pushes = pushSteps({ version: "1.0.0", registry: "", architectures: ["arm64"] }).filter((step) =>
     / (?:push|publish) /.test(step),
   );
-  expect(pushes.map((step) => step.includes("REGISTRY"))).toEqual([true, true, true, true]);
+  expect(pushes.map((step) => step.includes("REGISTRY"))).toEqual([true, true, true, true, true]);
 });

@@ -35,7 +35,7 @@ export function pushSteps(release: Release): string[] {
   const setRepository = release.registry === "" ? ` --set image.repository=${registry}/tidemark` : "";
   return [
     "shasum -a 256 -c SHA256SUMS",
-    "# The images. Log in to the registry first. podman accepts the same commands.",
+    "# The images. Log in to the registry first. You can replace docker with podman.",
     ...architectures.flatMap((architecture) => [
       `docker load -i ${fileOf(release, `image-${architecture}.tar`)}`,
       ...(release.registry === ""
@@ -44,6 +44,7 @@ export function pushSteps(release: Release): string[] {
       `docker push ${image}-${architecture}`,
     ]),
     `docker manifest create ${image} ${architectures.map((architecture) => `${image}-${architecture}`).join(" ")}`,
+    `# With Podman: podman manifest push --all ${image} docker://${image}`,
     `docker manifest push ${image}`,
     `# The chart. To install it: helm install tidemark oci://${registry}/charts/tidemark${setRepository}`,
     `helm push ${fileOf(release, "chart.tgz")} oci://${registry}/charts`,
