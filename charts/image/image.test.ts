@@ -132,12 +132,12 @@ test("what pods and people start runs with the image's own files and libraries o
   });
 });
 
-test("the image's user is not root; that user and group 0 can write the data directories", () => {
+test("the image's user is not root, and any user can write the data directories", () => {
   expect(String(entryAt("etc/passwd")?.content)).toContain(`tidemark:x:${RUNTIME_CONFIG.User}:`);
   expect(RUNTIME_CONFIG.User).toBe("65532:65532");
   expect(entryAt("tmp")?.mode).toBe(0o1777);
   for (const at of ["var/lib/tidemark", "var/lib/kafka/data"])
-    expect(entryAt(at)).toMatchObject({ uid: 65532, mode: 0o775 });
+    expect(entryAt(at)).toMatchObject({ uid: 65532, mode: 0o1777 });
 });
 
 test("the loader is at the path that Node names, even if ldd reports another path, as on Arch Linux", () => {

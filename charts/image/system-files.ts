@@ -91,8 +91,8 @@ export function systemFiles(options: { node: string; addOns: readonly string[]; 
     // Node brings its own roots; these serve users who set SSL_CERT_FILE or --use-system-ca.
     fileEntry(certificates, Buffer.from(roots)),
     { path: "tmp", kind: "folder", mode: 0o1777 },
-    // A new volume inherits this owner and mode. An arbitrary uid (`--user 1000`, OpenShift) has group 0.
-    ...DATA_DIRECTORIES.map((at): TarEntry => ({ path: at.slice(1), kind: "folder", mode: 0o775, uid: USER_ID })),
+    // A new volume inherits this owner and mode. Compose files often set another user, such as 1000:1000.
+    ...DATA_DIRECTORIES.map((at): TarEntry => ({ path: at.slice(1), kind: "folder", mode: 0o1777, uid: USER_ID })),
     { path: "etc/tidemark", kind: "folder", mode: 0o755 },
     { path: "app", kind: "folder", mode: 0o755 },
   ];
