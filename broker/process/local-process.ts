@@ -1,3 +1,4 @@
+import { bindHostOf } from "#adapters/bind-host.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { readOptionsFile } from "#adapters/options-file.ts";
 import { exitOnUncaughtErrors, reasonOf } from "#adapters/process-end.ts";
@@ -29,7 +30,7 @@ export async function runBroker(args: readonly string[]): Promise<void> {
       { name, at, advertisedHost, advertisedPort: null },
       ...kafka.additional.map(({ name, bind, advertised }) => ({
         name,
-        at: bind,
+        at: { host: bindHostOf(bind.host), port: bind.port },
         advertisedHost: advertised.host,
         advertisedPort: advertised.port,
       })),
@@ -39,7 +40,7 @@ export async function runBroker(args: readonly string[]): Promise<void> {
         ...options,
         listeners,
         http: { at: http, host: http.host },
-        api: api === null ? null : { ...api, ...shownBy(api) },
+        api: api === null ? null : { ...api, host: bindHostOf(api.host), ...shownBy(api) },
       },
       { logger, tokens, certificates },
     );

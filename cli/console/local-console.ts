@@ -1,3 +1,4 @@
+import { bindHostOf } from "#adapters/bind-host.ts";
 import { VERSION } from "#adapters/version.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { shellCommand } from "#base/shell-command.ts";
@@ -37,7 +38,7 @@ export async function startLocalConsole(options: LocalConsoleOptions): Promise<R
     version: VERSION,
     authentication: { kind: "address", renewCommand, isPublished: host !== LOOPBACK },
     sampler: null,
-    listen: { host, port },
+    listen: { host: bindHostOf(host), port },
     tls: null,
     hosts: [host, ...publicHosts],
     basePath: "/",

@@ -1,3 +1,4 @@
+import { bindHostOf } from "#adapters/bind-host.ts";
 import { listenFailure } from "#adapters/free-port.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { Address } from "#ports/network.ts";
@@ -100,7 +101,7 @@ export class LocalListeners {
     for (let id = 0; id < brokers; id++) {
       for (const { name, bind } of this.#ofBroker(id)) {
         ports.push(bind.port);
-        const code = adoptable.has(id) ? null : await listenFailure(bind.host, bind.port);
+        const code = adoptable.has(id) ? null : await listenFailure(bindHostOf(bind.host), bind.port);
         if (code === null) continue;
         const says = `listener ${name} of broker ${id} cannot bind ${addressText(bind)}: ${bindAdvice(code)}`;
         throw new TidemarkError(code === "EADDRINUSE" ? "PORT_IN_USE" : "BAD_INPUT", says);

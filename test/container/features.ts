@@ -78,6 +78,8 @@ export const brokers: Scenario = {
     assert.equal(((await browser.call(...request)).body as unknown[]).length, 3);
     assert.equal((await new ConsoleClient(await inCluster("console --new-address")).open()).status, 200);
     assert.deepEqual(await exposedPorts(), [9080, 9092, 9093, 9094]);
+    // On a network with IPv6, the engine forwards a client of ::1 to the container's IPv6 address.
+    assert.match(await inCluster("topics list --bootstrap [::1]:9092"), /^wide\s/m);
     await stop();
   },
 };
@@ -85,7 +87,7 @@ export const brokers: Scenario = {
 export const memory: Scenario = {
   title: "a read-only container with a limit of 256 MiB and an arbitrary user stores more records than its memory",
   async run() {
-    await start("-p 9092:9092 --memory 256m --read-only --cap-drop all --user 12345:0");
+    await start("-p 9092:9092 --memory 256m --read-only --read-only-tmpfs=false --cap-drop all --user 1000:1000");
     const heaps = [...(await podman("top", "kafka", "args")).matchAll(/--max-old-space-size=(\d+)/g)];
     assert.equal(heaps.length, 2);
     assert.ok(heaps.reduce((sum, [, megabytes]) => sum + Number(megabytes), 0) < 256);
