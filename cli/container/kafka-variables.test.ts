@@ -77,6 +77,15 @@ test("without advertised listeners, a listener without a host advertises the hos
 });
 
 test.each([
+  ["A://kafka:29092", "A://:29092"],
+  ["A://localhost:29092", undefined],
+  ["A://kafka:29092,B://kafka:9092", undefined],
+])("KAFKA_ADVERTISED_LISTENERS=%s alone sets the listeners to %s", (advertised, listeners) => {
+  expect(translate({ KAFKA_ADVERTISED_LISTENERS: advertised }).variables["TIDEMARK_LISTENERS"]).toBe(listeners);
+});
+
+test.each([
+  ["KAFKA_LISTENERS", '"A://:9092"', "without quotes"],
   ["KAFKA_CONTROLLER_QUORUM_VOTERS", "1@a:1,2@b:1", "lists 2 controllers.*TIDEMARK_BROKERS"],
   ["KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS", "a:1,b:1", "lists 2 controllers"],
   ["KAFKA_PROCESS_ROLES", "broker", "must be broker,controller"],

@@ -4,6 +4,8 @@ import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { listElements } from "#contract/config-text.ts";
 import { isKafkaOnlyKey, validateClusterConfig } from "#contract/config-validation.ts";
 import { isIgnoredSetting } from "#contract/ignored-keys.ts";
+import { isLoopback, parseListener } from "../up/listener-plan.ts";
+import { KAFKA_PORT_DEFAULT } from "../up/port-plan.ts";
 import { type Environment, type KafkaSetting, kafkaSettingsOf } from "./kafka-settings.ts";
 
 export interface Translation {
@@ -31,6 +33,7 @@ const HARMLESS_KEYS: readonly RegExp[] = [
 ];
 
 const SECURITY_ADVICE = "remove Kafka's security variables, and set TIDEMARK_SECURE=true for TLS, SASL and ACLs";
+const LISTENER_FORMAT = "must be a list of NAME://host:port, without quotes and with ports from 1 to 65535";
 const ONE_CONTAINER = "a cluster runs in one container; keep one Kafka service, remove this variable";
 const MORE_BROKERS = "and set TIDEMARK_BROKERS=3 if you need three brokers";
 
@@ -80,6 +83,7 @@ function translateListeners(settings: Settings, env: Environment): Omit<Translat
     const forClients: string[] = [];
     for (const entry of listElements(setting.value)) {
       if (controllers.includes(nameOf(entry))) withoutEffect.add(`listener ${nameOf(entry)}`);
+      else if (parseListener(entry) === null) reject(setting, LISTENER_FORMAT);
       else forClients.push(entry);
     }
     if (forClients.length === 0) reject(setting, "has no listener for clients; add one, such as PLAINTEXT://:9092");
@@ -90,6 +94,13 @@ function translateListeners(settings: Settings, env: Environment): Omit<Translat
   const hostless = listElements(variables["TIDEMARK_LISTENERS"] ?? "").filter((entry) => entry.includes("://:"));
   if (hostless.length > 0 && effective("TIDEMARK_ADVERTISED_LISTENERS").length === 0) {
     variables["TIDEMARK_ADVERTISED_LISTENERS"] = hostless.join();
+  }
+  // By default, Kafka's images bind the advertised ports, as `up` does for several listeners. The port of a single
+  // listener on localhost is taken as a host port that is mapped to 9092.
+  const single = parseListener(variables["TIDEMARK_ADVERTISED_LISTENERS"] ?? "");
+  const hasOwnPort = single !== null && single.port !== KAFKA_PORT_DEFAULT && !isLoopback(single.host);
+  if (hasOwnPort && effective("TIDEMARK_LISTENERS").length === 0 && !env["TIDEMARK_BIND"]) {
+    variables["TIDEMARK_LISTENERS"] = `${single.name}://:${single.port}`;
   }
   const map = settings.get(PROTOCOL_MAP);
   if (map !== undefined) checkProtocols(map, [...LISTENER_VARIABLES.values()].flatMap(effective));

@@ -2,6 +2,7 @@ import { accessSync, constants, existsSync } from "node:fs";
 import { totalmem } from "node:os";
 import path from "node:path";
 import { TidemarkError } from "#base/errors.ts";
+import { addressText, isLoopback, type Listener } from "./listener-plan.ts";
 
 const MEBIBYTE = 2 ** 20;
 const SUPERVISOR_MIB = 32;
@@ -47,6 +48,30 @@ export function heapFlagsOf(limitBytes: number | null, of: { brokers: number; ha
     broker: flags((BROKER_MIB_MIN + (spareMib * (1 - CONTROLLER_SHARE)) / brokers) * BROKER_HEAP_SHARE),
     controller: flags((CONTROLLER_MIB_MIN + spareMib * CONTROLLER_SHARE) * CONTROLLER_HEAP_SHARE),
   };
+}
+
+const FEATURES_BY_FACTOR: Readonly<Record<string, string>> = {
+  "offsets.topic.replication.factor": "consumer groups",
+  "transaction.state.log.replication.factor": "transactions",
+  "share.coordinator.state.topic.replication.factor": "share groups",
+};
+
+/** Settings that Kafka accepts too, and with which clients fail although the container is healthy. */
+export function containerWarnings(
+  config: Readonly<Record<string, string>>,
+  { brokers, listeners }: { brokers: number; listeners: readonly Listener[] },
+): string[] {
+  const warnings: string[] = [];
+  for (const [key, feature] of Object.entries(FEATURES_BY_FACTOR)) {
+    const factor = Number(config[key] ?? 0);
+    if (factor <= brokers) continue;
+    warnings.push(`${feature} wait for ${factor} brokers; remove ${key}, or set TIDEMARK_BROKERS=${factor}`);
+  }
+  for (const { name, bind } of listeners.filter((listener) => isLoopback(listener.bind.host))) {
+    const problem = `published ports and other containers cannot reach listener ${name} on ${addressText(bind)}`;
+    warnings.push(`${problem}; for them, bind ${name}://:${bind.port}`);
+  }
+  return warnings;
 }
 
 /** @throws TidemarkError DISK_FAILED if the container's user cannot create or write the data directory. */

@@ -3,13 +3,14 @@ import { hasFileLocks } from "#adapters/file-lock.ts";
 import { ignoredKeysOf } from "#contract/ignored-keys.ts";
 import { quantityBytes } from "../../operator/resources/quantity.ts";
 import { freeBytes } from "../local/files.ts";
+import { containerWarnings } from "./container.ts";
 import { addressText, isLoopback, type Listener } from "./listener-plan.ts";
 import type { LocalAccess } from "./local-access.ts";
 import type { LocalOptions } from "./local-options.ts";
 
 /** What of the resources a cluster on this machine does otherwise than they say. */
 export function startWarnings(
-  { resources, folder, isContainer }: LocalOptions,
+  { resources, folder, isContainer, config }: LocalOptions,
   { brokers, access, listeners }: { brokers: number; access: LocalAccess; listeners: readonly Listener[] },
 ): string[] {
   const { cluster, passedOver = [], withoutEffect = [] } = resources ?? {};
@@ -31,6 +32,7 @@ export function startWarnings(
   if (exposed !== undefined && !access.restrictsAccess) {
     warnings.push(`every client that reaches ${addressText(exposed.bind)} has full access; add --secure`);
   }
+  if (isContainer) warnings.push(...containerWarnings({ ...cluster?.spec.config, ...config }, { brokers, listeners }));
   if (!hasFileLocks()) {
     warnings.push(`this platform has no file lock add-on: never use ${folder} from two containers at the same time`);
   }
