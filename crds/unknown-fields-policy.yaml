@@ -286,8 +286,8 @@ spec:
         'spec.env[].valueFrom.configMapKeyRef.' + key + '\\n').join('') : '') + ('fieldRef' in item1['valueFrom'] ?
         item1['valueFrom']['fieldRef'].filter(key, !(key in ['fieldPath'])).map(key, 'spec.env[].valueFrom.fieldRef.' +
         key + '\\n').join('') : '') : '')).join('') : '') + ('volumes' in one.spec ? one.spec['volumes'].map(item1,
-        item1.filter(key, !(key in ['name', 'configMap', 'secret', 'emptyDir', 'csi'])).map(key, 'spec.volumes[].' + key
-        + '\\n').join('') + ('configMap' in item1 ? item1['configMap'].filter(key, !(key in ['name', 'items',
+        item1.filter(key, !(key in ['name', 'configMap', 'secret', 'emptyDir'])).map(key, 'spec.volumes[].' + key +
+        '\\n').join('') + ('configMap' in item1 ? item1['configMap'].filter(key, !(key in ['name', 'items',
         'defaultMode', 'optional'])).map(key, 'spec.volumes[].configMap.' + key + '\\n').join('') + ('items' in
         item1['configMap'] ? item1['configMap']['items'].map(item2, item2.filter(key, !(key in ['key',
         'path'])).map(key, 'spec.volumes[].configMap.items[].' + key + '\\n').join('')).join('') : '') : '') + ('secret'
@@ -296,21 +296,20 @@ spec:
         item1['secret']['items'].map(item2, item2.filter(key, !(key in ['key', 'path'])).map(key,
         'spec.volumes[].secret.items[].' + key + '\\n').join('')).join('') : '') : '') + ('emptyDir' in item1 ?
         item1['emptyDir'].filter(key, !(key in ['medium', 'sizeLimit'])).map(key, 'spec.volumes[].emptyDir.' + key +
-        '\\n').join('') : '') + ('csi' in item1 ? item1['csi'].filter(key, !(key in ['driver', 'readOnly',
-        'volumeAttributes'])).map(key, 'spec.volumes[].csi.' + key + '\\n').join('') : '')).join('') : '') +
-        ('volumeMounts' in one.spec ? one.spec['volumeMounts'].map(item1, item1.filter(key, !(key in ['name',
-        'mountPath', 'subPath', 'readOnly'])).map(key, 'spec.volumeMounts[].' + key + '\\n').join('')).join('') : '') +
-        ('sidecars' in one.spec ? one.spec['sidecars'].map(item1, item1.filter(key, !(key in ['name', 'image',
-        'imagePullPolicy', 'command', 'args', 'env', 'ports', 'resources', 'volumeMounts'])).map(key, 'spec.sidecars[].'
-        + key + '\\n').join('') + ('env' in item1 ? item1['env'].map(item2, item2.filter(key, !(key in ['name', 'value',
-        'valueFrom'])).map(key, 'spec.sidecars[].env[].' + key + '\\n').join('') + ('valueFrom' in item2 ?
-        item2['valueFrom'].filter(key, !(key in ['secretKeyRef', 'configMapKeyRef', 'fieldRef'])).map(key,
-        'spec.sidecars[].env[].valueFrom.' + key + '\\n').join('') + ('secretKeyRef' in item2['valueFrom'] ?
-        item2['valueFrom']['secretKeyRef'].filter(key, !(key in ['name', 'key', 'optional'])).map(key,
-        'spec.sidecars[].env[].valueFrom.secretKeyRef.' + key + '\\n').join('') : '') + ('configMapKeyRef' in
-        item2['valueFrom'] ? item2['valueFrom']['configMapKeyRef'].filter(key, !(key in ['name', 'key',
-        'optional'])).map(key, 'spec.sidecars[].env[].valueFrom.configMapKeyRef.' + key + '\\n').join('') : '') +
-        ('fieldRef' in item2['valueFrom'] ? item2['valueFrom']['fieldRef'].filter(key, !(key in ['fieldPath'])).map(key,
+        '\\n').join('') : '')).join('') : '') + ('volumeMounts' in one.spec ? one.spec['volumeMounts'].map(item1,
+        item1.filter(key, !(key in ['name', 'mountPath', 'subPath', 'readOnly'])).map(key, 'spec.volumeMounts[].' + key
+        + '\\n').join('')).join('') : '') + ('sidecars' in one.spec ? one.spec['sidecars'].map(item1, item1.filter(key,
+        !(key in ['name', 'image', 'imagePullPolicy', 'command', 'args', 'env', 'ports', 'resources',
+        'volumeMounts'])).map(key, 'spec.sidecars[].' + key + '\\n').join('') + ('env' in item1 ?
+        item1['env'].map(item2, item2.filter(key, !(key in ['name', 'value', 'valueFrom'])).map(key,
+        'spec.sidecars[].env[].' + key + '\\n').join('') + ('valueFrom' in item2 ? item2['valueFrom'].filter(key, !(key
+        in ['secretKeyRef', 'configMapKeyRef', 'fieldRef'])).map(key, 'spec.sidecars[].env[].valueFrom.' + key +
+        '\\n').join('') + ('secretKeyRef' in item2['valueFrom'] ? item2['valueFrom']['secretKeyRef'].filter(key, !(key
+        in ['name', 'key', 'optional'])).map(key, 'spec.sidecars[].env[].valueFrom.secretKeyRef.' + key +
+        '\\n').join('') : '') + ('configMapKeyRef' in item2['valueFrom'] ?
+        item2['valueFrom']['configMapKeyRef'].filter(key, !(key in ['name', 'key', 'optional'])).map(key,
+        'spec.sidecars[].env[].valueFrom.configMapKeyRef.' + key + '\\n').join('') : '') + ('fieldRef' in
+        item2['valueFrom'] ? item2['valueFrom']['fieldRef'].filter(key, !(key in ['fieldPath'])).map(key,
         'spec.sidecars[].env[].valueFrom.fieldRef.' + key + '\\n').join('') : '') : '')).join('') : '') + ('ports' in
         item1 ? item1['ports'].map(item2, item2.filter(key, !(key in ['name', 'containerPort', 'protocol'])).map(key,
         'spec.sidecars[].ports[].' + key + '\\n').join('')).join('') : '') + ('resources' in item1 ?

@@ -38,17 +38,30 @@ export const amountsSchema = (description: string) =>
     { description },
   );
 
-const sourceName = objectName("Name of the object, in the Cluster's namespace.");
+const configMapName = objectName("Name of the ConfigMap, in the Cluster's namespace.");
+
+/** A Secret opts in by its name. Otherwise editing a Cluster would reveal every Secret of the namespace. */
+const SECRET_SUFFIX = "-broker-pods";
+const secretName = Type.String({
+  maxLength: 253,
+  description: `Name of the Secret, in the Cluster's namespace. It must end in ${SECRET_SUFFIX}.`,
+  ...matching(
+    `^[a-z0-9]+(([.]|-+)[a-z0-9]+)*${SECRET_SUFFIX}$`,
+    `be the name of a dedicated Secret that ends in ${SECRET_SUFFIX}`,
+  ),
+});
+
 const key = Type.String({ maxLength: 253, pattern: "^[-._a-zA-Z0-9]+$", description: "Key in the object." });
 const optional = Type.Optional(Type.Boolean({ description: "Whether the pod starts without the object or key." }));
-const keyRef = (description: string) => Type.Optional(closed({ name: sourceName, key, optional }, { description }));
+const keyRef = (name: Type.TString, description: string) =>
+  Type.Optional(closed({ name, key, optional }, { description }));
 
 const fieldPath = Type.String({ minLength: 1, maxLength: 400, description: "Path, such as metadata.name." });
 
 const valueFrom = closed(
   {
-    secretKeyRef: keyRef("A key of a Secret."),
-    configMapKeyRef: keyRef("A key of a ConfigMap."),
+    secretKeyRef: keyRef(secretName, "A key of a Secret."),
+    configMapKeyRef: keyRef(configMapName, "A key of a ConfigMap."),
     fieldRef: Type.Optional(closed({ fieldPath }, { description: "A field of the pod." })),
   },
   { description: "Source of the value.", ...rules(exactlyOneOf("secretKeyRef", "configMapKeyRef", "fieldRef")) },
@@ -119,24 +132,14 @@ const emptyDirFields = {
   sizeLimit: amount("Maximum size in bytes."),
 };
 
-const csiFields = {
-  driver: objectName("Name of the CSI driver.", 63),
-  readOnly: Type.Optional(Type.Boolean({ description: "Whether the volume is read-only." })),
-  volumeAttributes: Type.Optional(
-    Type.Record(Type.String(), Type.String({ maxLength: 1024 }), {
-      maxProperties: 16,
-      description: "Parameters of the driver.",
-    }),
-  ),
-};
-
 export const volumeSchema = closed(
   {
     name: volumeName(`Name of the volume. In the pod it has the prefix ${CUSTOM_VOLUME_PREFIX}.`),
-    configMap: Type.Optional(closed({ name: sourceName, ...fileFields }, { description: "Files from a ConfigMap." })),
-    secret: Type.Optional(closed({ secretName: sourceName, ...fileFields }, { description: "Files from a Secret." })),
+    configMap: Type.Optional(
+      closed({ name: configMapName, ...fileFields }, { description: "Files from a ConfigMap." }),
+    ),
+    secret: Type.Optional(closed({ secretName, ...fileFields }, { description: "Files from a Secret." })),
     emptyDir: Type.Optional(closed(emptyDirFields, { description: "A directory that is deleted with the pod." })),
-    csi: Type.Optional(closed(csiFields, { description: "An ephemeral CSI volume, such as a secret store." })),
   },
-  rules(exactlyOneOf("configMap", "secret", "emptyDir", "csi")),
+  rules(exactlyOneOf("configMap", "secret", "emptyDir")),
 );

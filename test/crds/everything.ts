@@ -60,7 +60,7 @@ const bucket = {
   encryption: { type: "aws:kms", kmsKeyId: "alias/tidemark" },
 };
 
-const keyRef = { name: "a", key: "a", optional: true };
+const keyRef = { name: "a-broker-pods", key: "a", optional: true };
 const env = [
   { name: "A", value: "a" },
   { name: "B", valueFrom: { secretKeyRef: keyRef } },
@@ -164,9 +164,8 @@ export const wholeCluster: Value = {
   env,
   volumes: [
     { name: "v", configMap: { name: "a", ...files } },
-    { name: "v1", secret: { secretName: "a", ...files } },
+    { name: "v1", secret: { secretName: "a-broker-pods", ...files } },
     { name: "v2", emptyDir: { medium: "Memory", sizeLimit: "1Mi" } },
-    { name: "v3", csi: { driver: "example.org", readOnly: true, volumeAttributes: { a: "a" } } },
   ],
   volumeMounts,
   sidecars: [

@@ -57,6 +57,7 @@ test("default values restart no broker, and another log level restarts each brok
 test.each([
   ["InvalidPodSettings", { env: [{ name: "NODE_OPTIONS", value: "--inspect" }] }],
   ["InvalidPodSettings", { sidecars: "agent" }],
+  ["InvalidPodSettings", { volumes: [{ name: "a", secret: { secretName: "shop-internal-authority" } }] }],
   ["UnknownField", { volumes: [{ name: "a", hostPath: { path: "/a" } }] }],
 ])("%s: the operator does not apply %j, which an older CRD has stored", async (reason, spec) => {
   const world = new World();

@@ -24,6 +24,16 @@ export const podAdditionCases: readonly CreateCase[] = [
     create(`the variable ${JSON.stringify(one)}`, { env: [one] }, ONE),
     create(`the sidecar variable ${JSON.stringify(one)}`, sidecar({ env: [one] }), ONE),
   ]),
+  create(
+    "the CA's Secret",
+    { volumes: [{ name: "a", secret: { secretName: "a-internal-authority" } }] },
+    "-broker-pods",
+  ),
+  create(
+    "the admin's password in a sidecar",
+    sidecar({ env: [{ name: "A", valueFrom: { secretKeyRef: { name: "a-admin", key: "password" } } }] }),
+    "-broker-pods",
+  ),
   create("a hostPath", { volumes: [{ name: "a", emptyDir: {}, hostPath: { path: "/a" } }] }, "hostPath"),
   create("a volume with two sources", { volumes: [{ name: "a", emptyDir: {}, configMap: { name: "a" } }] }, ONE),
   create("a mount below /mnt", { volumes, ...mount("/mnt/a/.b") }),

@@ -3443,12 +3443,11 @@ spec:
                             properties:
                               name:
                                 type: string
-                                description: Name of the object, in the Cluster's namespace.
-                                minLength: 1
+                                description: Name of the Secret, in the Cluster's namespace. It must end in -broker-pods.
                                 maxLength: 253
                                 x-kubernetes-validations:
-                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                    message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                                  - rule: self.matches(r'^[a-z0-9]+(([.]|-+)[a-z0-9]+)*-broker-pods$')
+                                    message: must be the name of a dedicated Secret that ends in -broker-pods
                               key:
                                 type: string
                                 description: Key in the object.
@@ -3467,7 +3466,7 @@ spec:
                             properties:
                               name:
                                 type: string
-                                description: Name of the object, in the Cluster's namespace.
+                                description: Name of the ConfigMap, in the Cluster's namespace.
                                 minLength: 1
                                 maxLength: 253
                                 x-kubernetes-validations:
@@ -3505,8 +3504,8 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.configMap), has(self.secret), has(self.emptyDir), has(self.csi)].exists_one(isSet, isSet)"
-                        message: must have exactly one of configMap, secret, emptyDir, csi
+                      - rule: "[has(self.configMap), has(self.secret), has(self.emptyDir)].exists_one(isSet, isSet)"
+                        message: must have exactly one of configMap, secret, emptyDir
                     x-kubernetes-preserve-unknown-fields: true
                     properties:
                       name:
@@ -3526,7 +3525,7 @@ spec:
                         properties:
                           name:
                             type: string
-                            description: Name of the object, in the Cluster's namespace.
+                            description: Name of the ConfigMap, in the Cluster's namespace.
                             minLength: 1
                             maxLength: 253
                             x-kubernetes-validations:
@@ -3572,12 +3571,11 @@ spec:
                         properties:
                           secretName:
                             type: string
-                            description: Name of the object, in the Cluster's namespace.
-                            minLength: 1
+                            description: Name of the Secret, in the Cluster's namespace. It must end in -broker-pods.
                             maxLength: 253
                             x-kubernetes-validations:
-                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                              - rule: self.matches(r'^[a-z0-9]+(([.]|-+)[a-z0-9]+)*-broker-pods$')
+                                message: must be the name of a dedicated Secret that ends in -broker-pods
                           items:
                             type: array
                             description: Keys to mount. If omitted, all keys.
@@ -3625,31 +3623,6 @@ spec:
                             maxLength: 20
                             x-kubernetes-int-or-string: true
                             pattern: ^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$
-                      csi:
-                        type: object
-                        description: An ephemeral CSI volume, such as a secret store.
-                        required:
-                          - driver
-                        x-kubernetes-preserve-unknown-fields: true
-                        properties:
-                          driver:
-                            type: string
-                            description: Name of the CSI driver.
-                            minLength: 1
-                            maxLength: 63
-                            x-kubernetes-validations:
-                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
-                          readOnly:
-                            type: boolean
-                            description: Whether the volume is read-only.
-                          volumeAttributes:
-                            type: object
-                            description: Parameters of the driver.
-                            maxProperties: 16
-                            additionalProperties:
-                              type: string
-                              maxLength: 1024
                 volumeMounts:
                   type: array
                   description: Additional volume mounts of the broker container.
@@ -3787,12 +3760,11 @@ spec:
                                   properties:
                                     name:
                                       type: string
-                                      description: Name of the object, in the Cluster's namespace.
-                                      minLength: 1
+                                      description: Name of the Secret, in the Cluster's namespace. It must end in -broker-pods.
                                       maxLength: 253
                                       x-kubernetes-validations:
-                                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                          message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                                        - rule: self.matches(r'^[a-z0-9]+(([.]|-+)[a-z0-9]+)*-broker-pods$')
+                                          message: must be the name of a dedicated Secret that ends in -broker-pods
                                     key:
                                       type: string
                                       description: Key in the object.
@@ -3811,7 +3783,7 @@ spec:
                                   properties:
                                     name:
                                       type: string
-                                      description: Name of the object, in the Cluster's namespace.
+                                      description: Name of the ConfigMap, in the Cluster's namespace.
                                       minLength: 1
                                       maxLength: 253
                                       x-kubernetes-validations:
