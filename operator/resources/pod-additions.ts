@@ -5,6 +5,7 @@ import { amountsSchema, envSchema, keyedBy, mountsSchema, volumeSchema } from ".
 import { closed, namespaceName, onKubernetes } from "./fields.ts";
 import { HTTP_API_PORT, HTTP_API_PORT_NAME } from "./http-api.ts";
 import { BROKER_HTTP_PORT, BROKER_HTTP_PORT_NAME, DEFAULT_LISTENERS } from "./listeners.ts";
+import { areRequestsWithinLimits } from "./pod-fields.ts";
 import type { Schema } from "./schema.ts";
 
 /* What a Cluster may add to its broker pods (ADR 62). */
@@ -174,9 +175,43 @@ export const podAdditionRules: readonly Rule[] = [
 /** The previous pod template is stored in an annotation, and an object's annotations may have 256 KiB. */
 const SIZE_MAX_KIB = 64;
 
+const POD_FIELDS = [
+  ...["name", "namespace", "uid", "labels['KEY']", "annotations['KEY']"].map((field) => `metadata.${field}`),
+  ...["nodeName", "serviceAccountName"].map((field) => `spec.${field}`),
+  ...["hostIP", "hostIPs", "podIP", "podIPs"].map((field) => `status.${field}`),
+];
+
+/**
+ * Kubernetes may check these only when it creates a pod, after the roll has deleted the previous pod. They are not in
+ * the CRD, because CEL is too expensive in nested lists.
+ */
+const podRules: readonly Rule[] = [
+  {
+    rule: null,
+    message: `must have one of these in every fieldRef.fieldPath: ${POD_FIELDS.join(", ")}`,
+    holds: (spec: Spec) =>
+      [spec, ...(spec.sidecars ?? [])]
+        .flatMap(({ env = [] }) => env.flatMap(({ valueFrom }) => valueFrom?.fieldRef ?? []))
+        .every(({ fieldPath }) => POD_FIELDS.includes(fieldPath.replace(/'[-./\w]+'/, "'KEY'"))),
+  },
+  {
+    rule: null,
+    message: "must not have a sidecar whose requests exceed its limits; lower the request or raise the limit",
+    holds: ({ sidecars = [] }: Spec) => sidecars.every(({ resources = {} }) => areRequestsWithinLimits(resources)),
+  },
+  {
+    rule: null,
+    message: "must give the sidecars' ports unique names that contain a letter and no '--'",
+    holds: (spec: Spec) => {
+      const names = sidecarPortsOf(spec).flatMap(({ name }) => name ?? []);
+      return new Set(names).size === names.length && names.every((name) => /[a-z]/.test(name) && !name.includes("--"));
+    },
+  },
+];
+
 const additionsSchema = Type.Object(
   podAdditionFields,
-  rules(...podAdditionRules, {
+  rules(...podAdditionRules, ...podRules, {
     rule: null,
     message: `must have at most ${SIZE_MAX_KIB} KiB of env, volumes and sidecars; move long values to a ConfigMap`,
     holds: ({ env, volumes, volumeMounts, sidecars }: Spec) =>

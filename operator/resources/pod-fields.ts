@@ -41,6 +41,9 @@ function requestsWithin(name: (typeof RESOURCES)[number]) {
   };
 }
 
+export const areRequestsWithinLimits = (resources: Resources): boolean =>
+  RESOURCES.every((name) => requestsWithin(name).holds(resources));
+
 /** A container's resources. `texts` has the descriptions of the field and of its two parts. */
 export const resourcesSchema = (texts: { description: string; requests: string; limits: string }) =>
   closed(

@@ -69,6 +69,42 @@ test.each([
   expect([podSpecOf(world), restartsIn(world)]).toEqual([before, 0]);
 });
 
+test("a sidecar that would keep Kubernetes from creating the pod is invalid", () => {
+  const problemOf = (fields: object): string | null =>
+    podAdditionsProblem({ sidecars: [{ name: "agent", image: "agent:1", ...fields }] });
+  const field = (fieldPath: string): object => ({ env: [{ name: "A", valueFrom: { fieldRef: { fieldPath } } }] });
+  expect(problemOf(field("metadata.labels['example.org/team']"))).toBeNull();
+  expect(problemOf(field("status.podIp"))).toContain("fieldPath");
+  expect(problemOf({ resources: { requests: { cpu: 1 }, limits: { cpu: "500m" } } })).toContain("exceed its limits");
+  expect(problemOf({ ports: [{ name: "2020", containerPort: 2020 }] })).toContain("contain a letter");
+});
+
+test("failing sidecars are reported, restart no broker, and do not empty the bootstrap Service", async () => {
+  const world = new World();
+  await world.start({ sidecars: [{ name: "agent", image: "agent:1" }] });
+  const containerStatuses = [
+    { name: "broker", ready: true, state: { running: {} } },
+    { name: "agent", ready: false, restartCount: 3, state: { waiting: { reason: "CrashLoopBackOff" } } },
+  ];
+  const fail = async (count: number): Promise<void> => {
+    for (const pod of world.kubernetes.all("Pod").slice(0, count)) {
+      world.kubernetes.put({ ...pod, status: { containerStatuses } });
+    }
+    await world.pass();
+  };
+  const bootstrap = (): unknown => world.kubernetes.see("Service", "shop-bootstrap")?.["spec"];
+  await fail(1);
+  expect(world.condition("Degraded")).toMatchObject({ status: "True", reason: "SidecarFailing" });
+  expect(bootstrap()).not.toHaveProperty("publishNotReadyAddresses");
+  await fail(3);
+  expect(world.condition("Ready")?.message).toContain("No broker pod is ready. Sidecar agent");
+  expect(bootstrap()).toHaveProperty("publishNotReadyAddresses", true);
+  world.setPod("shop-broker-1", "ready");
+  await world.pass();
+  expect(bootstrap()).not.toHaveProperty("publishNotReadyAddresses");
+  expect(restartsIn(world)).toBe(0);
+});
+
 test("additions must fit in the annotation that stores the previous pod template", () => {
   const env = Array.from({ length: 17 }, (_, index) => ({ name: `A${index}`, value: "a".repeat(4096) }));
   expect(podAdditionsProblem({ env })).toContain("at most 64 KiB");

@@ -34,6 +34,7 @@ import { planRoll, type RollPlan } from "./roll-plan.ts";
 import { planRoutes, type RoutePlan, routableBrokers, routeActions } from "./route-plan.ts";
 import { planScale, type ScalePlan } from "./scale-plan.ts";
 import { servedCluster } from "../listeners/served-listeners.ts";
+import { withUnreadyEndpoints } from "../listeners/unready-endpoints.ts";
 import { planSpread, type SpreadPlan, schedulableBrokers } from "./spread-plan.ts";
 import {
   claimTemplateOf,
@@ -154,7 +155,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     ...(budget.mayRestart ? rollActions(observed, roll) : []),
   ];
   const allowed = observed.hold.conditionState === null ? actions : heldActions(actions, observed, context);
-  return { actions: [...observed.hold.recordActions, ...allowed], facts };
+  return { actions: [...observed.hold.recordActions, ...withUnreadyEndpoints(allowed, observed.pods)], facts };
 }
 
 /** Pods may change their nodes during a roll, so replicas are moved apart only while no broker restarts. */

@@ -150,8 +150,11 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   // If pods cannot be read, the controller's sessions show which brokers are serving.
   const ready = observed.unread.has("Pod") ? registered : pods.filter((pod) => pod.isReady).length;
   const isNew = STARTING.has(conditionOf(cluster, "Ready")?.reason ?? "Starting");
-  if (ready === 0 && !isNew)
-    return condition("False", "NoBrokerReady", `No broker is serving clients.${podProblem(observed)}`);
+  if (ready === 0 && !isNew) {
+    const mayServe = pods.some(({ unreadySidecar }) => unreadySidecar !== undefined);
+    const state = mayServe ? "No broker pod is ready." : "No broker is serving clients.";
+    return condition("False", "NoBrokerReady", `${state}${podProblem(observed)}`);
+  }
   const areKnown = !observed.unread.has("Pod") && !observed.unread.has("StatefulSet");
   const own = areKnown ? ownPods(observed).filter((pod) => pod.isReady).length : ready;
   if (!wasTrue(cluster, "Ready") && own < awaitedCount) {
