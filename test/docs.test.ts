@@ -39,6 +39,7 @@ const noReasons = new Set([
   "Pending",
   "ResizeError",
   "LoadBalancer",
+  "ClusterIP",
   "Gateway",
   "All",
   "Names",

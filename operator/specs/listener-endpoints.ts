@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import { BROKER_HTTP_PORT_NAME } from "../resources/listeners.ts";
-import { type Listener, listenersOf } from "./broker-json.ts";
+import { configKeyOf, type Listener, listenersOf } from "./broker-json.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { namesOf } from "./naming.ts";
 
@@ -49,8 +49,25 @@ export function mountedEndpoints(configMap: KubernetesObject | null): ReadonlySe
   return names;
 }
 
+/** A listener in the brokers' configuration. */
+export interface ConfiguredListener {
+  readonly name: string;
+  readonly tls?: object;
+  readonly advertisedHost?: string;
+  readonly brokers?: readonly { readonly host?: string }[];
+}
+
+/** The listeners in these versions of the configuration. */
+export function configuredListeners(
+  configMap: KubernetesObject | null,
+  hashes: readonly string[],
+): ConfiguredListener[] {
+  const files = (configMap?.["data"] ?? {}) as Readonly<Record<string, string>>;
+  return [...new Set(hashes)].sort().flatMap((hash) => settingsIn(files[configKeyOf(hash)] ?? "{}").listeners ?? []);
+}
+
 interface Settings {
-  readonly listeners?: readonly { readonly name: string; readonly tls?: object }[];
+  readonly listeners?: readonly ConfiguredListener[];
   readonly api?: { readonly tls?: object };
 }
 

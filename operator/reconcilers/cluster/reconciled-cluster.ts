@@ -5,7 +5,7 @@ import { type Kind, objectNameOf } from "../../ports/kubernetes.ts";
 import { intervalWarningOf } from "../../resources/backup.ts";
 import { type ClusterResource, isPaused } from "../../specs/custom-resources.ts";
 import { hasUsers } from "../../specs/admin-user.ts";
-import { mountedEndpoints } from "../../specs/listener-endpoints.ts";
+import { configuredListeners, mountedEndpoints } from "../../specs/listener-endpoints.ts";
 import { namesOf, RECOVER_ANNOTATION } from "../../specs/naming.ts";
 import { securedCluster } from "../../specs/secured-cluster.ts";
 import type { Caches } from "../caches.ts";
@@ -163,7 +163,8 @@ export class ReconciledCluster {
     mayWrite: boolean,
   ): Promise<CertificatesObserved> {
     const brokers = Math.max(cluster.spec.replicas, replicasOf(statefulSet) ?? 0);
-    const at = { services, pods, brokers, domain: settings.domain };
+    const hashes = pods.flatMap(({ configHash }) => configHash ?? []);
+    const at = { services, pods, brokers, running: configuredListeners(configMap, hashes), domain: settings.domain };
     return this.#listenerCertificates.ensure(cluster, { mounted: mountedEndpoints(configMap), at, mayWrite });
   }
 

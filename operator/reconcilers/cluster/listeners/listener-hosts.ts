@@ -3,7 +3,7 @@ import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import type { Listener } from "../../../specs/broker-json.ts";
 import { namespaceOf } from "../../../specs/context.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
-import type { Endpoint } from "../../../specs/listener-endpoints.ts";
+import type { ConfiguredListener, Endpoint } from "../../../specs/listener-endpoints.ts";
 import { namesOf, serviceHostsOf } from "../../../specs/naming.ts";
 import { isExternal } from "../../../specs/services.ts";
 import { balancerHost } from "./advertised.ts";
@@ -15,6 +15,8 @@ export interface Surroundings {
   readonly pods: readonly BrokerPod[];
   /** Brokers 0 to this − 1 have addresses. */
   readonly brokers: number;
+  /** The listeners that the pods were started with. */
+  readonly running: readonly ConfiguredListener[];
   /** DNS domain of the Kubernetes cluster, such as cluster.local. */
   readonly domain: string;
 }
@@ -89,8 +91,22 @@ export function certifiedHosts(cluster: ClusterResource, { listener, tls }: Endp
     return [...new Set([...namesOfService(names.bootstrap), ...pods, ...told, ...own])];
   }
   const service = names.listener(listener.name);
-  const first =
-    listener.expose?.bootstrap?.host ?? balancerHost(at.services.find(({ metadata }) => metadata.name === service));
-  const outside = [...(first === null ? [] : [first]), ...advertisedHosts(cluster, listener, at)];
+  const outside = [
+    listener.expose?.bootstrap?.host ?? [],
+    balancerHost(at.services.find(({ metadata }) => metadata.name === service)) ?? [],
+    advertisedHosts(cluster, listener, at),
+    listener.expose === undefined ? [] : runningHosts(cluster, listener, at),
+  ].flat();
   return [...new Set([...outside, ...namesOfService(service), ...own])];
+}
+
+/** Brokers advertise their previous hosts until they restart, which may have to wait for a Gateway. */
+function runningHosts(cluster: ClusterResource, listener: Listener, at: Surroundings): string[] {
+  return at.running
+    .filter(({ name, tls }) => name === listener.name && tls !== undefined)
+    .flatMap(({ advertisedHost, brokers = [] }) =>
+      advertisedHost === undefined
+        ? brokers.flatMap(({ host }) => host ?? [])
+        : advertisedHosts(cluster, { ...listener, advertisedHost }, at),
+    );
 }

@@ -7,13 +7,16 @@ import { externalServicesOf } from "../../../specs/services.ts";
 export function outsideServicesOf(clusters: ReadonlySet<ClusterResource>, brokers: number): KubernetesObject[] {
   const ids = Array.from({ length: brokers }, (_, broker) => broker);
   const all = [...clusters].flatMap((cluster) => externalServicesOf(cluster, ids));
-  const seen = new Set<string>();
-  return all.filter(({ metadata: { name } }) => !seen.has(name) && seen.add(name));
+  // A load balancer or node port stays while its listener waits for TLSRoutes, which can use any type of Service.
+  return [...Map.groupBy(all, ({ metadata }) => metadata.name).values()].map(
+    (versions) => versions.find((service) => typeOf(service) !== "ClusterIP") ?? versions[0]!,
+  );
 }
 
+const typeOf = ({ spec }: KubernetesObject): string | undefined => (spec as { type?: string }).type;
 const classOf = ({ metadata }: KubernetesObject): string | undefined =>
   metadata.annotations?.[BALANCER_CLASS_ANNOTATION];
-const isBalanced = ({ spec }: KubernetesObject): boolean => (spec as { type?: string }).type === "LoadBalancer";
+const isBalanced = (service: KubernetesObject): boolean => typeOf(service) === "LoadBalancer";
 
 /** Those that are there with another class of load balancers than is asked for: it is given once, at their making. */
 export const reclassedServices = (

@@ -123,10 +123,26 @@ test("a broker's previous host is routed until the broker advertises its new hos
   world.edit(routed("c{ordinal}.example.org"));
   await world.pass();
   expect(routeSpec(world)).toMatchObject({ hostnames: ["c1.example.org", "b1.example.org"] });
+  expect(certified(world)).toEqual(expect.arrayContaining(["c1.example.org", "b1.example.org"]));
   expect(restarts(world)).toBe(0);
   register("c");
   await report(world, ACCEPTED);
   expect(routeSpec(world)).toMatchObject({ hostnames: ["c1.example.org"] });
+});
+
+test("a loadbalancer listener that changes to tlsroute keeps serving until its routes are accepted", async () => {
+  const world = new World();
+  await world.start({ listeners: [INTERNAL, { ...EDGE, type: "loadbalancer" }] });
+  const service = (): unknown => world.kubernetes.see("Service", "shop-broker-1-edge")?.["spec"];
+  const before = certified(world)!.filter((host) => host.startsWith("192.0.2."));
+  expect(before.length).toBeGreaterThanOrEqual(3);
+  world.edit(routed());
+  await world.pass();
+  expect(service()).toHaveProperty("type", "LoadBalancer");
+  expect(certified(world)).toEqual(expect.arrayContaining(before));
+  await report(world, ACCEPTED, 30_000);
+  expect(service()).toHaveProperty("type", "ClusterIP");
+  expect(certified(world)).not.toContain(before.at(-1));
 });
 
 test("routes that the spec no longer requires are deleted, and their errors cleared", async () => {
