@@ -39,9 +39,12 @@ test.each<[Given, string]>([
   expect(() => plan(given)).toThrow(message);
 });
 
-test.each(["a:10", "A://a", "A://a:0", "A://a:65536", "A://a b:10", "A://::1:10"])("%s is not a listener", (text) => {
-  expect(parseListener(text)).toBeNull();
-});
+test.each(["a:10", "A://a", "A://a:0", "A://a:65536", "A://a b:10", "A://::1:10", "A://[fe80::1%eth0]:10"])(
+  "%s is not a listener",
+  (text) => {
+    expect(parseListener(text)).toBeNull();
+  },
+);
 
 test("a listener's name cannot promise security that the cluster lacks", () => {
   const listeners = plan({ listeners: "sasl_ssl://:10" });
