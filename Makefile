@@ -32,13 +32,20 @@ INTEGRATION := \
 	test/object-store/ \
 	test/simulation/simulation.test.ts
 
+##@ Everyday targets
+
 .PHONY: help
 help: ## List all targets
-	@awk 'BEGIN { FS = ":.*## " } /^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk 'BEGIN { FS = ":.*## " } /^##@ / { printf "%s%s\n", groups++ ? "\n" : "", substr($$0, 5) } \
+		/^[a-z0-9-]+:.*## / { printf "  make %-20s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: setup
 setup: ## Install Node 26 and the dependencies, and the tidemark command for npx
 	@node .ci/setup.mjs
+
+.PHONY: demo
+demo: setup ## Run the demo: three brokers, real data, a killed leader, nothing lost (INPUT=file uses your own data)
+	@$(NODE) examples/demo/main.ts $(if $(INPUT),--input "$(INPUT)")
 
 .PHONY: test
 test: setup ## Run the unit tests and a failover of a real cluster (T=path selects any tests, integration tests too)
@@ -47,10 +54,6 @@ test: setup ## Run the unit tests and a failover of a real cluster (T=path selec
 .PHONY: test-integration
 test-integration: setup ## Run the tests that `make test` omits: real clusters, the image, the package and slow tests
 	@$(JEST) $(INTEGRATION:%=./%)
-
-.PHONY: test-all
-test-all: setup ## Run the tests of both `make test` and `make test-integration`
-	@$(JEST)
 
 .PHONY: check
 check: setup ## Check formatting, lint, types and the repository's own rules
@@ -63,6 +66,58 @@ check: setup ## Check formatting, lint, types and the repository's own rules
 .PHONY: format
 format: setup ## Format all files
 	@$(BIN)/biome check --write .
+
+.PHONY: sim
+sim: setup ## Run the simulator for SEEDS seeds, starting at SEED
+	@$(NODE) test/simulation/main.ts --seed $(SEED) --seeds $(SEEDS)
+
+.PHONY: image
+image: setup ## Build the container image as a tar file (IMAGE=name:tag, OUT=file, ARCH=amd64|arm64|both, BUILDER=docker)
+	@$(NODE) charts/image/build.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
+
+.PHONY: kind
+kind: setup ## Install the chart and quickstart on a three-node kind cluster, or on the cluster of KUBECONFIG
+	@$(NODE) charts/kind.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
+
+.PHONY: ci
+ci: ## Run every check that must pass before a change is merged
+	@.ci/run
+
+.PHONY: clean
+clean: ## Remove dependencies, caches, build output and the data of `tidemark up`
+	rm -rf node_modules .cache coverage dist tidemark-data
+
+##@ Generated files and releases
+
+.PHONY: demo-picture
+demo-picture: setup ## Run the demo and write its final screen to docs/demo.svg (use an idle machine)
+	@$(NODE) examples/demo/picture.ts
+
+.PHONY: console-pictures
+console-pictures: setup ## Write the console's screenshots to docs/console/ (needs Chromium; ARGS=DIR also checks every page)
+	@$(NODE) test/console/pictures.ts $(ARGS)
+
+.PHONY: crds
+crds: setup ## Generate crds/, docs/reference/resources.md and the tables of docs/reference/configuration.md from the code
+	@$(NODE) test/crds/write.ts
+
+.PHONY: release
+release: setup ## Build images, chart, npm tarball, SBOMs and checksums, and print the push commands (REGISTRY=host/path)
+	@$(NODE) charts/release.ts --registry "$(REGISTRY)" $(IMAGE_FLAGS)
+
+.PHONY: chart
+chart: setup ## Generate the chart's CRDs, README and dashboards
+	@$(NODE) charts/generate/main.ts
+
+.PHONY: hooks
+hooks: ## Run `make check` before every commit of this checkout
+	@git config core.hooksPath .githooks
+
+##@ Tests
+
+.PHONY: test-all
+test-all: setup ## Run the tests of both `make test` and `make test-integration`
+	@$(JEST)
 
 .PHONY: compat
 compat: setup ## Check that all released commands, routes, APIs, configs, resources, values, metrics and targets exist
@@ -77,37 +132,9 @@ compat-roll: setup ## Test a rolling upgrade and rollback while clients write (F
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM)
 	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)
 
-.PHONY: demo
-demo: setup ## Run the demo: three brokers, real data, a killed leader, nothing lost (INPUT=file uses your own data)
-	@$(NODE) examples/demo/main.ts $(if $(INPUT),--input "$(INPUT)")
-
-.PHONY: demo-picture
-demo-picture: setup ## Run the demo and write its final screen to docs/demo.svg (use an idle machine)
-	@$(NODE) examples/demo/picture.ts
-
-.PHONY: test-console-kafka
-test-console-kafka: setup ## Use every page of the console against Apache Kafka (needs Java, Maven and Chromium)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/console/kafka.ts
-
-.PHONY: console-pictures
-console-pictures: setup ## Write the console's screenshots to docs/console/ (needs Chromium; ARGS=DIR also checks every page)
-	@$(NODE) test/console/pictures.ts $(ARGS)
-
 .PHONY: e2e
 e2e: setup ## Kill, pause and restart real processes while clients write, then verify the records
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/e2e/failover.ts
-
-.PHONY: test-container
-test-container: setup ## Run the image with Podman (needs root; S=features: security, console, memory, backup and errors)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/container/main.ts $(S)
-
-.PHONY: test-compose
-test-compose: setup ## Run examples/compose (needs root, Podman and podman-compose)
-	@$(NODE) test/container/main.ts compose
-
-.PHONY: test-testcontainers
-test-testcontainers: setup ## Run examples/testcontainers (needs root, Podman, Java and Maven; S=node or S=java selects one)
-	@$(NODE) test/container/main.ts $(or $(S),node java)
 
 .PHONY: histories
 histories: setup ## Check transactions for anomalies while processes are killed and paused (MINUTES=10; needs Go)
@@ -122,29 +149,11 @@ chaos: setup ## Run histories with damage, network partitions and power loss (MI
 fuzz: setup ## Fuzz all decoders and file readers with Jazzer.js, guided by coverage (MINUTES=10, ONLY=group)
 	@$(NODE) test/fuzz/jazzer.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED) $(if $(ONLY),--only $(ONLY))
 
-.PHONY: e2e-kubernetes
-e2e-kubernetes: setup ## Test install, failures, rolls and scaling on three Kubernetes nodes (S="2 6" selects scenarios)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/e2e/kubernetes/main.ts $(S)
-
-.PHONY: scale
-scale: setup ## Run the operator and a real API server with 100 simulated brokers and 100,000 partitions (ARGS=--help)
-	@$(NODE) test/scale/main.ts $(ARGS)
-
 .PHONY: client-state
 client-state: setup ## Compare the broker's memory estimates for groups, ids and producers with its heap
 	@$(NODE) --expose-gc test/scale/client-state.ts
 
-.PHONY: kube-up
-kube-up: setup ## Start a three-node Kubernetes cluster on this machine (root, Debian): eval "$$(make -s kube-up)"
-	@$(NODE) test/e2e/kubernetes/cluster/main.ts up
-
-.PHONY: kube-down
-kube-down: setup ## Remove that Kubernetes cluster, and anything that a killed run left behind
-	@$(NODE) test/e2e/kubernetes/cluster/main.ts down
-
-.PHONY: sim
-sim: setup ## Run the simulator for SEEDS seeds, starting at SEED
-	@$(NODE) test/simulation/main.ts --seed $(SEED) --seeds $(SEEDS)
+##@ Simulation
 
 .PHONY: sim-store
 sim-store: setup ## Simulate controllers that share MetadataShards (SEED, SEEDS; ARGS=--released adds old versions)
@@ -171,17 +180,106 @@ sim-restores: setup ## Restore 1,000 points of simulated runs, and check the res
 sim-backup-age: setup ## Measure the age of restore points with 3 and 100 simulated brokers, also in a rolling restart
 	@$(NODE) test/simulation/backup/age.ts $(ARGS)
 
-.PHONY: crds
-crds: setup ## Generate crds/, docs/reference/resources.md and the tables of docs/reference/configuration.md from the code
-	@$(NODE) test/crds/write.ts
+##@ Kafka compatibility
+
+.PHONY: test-console-kafka
+test-console-kafka: setup ## Use every page of the console against Apache Kafka (needs Java, Maven and Chromium)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/console/kafka.ts
+
+.PHONY: protocol
+protocol: setup ## Compare our protocol schemas with Kafka's, field by field (needs Maven)
+	@$(NODE) test/protocol/compare-with-kafka.ts
+
+.PHONY: conformance
+conformance: setup ## Test third-party clients and write docs/reference/compatibility.md (ARGS=--secure: TLS and authentication)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts $(ARGS)
+
+.PHONY: conformance-ci
+conformance-ci: setup ## Run the two-minute subset of conformance that CI runs; every check must pass
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts --ci
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts --ci --secure
+
+.PHONY: conformance-security
+conformance-security: setup ## Compare authentication and ACLs of three users with a real Kafka (needs Java and Maven)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/security/main.ts $(ARGS)
+
+.PHONY: conformance-tiering
+conformance-tiering: setup ## Compare tiered storage with a real Kafka, using Kafka's tools (needs Java and Maven)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/tiering/main.ts $(ARGS)
+
+.PHONY: conformance-backup
+conformance-backup: setup ## Destroy and restore a cluster under an exactly-once Kafka Streams application (needs Maven)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/backup/main.ts $(ARGS)
+
+.PHONY: client-config-check
+client-config-check: setup ## Check our properties files against Kafka's own classes (needs Java and Maven)
+	@$(NODE) test/conformance/client-config/main.ts
+
+.PHONY: dump-check
+dump-check: setup ## Run Apache Kafka's DumpLogSegments on files that our brokers wrote (needs Java and Maven)
+	@$(NODE) test/dump-log-segments.ts
+
+##@ Kubernetes and the chart
+
+.PHONY: e2e-kubernetes
+e2e-kubernetes: setup ## Test install, failures, rolls and scaling on three Kubernetes nodes (S="2 6" selects scenarios)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/e2e/kubernetes/main.ts $(S)
+
+.PHONY: scale
+scale: setup ## Run the operator and a real API server with 100 simulated brokers and 100,000 partitions (ARGS=--help)
+	@$(NODE) test/scale/main.ts $(ARGS)
+
+.PHONY: kube-up
+kube-up: setup ## Start a three-node Kubernetes cluster on this machine (root, Debian): eval "$$(make -s kube-up)"
+	@$(NODE) test/e2e/kubernetes/cluster/main.ts up
+
+.PHONY: kube-down
+kube-down: setup ## Remove that Kubernetes cluster, and anything that a killed run left behind
+	@$(NODE) test/e2e/kubernetes/cluster/main.ts down
 
 .PHONY: test-crds
 test-crds: setup ## Check that a real API server accepts valid resources and rejects invalid ones
 	@$(NODE) test/crds/main.ts
 
-.PHONY: protocol
-protocol: setup ## Compare our protocol schemas with Kafka's, field by field (needs Maven)
-	@$(NODE) test/protocol/compare-with-kafka.ts
+.PHONY: chart-lint
+chart-lint: setup ## Render the chart with several sets of values and check the output (needs helm, or Go to build it)
+	@$(NODE) charts/lint.ts
+
+.PHONY: rules-check
+rules-check: setup ## Check that every alert fires on its fault and clears afterwards (needs promtool)
+	@$(NODE) charts/rules/main.ts
+
+.PHONY: panels-check
+panels-check: setup ## Run the queries of all broker panels against a scraped cluster (needs Prometheus)
+	@$(NODE) charts/dashboards/main.ts
+
+##@ Image and package
+
+.PHONY: test-container
+test-container: setup ## Run the image with Podman (needs root; S=features: security, console, memory, backup and errors)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/container/main.ts $(S)
+
+.PHONY: test-compose
+test-compose: setup ## Run examples/compose (needs root, Podman and podman-compose)
+	@$(NODE) test/container/main.ts compose
+
+.PHONY: test-testcontainers
+test-testcontainers: setup ## Run examples/testcontainers (needs root, Podman, Java and Maven; S=node or S=java selects one)
+	@$(NODE) test/container/main.ts $(or $(S),node java)
+
+.PHONY: test-dockerfile
+test-dockerfile: setup ## Build the Dockerfile and compare it with the daemonless build (needs root, Podman and debootstrap)
+	@$(NODE) test/image/dockerfile.ts
+
+.PHONY: test-image-arm
+test-image-arm: setup ## Run a broker from the arm64 image's files under emulation (needs qemu-user-static)
+	@$(NODE) test/image/arm64.ts
+
+.PHONY: package-check
+package-check: setup ## Install the package from a tarball and from a git URL, then produce and consume a record
+	@$(NODE) package/check.ts
+
+##@ Benchmarks
 
 .PHONY: bench
 bench: setup ## Measure all details of docs/reference/benchmarks.md, which takes many hours (ARGS=--quick for a short run)
@@ -238,84 +336,3 @@ bench-console: setup ## Measure the web console in four minutes (ARGS="search id
 .PHONY: bench-container
 bench-container: setup ## Measure the container's startup and idle memory beside Kafka (needs root and Podman; ARGS=--help)
 	@$(NODE) bench/container/main.ts $(ARGS)
-
-.PHONY: conformance
-conformance: setup ## Test third-party clients and write docs/reference/compatibility.md (ARGS=--secure: TLS and authentication)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts $(ARGS)
-
-.PHONY: conformance-ci
-conformance-ci: setup ## Run the two-minute subset of conformance that CI runs; every check must pass
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts --ci
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts --ci --secure
-
-.PHONY: conformance-security
-conformance-security: setup ## Compare authentication and ACLs of three users with a real Kafka (needs Java and Maven)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/security/main.ts $(ARGS)
-
-.PHONY: conformance-tiering
-conformance-tiering: setup ## Compare tiered storage with a real Kafka, using Kafka's tools (needs Java and Maven)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/tiering/main.ts $(ARGS)
-
-.PHONY: conformance-backup
-conformance-backup: setup ## Destroy and restore a cluster under an exactly-once Kafka Streams application (needs Maven)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/backup/main.ts $(ARGS)
-
-.PHONY: client-config-check
-client-config-check: setup ## Check our properties files against Kafka's own classes (needs Java and Maven)
-	@$(NODE) test/conformance/client-config/main.ts
-
-.PHONY: dump-check
-dump-check: setup ## Run Apache Kafka's DumpLogSegments on files that our brokers wrote (needs Java and Maven)
-	@$(NODE) test/dump-log-segments.ts
-
-.PHONY: image
-image: setup ## Build the container image as a tar file (IMAGE=name:tag, OUT=file, ARCH=amd64|arm64|both, BUILDER=docker)
-	@$(NODE) charts/image/build.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
-
-.PHONY: release
-release: setup ## Build images, chart, npm tarball, SBOMs and checksums, and print the push commands (REGISTRY=host/path)
-	@$(NODE) charts/release.ts --registry "$(REGISTRY)" $(IMAGE_FLAGS)
-
-.PHONY: test-dockerfile
-test-dockerfile: setup ## Build the Dockerfile and compare it with the daemonless build (needs root, Podman and debootstrap)
-	@$(NODE) test/image/dockerfile.ts
-
-.PHONY: test-image-arm
-test-image-arm: setup ## Run a broker from the arm64 image's files under emulation (needs qemu-user-static)
-	@$(NODE) test/image/arm64.ts
-
-.PHONY: kind
-kind: setup ## Install the chart and quickstart on a three-node kind cluster, or on the cluster of KUBECONFIG
-	@$(NODE) charts/kind.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
-
-.PHONY: package-check
-package-check: setup ## Install the package from a tarball and from a git URL, then produce and consume a record
-	@$(NODE) package/check.ts
-
-.PHONY: chart
-chart: setup ## Generate the chart's CRDs, README and dashboards
-	@$(NODE) charts/generate/main.ts
-
-.PHONY: chart-lint
-chart-lint: setup ## Render the chart with several sets of values and check the output (needs helm, or Go to build it)
-	@$(NODE) charts/lint.ts
-
-.PHONY: rules-check
-rules-check: setup ## Check that every alert fires on its fault and clears afterwards (needs promtool)
-	@$(NODE) charts/rules/main.ts
-
-.PHONY: panels-check
-panels-check: setup ## Run the queries of all broker panels against a scraped cluster (needs Prometheus)
-	@$(NODE) charts/dashboards/main.ts
-
-.PHONY: hooks
-hooks: ## Run `make check` before every commit of this checkout
-	@git config core.hooksPath .githooks
-
-.PHONY: clean
-clean: ## Remove dependencies, caches, build output and the data of `tidemark up`
-	rm -rf node_modules .cache coverage dist tidemark-data
-
-.PHONY: ci
-ci: ## Run every check that must pass before a change is merged
-	@.ci/run

@@ -36,3 +36,10 @@ test("every path in the Makefile's list of integration tests selects a test file
 test("`make test T=…` selects an integration test too", () => {
   expect(filesOf("test", "T=test/e2e/local.test.ts")).toEqual(["test/e2e/local.test.ts"]);
 });
+
+test("`make help` lists every target", () => {
+  const targets = readFileSync(path.join(root, "Makefile"), "utf8").match(/(?<=^\.PHONY: ).+/gm);
+  const help = execFileSync("make", ["--silent", "help"], { cwd: root, encoding: "utf8" });
+  expect(targets).toContain("e2e");
+  expect(help.match(/(?<=^ {2}make )\S+/gm)).toEqual(targets);
+});
