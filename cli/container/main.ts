@@ -1,5 +1,5 @@
 /* The image's entry point (docs/get-started/container.md). */
-import { createRequire, enableCompileCache } from "node:module";
+import { createRequire } from "node:module";
 import { constants } from "node:os";
 import path from "node:path";
 import { exitWith, FAILED, USAGE, warn } from "../terminal/exit.ts";
@@ -42,7 +42,8 @@ switch (program) {
     await import("./command.ts");
     break;
   case "cluster":
-    enableCompileCache();
+    // A new container has no compile cache, and writing one would delay the first record. Brokers inherit this.
+    process.env["NODE_DISABLE_COMPILE_CACHE"] = "1";
     // Errors quote the command line in their advice.
     process.argv.splice(2, Infinity, "up", ...args);
     await (await import("./start.ts")).startCluster(args).catch((error: unknown) => exitWith(FAILED, error));
