@@ -19,8 +19,8 @@ const TIMEOUT_MS = 900_000;
 function emulatedNode(files: string): string {
   const script = `${files}-node`;
   writeFileSync(`${script}.cjs`, `process.execPath = ${JSON.stringify(script)};\n`);
-  // Emulating the default CPU's pointer authentication is slow. The Snappy add-on does not run on ARMv8.0.
-  const command = `${QEMU} -cpu neoverse-n1 -L "${files}" "${files}/usr/local/bin/node" --require "${script}.cjs"`;
+  // A Cortex-A72 has only ARMv8.0, so an add-on that requires newer instructions fails here.
+  const command = `${QEMU} -cpu cortex-a72 -L "${files}" "${files}/usr/local/bin/node" --require "${script}.cjs"`;
   writeFileSync(script, `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
   return script;
 }
