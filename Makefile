@@ -241,6 +241,10 @@ kube-down: setup ## Remove that Kubernetes cluster, and anything that a killed r
 test-crds: setup ## Check that a real API server accepts valid resources and rejects invalid ones
 	@$(NODE) test/crds/main.ts
 
+.PHONY: test-crds-oldest
+test-crds-oldest: setup ## Install the CRDs on the oldest Kubernetes that the chart accepts (needs micromamba)
+	@$(NODE) test/crds/oldest.ts
+
 .PHONY: chart-lint
 chart-lint: setup ## Render the chart with several sets of values and check the output (needs helm, or Go to build it)
 	@$(NODE) charts/lint.ts

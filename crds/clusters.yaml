@@ -66,8 +66,8 @@ spec:
                 - rule: "!has(self.brokersPerNode) || self.brokersPerNode < 1 || self.replicas % self.brokersPerNode == 0"
                   message: must have replicas that are a multiple of brokersPerNode, so that every node is full
                 - rule: "!has(self.listeners) || self.listeners.all(one, !has(one.advertisedPort) ||
-                    int(string(one.advertisedPort).replace('+{ordinal}', '')) +
-                    (string(one.advertisedPort).endsWith('{ordinal}') ? self.replicas - 1 : 0) <= 65535)"
+                    int(string(one.advertisedPort).replace('+{ordinal}', '')) + (type(one.advertisedPort) == string &&
+                    one.advertisedPort.endsWith('{ordinal}') ? self.replicas - 1 : 0) <= 65535)"
                   message: must have an advertisedPort of at most 65535 for every broker; start from a lower port
                 - rule: "!has(self.http) || !has(self.http.port) || !has(self.listeners) || self.listeners.all(one, one.port !=
                     self.http.port)"

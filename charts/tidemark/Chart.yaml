@@ -5,7 +5,7 @@ type: application
 # `make chart` copies both versions from package.json.
 version: 0.3.0
 appVersion: 0.3.0
-kubeVersion: ">=1.30.0-0"
+kubeVersion: ">=1.31.0-0"
 keywords: [kafka, log, streaming, operator]
 annotations:
   artifacthub.io/license: Apache-2.0

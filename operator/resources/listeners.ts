@@ -241,7 +241,9 @@ export const listenersSchema = Type.Array(listenerSchema, {
 });
 
 const FIRST_PORT = "int(string(one.advertisedPort).replace('+{ordinal}', ''))";
-const ORDINAL = "(string(one.advertisedPort).endsWith('{ordinal}') ? self.replicas - 1 : 0)";
+/** Kubernetes 1.31 ignores the maxLength of an int-or-string, so another `string()` would exceed its cost budget. */
+const ORDINAL =
+  "(type(one.advertisedPort) == string && one.advertisedPort.endsWith('{ordinal}') ? self.replicas - 1 : 0)";
 
 /** The port that one broker's clients are told: 31000+{ordinal} is 31002 for broker 2. */
 export function advertisedPortOf(advertisedPort: string | number, ordinal: number): number {

@@ -11,7 +11,7 @@ const NAME = `unknown-fields.${API_GROUP}`;
 
 /**
  * CEL for a string that has the path of each unknown field in `value`, followed by a newline; null if it can have none.
- * It joins strings because Kubernetes 1.30 cannot flatten lists.
+ * It joins strings because Kubernetes 1.31 cannot flatten lists.
  */
 function unknownPaths(schema: Schema, at: { value: string; path: string }): string | null {
   const { items, properties, additionalProperties } = schema;

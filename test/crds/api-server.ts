@@ -45,7 +45,7 @@ export class ApiServer {
   }
 
   /** Resolves once it is ready. `say` hears of what takes minutes on a machine that never did this. */
-  static async start(say: (line: string) => void): Promise<ApiServer> {
+  static async start(say: (line: string) => void, otherApiServer?: string): Promise<ApiServer> {
     const { etcd: etcdCommand, apiServer: apiServerCommand } = await commands(say);
     const folder = mkdtempSync(path.join(tmpdir(), "tidemark-crds-"));
     const [etcdPort, peerPort, port] = await freePorts("127.0.0.1", 3);
@@ -66,7 +66,7 @@ export class ApiServer {
       `--initial-cluster=default=${local(peerPort)}`,
     ]);
     const apiServer = run(folder, "kube-apiserver", [
-      apiServerCommand,
+      otherApiServer ?? apiServerCommand,
       ...[
         `--etcd-servers=${local(etcdPort)}`,
         `--cert-dir=${at("certificates")}`,

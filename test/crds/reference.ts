@@ -18,7 +18,7 @@ const INTRODUCTION = [
   "# Custom resources",
   "The API group is `tidemark.dev`, version `v1alpha1`. Its kinds are `Cluster` (`kubectl get tmc`), `Topic` " +
     "(`tmt`) and `User` (`tmu`); `kubectl get tidemark` lists all three. `MetadataShard` is internal: do not change " +
-    "or delete one. The CRDs require Kubernetes 1.30 or newer and were tested on 1.34. `make crds` generates this " +
+    "or delete one. The CRDs require Kubernetes 1.31 or newer and were tested on 1.34. `make crds` generates this " +
     "page and `crds/` from `operator/resources/`.",
   "",
   "An unknown field in a `spec` is rejected by the ValidatingAdmissionPolicy that comes with the CRDs. An unknown " +

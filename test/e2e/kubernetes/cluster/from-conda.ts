@@ -7,13 +7,17 @@ const PACKAGES = ["kubernetes-server=1.34.3", "kubernetes-client=1.34.3", "kuber
 const LIMIT_MS = 5 * 60_000;
 
 /** Installs Kubernetes, CoreDNS and Helm from conda-forge: seconds. False where that is not to be had. */
-export async function installFromConda(folder: string, say: (line: string) => void): Promise<boolean> {
+export async function installFromConda(
+  folder: string,
+  say: (line: string) => void,
+  packages: readonly string[] = PACKAGES,
+): Promise<boolean> {
   if (existsSync(path.join(folder, "conda-meta"))) return true;
   if ((await tryRun("micromamba", ["--version"])) === null) return false;
   const fresh = `${folder}.${process.pid}.new`;
   const channels = ["--channel", "conda-forge", "--override-channels"];
   try {
-    await run("micromamba", ["create", "--yes", "--quiet", "--prefix", fresh, ...channels, ...PACKAGES], {
+    await run("micromamba", ["create", "--yes", "--quiet", "--prefix", fresh, ...channels, ...packages], {
       timeoutMs: LIMIT_MS,
     });
   } catch (error) {
@@ -23,6 +27,6 @@ export async function installFromConda(folder: string, say: (line: string) => vo
   }
   rmSync(folder, { recursive: true, force: true });
   renameSync(fresh, folder);
-  say(`installed from conda-forge: ${PACKAGES.join(", ")}`);
+  say(`installed from conda-forge: ${packages.join(", ")}`);
   return true;
 }
