@@ -39,6 +39,7 @@ test("a certificate may expire after 2049", () => {
 /** `make test` needs only git, make and Node, so a machine may lack the openssl command. */
 const hasOpenssl = spawnSync("openssl", ["version"]).status === 0;
 
+// Skipped if the openssl command is not installed.
 (hasOpenssl ? test : test.skip)("OpenSSL accepts the certificate with -x509_strict", () => {
   const folder = mkdtempSync(path.join(tmpdir(), "tidemark-authority-"));
   const [issuer, own] = [path.join(folder, "ca.crt"), path.join(folder, "tls.crt")];
