@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
-import { addressText, checkProtocolNames, listenerOfBroker, parseListener, planListeners } from "./listener-plan.ts";
+import { addressText } from "#base/address-text.ts";
+import { checkProtocolNames, listenerOfBroker, parseListener, planListeners } from "./listener-plan.ts";
 
 interface Given {
   readonly listeners?: string;

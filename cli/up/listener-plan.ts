@@ -1,4 +1,4 @@
-import { isIP, isIPv6 } from "node:net";
+import { isIP } from "node:net";
 import { hostname } from "node:os";
 import { TidemarkError } from "#base/errors.ts";
 import type { Address } from "#ports/network.ts";
@@ -34,7 +34,6 @@ export const isLoopback = (host: string): boolean => /^(localhost|::1|127(\.\d+)
 /** An IPv6 zone (`%eth0`) has no meaning for a client or in a certificate. */
 export const isHost = (host: string): boolean =>
   (isIP(host) !== 0 && !host.includes("%")) || /^\w[\w.-]{0,252}$/.test(host);
-export const addressText = ({ host, port }: Address): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
 /** Parses Kafka's `NAME://host:port`, whose names are case-insensitive. Null if the text is malformed. */
 export function parseListener(text: string): NamedAddress | null {

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import path from "node:path";
 import type { FolderLock } from "#adapters/folder-lock.ts";
+import { addressText } from "#base/address-text.ts";
 import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
@@ -31,7 +32,7 @@ import { CLUSTER_NAME_DEFAULT, identityOf } from "./directory-identity.ts";
 import { PLACE_FILE, placeOf } from "./directory-location.ts";
 import { FrozenProcesses } from "./frozen-processes.ts";
 import { KeptFiles } from "./kept-files.ts";
-import { addressText, checkProtocolNames, LOCAL_HOST } from "./listener-plan.ts";
+import { checkProtocolNames, LOCAL_HOST } from "./listener-plan.ts";
 import { backupIdentityOf } from "./local-backup.ts";
 import { LocalAccess } from "./local-access.ts";
 import { LocalListeners } from "./local-listeners.ts";

@@ -1,3 +1,4 @@
+import { addressText } from "#base/address-text.ts";
 import type { BrokerState } from "../../api/cluster-state.ts";
 import { kept, keptList } from "./identity.ts";
 import { allPartitions } from "./topic-requests.ts";
@@ -20,8 +21,6 @@ interface BrokerSources {
   readonly sinceMs: (id: number, isAlive: boolean, hasChanged: boolean) => number | null;
 }
 
-const addressOf = ({ host, port }: ListedBroker): string => `${host.includes(":") ? `[${host}]` : host}:${port}`;
-
 /** The listed brokers and all that hold replicas, by id. A replica has its leader's size, once it is added. */
 export function brokerStates(
   before: readonly BrokerState[],
@@ -43,7 +42,7 @@ export function brokerStates(
       id,
       isAlive,
       isUnreachable: isAlive && unreachable.has(id),
-      address: now === undefined ? (old?.address ?? null) : addressOf(now),
+      address: now === undefined ? (old?.address ?? null) : addressText(now),
       rack: (now ?? old)?.rack ?? null,
       sinceMs: (hasChanged ? null : old?.sinceMs) ?? sinceMs(id, isAlive, hasChanged),
       sizeBytes: hasSizes ? sizeBytes : null,

@@ -1,3 +1,4 @@
+import { addressText } from "#base/address-text.ts";
 import { type AddressParts, filledAddress } from "#contract/address-template.ts";
 import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
@@ -103,19 +104,18 @@ export function bootstrapOf(
   if (listener.expose !== undefined) {
     const { bootstrap } = listener.expose;
     if (bootstrap === undefined) return `${names.listener(listener.name)}.${namespace}.svc:${listener.port}`;
-    return joined(bootstrap.host, bootstrap.port ?? advertisedPortOf(listener.advertisedPort ?? listener.port, 0));
+    const { host, port = advertisedPortOf(listener.advertisedPort ?? listener.port, 0) } = bootstrap;
+    return addressText({ host, port });
   }
   const service = services.find(({ metadata }) => metadata.name === names.listener(listener.name));
   if (listener.type === "nodeport") {
     const port = nodePort(service);
     const hosts = nodeHosts(listener, pods, namespace);
-    return port === null || hosts.length === 0 ? null : hosts.map((host) => joined(host, port)).join(",");
+    return port === null || hosts.length === 0 ? null : hosts.map((host) => addressText({ host, port })).join(",");
   }
   const host = balancerHost(service);
-  return host === null ? null : joined(host, listener.port);
+  return host === null ? null : addressText({ host, port: listener.port });
 }
-
-const joined = (host: string, port: number): string => (host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`);
 
 /** Every node has the port; those with a broker that serves are known to be there. Named as clients are told them. */
 function nodeHosts({ advertisedHost }: Listener, pods: readonly BrokerPod[], namespace: string): string[] {
