@@ -6,9 +6,9 @@ import { MemoryDisk } from "./storage/testing/memory-disk.ts";
 import { Alone } from "./testing/alone.ts";
 import { CoordinatorScene } from "./testing/coordinator-scene.ts";
 import { idOf, TestBroker } from "./testing/test-broker.ts";
-import { initProducerId } from "./wire/apis/22-init-producer-id.ts";
-import { txnOffsetCommit } from "./wire/apis/28-txn-offset-commit.ts";
-import { deleteGroups } from "./wire/apis/42-delete-groups.ts";
+import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
+import { txnOffsetCommit } from "#protocol/apis/28-txn-offset-commit.ts";
+import { deleteGroups } from "#protocol/apis/42-delete-groups.ts";
 
 const MEBIBYTE = 1024 * 1024;
 const HEAP = MEBIBYTE;

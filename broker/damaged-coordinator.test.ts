@@ -5,8 +5,8 @@ import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { CoordinatorScene } from "./testing/coordinator-scene.ts";
 import type { FakeReplica } from "./testing/fake-replica.ts";
 import { idOf } from "./testing/test-broker.ts";
-import { initializeShareGroupState } from "./wire/apis/83-initialize-share-group-state.ts";
-import { readShareGroupState } from "./wire/apis/84-read-share-group-state.ts";
+import { initializeShareGroupState } from "#protocol/apis/83-initialize-share-group-state.ts";
+import { readShareGroupState } from "#protocol/apis/84-read-share-group-state.ts";
 
 const HEAP_BYTES = 2 ** 30;
 

@@ -1,5 +1,5 @@
-import { offsetCommit } from "../broker/wire/apis/08-offset-commit.ts";
-import { offsetFetch } from "../broker/wire/apis/09-offset-fetch.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
 import { throwIfError } from "./errors.ts";
 import type { Connection } from "./network/connection.ts";
 import { int64Of } from "./messages.ts";

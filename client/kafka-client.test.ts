@@ -1,11 +1,11 @@
 import { afterEach, expect, jest, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
-import { metadata } from "../broker/wire/apis/03-metadata.ts";
-import { findCoordinator } from "../broker/wire/apis/10-find-coordinator.ts";
-import { saslHandshake } from "../broker/wire/apis/17-sasl-handshake.ts";
-import { saslAuthenticate } from "../broker/wire/apis/36-sasl-authenticate.ts";
-import { deleteGroups } from "../broker/wire/apis/42-delete-groups.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
+import { saslHandshake } from "#protocol/apis/17-sasl-handshake.ts";
+import { saslAuthenticate } from "#protocol/apis/36-sasl-authenticate.ts";
+import { deleteGroups } from "#protocol/apis/42-delete-groups.ts";
 import { type Address, directDial } from "./network/dial.ts";
 import { KafkaClient } from "./kafka-client.ts";
 import type { ClientSecurity } from "./security.ts";

@@ -1,8 +1,8 @@
 import { isTidemarkError } from "#base/errors.ts";
-import type { Api } from "../broker/wire/api.ts";
-import { metadata } from "../broker/wire/apis/03-metadata.ts";
-import { findCoordinator } from "../broker/wire/apis/10-find-coordinator.ts";
-import type { Infer, Shape } from "../broker/wire/schema.ts";
+import type { Api } from "#protocol/api.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
+import type { Infer, Shape } from "#protocol/schema.ts";
 import type { BrokerAccess } from "./access.ts";
 import { kafkaErrorIn, throwIfError, throwIfPermanent } from "./errors.ts";
 import { Connection, type ConnectionOptions } from "./network/connection.ts";
@@ -30,7 +30,7 @@ const CONNECT_TIMEOUT_MS = 3000;
 const KEY_TYPES = { group: 0, transaction: 1 } as const;
 
 /**
- * The connections of one principal to one cluster, which may be Tidemark or Apache Kafka. Any API of broker/wire/apis
+ * The connections of one principal to one cluster, which may be Tidemark or Apache Kafka. Any API of common/protocol/apis
  * can be sent. Methods reject with a KafkaError for an error code, with a TidemarkError if no retry can succeed, and
  * otherwise with the reason why a connection failed.
  */

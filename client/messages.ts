@@ -1,7 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
-import type { Api } from "../broker/wire/api.ts";
-import { encodeRequest } from "../broker/wire/frame.ts";
-import type { Draft, Shape } from "../broker/wire/schema.ts";
+import type { Api } from "#protocol/api.ts";
+import { encodeRequest } from "#protocol/frame.ts";
+import type { Draft, Shape } from "#protocol/schema.ts";
 
 /** `T` with plain numbers and strings in place of the broker's branded ids and offsets. */
 type Unbranded<T> = T extends number

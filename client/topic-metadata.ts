@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { listOffsets } from "../broker/wire/apis/02-list-offsets.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import { KafkaError, throwIfError } from "./errors.ts";
 import type { Address } from "./network/dial.ts";
 import type { KafkaClient } from "./kafka-client.ts";

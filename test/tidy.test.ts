@@ -86,8 +86,8 @@ describe("the checks find injected violations", () => {
   });
 
   test("all of wire in storage, but not its record batch", () => {
-    expect(importBreaks("broker/storage/log.ts", "../wire/frame.ts")).toHaveLength(1);
-    expect(importBreaks("broker/storage/log.ts", "../wire/records/record-batch.ts")).toEqual([]);
+    expect(importBreaks("broker/storage/log.ts", "#protocol/frame.ts")).toHaveLength(1);
+    expect(importBreaks("broker/storage/log.ts", "#protocol/records/record-batch.ts")).toEqual([]);
   });
 
   test("record delivery of share groups in the group coordinator, but not their membership", () => {

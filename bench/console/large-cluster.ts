@@ -1,6 +1,6 @@
 import type { LeaderEpoch, Offset, PartitionIndex } from "#base/ids.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
-import { offsetCommit } from "../../broker/wire/apis/08-offset-commit.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
 import { say } from "../figures/context.ts";
 import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.ts";
 import { ask } from "../protocol/ask.ts";

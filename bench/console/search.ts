@@ -1,4 +1,4 @@
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { RecordFilter } from "../../console/api/records.ts";
 import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
 import { leadersOf } from "../protocol/log-ends.ts";

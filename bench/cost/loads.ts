@@ -1,5 +1,5 @@
 /* Loads that consist of slices with a fixed amount of work, so that two clusters can take turns. */
-import { writeBatchHeader } from "../../broker/wire/records/record-batch.ts";
+import { writeBatchHeader } from "#protocol/records/record-batch.ts";
 import { fetchRecords, nextOffset, produce, recordBatch } from "../protocol/requests.ts";
 import { makeTopic, produceSurely, type Running, type StartOptions } from "../systems/system.ts";
 import { fill } from "../workloads/backlog.ts";

@@ -1,6 +1,6 @@
 import { open } from "node:fs/promises";
 import path from "node:path";
-import { hasValidCrc } from "../../broker/wire/records/record-batch.ts";
+import { hasValidCrc } from "#protocol/records/record-batch.ts";
 import { leadersOf } from "../protocol/log-ends.ts";
 import { nowMs, sleep } from "../measurement/machine.ts";
 import { fetchRecords, nextOffset, recordBatch } from "../protocol/requests.ts";

@@ -1,4 +1,4 @@
-import { createAcls } from "../../broker/wire/apis/30-create-acls.ts";
+import { createAcls } from "#protocol/apis/30-create-acls.ts";
 import { ask } from "../protocol/ask.ts";
 import { type ClosedCluster, connectionWithTopic, withClosedCluster } from "../systems/closed-cluster.ts";
 import type { Connection } from "../protocol/connection.ts";

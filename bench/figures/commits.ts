@@ -1,6 +1,6 @@
 import type { LeaderEpoch, Offset, PartitionIndex } from "#base/ids.ts";
-import { offsetCommit } from "../../broker/wire/apis/08-offset-commit.ts";
-import { offsetFetch } from "../../broker/wire/apis/09-offset-fetch.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
 import { ask } from "../protocol/ask.ts";
 import { coordinatorOf, Member } from "../protocol/group-member.ts";
 import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";

@@ -1,7 +1,7 @@
 import type { PartitionIndex } from "#base/ids.ts";
-import { describeLogDirs } from "../../broker/wire/apis/35-describe-log-dirs.ts";
-import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-alter-configs.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
+import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { ask } from "../protocol/ask.ts";
 import { run } from "../systems/jars.ts";
 import type { WindowTimes } from "../workloads/load.ts";

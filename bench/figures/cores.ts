@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { partitionIndex } from "#base/ids.ts";
-import { produce } from "../../broker/wire/apis/00-produce.ts";
-import { encodeRequest, SIZE_BYTES } from "../../broker/wire/frame.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { encodeRequest, SIZE_BYTES } from "#protocol/frame.ts";
 import { recordsIn } from "../protocol/log-ends.ts";
 import { nowMs } from "../measurement/machine.ts";
 import type { Row } from "../report/report.ts";

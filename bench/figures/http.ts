@@ -5,7 +5,7 @@ import { nowMs, residentBytes, sleep } from "../measurement/machine.ts";
 import type { Row } from "../report/report.ts";
 import { makeTopic, produceSurely, type Running, type RunningBroker, until } from "../systems/system.ts";
 import { Connection } from "../protocol/connection.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 
 const RECORDS_PER_REQUEST = 100;

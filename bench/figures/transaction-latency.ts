@@ -1,4 +1,4 @@
-import { producerEpochOf } from "../../broker/wire/records/record-batch.ts";
+import { producerEpochOf } from "#protocol/records/record-batch.ts";
 import { Connection } from "../protocol/connection.ts";
 import { leadersOf } from "../protocol/log-ends.ts";
 import { nowMs } from "../measurement/machine.ts";

@@ -1,11 +1,11 @@
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
-import { produce } from "../../broker/wire/apis/00-produce.ts";
-import { listOffsets } from "../../broker/wire/apis/02-list-offsets.ts";
-import { compress, MAX_DECOMPRESSED_BYTES } from "../../broker/wire/records/compression.ts";
-import { encodeRequest } from "../../broker/wire/frame.ts";
-import { type CompressionName, compressionCodecs, withBody } from "../../broker/wire/records/record-batch.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
-import { Writer } from "../../broker/wire/writer.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { compress, MAX_DECOMPRESSED_BYTES } from "#protocol/records/compression.ts";
+import { encodeRequest } from "#protocol/frame.ts";
+import { type CompressionName, compressionCodecs, withBody } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { Writer } from "#protocol/writer.ts";
 import { httpRequest } from "./http-requests.ts";
 import type { Generated } from "./kafka-requests.ts";
 

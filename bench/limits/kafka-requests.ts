@@ -1,10 +1,10 @@
 import type { Handler } from "../../broker/handlers/handler.ts";
 import { handlers } from "../../broker/handlers/table.ts";
 import { cuts } from "../../broker/server/request-parts.ts";
-import { encodeRequest } from "../../broker/wire/frame.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
-import { REPEATED_TEXT_BYTES_MAX, entriesMaxOf, REQUEST_TEXT_BYTES_MAX } from "../../broker/wire/request-limits.ts";
-import { type AnyField, inRange, type Shape } from "../../broker/wire/schema.ts";
+import { encodeRequest } from "#protocol/frame.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { REPEATED_TEXT_BYTES_MAX, entriesMaxOf, REQUEST_TEXT_BYTES_MAX } from "#protocol/request-limits.ts";
+import { type AnyField, inRange, type Shape } from "#protocol/schema.ts";
 
 /** An existing topic, so that generated requests get past the first checks of their handlers. */
 export const TOPIC = "t";

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
-import { metadata } from "../../broker/wire/apis/03-metadata.ts";
-import { findCoordinator } from "../../broker/wire/apis/10-find-coordinator.ts";
-import { createTopics } from "../../broker/wire/apis/19-create-topics.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
+import { createTopics } from "#protocol/apis/19-create-topics.ts";
 import { openConnection } from "../protocol/access.ts";
 import { ask } from "../protocol/ask.ts";
 import { Connection } from "../protocol/connection.ts";

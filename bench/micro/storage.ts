@@ -9,7 +9,7 @@ import { silent } from "#base/logging.ts";
 import { defaultLogConfig } from "../../broker/storage/log-config.ts";
 import { PartitionLog } from "../../broker/storage/partition-log.ts";
 import { SharedStorage } from "../../broker/storage/shared-storage.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 /*
  * What the storage room costs, alone: `node bench/micro/storage.ts [FOLDER]`. CPU of the whole process (all threads) by

@@ -1,7 +1,7 @@
-import type { Api } from "../../broker/wire/api.ts";
-import { Reader } from "../../broker/wire/reader.ts";
-import type { Draft, Infer, Shape } from "../../broker/wire/schema.ts";
-import { Writer } from "../../broker/wire/writer.ts";
+import type { Api } from "#protocol/api.ts";
+import { Reader } from "#protocol/reader.ts";
+import type { Draft, Infer, Shape } from "#protocol/schema.ts";
+import { Writer } from "#protocol/writer.ts";
 import type { Connection } from "./connection.ts";
 
 /** A request that is ready to be sent any number of times. */

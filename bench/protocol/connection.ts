@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
-import { FrameCutter } from "../../broker/server/frames.ts";
-import { correlationIdOf, SIZE_BYTES } from "../../broker/wire/frame.ts";
-import { Writer } from "../../broker/wire/writer.ts";
+import { FrameCutter } from "#protocol/frames.ts";
+import { correlationIdOf, SIZE_BYTES } from "#protocol/frame.ts";
+import { Writer } from "#protocol/writer.ts";
 
 const CORRELATION_BYTES = 4;
 const NO_TAGS = 0;

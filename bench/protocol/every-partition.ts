@@ -1,7 +1,7 @@
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
-import { produce } from "../../broker/wire/apis/00-produce.ts";
-import { listOffsets } from "../../broker/wire/apis/02-list-offsets.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { ask } from "./ask.ts";
 import { leadersOf } from "./log-ends.ts";
 import type { Broker } from "./requests.ts";

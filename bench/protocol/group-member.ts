@@ -1,11 +1,11 @@
 import type { BrokerId } from "#base/ids.ts";
-import { findCoordinator } from "../../broker/wire/apis/10-find-coordinator.ts";
-import { joinGroup } from "../../broker/wire/apis/11-join-group.ts";
-import { heartbeat } from "../../broker/wire/apis/12-heartbeat.ts";
-import { leaveGroup } from "../../broker/wire/apis/13-leave-group.ts";
-import { syncGroup } from "../../broker/wire/apis/14-sync-group.ts";
-import { Reader } from "../../broker/wire/reader.ts";
-import { Writer } from "../../broker/wire/writer.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
+import { joinGroup } from "#protocol/apis/11-join-group.ts";
+import { heartbeat } from "#protocol/apis/12-heartbeat.ts";
+import { leaveGroup } from "#protocol/apis/13-leave-group.ts";
+import { syncGroup } from "#protocol/apis/14-sync-group.ts";
+import { Reader } from "#protocol/reader.ts";
+import { Writer } from "#protocol/writer.ts";
 import { ask } from "./ask.ts";
 import { Connection } from "./connection.ts";
 import type { Broker } from "./requests.ts";

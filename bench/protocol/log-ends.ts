@@ -1,5 +1,5 @@
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
-import { listOffsets } from "../../broker/wire/apis/02-list-offsets.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import { ask } from "./ask.ts";
 import { type Running, type RunningBroker, until, withConnection } from "../systems/system.ts";
 import { metadata } from "./requests.ts";

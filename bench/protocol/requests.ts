@@ -1,11 +1,11 @@
 import type { BrokerId, Offset, PartitionIndex } from "#base/ids.ts";
-import { produce as produceApi } from "../../broker/wire/apis/00-produce.ts";
-import { fetch as fetchApi } from "../../broker/wire/apis/01-fetch.ts";
-import { metadata as metadataApi } from "../../broker/wire/apis/03-metadata.ts";
-import { createTopics } from "../../broker/wire/apis/19-create-topics.ts";
-import { deleteTopics } from "../../broker/wire/apis/20-delete-topics.ts";
-import { BATCH_HEADER_BYTES, lastOffsetOf, sizeBytesOf } from "../../broker/wire/records/record-batch.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import { produce as produceApi } from "#protocol/apis/00-produce.ts";
+import { fetch as fetchApi } from "#protocol/apis/01-fetch.ts";
+import { metadata as metadataApi } from "#protocol/apis/03-metadata.ts";
+import { createTopics } from "#protocol/apis/19-create-topics.ts";
+import { deleteTopics } from "#protocol/apis/20-delete-topics.ts";
+import { BATCH_HEADER_BYTES, lastOffsetOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { ask } from "./ask.ts";
 import type { Connection } from "./connection.ts";
 

@@ -1,6 +1,6 @@
 import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
-import { saslHandshake } from "../../broker/wire/apis/17-sasl-handshake.ts";
-import { saslAuthenticate } from "../../broker/wire/apis/36-sasl-authenticate.ts";
+import { saslHandshake } from "#protocol/apis/17-sasl-handshake.ts";
+import { saslAuthenticate } from "#protocol/apis/36-sasl-authenticate.ts";
 import type { Connection } from "./connection.ts";
 import { ask } from "./ask.ts";
 

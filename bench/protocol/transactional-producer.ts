@@ -1,9 +1,9 @@
 import type { PartitionIndex } from "#base/ids.ts";
-import { produce } from "../../broker/wire/apis/00-produce.ts";
-import { findCoordinator } from "../../broker/wire/apis/10-find-coordinator.ts";
-import { initProducerId } from "../../broker/wire/apis/22-init-producer-id.ts";
-import { endTxn } from "../../broker/wire/apis/26-end-txn.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
+import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
+import { endTxn } from "#protocol/apis/26-end-txn.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { ask } from "./ask.ts";
 import { Connection } from "./connection.ts";
 import type { Broker } from "./requests.ts";

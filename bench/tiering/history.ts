@@ -1,6 +1,6 @@
 /* Writes, uploads and reads the history of a topic, in the same way on both systems. */
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
-import { listOffsets } from "../../broker/wire/apis/02-list-offsets.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
 import { ask } from "../protocol/ask.ts";
 import { leadersOf } from "../protocol/log-ends.ts";

@@ -1,5 +1,5 @@
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
-import { alterPartitionReassignments } from "../../broker/wire/apis/45-alter-partition-reassignments.ts";
+import { alterPartitionReassignments } from "#protocol/apis/45-alter-partition-reassignments.ts";
 import { sleep } from "../measurement/machine.ts";
 import { ask } from "../protocol/ask.ts";
 import { metadata } from "../protocol/requests.ts";

@@ -1,5 +1,5 @@
 import type { Offset } from "#base/ids.ts";
-import { fetch } from "../../broker/wire/apis/01-fetch.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
 import { ask } from "../protocol/ask.ts";
 import type { Connection } from "../protocol/connection.ts";
 import { partitionIndexes } from "../protocol/every-partition.ts";

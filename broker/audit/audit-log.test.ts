@@ -3,12 +3,12 @@ import { settle } from "#base/testing/fake-clock.ts";
 import { verifierOf } from "../security/testing/scram-client.ts";
 import { SASL_LISTENER, TestBroker } from "../testing/test-broker.ts";
 import type { TestClient } from "../testing/test-client.ts";
-import { saslHandshake } from "../wire/apis/17-sasl-handshake.ts";
-import { createTopics } from "../wire/apis/19-create-topics.ts";
-import { createAcls } from "../wire/apis/30-create-acls.ts";
-import { saslAuthenticate } from "../wire/apis/36-sasl-authenticate.ts";
-import { incrementalAlterConfigs } from "../wire/apis/44-incremental-alter-configs.ts";
-import { alterUserScramCredentials } from "../wire/apis/51-alter-user-scram-credentials.ts";
+import { saslHandshake } from "#protocol/apis/17-sasl-handshake.ts";
+import { createTopics } from "#protocol/apis/19-create-topics.ts";
+import { createAcls } from "#protocol/apis/30-create-acls.ts";
+import { saslAuthenticate } from "#protocol/apis/36-sasl-authenticate.ts";
+import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
+import { alterUserScramCredentials } from "#protocol/apis/51-alter-user-scram-credentials.ts";
 
 const SECRET = "hunter2-and-more";
 

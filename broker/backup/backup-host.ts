@@ -12,7 +12,7 @@ import type { ControlSession } from "../control/control-session.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
 import type { Replica } from "../replication/replica.ts";
 import type { TieringService } from "../tiering/tiering-service.ts";
-import type { AskBroker } from "../wire/question.ts";
+import type { AskBroker } from "#protocol/question.ts";
 
 /** The brokers' option `restore`. */
 export interface RestoreSource {

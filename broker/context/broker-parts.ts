@@ -11,7 +11,7 @@ import type { AccessControl } from "../security/access-control.ts";
 import type { ControllerCalls } from "./controller-calls.ts";
 import type { EffectiveConfig } from "./effective-config.ts";
 import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
-import type { AskBroker } from "../wire/question.ts";
+import type { AskBroker } from "#protocol/question.ts";
 import type { Replicas } from "../replication/hosted-replica.ts";
 import type { SetAsideRecords } from "../set-aside/set-aside-records.ts";
 

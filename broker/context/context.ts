@@ -20,7 +20,7 @@ import type { ShareCoordinator } from "../groups/share/coordinator/coordinator.t
 import type { RemoteStateStore } from "../groups/share/coordinator/remote-state-store.ts";
 import type { TransactionCoordinator } from "../transactions/coordinator.ts";
 import type { ShareSessions } from "../groups/share/delivery/share-sessions.ts";
-import type { AskBroker } from "../wire/question.ts";
+import type { AskBroker } from "#protocol/question.ts";
 import { AuditLog } from "../audit/audit-log.ts";
 import { AutoCreator } from "./auto-create.ts";
 import type { BrokerParts } from "./broker-parts.ts";

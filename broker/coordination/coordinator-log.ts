@@ -3,8 +3,8 @@ import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
 import type { AppendResult, VerificationGuard } from "../replication/replica-answers.ts";
-import type { TransactionEnd } from "../wire/records/end-marker.ts";
-import { buildBatch } from "../wire/records/record-batch-builder.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { COMMIT_MS_MAX, type CoordinatorReplica, whenCommitted } from "./coordinator-replica.ts";
 
 /** Concurrent writes share a batch up to this size. */

@@ -1,6 +1,6 @@
 import { type Offset, plusRecords } from "#base/ids.ts";
-import { batchPositions, isControl, lastOffsetOf } from "../wire/records/record-batch.ts";
-import { recordsOf } from "../wire/records/record-batch-records.ts";
+import { batchPositions, isControl, lastOffsetOf } from "#protocol/records/record-batch.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import type { StoredRecord } from "./coordinator-log.ts";
 
 /** The state that results from replaying the keyed records of a coordinator's partition. */

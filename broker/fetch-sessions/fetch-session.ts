@@ -1,5 +1,5 @@
 import type { TopicId } from "#base/ids.ts";
-import type { FetchRequest } from "../wire/apis/01-fetch.ts";
+import type { FetchRequest } from "#protocol/apis/01-fetch.ts";
 import { FetchedPartition, type PartitionAnswer, type PartitionOwner } from "./fetched-partition.ts";
 
 /** The session's request in flight. */

@@ -6,10 +6,10 @@ import { StatePool } from "../client-state/state-pool.ts";
 import type { FakeReplica } from "../testing/fake-replica.ts";
 import { idOf, TestBroker } from "../testing/test-broker.ts";
 import type { TestClient } from "../testing/test-client.ts";
-import { fetch } from "../wire/apis/01-fetch.ts";
-import { emptyBatch } from "../wire/records/record-batch.ts";
-import { buildBatch } from "../wire/records/record-batch-builder.ts";
-import type { Infer } from "../wire/schema.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { emptyBatch } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import type { Infer } from "#protocol/schema.ts";
 import { addFetchSessionMetrics, FetchSessions } from "./fetch-sessions.ts";
 import { FetchedPartition } from "./fetched-partition.ts";
 

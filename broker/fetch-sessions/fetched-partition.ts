@@ -2,7 +2,7 @@ import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#ba
 import type { Chunk } from "#base/file-range.ts";
 import type { ReplicaListener } from "../replication/replica-data-path.ts";
 import type { AbortedTransaction } from "../replication/replica-answers.ts";
-import type { FetchRequest } from "../wire/apis/01-fetch.ts";
+import type { FetchRequest } from "#protocol/apis/01-fetch.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";
 
 type Topic = FetchRequest["topics"][number];

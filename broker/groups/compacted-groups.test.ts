@@ -3,7 +3,7 @@ import type { Offset } from "#base/ids.ts";
 import { below } from "#base/random.ts";
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
 import { seededRandom } from "../storage/testing/log-fixture.ts";
-import { recordsOf } from "../wire/records/record-batch-records.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import { ConsumerLife, type LifeMember } from "./testing/consumer-life.ts";
 
 const copyOf = (bytes: Uint8Array | null): Uint8Array | null => (bytes === null ? null : new Uint8Array(bytes));

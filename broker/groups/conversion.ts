@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
 import { HostedClassicGroup } from "./classic/hosted-classic-group.ts";
-import { CONSUMER } from "./classic/subscription.ts";
+import { CONSUMER } from "#protocol/subscription.ts";
 import type { ConsumerGroup } from "./consumer/consumer-group-state.ts";
 import { type HeartbeatAnswer, refusal } from "./consumer/heartbeat.ts";
 import { upgraded } from "./consumer/migration-state.ts";

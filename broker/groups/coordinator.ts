@@ -4,7 +4,7 @@ import type { Random } from "#base/random.ts";
 import { hashOf } from "../coordination/key-hash.ts";
 import type { CoordinatorPorts } from "../coordination/coordinator-partition.ts";
 import { type CoordinatorTopic, LedPartitions } from "../coordination/led-partitions.ts";
-import type { TransactionEnd } from "../wire/records/end-marker.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import type { ClusterOfGroup } from "./consumer/hosted-consumer-group.ts";
 import { GroupPartition, type GroupPartitionPorts } from "./group-partition.ts";
 import type { GroupLimits } from "./classic/group-state.ts";

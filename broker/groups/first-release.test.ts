@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { type LeaderEpoch, NO_TOPIC_ID, type Offset } from "#base/ids.ts";
 import type { GroupMetadata } from "./classic/group-metadata.ts";
-import { CONSUMER } from "./classic/subscription.ts";
+import { CONSUMER } from "#protocol/subscription.ts";
 import { groupRecord, offsetRecord } from "./group-records.ts";
 import { ConsumerLife, GROUP, TOPIC } from "./testing/consumer-life.ts";
 

@@ -9,7 +9,7 @@ import type { CoordinatorReplica } from "../coordination/coordinator-replica.ts"
 import type { LoadMeter } from "../coordination/loading.ts";
 import type { Deadline } from "../replication/deadlines.ts";
 import type { VerificationGuard } from "../replication/replica-answers.ts";
-import type { TransactionEnd } from "../wire/records/end-marker.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import type { GroupMetadata } from "./classic/group-metadata.ts";
 import type { Group, Identity, JoinRequest, SyncRequest } from "./classic/group-state.ts";
 import { HostedClassicGroup } from "./classic/hosted-classic-group.ts";

@@ -1,7 +1,7 @@
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
-import { compileReader, compileWriter } from "../wire/codec.ts";
-import { MalformedError } from "../wire/malformed.ts";
-import { Reader } from "../wire/reader.ts";
+import { compileReader, compileWriter } from "#protocol/codec.ts";
+import { MalformedError } from "#protocol/malformed.ts";
+import { Reader } from "#protocol/reader.ts";
 import {
   array,
   bytes,
@@ -13,8 +13,8 @@ import {
   type Shape,
   string,
   topicId,
-} from "../wire/schema.ts";
-import { Writer } from "../wire/writer.ts";
+} from "#protocol/schema.ts";
+import { Writer } from "#protocol/writer.ts";
 import type { GroupMetadata } from "./classic/group-metadata.ts";
 
 /*

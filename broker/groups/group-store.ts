@@ -6,7 +6,7 @@ import { CoordinatorLog, type ProducerSession, type StoredRecord } from "../coor
 import type { CoordinatorReplica } from "../coordination/coordinator-replica.ts";
 import { LogRewrite, type StandingRecord } from "../coordination/log-rewrite.ts";
 import type { VerificationGuard } from "../replication/replica-answers.ts";
-import type { TransactionEnd } from "../wire/records/end-marker.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import { type CommittedOffset, offsetRecord } from "./group-records.ts";
 import type { Commits } from "./hosted-group.ts";
 import type { TopicPartition } from "./offsets/committed-offsets.ts";

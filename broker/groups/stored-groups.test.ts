@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { silent } from "#base/logging.ts";
-import { buildBatch } from "../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { consumerGroupRecord } from "./consumer/consumer-group-records.ts";
 import { StoredGroups } from "./stored-groups.ts";
 

@@ -4,16 +4,16 @@ import type { Logger } from "#base/logging.ts";
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
 import { type CoordinatorReplica, readCommitted } from "../coordination/coordinator-replica.ts";
 import type { LoadMeter } from "../coordination/loading.ts";
-import { readEndMarker } from "../wire/records/end-marker.ts";
-import { isMalformed } from "../wire/malformed.ts";
+import { readEndMarker } from "#protocol/records/end-marker.ts";
+import { isMalformed } from "#protocol/malformed.ts";
 import {
   batchPositions,
   isControl,
   isTransactional,
   lastOffsetOf,
   producerIdOf,
-} from "../wire/records/record-batch.ts";
-import { recordsOf } from "../wire/records/record-batch-records.ts";
+} from "#protocol/records/record-batch.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import { GROUP_BYTES } from "./group-memory.ts";
 import { readOffset, subjectOf } from "./group-records.ts";
 import { OffsetsState } from "./offsets/offsets-state.ts";

@@ -1,9 +1,9 @@
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
-import { compileReader, compileWriter } from "../wire/codec.ts";
-import { MalformedError } from "../wire/malformed.ts";
-import { Reader } from "../wire/reader.ts";
-import type { Shape } from "../wire/schema.ts";
-import { Writer } from "../wire/writer.ts";
+import { compileReader, compileWriter } from "#protocol/codec.ts";
+import { MalformedError } from "#protocol/malformed.ts";
+import { Reader } from "#protocol/reader.ts";
+import type { Shape } from "#protocol/schema.ts";
+import { Writer } from "#protocol/writer.ts";
 
 const VERSION = 0;
 

@@ -3,14 +3,14 @@ import { type BrokerId, NO_TOPIC_ID, type PartitionIndex } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import { idOf, partitionRow, TestBroker } from "../testing/test-broker.ts";
-import { createTopics } from "../wire/apis/19-create-topics.ts";
-import { deleteTopics } from "../wire/apis/20-delete-topics.ts";
-import { initProducerId } from "../wire/apis/22-init-producer-id.ts";
-import { alterConfigs } from "../wire/apis/33-alter-configs.ts";
-import { createPartitions } from "../wire/apis/37-create-partitions.ts";
-import { electLeaders } from "../wire/apis/43-elect-leaders.ts";
-import { incrementalAlterConfigs } from "../wire/apis/44-incremental-alter-configs.ts";
-import { listConfigResources } from "../wire/apis/74-list-config-resources.ts";
+import { createTopics } from "#protocol/apis/19-create-topics.ts";
+import { deleteTopics } from "#protocol/apis/20-delete-topics.ts";
+import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
+import { alterConfigs } from "#protocol/apis/33-alter-configs.ts";
+import { createPartitions } from "#protocol/apis/37-create-partitions.ts";
+import { electLeaders } from "#protocol/apis/43-elect-leaders.ts";
+import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
+import { listConfigResources } from "#protocol/apis/74-list-config-resources.ts";
 
 const OK = { errorCode: 0, errorMessage: null };
 

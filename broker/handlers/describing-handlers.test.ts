@@ -3,9 +3,9 @@ import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import { brokerConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
 import { brokerRow, CLUSTER, TestBroker } from "../testing/test-broker.ts";
 import type { TestClient } from "../testing/test-client.ts";
-import { describeConfigs } from "../wire/apis/32-describe-configs.ts";
-import { describeCluster } from "../wire/apis/60-describe-cluster.ts";
-import { describeTopicPartitions } from "../wire/apis/75-describe-topic-partitions.ts";
+import { describeConfigs } from "#protocol/apis/32-describe-configs.ts";
+import { describeCluster } from "#protocol/apis/60-describe-cluster.ts";
+import { describeTopicPartitions } from "#protocol/apis/75-describe-topic-partitions.ts";
 
 describe("DescribeConfigs", () => {
   const ask = async (

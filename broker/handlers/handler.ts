@@ -1,7 +1,7 @@
 import type { Operation, ResourceType } from "#contract/acls.ts";
-import type { Api } from "../wire/api.ts";
-import type { RequestHeader } from "../wire/frame.ts";
-import type { Draft, Infer, Shape } from "../wire/schema.ts";
+import type { Api } from "#protocol/api.ts";
+import type { RequestHeader } from "#protocol/frame.ts";
+import type { Draft, Infer, Shape } from "#protocol/schema.ts";
 import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
 import type { SaslSession } from "../security/sasl-session.ts";
 import type { BrokerContext } from "../context/context.ts";

@@ -4,7 +4,7 @@ import type { TopicRow } from "#contract/rows.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import { LogFixture, TOPIC_ID } from "../storage/testing/log-fixture.ts";
 import { CoordinatorScene } from "../testing/coordinator-scene.ts";
-import { listGroups } from "../wire/apis/16-list-groups.ts";
+import { listGroups } from "#protocol/apis/16-list-groups.ts";
 import { earlierLogConfigs } from "./log-config-of.ts";
 
 const WEEKS_MS = 21 * 86_400_000;

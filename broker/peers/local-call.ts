@@ -1,6 +1,6 @@
 import type { BrokerContext } from "../context/context.ts";
 import { type Call, type Handler, NO_LISTENER } from "../handlers/handler.ts";
-import type { Asked } from "../wire/question.ts";
+import type { Asked } from "#protocol/question.ts";
 
 interface LocalRequest {
   readonly handler: Handler;

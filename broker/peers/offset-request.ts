@@ -1,6 +1,6 @@
 import { type BrokerId, NO_EPOCH, type PartitionIndex } from "#base/ids.ts";
-import { listOffsets } from "../wire/apis/02-list-offsets.ts";
-import type { Question } from "../wire/question.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import type { Question } from "#protocol/question.ts";
 
 const VERSION = 7;
 const READ_COMMITTED = 1;

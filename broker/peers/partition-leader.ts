@@ -1,6 +1,6 @@
 import type { BrokerId, TopicId } from "#base/ids.ts";
 import type { BrokerContext } from "../context/context.ts";
-import type { Asked } from "../wire/question.ts";
+import type { Asked } from "#protocol/question.ts";
 
 /** How often it is checked that a leader that has not answered still leads. */
 const LOOK_MS = 250;

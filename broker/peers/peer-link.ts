@@ -1,9 +1,9 @@
 import type { ByteStream } from "#ports/network.ts";
-import { FrameCutter, ownBytes } from "../server/frames.ts";
-import type { Api } from "../wire/api.ts";
-import { correlationIdOf, decodeResponse, encodeRequest } from "../wire/frame.ts";
-import type { Asked } from "../wire/question.ts";
-import type { Draft, Infer, Shape } from "../wire/schema.ts";
+import { FrameCutter, ownBytes } from "#protocol/frames.ts";
+import type { Api } from "#protocol/api.ts";
+import { correlationIdOf, decodeResponse, encodeRequest } from "#protocol/frame.ts";
+import type { Asked } from "#protocol/question.ts";
+import type { Draft, Infer, Shape } from "#protocol/schema.ts";
 
 interface Sent {
   readonly correlationId: number;

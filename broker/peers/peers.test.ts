@@ -5,7 +5,7 @@ import { KAFKA_PATH } from "#contract/control.ts";
 import type { ByteStream, ExchangeResult, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { brokerRow, TestBroker } from "../testing/test-broker.ts";
-import { listOffsets } from "../wire/apis/02-list-offsets.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import { Peers } from "./peers.ts";
 
 const ME = 1 as BrokerId;

@@ -4,8 +4,8 @@ import { KAFKA_PATH } from "#contract/control.ts";
 import type { Network } from "#ports/network.ts";
 import type { BrokerContext } from "../context/context.ts";
 import { handlers, interBrokerHandlers } from "../handlers/table.ts";
-import type { Asked, Question } from "../wire/question.ts";
-import type { Draft, Shape } from "../wire/schema.ts";
+import type { Asked, Question } from "#protocol/question.ts";
+import type { Draft, Shape } from "#protocol/schema.ts";
 import { callHere } from "./local-call.ts";
 import { PeerLink } from "./peer-link.ts";
 

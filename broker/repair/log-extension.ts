@@ -2,7 +2,7 @@ import { FIRST_OFFSET, type LeaderEpoch, NO_BROKER, NO_EPOCH, offset } from "#ba
 import { epochBefore } from "../replication/leader-epochs.ts";
 import type { Replica } from "../replication/replica.ts";
 import type { Source, Supply } from "../storage/repair/supply.ts";
-import { lastOffsetDeltaOf, leaderEpochOf, recordsCountOf } from "../wire/records/record-batch.ts";
+import { lastOffsetDeltaOf, leaderEpochOf, recordsCountOf } from "#protocol/records/record-batch.ts";
 
 /*
  * A power loss leaves gaps at different offsets on each replica, and each log ends at its first gap. Together the

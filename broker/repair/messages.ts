@@ -2,7 +2,7 @@ import { decodeCheckedFile, encodeCheckedFile } from "#base/checked-file.ts";
 import type { PartitionIndex, TopicId } from "#base/ids.ts";
 import { type Check, flag, list, nullable, object, oneOf, optional, text, whole } from "#base/shape.ts";
 import type { SuppliedBatches, Supply, SupplyRequest } from "../storage/repair/supply.ts";
-import { batchPositions, sizeBytesOf } from "../wire/records/record-batch.ts";
+import { batchPositions, sizeBytesOf } from "#protocol/records/record-batch.ts";
 
 /*
  * An exchange at REPAIR_PATH carries one request and one response. A message is the size of its header (u32), the size

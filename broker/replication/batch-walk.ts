@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { Offset } from "#base/ids.ts";
-import { BATCH_HEADER_BYTES, lastOffsetOf, sizeBytesOf } from "../wire/records/record-batch.ts";
+import { BATCH_HEADER_BYTES, lastOffsetOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 
 /** Next offset after the last of the whole batches in `chunk`, which the log gave out. */
 export function offsetAfter(chunk: Uint8Array): Offset {

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import type { BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { batchOf as recordsOf, valuesOf } from "../storage/testing/log-fixture.ts";
-import { emptyBatch } from "../wire/records/record-batch.ts";
+import { emptyBatch } from "#protocol/records/record-batch.ts";
 import type { ReadResult } from "./replica-answers.ts";
 import { DiskStore } from "./testing/disk-store.ts";
 import { textOf } from "./testing/memory-log.ts";

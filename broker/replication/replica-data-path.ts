@@ -6,7 +6,7 @@ import type { TopicRestore } from "#contract/backup.ts";
 import type { HandOver, HandOverVoid } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
-import { endMarker, type TransactionEnd } from "../wire/records/end-marker.ts";
+import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { AppendHold } from "./leader/append-hold.ts";

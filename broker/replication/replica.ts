@@ -7,7 +7,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { type LogConfig, mustSync } from "../storage/log-config.ts";
 import type { LogListener } from "../storage/log-core.ts";
 import type { RemoteState, RestartPoint } from "../storage/remote/remote-state.ts";
-import { endMarker, type TransactionEnd } from "../wire/records/end-marker.ts";
+import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
 import { emptyForCopy, whenToCopyAgain } from "./follower/compacted-copy.ts";
 import { completeFromAfterRow } from "./completeness.ts";
 import { reportOf } from "./damage/damage-reports.ts";

@@ -3,7 +3,7 @@ import { type Offset, offset } from "#base/ids.ts";
 import { defaultLogConfig } from "../storage/log-config.ts";
 import { committedOf, shownOf } from "../storage/testing/committed-reader.ts";
 import { batchOf, endOf, seededRandom } from "../storage/testing/log-fixture.ts";
-import type { TransactionEnd } from "../wire/records/end-marker.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import type { AppendResult, ReadResult, VerificationGuard } from "./replica-answers.ts";
 import { DiskStore } from "./testing/disk-store.ts";
 import { TestCluster } from "./testing/test-cluster.ts";

@@ -4,10 +4,10 @@ import { settle } from "#base/testing/fake-clock.ts";
 import { type Call, type Handler, handler } from "../handlers/handler.ts";
 import { handlers } from "../handlers/table.ts";
 import { TestBroker } from "../testing/test-broker.ts";
-import { type MetadataResponse, metadata } from "../wire/apis/03-metadata.ts";
-import { apiVersions } from "../wire/apis/18-api-versions.ts";
-import { type DescribeClusterResponse, describeCluster } from "../wire/apis/60-describe-cluster.ts";
-import { encodeRequest } from "../wire/frame.ts";
+import { type MetadataResponse, metadata } from "#protocol/apis/03-metadata.ts";
+import { apiVersions } from "#protocol/apis/18-api-versions.ts";
+import { type DescribeClusterResponse, describeCluster } from "#protocol/apis/60-describe-cluster.ts";
+import { encodeRequest } from "#protocol/frame.ts";
 
 const VERSIONS_REQUEST = { clientSoftwareName: "test", clientSoftwareVersion: "1.0" };
 const CLUSTER_REQUEST = { includeClusterAuthorizedOperations: false, includeFencedBrokers: false };

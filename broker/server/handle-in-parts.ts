@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import type { Logger } from "#base/logging.ts";
 import type { BrokerContext } from "../context/context.ts";
 import type { Call } from "../handlers/handler.ts";
-import { EncodedArray } from "../wire/encoded-array.ts";
+import { EncodedArray } from "#protocol/encoded-array.ts";
 import { type InFlightRequest, unencodable } from "./in-flight-request.ts";
 import { firstErrorIn } from "./first-error.ts";
 import { type Cut, hasError, joinResults, type Part, partsOf } from "./request-parts.ts";

@@ -5,8 +5,8 @@ import type { Call, Handler } from "../handlers/handler.ts";
 import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
 import type { Client } from "../security/access-control.ts";
 import type { SaslSession } from "../security/sasl-session.ts";
-import type { SaslAuthenticateResponse } from "../wire/apis/36-sasl-authenticate.ts";
-import { type RequestHeader, SIZE_BYTES, writeResponse } from "../wire/frame.ts";
+import type { SaslAuthenticateResponse } from "#protocol/apis/36-sasl-authenticate.ts";
+import { type RequestHeader, SIZE_BYTES, writeResponse } from "#protocol/frame.ts";
 import { firstErrorIn } from "./first-error.ts";
 import type { RequestCharge } from "./memory-account.ts";
 

@@ -1,4 +1,4 @@
-import { type FrameBudget, FrameCutter, type FrameProblem, ownBytes } from "./frames.ts";
+import { type FrameBudget, FrameCutter, type FrameProblem, ownBytes } from "#protocol/frames.ts";
 
 /** What a client has sent and the broker has not begun yet: chunks, cut into requests one at a time. */
 export class Inbox {

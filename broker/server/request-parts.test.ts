@@ -3,11 +3,11 @@ import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import { handler } from "../handlers/handler.ts";
 import { handlers } from "../handlers/table.ts";
 import { TestBroker } from "../testing/test-broker.ts";
-import { listOffsets } from "../wire/apis/02-list-offsets.ts";
-import { deleteTopics } from "../wire/apis/20-delete-topics.ts";
-import { electLeaders } from "../wire/apis/43-elect-leaders.ts";
-import { describeCluster } from "../wire/apis/60-describe-cluster.ts";
-import type { Shape } from "../wire/schema.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { deleteTopics } from "#protocol/apis/20-delete-topics.ts";
+import { electLeaders } from "#protocol/apis/43-elect-leaders.ts";
+import { describeCluster } from "#protocol/apis/60-describe-cluster.ts";
+import type { Shape } from "#protocol/schema.ts";
 import { cuts, joinResults, PART_ENTRIES } from "./request-parts.ts";
 
 const indexes = (count: number): PartitionIndex[] => Array.from({ length: count }, (_, at) => at as PartitionIndex);

@@ -6,13 +6,13 @@ import type { QuotaRow } from "#contract/quotas.ts";
 import { handler } from "../handlers/handler.ts";
 import { brokerRow, idOf, TestBroker } from "../testing/test-broker.ts";
 import { TestClient } from "../testing/test-client.ts";
-import { produce } from "../wire/apis/00-produce.ts";
-import { fetch } from "../wire/apis/01-fetch.ts";
-import { metadata } from "../wire/apis/03-metadata.ts";
-import { apiVersions } from "../wire/apis/18-api-versions.ts";
-import { createTopics } from "../wire/apis/19-create-topics.ts";
-import { describeCluster } from "../wire/apis/60-describe-cluster.ts";
-import { buildBatch } from "../wire/records/record-batch-builder.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { apiVersions } from "#protocol/apis/18-api-versions.ts";
+import { createTopics } from "#protocol/apis/19-create-topics.ts";
+import { describeCluster } from "#protocol/apis/60-describe-cluster.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 const batchOf = (size: number): Buffer => buildBatch([{ value: "v".repeat(size), timestamp: 1 }]);
 

@@ -3,7 +3,7 @@ import { TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { Disk, DiskFile } from "#ports/disk.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
-import { baseOffsetOf, lastOffsetOf } from "../wire/records/record-batch.ts";
+import { baseOffsetOf, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import { type CopyName, directoryOf, temporaryOf } from "./copy-name.ts";
 
 /** A copy leaves this much space to the other partitions, or 1 % of a smaller disk. */

@@ -1,7 +1,7 @@
 import { NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
 import type { Disk, DiskFile } from "#ports/disk.ts";
 import { type Place, type SurveyHooks, surveySegment } from "../storage/damage/segment-survey.ts";
-import { baseOffsetOf, batchPositions, lastOffsetOf, sizeBytesOf } from "../wire/records/record-batch.ts";
+import { baseOffsetOf, batchPositions, lastOffsetOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import { segmentName, segmentsIn } from "./copy-files.ts";
 
 /** A page ends with the batch that reaches this size. */

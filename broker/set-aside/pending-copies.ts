@@ -20,7 +20,7 @@ import type { StoredName } from "../replication/log-store.ts";
 import type { Replica } from "../replication/replica.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import type { StrandedBatch } from "../storage/recovery/stranded-batches.ts";
-import { batchPositions, lastOffsetOf, leaderEpochOf } from "../wire/records/record-batch.ts";
+import { batchPositions, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
 import { deleteCopy, forEachSegment } from "./copy-files.ts";
 import { type CopyName, directoryOf } from "./copy-name.ts";
 import { type Cursor, readFrom, readPage } from "./copy-reader.ts";

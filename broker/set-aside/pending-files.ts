@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { NO_EPOCH, plusRecords } from "#base/ids.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { StrandedBatch } from "../storage/recovery/stranded-batches.ts";
-import { baseOffsetOf, lastOffsetOf, leaderEpochOf } from "../wire/records/record-batch.ts";
+import { baseOffsetOf, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
 import { segmentName } from "./copy-files.ts";
 import { type CopyName, directoryOf, temporaryOf } from "./copy-name.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { type LeaderEpoch, type Offset, offset } from "#base/ids.ts";
-import { batchPositions, baseOffsetOf, leaderEpochOf, lastOffsetOf } from "../wire/records/record-batch.ts";
+import { batchPositions, baseOffsetOf, leaderEpochOf, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import type { LogConfig } from "./log-config.ts";
 import type { Checkpoint } from "./recovery/log-recovery.ts";
 import { ProducerStates } from "./producers/producer-state.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { type LeaderEpoch, offset, type TimestampMs } from "#base/ids.ts";
-import { BATCH_HEADER_BYTES, sizeBytesOf } from "../wire/records/record-batch.ts";
+import { BATCH_HEADER_BYTES, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import { READ_BLOCK_BYTES } from "./shared-storage.ts";
 import { batchOf, endOf, FOLDER, LogFixture, valuesOf } from "./testing/log-fixture.ts";
 import { sizesOfReads } from "./testing/watched-reads.ts";

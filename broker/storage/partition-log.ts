@@ -20,7 +20,7 @@ import {
   newestTimestampOf,
   stampLogAppendTime,
   stampPosition,
-} from "../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import type { AbortedTransactions } from "./producers/aborted-transactions.ts";
 import { type VerifiedSegment, type VerifyHooks, verifySegment } from "./damage/segment-verification.ts";
 import { faultOfRun, type FollowerAppend, type Run, splitRuns } from "./write/follower-run.ts";

@@ -16,10 +16,10 @@ import { ReplicaManager } from "../replication/replica-manager.ts";
 import { DataFolder } from "../storage/directory/data-folder.ts";
 import { defaultLogConfig } from "../storage/log-config.ts";
 import type { MemoryDisk } from "../storage/testing/memory-disk.ts";
-import { produce } from "../wire/apis/00-produce.ts";
-import { fetch } from "../wire/apis/01-fetch.ts";
-import { buildBatch } from "../wire/records/record-batch-builder.ts";
-import type { BatchOptions } from "../wire/records/record-batch-writer.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import type { BatchOptions } from "#protocol/records/record-batch-writer.ts";
 import { partitionRow, TestBroker, type TopicSpec } from "./test-broker.ts";
 import type { TestClient } from "./test-client.ts";
 

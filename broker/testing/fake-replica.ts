@@ -13,7 +13,7 @@ import type {
 } from "../replication/replica-answers.ts";
 import type { DeletionDone } from "../replication/leader/record-deletion.ts";
 import { ProducerStates } from "../storage/producers/producer-state.ts";
-import { endMarker, type TransactionEnd } from "../wire/records/end-marker.ts";
+import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
 import {
   isControl,
   isTransactional,
@@ -22,7 +22,7 @@ import {
   producerEpochOf,
   producerIdOf,
   stampPosition,
-} from "../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 
 interface Kept {
   readonly bytes: Uint8Array;

@@ -29,7 +29,7 @@ import type { ConnectionLimits } from "../server/connection-shared.ts";
 import { AccessControl, type AuthorizationRules } from "../security/access-control.ts";
 import { Authentication, type ListenerLogins } from "../security/authentication.ts";
 import { KafkaServer } from "../server/kafka-server.ts";
-import type { AskBroker } from "../wire/question.ts";
+import type { AskBroker } from "#protocol/question.ts";
 import { FakeReplica } from "./fake-replica.ts";
 import { TestClient } from "./test-client.ts";
 

@@ -1,7 +1,7 @@
 import type { ByteStream } from "#ports/network.ts";
-import type { Api } from "../wire/api.ts";
-import { decodeResponse, encodeRequest } from "../wire/frame.ts";
-import type { Draft, Infer, Shape } from "../wire/schema.ts";
+import type { Api } from "#protocol/api.ts";
+import { decodeResponse, encodeRequest } from "#protocol/frame.ts";
+import type { Draft, Infer, Shape } from "#protocol/schema.ts";
 
 interface Sent {
   readonly correlationId: number;

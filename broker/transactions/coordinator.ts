@@ -3,7 +3,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { partitionOfKey } from "../coordination/key-hash.ts";
 import type { CoordinatorPorts } from "../coordination/coordinator-partition.ts";
 import { LedPartitions } from "../coordination/led-partitions.ts";
-import { type AddPartitionsToTxnResponse, addPartitionsToTxn } from "../wire/apis/24-add-partitions-to-txn.ts";
+import { type AddPartitionsToTxnResponse, addPartitionsToTxn } from "#protocol/apis/24-add-partitions-to-txn.ts";
 import { byTopic } from "./by-topic.ts";
 import { type HangingPorts, HangingTransactions } from "./hanging-transactions.ts";
 import { IdExchange } from "./id-exchange.ts";

@@ -2,9 +2,9 @@ import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { CoordinatorTopic } from "../coordination/led-partitions.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";
-import { findTxnOutcomes } from "../wire/apis/32021-find-txn-outcomes.ts";
-import type { AskBroker } from "../wire/question.ts";
-import type { TransactionEnd } from "../wire/records/end-marker.ts";
+import { findTxnOutcomes } from "#protocol/apis/32021-find-txn-outcomes.ts";
+import type { AskBroker } from "#protocol/question.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import { type OpenTransaction, Outcome } from "./outcome-state.ts";
 import type { TopicPartition } from "./partition-set.ts";
 

@@ -6,8 +6,8 @@ import {
   type WriteTxnMarkersRequest,
   type WriteTxnMarkersResponse,
   writeTxnMarkers,
-} from "../wire/apis/27-write-txn-markers.ts";
-import type { AskBroker } from "../wire/question.ts";
+} from "#protocol/apis/27-write-txn-markers.ts";
+import type { AskBroker } from "#protocol/question.ts";
 import { byTopic } from "./by-topic.ts";
 import { type TxnMarker, type Leader, type MarkerBatch, MarkerState, type OwedMarker } from "./marker-state.ts";
 import type { TopicPartition } from "./partition-set.ts";

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
-import type { TransactionEnd } from "../wire/records/end-marker.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import type { TopicPartition } from "./partition-set.ts";
 
 /** A transaction's outcome. Each of its partitions gets a marker with it. */

@@ -1,9 +1,9 @@
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
-import { compileReader, compileWriter } from "../wire/codec.ts";
-import { isMalformed } from "../wire/malformed.ts";
-import { Reader } from "../wire/reader.ts";
-import { array, boolean, type Infer, int8, int16, int32, int64, string } from "../wire/schema.ts";
-import { Writer } from "../wire/writer.ts";
+import { compileReader, compileWriter } from "#protocol/codec.ts";
+import { isMalformed } from "#protocol/malformed.ts";
+import { Reader } from "#protocol/reader.ts";
+import { array, boolean, type Infer, int8, int16, int32, int64, string } from "#protocol/schema.ts";
+import { Writer } from "#protocol/writer.ts";
 import type { PartitionSet } from "./partition-set.ts";
 import type { Transaction, TransactionStatus } from "./transaction-state.ts";
 

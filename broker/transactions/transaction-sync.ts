@@ -1,7 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
-import { syncTxnPartitions } from "../wire/apis/32020-sync-txn-partitions.ts";
-import type { AskBroker } from "../wire/question.ts";
+import { syncTxnPartitions } from "#protocol/apis/32020-sync-txn-partitions.ts";
+import type { AskBroker } from "#protocol/question.ts";
 import { byTopic } from "./by-topic.ts";
 import type { Leader } from "./marker-state.ts";
 import { partitionsIn, type TopicPartition } from "./partition-set.ts";

@@ -1,7 +1,7 @@
 import { type AclRow, operations, patternTypes, permissions, resourceTypes } from "#contract/acls.ts";
-import { describeAcls } from "../../broker/wire/apis/29-describe-acls.ts";
-import { createAcls } from "../../broker/wire/apis/30-create-acls.ts";
-import { deleteAcls } from "../../broker/wire/apis/31-delete-acls.ts";
+import { describeAcls } from "#protocol/apis/29-describe-acls.ts";
+import { createAcls } from "#protocol/apis/30-create-acls.ts";
+import { deleteAcls } from "#protocol/apis/31-delete-acls.ts";
 import type { AdminClient } from "./admin-client.ts";
 
 const ANY = 1;

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
-import { metadata } from "../../broker/wire/apis/03-metadata.ts";
-import { listGroups } from "../../broker/wire/apis/16-list-groups.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { listGroups } from "#protocol/apis/16-list-groups.ts";
 import { directDial } from "../network/dial.ts";
 import { NOWHERE_PORT } from "../network/probing-dial.ts";
 import { ScriptedBroker } from "../testing/scripted-broker.ts";

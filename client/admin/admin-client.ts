@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import type { Api } from "../../broker/wire/api.ts";
-import type { Infer, Shape } from "../../broker/wire/schema.ts";
+import type { Api } from "#protocol/api.ts";
+import type { Infer, Shape } from "#protocol/schema.ts";
 import type { BrokerAccess } from "../access.ts";
 import { denialIn, denialText, kafkaErrorIn, reasonOf, throwIfError, throwIfPermanent } from "../errors.ts";
 import type { Address } from "../network/dial.ts";

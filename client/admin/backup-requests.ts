@@ -8,8 +8,8 @@ import {
   type DescribedBackup,
   describeBackup,
   NO_TIME,
-} from "../../broker/wire/apis/32006-describe-backup.ts";
-import { ALTER_OPERATIONS, type AlteredBackup, alterBackup } from "../../broker/wire/apis/32007-alter-backup.ts";
+} from "#protocol/apis/32006-describe-backup.ts";
+import { ALTER_OPERATIONS, type AlteredBackup, alterBackup } from "#protocol/apis/32007-alter-backup.ts";
 import { throwIfError } from "../errors.ts";
 import { ADMIN_TIMEOUT_MS, type AdminClient } from "./admin-client.ts";
 import { sendIfSupported } from "./damage-requests.ts";

@@ -1,12 +1,12 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { BrokerShare, MovePreview, MoveSelection, MoveStatuses } from "#contract/move-preview.ts";
-import { describeBalancing as describeApi } from "../../broker/wire/apis/32030-describe-balancing.ts";
+import { describeBalancing as describeApi } from "#protocol/apis/32030-describe-balancing.ts";
 import {
   planReassignments as planApi,
   UNKNOWN_BYTES,
   type WireShare,
-} from "../../broker/wire/apis/32031-plan-reassignments.ts";
+} from "#protocol/apis/32031-plan-reassignments.ts";
 import { throwIfError } from "../errors.ts";
 import type { AdminClient } from "./admin-client.ts";
 import { sendIfSupported } from "./damage-requests.ts";

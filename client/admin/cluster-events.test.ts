@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
-import { describeClusterEvents } from "../../broker/wire/apis/32002-describe-cluster-events.ts";
+import { describeClusterEvents } from "#protocol/apis/32002-describe-cluster-events.ts";
 import { KafkaClient } from "../kafka-client.ts";
 import { directDial } from "../network/dial.ts";
 import { ScriptedBroker } from "../testing/scripted-broker.ts";

@@ -1,6 +1,6 @@
 import type { ClusterEvent, EventPosition } from "#contract/cluster-events.ts";
-import { describeClusterEvents } from "../../broker/wire/apis/32002-describe-cluster-events.ts";
-import { describeTopicDetails } from "../../broker/wire/apis/32003-describe-topic-details.ts";
+import { describeClusterEvents } from "#protocol/apis/32002-describe-cluster-events.ts";
+import { describeTopicDetails } from "#protocol/apis/32003-describe-topic-details.ts";
 import type { Connection } from "../network/connection.ts";
 
 /*

@@ -1,8 +1,8 @@
 import { TidemarkError } from "#base/errors.ts";
-import { describeConfigs } from "../../broker/wire/apis/32-describe-configs.ts";
-import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-alter-configs.ts";
-import { resourceTypes } from "../../broker/wire/resource-types.ts";
-import type { Infer } from "../../broker/wire/schema.ts";
+import { describeConfigs } from "#protocol/apis/32-describe-configs.ts";
+import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
+import { resourceTypes } from "#protocol/resource-types.ts";
+import type { Infer } from "#protocol/schema.ts";
 import type { Address } from "../network/dial.ts";
 import type { AdminClient } from "./admin-client.ts";
 import { explainMissing } from "./topic-requests.ts";

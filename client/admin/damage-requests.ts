@@ -1,9 +1,9 @@
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { PartitionDamage } from "#contract/partition-damage.ts";
-import type { Api } from "../../broker/wire/api.ts";
-import { describeDamage } from "../../broker/wire/apis/32000-describe-damage.ts";
-import { skipDamaged } from "../../broker/wire/apis/32001-skip-damaged.ts";
-import type { Infer, Shape } from "../../broker/wire/schema.ts";
+import type { Api } from "#protocol/api.ts";
+import { describeDamage } from "#protocol/apis/32000-describe-damage.ts";
+import { skipDamaged } from "#protocol/apis/32001-skip-damaged.ts";
+import type { Infer, Shape } from "#protocol/schema.ts";
 import type { AdminClient } from "./admin-client.ts";
 import type { RequestBody } from "../messages.ts";
 import type { TopicPartition } from "../topic-partition.ts";

@@ -1,4 +1,4 @@
-import { CONSUMER, readAssignment } from "../../broker/groups/classic/subscription.ts";
+import { CONSUMER, readAssignment } from "#protocol/subscription.ts";
 import type { TopicPartition } from "../topic-partition.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
 import { type QuotaChange, quotaProblem, type QuotaRow } from "#contract/quotas.ts";
-import { describeClientQuotas } from "../../broker/wire/apis/48-describe-client-quotas.ts";
-import { alterClientQuotas } from "../../broker/wire/apis/49-alter-client-quotas.ts";
+import { describeClientQuotas } from "#protocol/apis/48-describe-client-quotas.ts";
+import { alterClientQuotas } from "#protocol/apis/49-alter-client-quotas.ts";
 import type { AdminClient } from "./admin-client.ts";
 
 /** The quotas of every entity that has any. */

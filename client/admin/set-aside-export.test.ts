@@ -1,8 +1,8 @@
 import { expect, test } from "@jest/globals";
 import { leaderEpoch, offset } from "#base/ids.ts";
-import { endMarker } from "../../broker/wire/records/end-marker.ts";
-import { stampPosition } from "../../broker/wire/records/record-batch.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import { endMarker } from "#protocol/records/end-marker.ts";
+import { stampPosition } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { type ExportedCopy, judgedRecords } from "./set-aside-export.ts";
 
 const plain = (value: string): Uint8Array => buildBatch([{ value, timestamp: 1 }]);

@@ -1,4 +1,4 @@
-import { readEndMarker } from "../../broker/wire/records/end-marker.ts";
+import { readEndMarker } from "#protocol/records/end-marker.ts";
 import {
   baseOffsetOf,
   isControl,
@@ -7,7 +7,7 @@ import {
   leaderEpochOf,
   producerIdOf,
   recordsCountOf,
-} from "../../broker/wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { chunksOf } from "../consumer/fetched-records.ts";
 import type { ReadRecord } from "../consumer/read-record.ts";
 import type { TopicPartition } from "../topic-partition.ts";

@@ -1,9 +1,9 @@
 import { TidemarkError } from "#base/errors.ts";
-import { offsetForLeaderEpoch } from "../../broker/wire/apis/23-offset-for-leader-epoch.ts";
-import { listSetAside } from "../../broker/wire/apis/32010-list-set-aside.ts";
-import { readSetAside } from "../../broker/wire/apis/32011-read-set-aside.ts";
-import { releaseSetAside } from "../../broker/wire/apis/32012-release-set-aside.ts";
-import type { Infer } from "../../broker/wire/schema.ts";
+import { offsetForLeaderEpoch } from "#protocol/apis/23-offset-for-leader-epoch.ts";
+import { listSetAside } from "#protocol/apis/32010-list-set-aside.ts";
+import { readSetAside } from "#protocol/apis/32011-read-set-aside.ts";
+import { releaseSetAside } from "#protocol/apis/32012-release-set-aside.ts";
+import type { Infer } from "#protocol/schema.ts";
 import { batchesIn } from "../consumer/fetched-records.ts";
 import type { Broker, KafkaClient } from "../kafka-client.ts";
 import { EARLIEST } from "../topic-metadata.ts";

@@ -1,4 +1,4 @@
-import { ALL_PARTITIONS, skipStoreCheck } from "../../broker/wire/apis/32004-skip-store-check.ts";
+import { ALL_PARTITIONS, skipStoreCheck } from "#protocol/apis/32004-skip-store-check.ts";
 import type { AdminClient } from "./admin-client.ts";
 import { sendIfSupported } from "./damage-requests.ts";
 

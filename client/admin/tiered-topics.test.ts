@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "@jest/globals";
-import { describeTopicDetails } from "../../broker/wire/apis/32003-describe-topic-details.ts";
+import { describeTopicDetails } from "#protocol/apis/32003-describe-topic-details.ts";
 import { directDial } from "../network/dial.ts";
 import { ScriptedBroker } from "../testing/scripted-broker.ts";
 import { AdminClient } from "./admin-client.ts";

@@ -1,7 +1,7 @@
 import { NO_TOPIC_ID } from "#base/ids.ts";
-import { createTopics } from "../../broker/wire/apis/19-create-topics.ts";
-import { deleteTopics } from "../../broker/wire/apis/20-delete-topics.ts";
-import { createPartitions } from "../../broker/wire/apis/37-create-partitions.ts";
+import { createTopics } from "#protocol/apis/19-create-topics.ts";
+import { deleteTopics } from "#protocol/apis/20-delete-topics.ts";
+import { createPartitions } from "#protocol/apis/37-create-partitions.ts";
 import { kafkaErrorIn } from "../errors.ts";
 import { ADMIN_TIMEOUT_MS, type AdminClient, type Explain, noSuchTopic } from "./admin-client.ts";
 

@@ -1,12 +1,12 @@
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
-import { initProducerId } from "../../broker/wire/apis/22-init-producer-id.ts";
-import { writeTxnMarkers } from "../../broker/wire/apis/27-write-txn-markers.ts";
-import { describeProducers } from "../../broker/wire/apis/61-describe-producers.ts";
-import { describeTransactions } from "../../broker/wire/apis/65-describe-transactions.ts";
-import { listTransactions } from "../../broker/wire/apis/66-list-transactions.ts";
-import type { Infer } from "../../broker/wire/schema.ts";
+import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
+import { writeTxnMarkers } from "#protocol/apis/27-write-txn-markers.ts";
+import { describeProducers } from "#protocol/apis/61-describe-producers.ts";
+import { describeTransactions } from "#protocol/apis/65-describe-transactions.ts";
+import { listTransactions } from "#protocol/apis/66-list-transactions.ts";
+import type { Infer } from "#protocol/schema.ts";
 import type { AdminClient, ClusterView } from "./admin-client.ts";
 import { denialText, KafkaError, kafkaErrorIn, throwIfError } from "../errors.ts";
 import type { Address } from "../network/dial.ts";

@@ -1,4 +1,4 @@
-import { fetch } from "../../broker/wire/apis/01-fetch.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
 import { KafkaError } from "../errors.ts";
 import type { Connection } from "../network/connection.ts";
 import type { Address } from "../network/dial.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "@jest/globals";
-import { MAX_DECOMPRESSED_BYTES } from "../../broker/wire/records/compression.ts";
-import { endMarker } from "../../broker/wire/records/end-marker.ts";
-import { attributeBits, BATCH_HEADER_BYTES } from "../../broker/wire/records/record-batch.ts";
-import { type BatchOptions, RecordBatchWriter } from "../../broker/wire/records/record-batch-writer.ts";
+import { MAX_DECOMPRESSED_BYTES } from "#protocol/records/compression.ts";
+import { endMarker } from "#protocol/records/end-marker.ts";
+import { attributeBits, BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
+import { type BatchOptions, RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
 import type { Aborted } from "./aborted-batches.ts";
 import { type Chunk, chunksOf } from "./fetched-records.ts";
 

@@ -1,7 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
-import { decompress } from "../../broker/wire/records/compression.ts";
-import { isMalformed, MalformedError } from "../../broker/wire/malformed.ts";
-import { Reader } from "../../broker/wire/reader.ts";
+import { decompress } from "#protocol/records/compression.ts";
+import { isMalformed, MalformedError } from "#protocol/malformed.ts";
+import { Reader } from "#protocol/reader.ts";
 import {
   BATCH_HEADER_BYTES,
   BATCH_MAGIC_END,
@@ -18,7 +18,7 @@ import {
   producerIdOf,
   recordsCountOf,
   sizeBytesOf,
-} from "../../broker/wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { AbortedTransactions } from "./aborted-batches.ts";
 import type { FetchedPartition } from "./fetch-request.ts";
 import type { ReadRecord } from "./read-record.ts";

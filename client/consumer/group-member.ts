@@ -6,11 +6,11 @@ import {
   subscribedTopics,
   subscriptionBytes,
   type TopicPartitions,
-} from "../../broker/groups/classic/subscription.ts";
-import { joinGroup } from "../../broker/wire/apis/11-join-group.ts";
-import { heartbeat } from "../../broker/wire/apis/12-heartbeat.ts";
-import { leaveGroup } from "../../broker/wire/apis/13-leave-group.ts";
-import { syncGroup } from "../../broker/wire/apis/14-sync-group.ts";
+} from "#protocol/subscription.ts";
+import { joinGroup } from "#protocol/apis/11-join-group.ts";
+import { heartbeat } from "#protocol/apis/12-heartbeat.ts";
+import { leaveGroup } from "#protocol/apis/13-leave-group.ts";
+import { syncGroup } from "#protocol/apis/14-sync-group.ts";
 import { KafkaError, kafkaErrorIn, throwIfError } from "../errors.ts";
 import type { Connection } from "../network/connection.ts";
 import type { Address } from "../network/dial.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { fetch } from "../../broker/wire/apis/01-fetch.ts";
-import { listOffsets } from "../../broker/wire/apis/02-list-offsets.ts";
-import { metadata } from "../../broker/wire/apis/03-metadata.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
 import { KafkaClient } from "../kafka-client.ts";
 import { directDial } from "../network/dial.ts";
 import { ScriptedBroker } from "../testing/scripted-broker.ts";

@@ -1,12 +1,12 @@
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { TidemarkError } from "#base/errors.ts";
-import { FrameCutter } from "../../broker/server/frames.ts";
-import type { Api } from "../../broker/wire/api.ts";
-import { apiVersions } from "../../broker/wire/apis/18-api-versions.ts";
-import { correlationIdOf, decodeResponse } from "../../broker/wire/frame.ts";
-import { isMalformed } from "../../broker/wire/malformed.ts";
-import type { Infer, Shape } from "../../broker/wire/schema.ts";
+import { FrameCutter } from "#protocol/frames.ts";
+import type { Api } from "#protocol/api.ts";
+import { apiVersions } from "#protocol/apis/18-api-versions.ts";
+import { correlationIdOf, decodeResponse } from "#protocol/frame.ts";
+import { isMalformed } from "#protocol/malformed.ts";
+import type { Infer, Shape } from "#protocol/schema.ts";
 import { throwIfError } from "../errors.ts";
 import type { Address } from "./dial.ts";
 import { serverNameOf } from "./listener-probe.ts";

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { produce } from "../../broker/wire/apis/00-produce.ts";
-import { RecordBatchWriter } from "../../broker/wire/records/record-batch-writer.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
 import { KafkaError } from "../errors.ts";
 import type { Connection } from "../network/connection.ts";
 import type { NewRecord } from "./new-record.ts";

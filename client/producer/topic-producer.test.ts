@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
-import { produce } from "../../broker/wire/apis/00-produce.ts";
-import { metadata } from "../../broker/wire/apis/03-metadata.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
 import { directDial } from "../network/dial.ts";
 import { ScriptedBroker } from "../testing/scripted-broker.ts";
 import { TopicProducer } from "./topic-producer.ts";

@@ -1,8 +1,8 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { metadata as metadataApi } from "../../broker/wire/apis/03-metadata.ts";
-import { initProducerId } from "../../broker/wire/apis/22-init-producer-id.ts";
-import type { CompressionName } from "../../broker/wire/records/record-batch.ts";
-import type { RecordBatchWriter } from "../../broker/wire/records/record-batch-writer.ts";
+import { metadata as metadataApi } from "#protocol/apis/03-metadata.ts";
+import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
+import type { CompressionName } from "#protocol/records/record-batch.ts";
+import type { RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
 import type { BrokerAccess } from "../access.ts";
 import { denialIn, denialText, kafkaErrorIn, reasonOf, throwIfPermanent } from "../errors.ts";
 import type { Connection } from "../network/connection.ts";

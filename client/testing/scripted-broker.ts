@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
-import { FrameCutter } from "../../broker/server/frames.ts";
-import type { Api } from "../../broker/wire/api.ts";
-import { apiVersions } from "../../broker/wire/apis/18-api-versions.ts";
-import { decodeRequest, encodeResponse, readRequestStart } from "../../broker/wire/frame.ts";
-import { Reader } from "../../broker/wire/reader.ts";
-import type { Draft, Infer, Shape } from "../../broker/wire/schema.ts";
+import { FrameCutter } from "#protocol/frames.ts";
+import type { Api } from "#protocol/api.ts";
+import { apiVersions } from "#protocol/apis/18-api-versions.ts";
+import { decodeRequest, encodeResponse, readRequestStart } from "#protocol/frame.ts";
+import { Reader } from "#protocol/reader.ts";
+import type { Draft, Infer, Shape } from "#protocol/schema.ts";
 import type { RequestFields } from "../messages.ts";
 
 interface Script {

@@ -4,7 +4,7 @@ import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { defaultLogConfig } from "../../broker/storage/log-config.ts";
 import { PartitionLog } from "../../broker/storage/partition-log.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import { buildBatch } from "../protocol/records/record-batch-builder.ts";
 import { offset, type TopicId } from "../base/ids.ts";
 import { silent } from "../base/logging.ts";
 import type { KeyJob, SourceSegment } from "../ports/compactor.ts";

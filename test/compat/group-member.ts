@@ -3,11 +3,11 @@ import { socketStream } from "#adapters/socket-stream.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import { TestClient } from "../../broker/testing/test-client.ts";
-import type { Api } from "../../broker/wire/api.ts";
-import { offsetCommit } from "../../broker/wire/apis/08-offset-commit.ts";
-import { findCoordinator } from "../../broker/wire/apis/10-find-coordinator.ts";
-import { consumerGroupHeartbeat } from "../../broker/wire/apis/68-consumer-group-heartbeat.ts";
-import type { Draft, Infer, Shape } from "../../broker/wire/schema.ts";
+import type { Api } from "#protocol/api.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
+import { consumerGroupHeartbeat } from "#protocol/apis/68-consumer-group-heartbeat.ts";
+import type { Draft, Infer, Shape } from "#protocol/schema.ts";
 
 const HEARTBEAT = { api: consumerGroupHeartbeat, version: 1 };
 const COMMIT = { api: offsetCommit, version: 9 };

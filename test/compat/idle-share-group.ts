@@ -1,6 +1,6 @@
 import type { Offset, PartitionIndex } from "#base/ids.ts";
-import { describeShareGroupOffsets } from "../../broker/wire/apis/90-describe-share-group-offsets.ts";
-import { alterShareGroupOffsets } from "../../broker/wire/apis/91-alter-share-group-offsets.ts";
+import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-group-offsets.ts";
+import { alterShareGroupOffsets } from "#protocol/apis/91-alter-share-group-offsets.ts";
 import { askCoordinator } from "./group-member.ts";
 
 const P0 = 0 as PartitionIndex;

@@ -5,7 +5,7 @@ import path from "node:path";
 import { createInterface } from "node:readline";
 import { isDeepStrictEqual } from "node:util";
 import { NODE_FLAGS } from "#contract/node-flags.ts";
-import { apiVersions } from "../../broker/wire/apis/18-api-versions.ts";
+import { apiVersions } from "#protocol/apis/18-api-versions.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
 import type { ClusterFile } from "../../cli/local/cluster-file.ts";
 import { type ControllerStatus, controllerStatus, incarnationAt } from "../../cli/local/controller-client.ts";

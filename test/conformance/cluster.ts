@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type Admin, Kafka, logLevel, type Producer } from "kafkajs";
-import { batchPositions } from "../../broker/wire/records/record-batch.ts";
+import { batchPositions } from "#protocol/records/record-batch.ts";
 import { controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { type Run, Site } from "../../cli/up/testing/site.ts";

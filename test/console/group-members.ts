@@ -1,7 +1,7 @@
 /* Members of all three group types that hold an assignment but consume nothing, for Tidemark and Apache Kafka. */
 import { randomUUID } from "node:crypto";
-import { consumerGroupHeartbeat } from "../../broker/wire/apis/68-consumer-group-heartbeat.ts";
-import { shareGroupHeartbeat } from "../../broker/wire/apis/76-share-group-heartbeat.ts";
+import { consumerGroupHeartbeat } from "#protocol/apis/68-consumer-group-heartbeat.ts";
+import { shareGroupHeartbeat } from "#protocol/apis/76-share-group-heartbeat.ts";
 import type { BrokerAccess } from "../../client/access.ts";
 import { GroupMember } from "../../client/consumer/group-member.ts";
 import { throwIfError } from "../../client/errors.ts";

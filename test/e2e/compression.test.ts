@@ -8,7 +8,7 @@ import {
   compressionOf,
   hasLogAppendTime,
   hasValidCrc,
-} from "../../broker/wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { LiveSite } from "./live-site.ts";
 
 const TYPES = ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"] as const;

@@ -1,7 +1,7 @@
 import { globSync } from "node:fs";
 import path from "node:path";
-import type { Api } from "../../broker/wire/api.ts";
-import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "../../broker/wire/frame.ts";
+import type { Api } from "#protocol/api.ts";
+import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "#protocol/frame.ts";
 import { declaredApis } from "../protocol/declared-apis.ts";
 import { readHexFile } from "./hex-file.ts";
 

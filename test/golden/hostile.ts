@@ -4,7 +4,7 @@
  * something or throw MalformedError, and must not make more than its bytes can pay for. A plain program, because a test
  * runner is a hundred times slower; golden.test.ts runs it.
  */
-import { isMalformed } from "../../broker/wire/malformed.ts";
+import { isMalformed } from "#protocol/malformed.ts";
 import { decodeLike, type GoldenFrame, goldenFrames } from "./golden-frames.ts";
 
 const HIGHEST_RESIDENT_BYTES = 600 * 1024 * 1024;

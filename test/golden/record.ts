@@ -11,7 +11,7 @@ import { mkdirSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import type { Api } from "../../broker/wire/api.ts";
+import type { Api } from "#protocol/api.ts";
 import { declaredApis } from "../protocol/declared-apis.ts";
 import { writeHexFile } from "./hex-file.ts";
 

@@ -1,8 +1,8 @@
 import { inspect } from "node:util";
 import { describe, expect, test } from "@jest/globals";
-import type { Api } from "../../broker/wire/api.ts";
+import type { Api } from "#protocol/api.ts";
 import { handlers, interBrokerHandlers } from "../../broker/handlers/table.ts";
-import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "../../broker/wire/frame.ts";
+import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "#protocol/frame.ts";
 import { declaredApis, versionsOf } from "./declared-apis.ts";
 import type { Filling } from "./sample-message.ts";
 import { sampleMessage } from "./sample-message.ts";

@@ -1,5 +1,5 @@
 /*
- * Compares every declaration of broker/wire/apis with Kafka's own, field by field and version by version: name, order,
+ * Compares every declaration of common/protocol/apis with Kafka's own, field by field and version by version: name, order,
  * type, presence, nullability, tag, default and whether an old version may drop it.
  *
  *   node test/protocol/compare-with-kafka.ts [--from JAR|FOLDER] [--allow-missing]
@@ -7,9 +7,9 @@
  * Ends with 1 on any difference, and when Kafka's definitions cannot be had unless --allow-missing is given.
  */
 import { parseArgs } from "node:util";
-import type { Api } from "../../broker/wire/api.ts";
-import type { AnyField, Shape } from "../../broker/wire/schema.ts";
-import { inRange } from "../../broker/wire/schema.ts";
+import type { Api } from "#protocol/api.ts";
+import type { AnyField, Shape } from "#protocol/schema.ts";
+import { inRange } from "#protocol/schema.ts";
 import { declaredApis, versionsOf } from "./declared-apis.ts";
 import type { KafkaField, KafkaMessage } from "./kafka-definitions.ts";
 import { kafkaDefinitions } from "./kafka-definitions.ts";

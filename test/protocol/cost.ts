@@ -5,14 +5,14 @@
  *   node test/protocol/cost.ts
  */
 import type { BrokerId, LeaderEpoch, Offset, PartitionIndex } from "#base/ids.ts";
-import { fetch } from "../../broker/wire/apis/01-fetch.ts";
-import { metadata } from "../../broker/wire/apis/03-metadata.ts";
-import { produce } from "../../broker/wire/apis/00-produce.ts";
-import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "../../broker/wire/frame.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
-import type { BatchLimits } from "../../broker/wire/records/record-batch-validation.ts";
-import { validateBatch } from "../../broker/wire/records/record-batch-validation.ts";
-import { RecordWalk } from "../../broker/wire/records/record-walk.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "#protocol/frame.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import type { BatchLimits } from "#protocol/records/record-batch-validation.ts";
+import { validateBatch } from "#protocol/records/record-batch-validation.ts";
+import { RecordWalk } from "#protocol/records/record-walk.ts";
 
 const ROUNDS = 5;
 const ROUND_MS = 400;

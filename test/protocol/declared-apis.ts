@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { Api } from "../../broker/wire/api.ts";
+import type { Api } from "#protocol/api.ts";
 
-const folder = join(import.meta.dirname, "../../broker/wire/apis");
+const folder = join(import.meta.dirname, "../../common/protocol/apis");
 
 const isApi = (value: unknown): value is Api => typeof value === "object" && value !== null && "readRequest" in value;
 

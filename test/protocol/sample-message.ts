@@ -1,5 +1,5 @@
-import type { AnyField, Shape } from "../../broker/wire/schema.ts";
-import { inRange } from "../../broker/wire/schema.ts";
+import type { AnyField, Shape } from "#protocol/schema.ts";
+import { inRange } from "#protocol/schema.ts";
 
 /**
  * How the fields of a sample are filled: `least` takes nulls, empties and defaults, `most` the ends of every range with

@@ -3,7 +3,7 @@ import type { Offset } from "#base/ids.ts";
 import { PRODUCER_BYTES } from "../../broker/replication/producers/producer-limit.ts";
 import { ProducerStates } from "../../broker/storage/producers/producer-state.ts";
 import { CoordinatorScene } from "../../broker/testing/coordinator-scene.ts";
-import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 /* Compares the broker's estimates of client state with the memory that is freed when that state is dropped. */
 

@@ -1,6 +1,6 @@
 import { sleep } from "#base/clock.ts";
 import { OFFSETS_TOPIC, SHARES_TOPIC } from "#contract/internal-topics.ts";
-import { describeShareGroupOffsets } from "../../broker/wire/apis/90-describe-share-group-offsets.ts";
+import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-group-offsets.ts";
 import type { SimulatedConsumer } from "./clients/consumer.ts";
 import { Routes } from "./clients/routes.ts";
 import { ShareMember } from "./clients/share-member.ts";

@@ -24,6 +24,7 @@ const common: readonly Layer[] = [
   { path: ports, may: [base], hint: "a port uses only types of common/base" },
   { path: contract, may: [base], hint: "define messages between components in common/contract itself" },
   { path: "common/planner", may: [base, contract], hint: "the planner is pure: add the value to its model" },
+  { path: "common/protocol", may: [base], hint: "the protocol only encodes and decodes: it opens no socket" },
   { path: adapters, may: [base, ports, contract], hint: "an adapter implements a port of common/ports" },
 ];
 
@@ -38,7 +39,7 @@ const belowHandlers = [
   base,
   ports,
   contract,
-  "broker/wire",
+  "common/protocol",
   clientState,
   "broker/control",
   "broker/replication",
@@ -56,7 +57,6 @@ const belowHandlers = [
 const shareRecords = ["broker/groups/share/delivery", "broker/groups/share/coordinator"];
 
 const broker: readonly Layer[] = [
-  { path: "broker/wire", may: [base], hint: "wire only encodes and decodes: sockets are in broker/server" },
   {
     path: clientState,
     may: [base],
@@ -73,13 +73,13 @@ const broker: readonly Layer[] = [
     may: [
       base,
       ports,
-      "broker/wire/records/record-batch",
-      "broker/wire/records/record-batch-records",
-      "broker/wire/records/record-search",
-      "broker/wire/records/record-filter",
-      "broker/wire/records/end-marker",
+      "common/protocol/records/record-batch",
+      "common/protocol/records/record-batch-records",
+      "common/protocol/records/record-search",
+      "common/protocol/records/record-filter",
+      "common/protocol/records/end-marker",
     ],
-    hint: "take plain values as arguments; use only wire's record batches; the disk is common/ports/disk.ts",
+    hint: "take plain values as arguments; use only the protocol's record batches; the disk is common/ports/disk.ts",
   },
   {
     path: "broker/replication",
@@ -90,10 +90,10 @@ const broker: readonly Layer[] = [
       contract,
       clientState,
       "broker/storage",
-      "broker/wire/records/record-batch",
-      "broker/wire/records/end-marker",
+      "common/protocol/records/record-batch",
+      "common/protocol/records/end-marker",
     ],
-    hint: "replication returns values, from which broker/handlers builds responses; use only wire's record batches",
+    hint: "replication returns values, from which broker/handlers builds responses; it uses only record batches",
   },
   {
     path: "broker/repair",
@@ -104,18 +104,18 @@ const broker: readonly Layer[] = [
       "broker/set-aside/pending-copies",
       "broker/storage",
       "broker/replication",
-      "broker/wire/records/record-batch",
+      "common/protocol/records/record-batch",
     ],
     hint: "repair moves batches between replicas; broker/storage/repair decides what is written",
   },
   {
     path: "broker/set-aside",
-    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/wire/records/record-batch"],
+    may: [base, ports, contract, "broker/storage", "broker/replication", "common/protocol/records/record-batch"],
     hint: "the broker stores and serves set-aside batches; the client decodes them",
   },
   {
     path: "broker/tiering",
-    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/wire/records"],
+    may: [base, ports, contract, "broker/storage", "broker/replication", "common/protocol/records"],
     hint: "tiering moves batches between replicas and the object store; replicas reach it through remote-tier.ts",
   },
   {
@@ -131,36 +131,36 @@ const broker: readonly Layer[] = [
       "broker/replication",
       "broker/tiering",
       "broker/transactions",
-      "broker/wire",
+      "common/protocol",
     ],
     hint: "backup reaches the rest of its broker through a host interface",
   },
   {
     path: "broker/coordination",
-    may: [base, ports, clientState, "broker/wire", "broker/replication"],
+    may: [base, ports, clientState, "common/protocol", "broker/replication"],
     hint: "code that coordinators share depends on neither groups nor transactions",
   },
   {
     path: "broker/transactions",
-    may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
+    may: [base, ports, clientState, "common/protocol", "broker/replication", "broker/coordination"],
     hint: "a coordinator appends and reads through broker/replication, never through broker/storage",
   },
   {
     path: "broker/groups",
-    may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
+    may: [base, ports, clientState, "common/protocol", "broker/replication", "broker/coordination"],
     mayNot: shareRecords,
     hint: "a coordinator appends and reads through broker/replication, never through broker/storage",
   },
   {
     path: "broker/groups/share/membership",
-    may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination", "broker/groups"],
+    may: [base, ports, clientState, "common/protocol", "broker/replication", "broker/coordination", "broker/groups"],
     mayNot: shareRecords,
     hint: "members are managed by the group coordinator, which appends and reads through broker/replication",
   },
   {
     path: "broker/groups/share",
     // Aborted records are recognized by the headers of their batches.
-    may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
+    may: [base, ports, clientState, "common/protocol", "broker/replication", "broker/coordination"],
     mayNot: ["broker/groups/share/membership"],
     hint: "share partitions read through broker/replication, and keep their state through share-state-store.ts",
   },
@@ -176,12 +176,12 @@ const broker: readonly Layer[] = [
   },
   {
     path: "broker/fetch-sessions",
-    may: [base, contract, clientState, "broker/wire", "broker/replication"],
+    may: [base, contract, clientState, "common/protocol", "broker/replication"],
     hint: "a fetch session tracks partitions; the Fetch handler reads them",
   },
   {
     path: "broker/audit",
-    may: [base, contract, "broker/wire", "broker/security"],
+    may: [base, contract, "common/protocol", "broker/security"],
     hint: "the audit log records requests and their responses, and changes nothing",
   },
   {
@@ -200,7 +200,7 @@ const broker: readonly Layer[] = [
       base,
       ports,
       "common/contract/acls",
-      "broker/wire",
+      "common/protocol",
       "broker/security",
       "broker/quotas",
       "broker/replication/deadlines",
@@ -211,7 +211,7 @@ const broker: readonly Layer[] = [
   {
     path: "broker/peers",
     // A request to the local broker calls the same handler as a connection; frames are split as in the server.
-    may: [base, ports, contract, "broker/wire", "broker/server/frames", ...anyHandler],
+    may: [base, ports, contract, "common/protocol", ...anyHandler],
     hint: "peers send Kafka requests to brokers and do not depend on their content",
   },
   {
@@ -220,7 +220,7 @@ const broker: readonly Layer[] = [
     may: [
       base,
       contract,
-      "broker/wire",
+      "common/protocol",
       "broker/groups/coordinator",
       "broker/context/context",
       "broker/peers",
@@ -233,7 +233,7 @@ const broker: readonly Layer[] = [
     path: "broker/http",
     may: [base, ports, contract, "broker/storage", "broker/replication", "broker/groups", "broker/transactions"],
     mayNot: shareRecords,
-    hint: "HTTP exposes the state of other layers; Kafka's protocol is in broker/wire and broker/server",
+    hint: "HTTP exposes the state of other layers; Kafka's protocol is in common/protocol and broker/server",
   },
   { path: "broker", may: ["common"], hint: "the broker depends only on common/: see common/contract for messages" },
 ];
@@ -294,13 +294,13 @@ const operator: readonly Layer[] = [
 ];
 
 /** What every command needs: terminal output, and connections to brokers. */
-const commands = [base, contract, "broker/wire/apis", "client", "cli/terminal", "cli/client", "cli/local/files"];
+const commands = [base, contract, "common/protocol/apis", "client", "cli/terminal", "cli/client", "cli/local/files"];
 const commandHint = "a command selects its cluster with cli/client, and sends requests with client/";
 
 const cli: readonly Layer[] = [
   {
     path: "client",
-    may: [base, contract, "broker/wire", "broker/server/frames", "broker/groups/classic/subscription"],
+    may: [base, contract, "common/protocol"],
     hint: "the Kafka client shares only the protocol's encoding with the broker, and knows no options or terminal",
   },
   { path: "cli/terminal", may: [base], hint: "terminal output does not depend on a cluster" },
@@ -376,7 +376,7 @@ const cli: readonly Layer[] = [
   { path: "cli/reassign", may: [...commands, "common/planner"], hint: commandHint },
   {
     path: "cli",
-    may: ["common", "broker/wire/apis", "client"],
+    may: ["common", "client"],
     hint: "the command line starts the other parts' programs, and imports none of them",
   },
 ];
@@ -390,7 +390,7 @@ const webConsole: readonly Layer[] = [
   },
   {
     path: "console",
-    may: ["common", "client", "broker/wire"],
+    may: ["common", "client"],
     mayNot: ["console/web"],
     hint: "the console is an ordinary Kafka client: move what it shares with a command into client/",
   },
@@ -431,7 +431,7 @@ const around: readonly Layer[] = [
     // It starts what users start, and inspects the controller and the bytes on disk, which no client can do.
     may: [
       adapters,
-      "broker/wire/records/record-batch",
+      "common/protocol/records/record-batch",
       "cli/client/running",
       "cli/local/controller-client",
       "cli/up/testing/site",
@@ -442,14 +442,7 @@ const around: readonly Layer[] = [
   {
     path: "test/conformance/security",
     // It writes the same frames to Kafka and to Tidemark.
-    may: [
-      "common",
-      "broker/wire",
-      "broker/security/testing",
-      "cli/client/running",
-      "cli/up/testing",
-      "test/conformance",
-    ],
+    may: ["common", "broker/security/testing", "cli/client/running", "cli/up/testing", "test/conformance"],
     hint: "Kafka and Tidemark get the same protocol frames",
   },
   {
@@ -465,7 +458,7 @@ const around: readonly Layer[] = [
   },
   {
     path: "bench/console",
-    may: ["bench", "common", "broker/wire", "console/api"],
+    may: ["bench", "common", "console/api"],
     hint: "the console is measured as a process of its own, through a browser or its API",
   },
   {

@@ -1,5 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
-import { backupRound } from "../../wire/apis/32005-backup-round.ts";
+import { backupRound } from "#protocol/apis/32005-backup-round.ts";
 import type { BackupHost } from "../backup-host.ts";
 import {
   COVER_POLL_MS,

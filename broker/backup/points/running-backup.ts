@@ -5,7 +5,7 @@ import { FLUSH_MS_MAX } from "#contract/backup-control.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { TieringService } from "../../tiering/tiering-service.ts";
-import { backupRound } from "../../wire/apis/32005-backup-round.ts";
+import { backupRound } from "#protocol/apis/32005-backup-round.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { BackupFailures, BackupFigures } from "../backup-metrics.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";

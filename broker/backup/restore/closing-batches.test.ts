@@ -9,8 +9,8 @@ import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { StoredTransactions } from "../../transactions/stored-transactions.ts";
 import { transactionRecord } from "../../transactions/transaction-records.ts";
 import { decide, type TransactionEvent, transactionStatuses } from "../../transactions/transaction-state.ts";
-import { listGroups } from "../../wire/apis/16-list-groups.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { listGroups } from "#protocol/apis/16-list-groups.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { closingBatches } from "./closing-batches.ts";
 import { transactionOf } from "./testing/transactions.ts";
 

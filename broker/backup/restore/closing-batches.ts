@@ -7,8 +7,8 @@ import { bytesOf, type StoredRecord } from "../../coordination/coordinator-log.t
 import { StoredGroups } from "../../groups/stored-groups.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import { StoredTransactions } from "../../transactions/stored-transactions.ts";
-import { endMarker, FORGET_PRODUCERS_EPOCH } from "../../wire/records/end-marker.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { endMarker, FORGET_PRODUCERS_EPOCH } from "#protocol/records/end-marker.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { emptyingRecords } from "./emptied-groups.ts";
 import { fencingRecords } from "./fenced-transactions.ts";
 

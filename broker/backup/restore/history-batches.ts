@@ -1,5 +1,5 @@
 import type { Offset } from "#base/ids.ts";
-import { lastOffsetOf, sizeBytesOf } from "../../wire/records/record-batch.ts";
+import { lastOffsetOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import { readHistory, readSegment } from "../catalog/history-reader.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import type { Hole } from "../format/intact-entry.ts";

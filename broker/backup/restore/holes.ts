@@ -1,6 +1,6 @@
 import { lowerOffset, plusRecords } from "#base/ids.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
-import { endMarker, readEndMarker } from "../../wire/records/end-marker.ts";
+import { endMarker, readEndMarker } from "#protocol/records/end-marker.ts";
 import {
   baseOffsetOf,
   batchPositions,
@@ -11,7 +11,7 @@ import {
   producerIdOf,
   sizeBytesOf,
   stampPosition,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import type { Hole } from "../format/intact-entry.ts";
 
 /* How a leader loads a partition with lost offsets. Every step follows from the log and the holes alone. */

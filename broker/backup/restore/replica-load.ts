@@ -5,7 +5,7 @@ import type { Replica } from "../../replication/replica.ts";
 import { isValidPoint } from "../../replication/tiered/remote-states.ts";
 import { restartAtPoint } from "../../replication/tiered/tiered-replica.ts";
 import type { RestartPoint } from "../../storage/remote/remote-state.ts";
-import { baseOffsetOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import { hasHoleInHistory, type IntactEntry, intactPartOf } from "../format/intact-entry.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
 import { nextPlaceholder, withDoubtfulAborted } from "./holes.ts";

@@ -1,5 +1,5 @@
 import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
-import { lastOffsetDeltaOf, recordsCountOf, sizeBytesOf } from "../../wire/records/record-batch.ts";
+import { lastOffsetDeltaOf, recordsCountOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import type { BackupTerm } from "./backup-term.ts";
 
 /*

@@ -6,7 +6,7 @@ import { READ_BLOCK_BYTES } from "../../storage/shared-storage.ts";
 import { compareNames, isSameManifest } from "../../tiering/format/object-keys.ts";
 import { bytesBetween } from "../../tiering/upload/backlog.ts";
 import { epochsBetween } from "../../tiering/upload/log-agreement.ts";
-import { baseOffsetOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
 import { type BackupTerm, currentRemote } from "./backup-term.ts";
 import {

@@ -1,4 +1,4 @@
-import { subscribedTopics, CONSUMER } from "./subscription.ts";
+import { subscribedTopics, CONSUMER } from "#protocol/subscription.ts";
 import { GROUP_BYTES } from "../group-memory.ts";
 import type { Commits, Committer, HostedGroup } from "../hosted-group.ts";
 import type { Group } from "./group-state.ts";

@@ -9,7 +9,7 @@ import {
   type SyncAnswer,
   syncRefusal,
 } from "../classic/member.ts";
-import { assignmentBytes, CONSUMER, readSubscription, type TopicPartitions } from "../classic/subscription.ts";
+import { assignmentBytes, CONSUMER, readSubscription, type TopicPartitions } from "#protocol/subscription.ts";
 import type { Partitions } from "./assignment.ts";
 import type { ConsumerGroup } from "./consumer-group-state.ts";
 import type { ClassicPart, MemberMetadata } from "./group-changes.ts";

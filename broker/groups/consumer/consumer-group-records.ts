@@ -1,18 +1,7 @@
 import type { TopicId } from "#base/ids.ts";
 import type { StoredRecord } from "../../coordination/coordinator-log.ts";
-import { MalformedError } from "../../wire/malformed.ts";
-import {
-  array,
-  bytes,
-  type Infer,
-  int32,
-  int64,
-  int8,
-  type Shape,
-  string,
-  struct,
-  topicId,
-} from "../../wire/schema.ts";
+import { MalformedError } from "#protocol/malformed.ts";
+import { array, bytes, type Infer, int32, int64, int8, type Shape, string, struct, topicId } from "#protocol/schema.ts";
 import { TypedRecords } from "../typed-records.ts";
 import type { Partitions } from "./assignment.ts";
 import type { ConsumerGroupChange, MemberMetadata } from "./group-changes.ts";

@@ -3,7 +3,7 @@ import type { GroupMetadata } from "../classic/group-metadata.ts";
 import type { Group } from "../classic/group-state.ts";
 import { Member } from "../classic/member.ts";
 import { chooseProtocol } from "../classic/protocol-choice.ts";
-import { assignmentBytes, CONSUMER, readAssignment, readSubscription } from "../classic/subscription.ts";
+import { assignmentBytes, CONSUMER, readAssignment, readSubscription } from "#protocol/subscription.ts";
 import type { Partitions } from "./assignment.ts";
 import { namedPartitions } from "./classic-members-state.ts";
 import type { ConsumerGroup } from "./consumer-group-state.ts";

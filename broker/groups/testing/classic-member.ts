@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { JoinAnswer, SyncAnswer } from "../classic/member.ts";
-import { assignmentBytes, CONSUMER, readAssignment, readSubscription } from "../classic/subscription.ts";
-import { Writer } from "../../wire/writer.ts";
+import { assignmentBytes, CONSUMER, readAssignment, readSubscription } from "#protocol/subscription.ts";
+import { Writer } from "#protocol/writer.ts";
 import { type ConsumerLife, GROUP, TOPIC } from "./consumer-life.ts";
 
 /**

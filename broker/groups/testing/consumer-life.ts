@@ -6,7 +6,7 @@ import { unlimitedPool } from "../../client-state/state-pool.ts";
 import type { StoredRecord } from "../../coordination/coordinator-log.ts";
 import { Deadlines } from "../../replication/deadlines.ts";
 import { FakeReplica } from "../../testing/fake-replica.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { Partitions } from "../consumer/assignment.ts";
 import { assignorsNamed } from "../consumer/assignors.ts";
 import type { ConsumerGroup, ConsumerGroupLimits } from "../consumer/consumer-group-state.ts";

@@ -4,7 +4,7 @@ import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { brokerRow, CLUSTER, idOf, partitionRow, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { metadata } from "../../wire/apis/03-metadata.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
 
 interface Asked {
   readonly name: string | null;

@@ -3,7 +3,7 @@ import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import { isInternalTopic, isReservedTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
-import { type MetadataRequest, type MetadataResponse, metadata } from "../../wire/apis/03-metadata.ts";
+import { type MetadataRequest, type MetadataResponse, metadata } from "#protocol/apis/03-metadata.ts";
 import { deduplicated } from "../shared/deduplicate.ts";
 import { NOT_REQUESTED, operationsOn, operationsOnCluster } from "../shared/authorized-operations.ts";
 import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";

@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { settle } from "#base/testing/fake-clock.ts";
 import { brokerRow, CLUSTER, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { apiVersions } from "../../wire/apis/18-api-versions.ts";
+import { apiVersions } from "#protocol/apis/18-api-versions.ts";
 import { handlers } from "../table.ts";
 
 const ask = (

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type ApiVersionsRequest, type ApiVersionsResponse, apiVersions } from "../../wire/apis/18-api-versions.ts";
+import { type ApiVersionsRequest, type ApiVersionsResponse, apiVersions } from "#protocol/apis/18-api-versions.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, type Handler, handler, type Versions } from "../handler.ts";
 

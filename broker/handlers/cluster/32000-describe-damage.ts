@@ -3,7 +3,7 @@ import {
   type DescribeDamageRequest,
   type DescribeDamageResponse,
   describeDamage,
-} from "../../wire/apis/32000-describe-damage.ts";
+} from "#protocol/apis/32000-describe-damage.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
-import { type SkipDamagedRequest, type SkipDamagedResponse, skipDamaged } from "../../wire/apis/32001-skip-damaged.ts";
+import { type SkipDamagedRequest, type SkipDamagedResponse, skipDamaged } from "#protocol/apis/32001-skip-damaged.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { askController } from "../../context/controller-calls.ts";

@@ -3,7 +3,7 @@ import {
   type DescribeClusterEventsRequest,
   type DescribeClusterEventsResponse,
   describeClusterEvents,
-} from "../../wire/apis/32002-describe-cluster-events.ts";
+} from "#protocol/apis/32002-describe-cluster-events.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 

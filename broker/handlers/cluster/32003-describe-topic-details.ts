@@ -8,7 +8,7 @@ import {
   type DescribeTopicDetailsRequest,
   type DescribeTopicDetailsResponse,
   describeTopicDetails,
-} from "../../wire/apis/32003-describe-topic-details.ts";
+} from "#protocol/apis/32003-describe-topic-details.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 

@@ -7,7 +7,7 @@ import {
   type SkipStoreCheckRequest,
   type SkipStoreCheckResponse,
   skipStoreCheck,
-} from "../../wire/apis/32004-skip-store-check.ts";
+} from "#protocol/apis/32004-skip-store-check.ts";
 import { type Call, handler } from "../handler.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerContext } from "../../context/context.ts";
-import { type BackupRoundRequest, type BackupRoundResponse, backupRound } from "../../wire/apis/32005-backup-round.ts";
+import { type BackupRoundRequest, type BackupRoundResponse, backupRound } from "#protocol/apis/32005-backup-round.ts";
 import { type Call, handler, NO_LISTENER } from "../handler.ts";
 
 /*

@@ -6,7 +6,7 @@ import {
   type DescribeBackupRequest,
   type DescribeBackupResponse,
   describeBackup,
-} from "../../wire/apis/32006-describe-backup.ts";
+} from "#protocol/apis/32006-describe-backup.ts";
 import { type Call, type Handler, handler } from "../handler.ts";
 import { DONE, invalid, knowsBackup, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";

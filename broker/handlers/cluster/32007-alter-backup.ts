@@ -7,7 +7,7 @@ import {
   type AlterBackupRequest,
   type AlterBackupResponse,
   alterBackup,
-} from "../../wire/apis/32007-alter-backup.ts";
+} from "#protocol/apis/32007-alter-backup.ts";
 import { type Call, type Handler, handler } from "../handler.ts";
 import { DONE, invalid, knowsBackup, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";

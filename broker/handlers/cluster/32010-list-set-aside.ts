@@ -1,4 +1,4 @@
-import { listSetAside } from "../../wire/apis/32010-list-set-aside.ts";
+import { listSetAside } from "#protocol/apis/32010-list-set-aside.ts";
 import { handler } from "../handler.ts";
 import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import { topicOf } from "../shared/set-aside-calls.ts";

@@ -1,4 +1,4 @@
-import { readSetAside } from "../../wire/apis/32011-read-set-aside.ts";
+import { readSetAside } from "#protocol/apis/32011-read-set-aside.ts";
 import { handler } from "../handler.ts";
 import { NO_COPY, SUCCESS, withCopy } from "../shared/set-aside-calls.ts";
 

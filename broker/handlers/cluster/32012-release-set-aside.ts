@@ -1,4 +1,4 @@
-import { releaseSetAside } from "../../wire/apis/32012-release-set-aside.ts";
+import { releaseSetAside } from "#protocol/apis/32012-release-set-aside.ts";
 import { handler } from "../handler.ts";
 import { SUCCESS, withCopy } from "../shared/set-aside-calls.ts";
 

@@ -1,7 +1,7 @@
 import type { HealingStatus } from "#contract/healing.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { askController } from "../../context/controller-calls.ts";
-import { type DescribeBalancingResponse, describeBalancing } from "../../wire/apis/32030-describe-balancing.ts";
+import { type DescribeBalancingResponse, describeBalancing } from "#protocol/apis/32030-describe-balancing.ts";
 import { type Call, handler } from "../handler.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 

@@ -9,7 +9,7 @@ import {
   planReassignments,
   UNKNOWN_BYTES,
   type WireShare,
-} from "../../wire/apis/32031-plan-reassignments.ts";
+} from "#protocol/apis/32031-plan-reassignments.ts";
 import { type Call, handler } from "../handler.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 

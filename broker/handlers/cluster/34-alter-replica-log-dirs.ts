@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { alterReplicaLogDirs } from "../../wire/apis/34-alter-replica-log-dirs.ts";
+import { alterReplicaLogDirs } from "#protocol/apis/34-alter-replica-log-dirs.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { handler } from "../handler.ts";

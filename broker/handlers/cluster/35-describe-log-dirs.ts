@@ -2,7 +2,7 @@ import {
   type DescribeLogDirsRequest,
   type DescribeLogDirsResponse,
   describeLogDirs,
-} from "../../wire/apis/35-describe-log-dirs.ts";
+} from "#protocol/apis/35-describe-log-dirs.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { handler } from "../handler.ts";

@@ -5,7 +5,7 @@ import {
   type AlterPartitionReassignmentsRequest,
   type AlterPartitionReassignmentsResponse,
   alterPartitionReassignments,
-} from "../../wire/apis/45-alter-partition-reassignments.ts";
+} from "#protocol/apis/45-alter-partition-reassignments.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { askController } from "../../context/controller-calls.ts";

@@ -4,7 +4,7 @@ import {
   type ListPartitionReassignmentsRequest,
   type ListPartitionReassignmentsResponse,
   listPartitionReassignments,
-} from "../../wire/apis/46-list-partition-reassignments.ts";
+} from "#protocol/apis/46-list-partition-reassignments.ts";
 import { deduplicatedPartitions } from "../shared/deduplicate.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";

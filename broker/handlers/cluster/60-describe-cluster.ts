@@ -3,7 +3,7 @@ import {
   type DescribeClusterRequest,
   type DescribeClusterResponse,
   describeCluster,
-} from "../../wire/apis/60-describe-cluster.ts";
+} from "#protocol/apis/60-describe-cluster.ts";
 import { NOT_REQUESTED, operationsOnCluster } from "../shared/authorized-operations.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";

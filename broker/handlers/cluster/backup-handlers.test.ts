@@ -2,9 +2,9 @@ import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { AclRow, Operation } from "#contract/acls.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
-import { apiVersions } from "../../wire/apis/18-api-versions.ts";
-import { DESCRIBE_OPERATIONS, describeBackup, NO_TIME } from "../../wire/apis/32006-describe-backup.ts";
-import { ALTER_OPERATIONS, alterBackup } from "../../wire/apis/32007-alter-backup.ts";
+import { apiVersions } from "#protocol/apis/18-api-versions.ts";
+import { DESCRIBE_OPERATIONS, describeBackup, NO_TIME } from "#protocol/apis/32006-describe-backup.ts";
+import { ALTER_OPERATIONS, alterBackup } from "#protocol/apis/32007-alter-backup.ts";
 
 const { CLUSTER_AUTHORIZATION_FAILED: DENIED, INVALID_REQUEST, INVALID_TOPIC_EXCEPTION, NONE } = kafkaErrors;
 const common = { target: { clusterId: null, timeMs: NO_TIME, name: null, allowPartial: false }, timeoutMs: 1000 };

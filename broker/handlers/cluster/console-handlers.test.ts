@@ -3,8 +3,8 @@ import { type BrokerId, offset } from "#base/ids.ts";
 import { CLUSTER_NAME, type ResourceType } from "#contract/acls.ts";
 import type { ClusterEvent } from "#contract/cluster-events.ts";
 import { CLUSTER, idOf, TestBroker } from "../../testing/test-broker.ts";
-import { describeClusterEvents } from "../../wire/apis/32002-describe-cluster-events.ts";
-import { describeTopicDetails } from "../../wire/apis/32003-describe-topic-details.ts";
+import { describeClusterEvents } from "#protocol/apis/32002-describe-cluster-events.ts";
+import { describeTopicDetails } from "#protocol/apis/32003-describe-topic-details.ts";
 
 let broker: TestBroker;
 

@@ -2,9 +2,9 @@ import { describe, expect, test } from "@jest/globals";
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import { idOf, TestBroker } from "../../testing/test-broker.ts";
-import { describeLogDirs } from "../../wire/apis/35-describe-log-dirs.ts";
-import { alterPartitionReassignments } from "../../wire/apis/45-alter-partition-reassignments.ts";
-import { listPartitionReassignments } from "../../wire/apis/46-list-partition-reassignments.ts";
+import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
+import { alterPartitionReassignments } from "#protocol/apis/45-alter-partition-reassignments.ts";
+import { listPartitionReassignments } from "#protocol/apis/46-list-partition-reassignments.ts";
 
 const ids = (...numbers: number[]): BrokerId[] => numbers as BrokerId[];
 const at = (partitionIndex: number, replicas: BrokerId[] | null) => ({

@@ -12,7 +12,7 @@ import {
   type DescribeConfigsRequest,
   type DescribeConfigsResponse,
   describeConfigs,
-} from "../../wire/apis/32-describe-configs.ts";
+} from "#protocol/apis/32-describe-configs.ts";
 import { deduplicated } from "../shared/deduplicate.ts";
 import { configDenial, isResourceType, resourceKind, unknownResourceType } from "./config-resources.ts";
 import type { BrokerContext } from "../../context/context.ts";

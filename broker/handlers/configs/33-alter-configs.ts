@@ -1,5 +1,5 @@
 import type { ConfigChange } from "#contract/control.ts";
-import { type AlterConfigsRequest, alterConfigs } from "../../wire/apis/33-alter-configs.ts";
+import { type AlterConfigsRequest, alterConfigs } from "#protocol/apis/33-alter-configs.ts";
 import { alterConfigResources } from "./alter-config-resources.ts";
 import { handler } from "../handler.ts";
 

@@ -2,7 +2,7 @@ import type { ConfigChange } from "#contract/control.ts";
 import {
   type IncrementalAlterConfigsRequest,
   incrementalAlterConfigs,
-} from "../../wire/apis/44-incremental-alter-configs.ts";
+} from "#protocol/apis/44-incremental-alter-configs.ts";
 import { alterConfigResources } from "./alter-config-resources.ts";
 import { handler } from "../handler.ts";
 

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type ListConfigResourcesResponse, listConfigResources } from "../../wire/apis/74-list-config-resources.ts";
-import { resourceTypes } from "../../wire/resource-types.ts";
+import { type ListConfigResourcesResponse, listConfigResources } from "#protocol/apis/74-list-config-resources.ts";
+import { resourceTypes } from "#protocol/resource-types.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import { isResourceType } from "./config-resources.ts";
 import type { BrokerContext } from "../../context/context.ts";

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { GroupPartition } from "../../groups/group-partition.ts";
-import { type OffsetCommitRequest, type OffsetCommitResponse, offsetCommit } from "../../wire/apis/08-offset-commit.ts";
+import { type OffsetCommitRequest, type OffsetCommitResponse, offsetCommit } from "#protocol/apis/08-offset-commit.ts";
 import { allRefused, checkCommits } from "./checked-commits.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";

@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, NO_OFFSET, NO_TOPIC_ID, type PartitionIndex, type TopicId } from "#base/ids.ts";
 import type { CommittedOffsets, TopicPartition } from "../../groups/offsets/committed-offsets.ts";
 import type { CommittedOffset } from "../../groups/group-records.ts";
-import { type OffsetFetchRequest, type OffsetFetchResponse, offsetFetch } from "../../wire/apis/09-offset-fetch.ts";
+import { type OffsetFetchRequest, type OffsetFetchResponse, offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
 import { deduplicated, deduplicatedPartitions } from "../shared/deduplicate.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead, replacedAmong } from "./group-calls.ts";

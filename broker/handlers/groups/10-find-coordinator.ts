@@ -7,7 +7,7 @@ import {
   type FindCoordinatorRequest,
   type FindCoordinatorResponse,
   findCoordinator,
-} from "../../wire/apis/10-find-coordinator.ts";
+} from "#protocol/apis/10-find-coordinator.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Problem, problemOfCoordinatorTopic } from "../shared/coordinator-topic.ts";

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type JoinGroupRequest, type JoinGroupResponse, joinGroup } from "../../wire/apis/11-join-group.ts";
+import { type JoinGroupRequest, type JoinGroupResponse, joinGroup } from "#protocol/apis/11-join-group.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";
 import { type Call, handler } from "../handler.ts";

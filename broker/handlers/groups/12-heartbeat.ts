@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type HeartbeatRequest, type HeartbeatResponse, heartbeat } from "../../wire/apis/12-heartbeat.ts";
+import { type HeartbeatRequest, type HeartbeatResponse, heartbeat } from "#protocol/apis/12-heartbeat.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup } from "./group-calls.ts";
 import { type Call, handler } from "../handler.ts";

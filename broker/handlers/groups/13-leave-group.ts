@@ -1,4 +1,4 @@
-import { type LeaveGroupRequest, type LeaveGroupResponse, leaveGroup } from "../../wire/apis/13-leave-group.ts";
+import { type LeaveGroupRequest, type LeaveGroupResponse, leaveGroup } from "#protocol/apis/13-leave-group.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";
 import { type Call, handler } from "../handler.ts";

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type SyncGroupRequest, type SyncGroupResponse, syncGroup } from "../../wire/apis/14-sync-group.ts";
+import { type SyncGroupRequest, type SyncGroupResponse, syncGroup } from "#protocol/apis/14-sync-group.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";
 import { type Call, handler } from "../handler.ts";

@@ -4,7 +4,7 @@ import {
   type DescribeGroupsRequest,
   type DescribeGroupsResponse,
   describeGroups,
-} from "../../wire/apis/15-describe-groups.ts";
+} from "#protocol/apis/15-describe-groups.ts";
 import { operationsOn } from "../shared/authorized-operations.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";

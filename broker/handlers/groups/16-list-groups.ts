@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { GroupPartition } from "../../groups/group-partition.ts";
-import { type ListGroupsRequest, type ListGroupsResponse, listGroups } from "../../wire/apis/16-list-groups.ts";
+import { type ListGroupsRequest, type ListGroupsResponse, listGroups } from "#protocol/apis/16-list-groups.ts";
 import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { onceRead } from "./group-calls.ts";

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type DeleteGroupsRequest, type DeleteGroupsResponse, deleteGroups } from "../../wire/apis/42-delete-groups.ts";
+import { type DeleteGroupsRequest, type DeleteGroupsResponse, deleteGroups } from "#protocol/apis/42-delete-groups.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";
 import { type Call, handler } from "../handler.ts";

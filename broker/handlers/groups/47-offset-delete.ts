@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicPartition } from "../../groups/offsets/committed-offsets.ts";
-import { type OffsetDeleteRequest, type OffsetDeleteResponse, offsetDelete } from "../../wire/apis/47-offset-delete.ts";
+import { type OffsetDeleteRequest, type OffsetDeleteResponse, offsetDelete } from "#protocol/apis/47-offset-delete.ts";
 import { deduplicated } from "../shared/deduplicate.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";

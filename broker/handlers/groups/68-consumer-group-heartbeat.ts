@@ -5,7 +5,7 @@ import {
   type ConsumerGroupHeartbeatRequest,
   type ConsumerGroupHeartbeatResponse,
   consumerGroupHeartbeat,
-} from "../../wire/apis/68-consumer-group-heartbeat.ts";
+} from "#protocol/apis/68-consumer-group-heartbeat.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { onceRead } from "./group-calls.ts";
 import { HEARTBEAT_ERRORS, handleHeartbeat } from "./group-heartbeat.ts";

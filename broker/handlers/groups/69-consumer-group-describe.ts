@@ -3,7 +3,7 @@ import type { GroupPartition } from "../../groups/group-partition.ts";
 import {
   type ConsumerGroupDescribeResponse,
   consumerGroupDescribe,
-} from "../../wire/apis/69-consumer-group-describe.ts";
+} from "#protocol/apis/69-consumer-group-describe.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { describeAssignment, describeGroups, type GroupDescription } from "./group-describe.ts";
 import { handler } from "../handler.ts";

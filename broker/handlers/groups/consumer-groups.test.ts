@@ -6,14 +6,14 @@ import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { brokerRow, idOf, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { offsetCommit } from "../../wire/apis/08-offset-commit.ts";
-import { offsetFetch } from "../../wire/apis/09-offset-fetch.ts";
-import { describeGroups } from "../../wire/apis/15-describe-groups.ts";
-import { listGroups } from "../../wire/apis/16-list-groups.ts";
-import { txnOffsetCommit } from "../../wire/apis/28-txn-offset-commit.ts";
-import { consumerGroupHeartbeat } from "../../wire/apis/68-consumer-group-heartbeat.ts";
-import { consumerGroupDescribe } from "../../wire/apis/69-consumer-group-describe.ts";
-import type { Draft } from "../../wire/schema.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
+import { describeGroups } from "#protocol/apis/15-describe-groups.ts";
+import { listGroups } from "#protocol/apis/16-list-groups.ts";
+import { txnOffsetCommit } from "#protocol/apis/28-txn-offset-commit.ts";
+import { consumerGroupHeartbeat } from "#protocol/apis/68-consumer-group-heartbeat.ts";
+import { consumerGroupDescribe } from "#protocol/apis/69-consumer-group-describe.ts";
+import type { Draft } from "#protocol/schema.ts";
 
 type Heartbeat = Partial<Draft<(typeof consumerGroupHeartbeat)["request"]>>;
 

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { GroupPartition } from "../../groups/group-partition.ts";
-import type { ShareGroupDescribeRequest, ShareGroupDescribeResponse } from "../../wire/apis/77-share-group-describe.ts";
+import type { ShareGroupDescribeRequest, ShareGroupDescribeResponse } from "#protocol/apis/77-share-group-describe.ts";
 import { operationsOn } from "../shared/authorized-operations.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { PartitionIndex, TopicId } from "#base/ids.ts";
 import type { GroupPartition } from "../../groups/group-partition.ts";
-import type { ShareGroupHeartbeatResponse } from "../../wire/apis/76-share-group-heartbeat.ts";
+import type { ShareGroupHeartbeatResponse } from "#protocol/apis/76-share-group-heartbeat.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup } from "./group-calls.ts";
 import type { Call } from "../handler.ts";

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { Outcome } from "#contract/control.ts";
 import { type QuotaRow, type QuotaType, quotaTypes } from "#contract/quotas.ts";
-import { describeClientQuotas, type DescribeClientQuotasRequest } from "../../wire/apis/48-describe-client-quotas.ts";
+import { describeClientQuotas, type DescribeClientQuotasRequest } from "#protocol/apis/48-describe-client-quotas.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import { handler } from "../handler.ts";
 

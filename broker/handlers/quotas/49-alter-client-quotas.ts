@@ -5,7 +5,7 @@ import {
   alterClientQuotas,
   type AlterClientQuotasRequest,
   type AlterClientQuotasResponse,
-} from "../../wire/apis/49-alter-client-quotas.ts";
+} from "#protocol/apis/49-alter-client-quotas.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { adopted, askController } from "../../context/controller-calls.ts";

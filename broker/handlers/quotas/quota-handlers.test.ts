@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from "@jest/globals";
 import type { QuotaEntity, QuotaValues } from "#contract/quotas.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
-import { describeClientQuotas } from "../../wire/apis/48-describe-client-quotas.ts";
-import { alterClientQuotas } from "../../wire/apis/49-alter-client-quotas.ts";
+import { describeClientQuotas } from "#protocol/apis/48-describe-client-quotas.ts";
+import { alterClientQuotas } from "#protocol/apis/49-alter-client-quotas.ts";
 
 let broker: TestBroker;
 const has = (entity: QuotaEntity, values: QuotaValues = { request_percentage: 1 }) => ({ entity, values });

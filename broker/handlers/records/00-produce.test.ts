@@ -4,9 +4,9 @@ import { settle } from "#base/testing/fake-clock.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { TestBroker, type TopicSpec } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { produce } from "../../wire/apis/00-produce.ts";
-import { hasValidCrc } from "../../wire/records/record-batch.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { hasValidCrc } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 const NOW = 1_000_000;
 const record = (value: string) => ({ key: null, value, timestamp: NOW });

@@ -14,10 +14,10 @@ import type { TopicConfig } from "#contract/config-values.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { VerificationGuard } from "../../replication/replica-answers.ts";
-import { type ProduceRequest, type ProduceResponse, produce } from "../../wire/apis/00-produce.ts";
-import type { Compression } from "../../wire/records/compression-in-threads.ts";
-import { recompress } from "../../wire/records/recompression.ts";
-import { compressionCodecs, compressionOf, isTransactional } from "../../wire/records/record-batch.ts";
+import { type ProduceRequest, type ProduceResponse, produce } from "#protocol/apis/00-produce.ts";
+import type { Compression } from "#protocol/records/compression-in-threads.ts";
+import { recompress } from "#protocol/records/recompression.ts";
+import { compressionCodecs, compressionOf, isTransactional } from "#protocol/records/record-batch.ts";
 import {
   type BatchFault,
   type BatchLimits,
@@ -26,7 +26,7 @@ import {
   validateBatch,
   validateInline,
   validateInThread,
-} from "../../wire/records/record-batch-validation.ts";
+} from "#protocol/records/record-batch-validation.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import {

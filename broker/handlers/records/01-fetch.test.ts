@@ -5,9 +5,9 @@ import { streamPair } from "#ports/testing/stream-pair.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { idOf, TestBroker, type TopicSpec } from "../../testing/test-broker.ts";
 import { TestClient } from "../../testing/test-client.ts";
-import { fetch } from "../../wire/apis/01-fetch.ts";
-import { emptyBatch } from "../../wire/records/record-batch.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { emptyBatch } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 interface RequestedPartition {
   readonly topic?: string;

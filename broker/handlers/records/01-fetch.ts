@@ -4,8 +4,8 @@ import type { TopicRow } from "#contract/rows.ts";
 import { type Chunk, isInMemory } from "#base/file-range.ts";
 import type { Deadline } from "../../replication/deadlines.ts";
 import type { AbortedTransaction, ReadResult } from "../../replication/replica-answers.ts";
-import { type FetchRequest, type FetchResponse, fetch } from "../../wire/apis/01-fetch.ts";
-import { recordsCountOf } from "../../wire/records/record-batch.ts";
+import { type FetchRequest, type FetchResponse, fetch } from "#protocol/apis/01-fetch.ts";
+import { recordsCountOf } from "#protocol/records/record-batch.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import type { FetchSession, SessionUser } from "../../fetch-sessions/fetch-session.ts";
 import {

@@ -3,9 +3,9 @@ import type { BrokerId, LeaderEpoch, Offset, PartitionIndex } from "#base/ids.ts
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { listOffsets } from "../../wire/apis/02-list-offsets.ts";
-import { offsetForLeaderEpoch } from "../../wire/apis/23-offset-for-leader-epoch.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { offsetForLeaderEpoch } from "#protocol/apis/23-offset-for-leader-epoch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 function setUp(): { broker: TestBroker; client: TestClient; replica: FakeReplica } {
   const broker = new TestBroker();

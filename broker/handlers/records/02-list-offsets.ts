@@ -12,7 +12,7 @@ import {
   type TimestampMs,
 } from "#base/ids.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
-import { type ListOffsetsRequest, type ListOffsetsResponse, listOffsets } from "../../wire/apis/02-list-offsets.ts";
+import { type ListOffsetsRequest, type ListOffsetsResponse, listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { findLeader, type Purpose, topicByNameFor } from "../shared/leaders.ts";

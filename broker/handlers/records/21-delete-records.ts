@@ -5,7 +5,7 @@ import {
   type DeleteRecordsRequest,
   type DeleteRecordsResponse,
   deleteRecords,
-} from "../../wire/apis/21-delete-records.ts";
+} from "#protocol/apis/21-delete-records.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { findLeader, type Purpose, topicByNameFor } from "../shared/leaders.ts";

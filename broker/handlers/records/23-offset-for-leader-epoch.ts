@@ -3,7 +3,7 @@ import {
   type OffsetForLeaderEpochRequest,
   type OffsetForLeaderEpochResponse,
   offsetForLeaderEpoch,
-} from "../../wire/apis/23-offset-for-leader-epoch.ts";
+} from "#protocol/apis/23-offset-for-leader-epoch.ts";
 import { handler } from "../handler.ts";
 import { findLeader, type Purpose, topicByNameFor } from "../shared/leaders.ts";
 

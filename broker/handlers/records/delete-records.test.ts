@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import type { Offset, PartitionIndex } from "#base/ids.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
-import { deleteRecords } from "../../wire/apis/21-delete-records.ts";
+import { deleteRecords } from "#protocol/apis/21-delete-records.ts";
 
 const at = (partitionIndex: number, offset: number) => ({
   partitionIndex: partitionIndex as PartitionIndex,

@@ -1,7 +1,7 @@
 import { sleep } from "#base/clock.ts";
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import type { Participation } from "../../transactions/participation.ts";
-import type { ProduceRequest } from "../../wire/apis/00-produce.ts";
+import type { ProduceRequest } from "#protocol/apis/00-produce.ts";
 import {
   BATCH_HEADER_BYTES,
   isTransactional,
@@ -9,7 +9,7 @@ import {
   magicOf,
   producerEpochOf,
   producerIdOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import type { BrokerContext } from "../../context/context.ts";
 
 /** First version whose clients support TRANSACTION_ABORTABLE. */

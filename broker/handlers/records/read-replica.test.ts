@@ -3,8 +3,8 @@ import type { BrokerId, LeaderEpoch, Offset, PartitionIndex } from "#base/ids.ts
 import { settle } from "#base/testing/fake-clock.ts";
 import { brokerRow, idOf, TestBroker, type TopicSpec } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { fetch } from "../../wire/apis/01-fetch.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 const RACK_AWARE = { "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector" };
 

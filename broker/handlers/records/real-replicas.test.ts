@@ -2,9 +2,9 @@ import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { Alone } from "../../testing/alone.ts";
-import { listOffsets } from "../../wire/apis/02-list-offsets.ts";
-import { describeProducers } from "../../wire/apis/61-describe-producers.ts";
-import type { BatchOptions } from "../../wire/records/record-batch-writer.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { describeProducers } from "#protocol/apis/61-describe-producers.ts";
+import type { BatchOptions } from "#protocol/records/record-batch-writer.ts";
 
 let alone: Alone;
 

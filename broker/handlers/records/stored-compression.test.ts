@@ -3,11 +3,11 @@ import { type LeaderEpoch, NO_TOPIC_ID, type Offset, type PartitionIndex } from 
 import { settle } from "#base/testing/fake-clock.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { produce } from "../../wire/apis/00-produce.ts";
-import { fetch } from "../../wire/apis/01-fetch.ts";
-import { type CompressionName, compressionCodecs, compressionOf, withBody } from "../../wire/records/record-batch.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
-import { recordsOf } from "../../wire/records/record-batch-records.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { type CompressionName, compressionCodecs, compressionOf, withBody } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 
 const NOW = 1_000_000;
 const batchOf = (value: string, compression: CompressionName = "none"): Buffer =>

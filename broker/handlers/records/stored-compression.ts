@@ -1,6 +1,6 @@
 import type { TopicConfig } from "#contract/config-values.ts";
-import type { Compression } from "../../wire/records/compression-in-threads.ts";
-import { compressionCodecs, compressionOf } from "../../wire/records/record-batch.ts";
+import type { Compression } from "#protocol/records/compression-in-threads.ts";
+import { compressionCodecs, compressionOf } from "#protocol/records/record-batch.ts";
 
 /** The compression that `compression.type` demands for a producer's batch. Null: it is stored as it came. */
 export function storedCompression(batch: Uint8Array, config: TopicConfig): Compression | null {

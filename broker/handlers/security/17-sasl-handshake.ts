@@ -3,7 +3,7 @@ import {
   saslHandshake,
   type SaslHandshakeRequest,
   type SaslHandshakeResponse,
-} from "../../wire/apis/17-sasl-handshake.ts";
+} from "#protocol/apis/17-sasl-handshake.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { afterPause } from "../../security/login-pause.ts";

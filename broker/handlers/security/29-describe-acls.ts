@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type AclRow, filterMatches } from "#contract/acls.ts";
-import { type DescribeAclsRequest, type DescribeAclsResponse, describeAcls } from "../../wire/apis/29-describe-acls.ts";
+import { type DescribeAclsRequest, type DescribeAclsResponse, describeAcls } from "#protocol/apis/29-describe-acls.ts";
 import { entryOf, filterOf, resourceOf, UNKNOWN_ENUM_VALUE } from "../../security/acl-wire.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";

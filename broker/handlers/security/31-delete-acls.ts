@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type AclFilter, aclKey } from "#contract/acls.ts";
-import { type DeleteAclsRequest, type DeleteAclsResponse, deleteAcls } from "../../wire/apis/31-delete-acls.ts";
+import { type DeleteAclsRequest, type DeleteAclsResponse, deleteAcls } from "#protocol/apis/31-delete-acls.ts";
 import { entryOf, filterOf, resourceOf, UNKNOWN_ENUM_VALUE } from "../../security/acl-wire.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";

@@ -3,7 +3,7 @@ import {
   saslAuthenticate,
   type SaslAuthenticateRequest,
   type SaslAuthenticateResponse,
-} from "../../wire/apis/36-sasl-authenticate.ts";
+} from "#protocol/apis/36-sasl-authenticate.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { afterPause } from "../../security/login-pause.ts";

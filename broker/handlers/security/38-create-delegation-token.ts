@@ -1,4 +1,4 @@
-import { createDelegationToken } from "../../wire/apis/38-create-delegation-token.ts";
+import { createDelegationToken } from "#protocol/apis/38-create-delegation-token.ts";
 import { handler } from "../handler.ts";
 import { ANONYMOUS, withoutTokens } from "./disabled-features.ts";
 

@@ -1,4 +1,4 @@
-import { renewDelegationToken } from "../../wire/apis/39-renew-delegation-token.ts";
+import { renewDelegationToken } from "#protocol/apis/39-renew-delegation-token.ts";
 import { handler } from "../handler.ts";
 import { withoutTokens } from "./disabled-features.ts";
 

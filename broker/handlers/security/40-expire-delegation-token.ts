@@ -1,4 +1,4 @@
-import { expireDelegationToken } from "../../wire/apis/40-expire-delegation-token.ts";
+import { expireDelegationToken } from "#protocol/apis/40-expire-delegation-token.ts";
 import { handler } from "../handler.ts";
 import { withoutTokens } from "./disabled-features.ts";
 

@@ -1,4 +1,4 @@
-import { describeDelegationToken } from "../../wire/apis/41-describe-delegation-token.ts";
+import { describeDelegationToken } from "#protocol/apis/41-describe-delegation-token.ts";
 import { handler } from "../handler.ts";
 import { withoutTokens } from "./disabled-features.ts";
 

@@ -3,7 +3,7 @@ import { type ScramMechanism, scramMechanisms, type UserRow } from "#contract/us
 import {
   describeUserScramCredentials,
   type DescribeUserScramCredentialsResponse,
-} from "../../wire/apis/50-describe-user-scram-credentials.ts";
+} from "#protocol/apis/50-describe-user-scram-credentials.ts";
 import { repeated } from "../shared/repeated.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";

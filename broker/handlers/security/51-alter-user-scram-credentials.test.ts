@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { TestBroker } from "../../testing/test-broker.ts";
-import { alterUserScramCredentials } from "../../wire/apis/51-alter-user-scram-credentials.ts";
+import { alterUserScramCredentials } from "#protocol/apis/51-alter-user-scram-credentials.ts";
 
 test("the first user is kept where clients log in, and the answer says where its password stands", async () => {
   const broker = new TestBroker();

@@ -12,7 +12,7 @@ import {
   alterUserScramCredentials,
   type AlterUserScramCredentialsRequest,
   type AlterUserScramCredentialsResponse,
-} from "../../wire/apis/51-alter-user-scram-credentials.ts";
+} from "#protocol/apis/51-alter-user-scram-credentials.ts";
 import { adopted, askController } from "../../context/controller-calls.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";

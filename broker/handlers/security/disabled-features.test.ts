@@ -2,15 +2,15 @@ import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { PartitionIndex } from "#base/ids.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
-import { describeAcls } from "../../wire/apis/29-describe-acls.ts";
-import { createAcls } from "../../wire/apis/30-create-acls.ts";
-import { deleteAcls } from "../../wire/apis/31-delete-acls.ts";
-import { alterReplicaLogDirs } from "../../wire/apis/34-alter-replica-log-dirs.ts";
-import { createDelegationToken } from "../../wire/apis/38-create-delegation-token.ts";
-import { renewDelegationToken } from "../../wire/apis/39-renew-delegation-token.ts";
-import { expireDelegationToken } from "../../wire/apis/40-expire-delegation-token.ts";
-import { describeDelegationToken } from "../../wire/apis/41-describe-delegation-token.ts";
-import { listTransactions } from "../../wire/apis/66-list-transactions.ts";
+import { describeAcls } from "#protocol/apis/29-describe-acls.ts";
+import { createAcls } from "#protocol/apis/30-create-acls.ts";
+import { deleteAcls } from "#protocol/apis/31-delete-acls.ts";
+import { alterReplicaLogDirs } from "#protocol/apis/34-alter-replica-log-dirs.ts";
+import { createDelegationToken } from "#protocol/apis/38-create-delegation-token.ts";
+import { renewDelegationToken } from "#protocol/apis/39-renew-delegation-token.ts";
+import { expireDelegationToken } from "#protocol/apis/40-expire-delegation-token.ts";
+import { describeDelegationToken } from "#protocol/apis/41-describe-delegation-token.ts";
+import { listTransactions } from "#protocol/apis/66-list-transactions.ts";
 
 const { SECURITY_DISABLED, DELEGATION_TOKEN_REQUEST_NOT_ALLOWED } = kafkaErrors;
 

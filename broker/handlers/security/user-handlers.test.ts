@@ -3,8 +3,8 @@ import { beforeEach, describe, expect, test } from "@jest/globals";
 import type { Outcome } from "#contract/control.ts";
 import type { VerifierChange } from "#contract/users.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
-import { describeUserScramCredentials } from "../../wire/apis/50-describe-user-scram-credentials.ts";
-import { alterUserScramCredentials } from "../../wire/apis/51-alter-user-scram-credentials.ts";
+import { describeUserScramCredentials } from "#protocol/apis/50-describe-user-scram-credentials.ts";
+import { alterUserScramCredentials } from "#protocol/apis/51-alter-user-scram-credentials.ts";
 import { verifierOf } from "../../security/testing/scram-client.ts";
 
 const [SHA256, SHA512] = [1, 2];

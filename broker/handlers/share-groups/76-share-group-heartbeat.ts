@@ -2,7 +2,7 @@ import {
   type ShareGroupHeartbeatRequest,
   type ShareGroupHeartbeatResponse,
   shareGroupHeartbeat,
-} from "../../wire/apis/76-share-group-heartbeat.ts";
+} from "#protocol/apis/76-share-group-heartbeat.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { onceRead } from "../groups/group-calls.ts";
 import { HEARTBEAT_ERRORS, handleHeartbeat } from "../groups/group-heartbeat.ts";

@@ -1,6 +1,6 @@
 import type { GroupPartition } from "../../groups/group-partition.ts";
 import type { ShareGroup } from "../../groups/share/membership/share-group-state.ts";
-import { type ShareGroupDescribeResponse, shareGroupDescribe } from "../../wire/apis/77-share-group-describe.ts";
+import { type ShareGroupDescribeResponse, shareGroupDescribe } from "#protocol/apis/77-share-group-describe.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { describeAssignment, describeGroups, type GroupDescription } from "../groups/group-describe.ts";
 import { handler } from "../handler.ts";

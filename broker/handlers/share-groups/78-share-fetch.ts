@@ -9,7 +9,7 @@ import type {
   ShareSession,
   ShareSessionUser,
 } from "../../groups/share/delivery/share-sessions.ts";
-import { type ShareFetchRequest, type ShareFetchResponse, shareFetch } from "../../wire/apis/78-share-fetch.ts";
+import { type ShareFetchRequest, type ShareFetchResponse, shareFetch } from "#protocol/apis/78-share-fetch.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { findLeader, topicByIdFor } from "../shared/leaders.ts";

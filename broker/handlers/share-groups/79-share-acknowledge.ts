@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
-import { type ShareAcknowledgeResponse, shareAcknowledge } from "../../wire/apis/79-share-acknowledge.ts";
+import { type ShareAcknowledgeResponse, shareAcknowledge } from "#protocol/apis/79-share-acknowledge.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { LeaderHints } from "../shared/leaders.ts";

@@ -1,4 +1,4 @@
-import { initializeShareGroupState } from "../../wire/apis/83-initialize-share-group-state.ts";
+import { initializeShareGroupState } from "#protocol/apis/83-initialize-share-group-state.ts";
 import { handler } from "../handler.ts";
 import { decideOnShares, outcomeOf } from "./share-state-calls.ts";
 

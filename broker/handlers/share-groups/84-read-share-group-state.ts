@@ -1,5 +1,5 @@
 import { FIRST_OFFSET, NO_EPOCH } from "#base/ids.ts";
-import { readShareGroupState } from "../../wire/apis/84-read-share-group-state.ts";
+import { readShareGroupState } from "#protocol/apis/84-read-share-group-state.ts";
 import { handler } from "../handler.ts";
 import { decideOnShares, outcomeOf } from "./share-state-calls.ts";
 

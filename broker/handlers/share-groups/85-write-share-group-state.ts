@@ -1,4 +1,4 @@
-import { writeShareGroupState } from "../../wire/apis/85-write-share-group-state.ts";
+import { writeShareGroupState } from "#protocol/apis/85-write-share-group-state.ts";
 import { handler } from "../handler.ts";
 import { decideOnShares, outcomeOf } from "./share-state-calls.ts";
 

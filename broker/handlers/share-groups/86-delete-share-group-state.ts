@@ -1,4 +1,4 @@
-import { deleteShareGroupState } from "../../wire/apis/86-delete-share-group-state.ts";
+import { deleteShareGroupState } from "#protocol/apis/86-delete-share-group-state.ts";
 import { handler } from "../handler.ts";
 import { decideOnShares, outcomeOf } from "./share-state-calls.ts";
 

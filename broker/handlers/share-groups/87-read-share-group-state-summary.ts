@@ -1,6 +1,6 @@
 import { type LeaderEpoch, NO_OFFSET } from "#base/ids.ts";
 import { endedCount } from "../../groups/share/coordinator/state-batches.ts";
-import { readShareGroupStateSummary } from "../../wire/apis/87-read-share-group-state-summary.ts";
+import { readShareGroupStateSummary } from "#protocol/apis/87-read-share-group-state-summary.ts";
 import { handler } from "../handler.ts";
 import { decideOnShares, outcomeOf } from "./share-state-calls.ts";
 

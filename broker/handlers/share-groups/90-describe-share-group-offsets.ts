@@ -8,7 +8,7 @@ import {
   type DescribeShareGroupOffsetsRequest,
   type DescribeShareGroupOffsetsResponse,
   describeShareGroupOffsets,
-} from "../../wire/apis/90-describe-share-group-offsets.ts";
+} from "#protocol/apis/90-describe-share-group-offsets.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "../groups/group-calls.ts";
 import { type Call, handler } from "../handler.ts";

@@ -4,7 +4,7 @@ import {
   type AlterShareGroupOffsetsRequest,
   type AlterShareGroupOffsetsResponse,
   alterShareGroupOffsets,
-} from "../../wire/apis/91-alter-share-group-offsets.ts";
+} from "#protocol/apis/91-alter-share-group-offsets.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "../groups/group-calls.ts";
 import { type Call, handler } from "../handler.ts";

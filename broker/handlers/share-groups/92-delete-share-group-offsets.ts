@@ -4,7 +4,7 @@ import {
   type DeleteShareGroupOffsetsRequest,
   type DeleteShareGroupOffsetsResponse,
   deleteShareGroupOffsets,
-} from "../../wire/apis/92-delete-share-group-offsets.ts";
+} from "#protocol/apis/92-delete-share-group-offsets.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "../groups/group-calls.ts";
 import { type Call, handler } from "../handler.ts";

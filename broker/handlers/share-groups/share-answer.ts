@@ -1,7 +1,7 @@
 import type { PartitionIndex, TopicId } from "#base/ids.ts";
 import type { ShareDelivery } from "../../groups/share/delivery/share-partition.ts";
 import type { SessionPartition } from "../../groups/share/delivery/share-sessions.ts";
-import type { ShareFetchResponse } from "../../wire/apis/78-share-fetch.ts";
+import type { ShareFetchResponse } from "#protocol/apis/78-share-fetch.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { LeaderHints } from "../shared/leaders.ts";
 import type { AcknowledgeOutcome } from "./share-calls.ts";

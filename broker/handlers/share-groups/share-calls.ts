@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, PartitionIndex, TopicId } from "#base/ids.ts";
 import { type Acknowledgement, acknowledgeTypes } from "../../groups/share/delivery/share-partition-state.ts";
 import type { ShareMember, ShareSession } from "../../groups/share/delivery/share-sessions.ts";
-import type { ShareAcknowledgeRequest } from "../../wire/apis/79-share-acknowledge.ts";
+import type { ShareAcknowledgeRequest } from "#protocol/apis/79-share-acknowledge.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import type { Call } from "../handler.ts";
 import { findLeader, topicByIdFor } from "../shared/leaders.ts";

@@ -5,10 +5,10 @@ import { FakeStateStore } from "../../groups/share/testing/fake-state-store.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { idOf, partitionRow, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { shareFetch } from "../../wire/apis/78-share-fetch.ts";
-import { shareAcknowledge } from "../../wire/apis/79-share-acknowledge.ts";
-import { baseOffsetOf, batchPositions } from "../../wire/records/record-batch.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { shareFetch } from "#protocol/apis/78-share-fetch.ts";
+import { shareAcknowledge } from "#protocol/apis/79-share-acknowledge.ts";
+import { baseOffsetOf, batchPositions } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 const GROUP = "g";
 const [accept, release, renew] = [1, 2, 4] as const;

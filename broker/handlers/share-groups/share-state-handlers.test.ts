@@ -7,10 +7,10 @@ import type { ShareKey, StateBatch } from "../../groups/share/delivery/share-sta
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { idOf, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { findCoordinator } from "../../wire/apis/10-find-coordinator.ts";
-import { readShareGroupState } from "../../wire/apis/84-read-share-group-state.ts";
-import { writeShareGroupState } from "../../wire/apis/85-write-share-group-state.ts";
-import type { AskBroker } from "../../wire/question.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
+import { readShareGroupState } from "#protocol/apis/84-read-share-group-state.ts";
+import { writeShareGroupState } from "#protocol/apis/85-write-share-group-state.ts";
+import type { AskBroker } from "#protocol/question.ts";
 
 const TOPIC_ID = idOf(1);
 const STATE_ID = 100;

@@ -6,8 +6,8 @@ import { seededRandom } from "../../storage/testing/log-fixture.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { idOf, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { shareFetch } from "../../wire/apis/78-share-fetch.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { shareFetch } from "#protocol/apis/78-share-fetch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 const [PARTITIONS, MEMBERS, STEPS, SEEDS] = [4, 4, 80, 8];
 const [ACCEPT, RELEASE] = [1, 2];

@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { within } from "../../context/controller-calls.ts";
-import { type DescribeBackupRequest, NO_TIME } from "../../wire/apis/32006-describe-backup.ts";
+import { type DescribeBackupRequest, NO_TIME } from "#protocol/apis/32006-describe-backup.ts";
 
 /* What the handlers of DescribeBackup and AlterBackup share. */
 

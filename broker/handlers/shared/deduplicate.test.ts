@@ -2,15 +2,15 @@ import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { NO_TOPIC_ID } from "#base/ids.ts";
 import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { Alone } from "../../testing/alone.ts";
-import { listOffsets } from "../../wire/apis/02-list-offsets.ts";
-import { metadata } from "../../wire/apis/03-metadata.ts";
-import { offsetFetch } from "../../wire/apis/09-offset-fetch.ts";
-import { describeGroups } from "../../wire/apis/15-describe-groups.ts";
-import { describeConfigs } from "../../wire/apis/32-describe-configs.ts";
-import { describeProducers } from "../../wire/apis/61-describe-producers.ts";
-import { describeTransactions } from "../../wire/apis/65-describe-transactions.ts";
-import { consumerGroupDescribe } from "../../wire/apis/69-consumer-group-describe.ts";
-import { shareGroupDescribe } from "../../wire/apis/77-share-group-describe.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
+import { describeGroups } from "#protocol/apis/15-describe-groups.ts";
+import { describeConfigs } from "#protocol/apis/32-describe-configs.ts";
+import { describeProducers } from "#protocol/apis/61-describe-producers.ts";
+import { describeTransactions } from "#protocol/apis/65-describe-transactions.ts";
+import { consumerGroupDescribe } from "#protocol/apis/69-consumer-group-describe.ts";
+import { shareGroupDescribe } from "#protocol/apis/77-share-group-describe.ts";
 
 let alone: Alone;
 

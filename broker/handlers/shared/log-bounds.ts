@@ -1,6 +1,6 @@
 import { type BrokerId, NO_EPOCH, type PartitionIndex } from "#base/ids.ts";
 import type { LogBounds, TopicBounds } from "../../groups/partition-lag.ts";
-import { listOffsets } from "../../wire/apis/02-list-offsets.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import type { BrokerContext } from "../../context/context.ts";
 
 const LATEST = -1;

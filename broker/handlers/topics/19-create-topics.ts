@@ -4,7 +4,7 @@ import { describeTopicConfig } from "#contract/config-description.ts";
 import type { AdminResponse, NewTopic, Outcome } from "#contract/control.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
-import { type CreateTopicsRequest, type CreateTopicsResponse, createTopics } from "../../wire/apis/19-create-topics.ts";
+import { type CreateTopicsRequest, type CreateTopicsResponse, createTopics } from "#protocol/apis/19-create-topics.ts";
 import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { adopted, askController } from "../../context/controller-calls.ts";

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import type { Outcome } from "#contract/control.ts";
-import { type DeleteTopicsRequest, type DeleteTopicsResponse, deleteTopics } from "../../wire/apis/20-delete-topics.ts";
+import { type DeleteTopicsRequest, type DeleteTopicsResponse, deleteTopics } from "#protocol/apis/20-delete-topics.ts";
 import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { adopted, askController } from "../../context/controller-calls.ts";

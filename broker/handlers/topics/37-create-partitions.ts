@@ -3,7 +3,7 @@ import {
   type CreatePartitionsRequest,
   type CreatePartitionsResponse,
   createPartitions,
-} from "../../wire/apis/37-create-partitions.ts";
+} from "#protocol/apis/37-create-partitions.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { adopted, askController } from "../../context/controller-calls.ts";
 import { decideEach, refused } from "../shared/decide-each.ts";

@@ -7,7 +7,7 @@ import {
   type DescribeTopicPartitionsRequest,
   type DescribeTopicPartitionsResponse,
   describeTopicPartitions,
-} from "../../wire/apis/75-describe-topic-partitions.ts";
+} from "#protocol/apis/75-describe-topic-partitions.ts";
 import { describePartition } from "../cluster/03-metadata.ts";
 import { operationsOn } from "../shared/authorized-operations.ts";
 import type { BrokerContext } from "../../context/context.ts";

@@ -4,7 +4,7 @@ import {
   type InitProducerIdRequest,
   type InitProducerIdResponse,
   initProducerId,
-} from "../../wire/apis/22-init-producer-id.ts";
+} from "#protocol/apis/22-init-producer-id.ts";
 import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";

@@ -6,7 +6,7 @@ import {
   type AddPartitionsToTxnRequest,
   type AddPartitionsToTxnResponse,
   addPartitionsToTxn,
-} from "../../wire/apis/24-add-partitions-to-txn.ts";
+} from "#protocol/apis/24-add-partitions-to-txn.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";

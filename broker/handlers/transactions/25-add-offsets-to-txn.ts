@@ -5,7 +5,7 @@ import {
   type AddOffsetsToTxnRequest,
   type AddOffsetsToTxnResponse,
   addOffsetsToTxn,
-} from "../../wire/apis/25-add-offsets-to-txn.ts";
+} from "#protocol/apis/25-add-offsets-to-txn.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { problemOfCoordinatorTopic } from "../shared/coordinator-topic.ts";
 import { type Call, handler } from "../handler.ts";

@@ -1,4 +1,4 @@
-import { type EndTxnRequest, type EndTxnResponse, endTxn } from "../../wire/apis/26-end-txn.ts";
+import { type EndTxnRequest, type EndTxnResponse, endTxn } from "#protocol/apis/26-end-txn.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { askTransactions, findTransactions, errorForVersion } from "./transaction-calls.ts";

@@ -7,8 +7,8 @@ import {
   type WriteTxnMarkersRequest,
   type WriteTxnMarkersResponse,
   writeTxnMarkers,
-} from "../../wire/apis/27-write-txn-markers.ts";
-import type { TransactionEnd } from "../../wire/records/end-marker.ts";
+} from "#protocol/apis/27-write-txn-markers.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import { clusterDenial, isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";

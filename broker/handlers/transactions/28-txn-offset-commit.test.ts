@@ -6,11 +6,11 @@ import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { idOf, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
 import type { Participation, TakePart } from "../../transactions/participation.ts";
-import { offsetCommit } from "../../wire/apis/08-offset-commit.ts";
-import { offsetFetch } from "../../wire/apis/09-offset-fetch.ts";
-import { txnOffsetCommit } from "../../wire/apis/28-txn-offset-commit.ts";
-import { offsetDelete } from "../../wire/apis/47-offset-delete.ts";
-import { recordsCountOf } from "../../wire/records/record-batch.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
+import { txnOffsetCommit } from "#protocol/apis/28-txn-offset-commit.ts";
+import { offsetDelete } from "#protocol/apis/47-offset-delete.ts";
+import { recordsCountOf } from "#protocol/records/record-batch.ts";
 
 const PRODUCER = { transactionalId: "x", producerId: 7, producerEpoch: 3 };
 const [INVALID_STATE, ABORTABLE] = [kafkaErrors.INVALID_TXN_STATE, kafkaErrors.TRANSACTION_ABORTABLE];

@@ -4,7 +4,7 @@ import {
   type TxnOffsetCommitRequest,
   type TxnOffsetCommitResponse,
   txnOffsetCommit,
-} from "../../wire/apis/28-txn-offset-commit.ts";
+} from "#protocol/apis/28-txn-offset-commit.ts";
 import { allRefused, checkCommits } from "../groups/checked-commits.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "../groups/group-calls.ts";

@@ -6,7 +6,7 @@ import {
   type SyncTxnPartitionsRequest,
   type SyncTxnPartitionsResponse,
   syncTxnPartitions,
-} from "../../wire/apis/32020-sync-txn-partitions.ts";
+} from "#protocol/apis/32020-sync-txn-partitions.ts";
 import { type Call, handler, NO_LISTENER } from "../handler.ts";
 import { findLeader, topicByName } from "../shared/leaders.ts";
 

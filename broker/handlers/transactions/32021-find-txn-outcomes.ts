@@ -5,7 +5,7 @@ import {
   type FindTxnOutcomesRequest,
   type FindTxnOutcomesResponse,
   findTxnOutcomes,
-} from "../../wire/apis/32021-find-txn-outcomes.ts";
+} from "#protocol/apis/32021-find-txn-outcomes.ts";
 import { type Call, handler, NO_LISTENER } from "../handler.ts";
 
 /*

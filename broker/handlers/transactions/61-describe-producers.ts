@@ -1,5 +1,5 @@
 import type { LeaderEpoch, PartitionIndex } from "#base/ids.ts";
-import { type DescribeProducersResponse, describeProducers } from "../../wire/apis/61-describe-producers.ts";
+import { type DescribeProducersResponse, describeProducers } from "#protocol/apis/61-describe-producers.ts";
 import { deduplicatedPartitions } from "../shared/deduplicate.ts";
 import { handler } from "../handler.ts";
 import { findReplica, type Purpose, topicByNameFor } from "../shared/leaders.ts";

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { byTopic } from "../../transactions/by-topic.ts";
 import { partitionsIn } from "../../transactions/partition-set.ts";
-import { type DescribeTransactionsResponse, describeTransactions } from "../../wire/apis/65-describe-transactions.ts";
+import { type DescribeTransactionsResponse, describeTransactions } from "#protocol/apis/65-describe-transactions.ts";
 import { handler } from "../handler.ts";
 import type { Purpose } from "../shared/leaders.ts";
 import { findTransactions } from "./transaction-calls.ts";

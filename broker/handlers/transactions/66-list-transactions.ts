@@ -6,7 +6,7 @@ import {
   type ListTransactionsRequest,
   type ListTransactionsResponse,
   listTransactions,
-} from "../../wire/apis/66-list-transactions.ts";
+} from "#protocol/apis/66-list-transactions.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 

@@ -6,15 +6,15 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts"
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { idOf, partitionRow, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
-import { findCoordinator } from "../../wire/apis/10-find-coordinator.ts";
-import { initProducerId } from "../../wire/apis/22-init-producer-id.ts";
-import { type AddPartitionsToTxnRequest, addPartitionsToTxn } from "../../wire/apis/24-add-partitions-to-txn.ts";
-import { addOffsetsToTxn } from "../../wire/apis/25-add-offsets-to-txn.ts";
-import { endTxn } from "../../wire/apis/26-end-txn.ts";
-import { type WriteTxnMarkersRequest, writeTxnMarkers } from "../../wire/apis/27-write-txn-markers.ts";
-import { describeTransactions } from "../../wire/apis/65-describe-transactions.ts";
-import { listTransactions } from "../../wire/apis/66-list-transactions.ts";
-import type { AskBroker } from "../../wire/question.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
+import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
+import { type AddPartitionsToTxnRequest, addPartitionsToTxn } from "#protocol/apis/24-add-partitions-to-txn.ts";
+import { addOffsetsToTxn } from "#protocol/apis/25-add-offsets-to-txn.ts";
+import { endTxn } from "#protocol/apis/26-end-txn.ts";
+import { type WriteTxnMarkersRequest, writeTxnMarkers } from "#protocol/apis/27-write-txn-markers.ts";
+import { describeTransactions } from "#protocol/apis/65-describe-transactions.ts";
+import { listTransactions } from "#protocol/apis/66-list-transactions.ts";
+import type { AskBroker } from "#protocol/question.ts";
 import { partitionOfKey } from "../../coordination/key-hash.ts";
 
 const STATE_ID = 100;

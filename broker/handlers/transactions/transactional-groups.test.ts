@@ -5,10 +5,10 @@ import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { Alone } from "../../testing/alone.ts";
 import type { TakePart } from "../../transactions/participation.ts";
-import { offsetCommit } from "../../wire/apis/08-offset-commit.ts";
-import { offsetFetch } from "../../wire/apis/09-offset-fetch.ts";
-import { writeTxnMarkers } from "../../wire/apis/27-write-txn-markers.ts";
-import { txnOffsetCommit } from "../../wire/apis/28-txn-offset-commit.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
+import { writeTxnMarkers } from "#protocol/apis/27-write-txn-markers.ts";
+import { txnOffsetCommit } from "#protocol/apis/28-txn-offset-commit.ts";
 
 const PRODUCER = 7;
 const UNSTABLE = [-1, kafkaErrors.UNSTABLE_OFFSET_COMMIT];

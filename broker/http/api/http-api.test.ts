@@ -6,7 +6,7 @@ import { settle } from "#base/testing/fake-clock.ts";
 import { Peers } from "../../peers/peers.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { brokerRow, idOf, TestBroker } from "../../testing/test-broker.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { HttpApi } from "./http-api.ts";
 
 jest.setTimeout(60_000);

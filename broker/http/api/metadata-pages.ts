@@ -1,7 +1,7 @@
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { EARLIEST, LATEST } from "../../peers/offset-request.ts";
-import { describeConfigs } from "../../wire/apis/32-describe-configs.ts";
-import { resourceTypes } from "../../wire/resource-types.ts";
+import { describeConfigs } from "#protocol/apis/32-describe-configs.ts";
+import { resourceTypes } from "#protocol/resource-types.ts";
 import { type ApiCall, ok, type Reply } from "./api-call.ts";
 import type { ApiContext } from "./api-context.ts";
 import { offsetsAt } from "./offsets-at.ts";

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { MemoryStore } from "../testing/memory-store.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
 

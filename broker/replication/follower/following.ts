@@ -15,7 +15,7 @@ import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "../../storage/log-config.ts";
 import type { RemoteState, RestartPoint } from "../../storage/remote/remote-state.ts";
 import { remoteBelow } from "../../storage/remote/tiers-state.ts";
-import { batchPositions, isPlaceholder } from "../../wire/records/record-batch.ts";
+import { batchPositions, isPlaceholder } from "#protocol/records/record-batch.ts";
 import type { OpenedFrame } from "../transport/frames.ts";
 import { epochBefore } from "../leader-epochs.ts";
 import { historyStart } from "../log-history.ts";

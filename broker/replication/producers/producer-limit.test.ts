@@ -4,7 +4,7 @@ import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { StatePool } from "../../client-state/state-pool.ts";
 import { ProducerStates } from "../../storage/producers/producer-state.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { IDLE_MS_MIN, PRODUCER_BYTES, ProducerLimit } from "./producer-limit.ts";
 
 const batchOf = (id: number, baseSequence = 0, isTransactional = false): Uint8Array =>

@@ -2,7 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { StatePool } from "../../client-state/state-pool.ts";
 import type { ProducerStates } from "../../storage/producers/producer-state.ts";
-import { baseSequenceOf, producerIdOf } from "../../wire/records/record-batch.ts";
+import { baseSequenceOf, producerIdOf } from "#protocol/records/record-batch.ts";
 
 /** An estimate of the memory of one producer id in one partition, with all its remembered batches. */
 export const PRODUCER_BYTES = 380;

@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { GUARDS_MAX, Verification } from "./verification-state.ts";
 
 test("a leader keeps guards for the newest transactions that are about to start, however many never start", () => {

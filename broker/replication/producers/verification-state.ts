@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { TransactionEnd } from "../../wire/records/end-marker.ts";
-import { baseSequenceOf, producerEpochOf, producerIdOf } from "../../wire/records/record-batch.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
+import { baseSequenceOf, producerEpochOf, producerIdOf } from "#protocol/records/record-batch.ts";
 import type { AppendOptions, AppendResult, VerificationGuard } from "../replica-answers.ts";
 
 interface Guard extends VerificationGuard {

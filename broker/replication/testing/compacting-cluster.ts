@@ -1,9 +1,9 @@
 import { assert } from "#base/assert.ts";
 import { type Offset, offset } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
-import { baseOffsetOf, batchPositions, lastOffsetOf } from "../../wire/records/record-batch.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
-import { recordsOf } from "../../wire/records/record-batch-records.ts";
+import { baseOffsetOf, batchPositions, lastOffsetOf } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import { CompactedReplicas, REPLICAS } from "./compacted-replicas.ts";
 import type { TestCluster } from "./test-cluster.ts";
 

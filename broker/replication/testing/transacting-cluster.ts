@@ -4,7 +4,7 @@ import type { Random } from "#base/random.ts";
 import { defaultLogConfig } from "../../storage/log-config.ts";
 import { shownOf } from "../../storage/testing/committed-reader.ts";
 import { endOf } from "../../storage/testing/log-fixture.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { Replica } from "../replica.ts";
 import { CompactedReplicas, REPLICAS } from "./compacted-replicas.ts";
 import type { TestCluster } from "./test-cluster.ts";

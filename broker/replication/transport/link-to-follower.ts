@@ -5,7 +5,7 @@ import type { Logger } from "#base/logging.ts";
 import { writeAndRelease } from "#base/memory-pool.ts";
 import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE, SYNC_FEATURE, TIERING_FEATURE } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
-import { baseOffsetOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import type { Alignment } from "../leader/alignment.ts";
 import { offsetAfter } from "../batch-walk.ts";
 import { Channel } from "./leader-channel.ts";

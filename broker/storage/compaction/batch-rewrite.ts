@@ -9,14 +9,14 @@ import {
   lastOffsetOf,
   producerIdOf,
   recordsCountOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import {
   type FilteredBatch,
   filterBatch,
   type FilterRules,
   RecordCursor,
   withoutRecords,
-} from "../../wire/records/record-filter.ts";
+} from "#protocol/records/record-filter.ts";
 import type { CleanedWriter } from "./cleaned-writer.ts";
 import type { KeyMap } from "./key-map.ts";
 import type { RunTransactions } from "./run-transactions.ts";

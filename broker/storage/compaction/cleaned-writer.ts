@@ -8,7 +8,7 @@ import {
   lastOffsetOf,
   leaderEpochOf,
   newestTimestampOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { CLEANED_SUFFIX, segmentNames } from "../files/file-names.ts";
 import type { IndexFile } from "../indexes/index-file.ts";
 import { noTimestamp, Segment } from "../segment.ts";

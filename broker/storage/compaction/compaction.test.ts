@@ -13,9 +13,9 @@ import {
   recordsCountOf,
   sizeBytesOf,
   writeBatchHeader,
-} from "../../wire/records/record-batch.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
-import { recordsOf } from "../../wire/records/record-batch-records.ts";
+} from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import type { KeyJob, RewriteJob } from "#ports/compactor.ts";
 import { readRecords } from "../read/record-read.ts";
 import { SegmentCleaner } from "./segment-cleaner.ts";

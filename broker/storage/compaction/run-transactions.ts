@@ -1,5 +1,5 @@
 import type { Offset } from "#base/ids.ts";
-import { baseOffsetOf, isTransactional, producerIdOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf, isTransactional, producerIdOf } from "#protocol/records/record-batch.ts";
 import type { AbortedTransaction } from "../producers/producer-state.ts";
 
 /** Of each aborted transaction three numbers follow each other: producer id, first offset, offset of its marker. */

@@ -11,7 +11,7 @@ import {
   lastOffsetOf,
   leaderEpochOf,
   recordsCountOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { BatchRewrite, type FoundKeys, noteKeys } from "./batch-rewrite.ts";
 import { ScanBlock } from "../read/batch-scan.ts";
 import { CleanedWriter } from "./cleaned-writer.ts";

@@ -1,5 +1,5 @@
 import { NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
-import { lastOffsetOf } from "../../wire/records/record-batch.ts";
+import { lastOffsetOf } from "#protocol/records/record-batch.ts";
 import { surveySegment } from "../damage/segment-survey.ts";
 import { CLEANED_SUFFIX, indexNames, logName, offsetOfName, SWAP_SUFFIX, segmentNames } from "../files/file-names.ts";
 import type { LogFolder } from "../log-folder.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
-import { readEndMarker } from "../../wire/records/end-marker.ts";
+import { readEndMarker } from "#protocol/records/end-marker.ts";
 import {
   baseOffsetOf,
   batchPositions,
@@ -8,8 +8,8 @@ import {
   lastOffsetOf,
   producerIdOf,
   recordsCountOf,
-} from "../../wire/records/record-batch.ts";
-import { recordsOf } from "../../wire/records/record-batch-records.ts";
+} from "#protocol/records/record-batch.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import type { LogConfig } from "../log-config.ts";
 import { seededRandom } from "../testing/log-fixture.ts";
 import { doSomething, TransactionalLife, transactAtRandom } from "../testing/transactional-life.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
-import { baseOffsetOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import { DAMAGED_RANGES_NAME, logName } from "../files/file-names.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { FOLDER } from "../testing/log-fixture.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { offset, type TimestampMs } from "#base/ids.ts";
-import { BATCH_HEADER_BYTES } from "../../wire/records/record-batch.ts";
+import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
 import { DamageableLog } from "../testing/damageable-log.ts";
 import { endOf, FOLDER, valuesOf } from "../testing/log-fixture.ts";
 

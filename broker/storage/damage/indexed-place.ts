@@ -1,6 +1,6 @@
 import type { Offset } from "#base/ids.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
-import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf, MAGIC_V2, magicOf } from "../../wire/records/record-batch.ts";
+import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf, MAGIC_V2, magicOf } from "#protocol/records/record-batch.ts";
 import type { OffsetEntry } from "../indexes/offset-index.ts";
 import type { Segment } from "../segment.ts";
 import { missing } from "../files/open-files.ts";

@@ -3,7 +3,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { type Offset, type TimestampMs } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
 import type { Random } from "#base/random.ts";
-import { baseOffsetOf, batchPositions, sizeBytesOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf, batchPositions, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import { committedOf, shownOf } from "../testing/committed-reader.ts";
 import { DamageableLog } from "../testing/damageable-log.ts";
 import { endOf, FOLDER, seededRandom } from "../testing/log-fixture.ts";

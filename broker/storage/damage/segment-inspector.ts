@@ -7,7 +7,7 @@ import {
   hasValidCrc,
   lastOffsetOf,
   sizeBytesOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";

@@ -11,7 +11,7 @@ import {
   MAGIC_V2,
   magicOf,
   sizeBytesOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { BATCH_BYTES_MAX, type BatchVisitor, ScanBlock } from "../read/batch-scan.ts";
 
 const BLOCK_BYTES = 1024 * 1024;

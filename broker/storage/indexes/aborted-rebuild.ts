@@ -1,5 +1,5 @@
 import type { Offset } from "#base/ids.ts";
-import { isTransactional, lastOffsetOf } from "../../wire/records/record-batch.ts";
+import { isTransactional, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import { startOf } from "../damage/indexed-place.ts";
 import { expectedOf, type InspectedLog, recordGap } from "../damage/segment-inspector.ts";
 import { type Expected, nextGap, type ReadableFile } from "../damage/segment-survey.ts";

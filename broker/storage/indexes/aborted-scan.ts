@@ -1,6 +1,6 @@
 import { TidemarkError } from "#base/errors.ts";
 import { type Offset, plusRecords } from "#base/ids.ts";
-import { readEndMarker } from "../../wire/records/end-marker.ts";
+import { readEndMarker } from "#protocol/records/end-marker.ts";
 import {
   baseOffsetOf,
   batchPositions,
@@ -9,7 +9,7 @@ import {
   lastOffsetOf,
   producerIdOf,
   recordsCountOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import type { AbortedTransaction } from "../producers/producer-state.ts";
 
 /**

@@ -1,5 +1,5 @@
 import type { Offset } from "#base/ids.ts";
-import { lastOffsetOf, newestTimestampOf, sizeBytesOf } from "../../wire/records/record-batch.ts";
+import { lastOffsetOf, newestTimestampOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import { OFFSET_ENTRY_BYTES, readUint32, writeUint32 } from "./offset-index.ts";
 import { type BatchPlace, noTimestamp } from "../segment.ts";
 import { readTimeEntry, TIME_ENTRY_BYTES, type TimeEntry, writeTimeEntry } from "./time-index.ts";

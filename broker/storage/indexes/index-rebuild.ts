@@ -1,7 +1,7 @@
 import type { Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { NO_BYTES } from "#base/empty.ts";
-import { isControl } from "../../wire/records/record-batch.ts";
+import { isControl } from "#protocol/records/record-batch.ts";
 import { encodeAborted } from "./aborted-index.ts";
 import { startOf } from "../damage/indexed-place.ts";
 import { expectedOf, fileOf, recordGap } from "../damage/segment-inspector.ts";

@@ -1,6 +1,6 @@
 import { higherOffset, type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
 import { type OffsetRanges, withRange } from "#base/offset-ranges.ts";
-import { baseOffsetOf, lastOffsetOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import { placeBefore } from "../damage/indexed-place.ts";
 import { surveySegment } from "../damage/segment-survey.ts";
 import type { Segment } from "../segment.ts";

@@ -2,10 +2,10 @@ import { describe, expect, test } from "@jest/globals";
 import { crc32c } from "#base/crc32c.ts";
 import { type Offset, offset } from "#base/ids.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { endMarker, FORGET_PRODUCERS_EPOCH } from "../../wire/records/end-marker.ts";
+import { endMarker, FORGET_PRODUCERS_EPOCH } from "#protocol/records/end-marker.ts";
 import { decodeSnapshot, encodeSnapshot } from "./producer-snapshot.ts";
 import { ProducerStates } from "./producer-state.ts";
-import { withoutRecords } from "../../wire/records/record-filter.ts";
+import { withoutRecords } from "#protocol/records/record-filter.ts";
 import { batchOf } from "../testing/log-fixture.ts";
 
 const MAX = 2 ** 31 - 1;

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { assert } from "#base/assert.ts";
 import { higherOffset, lowerOffset, NO_OFFSET, type Offset, plusRecords, type TimestampMs } from "#base/ids.ts";
-import { FORGET_PRODUCERS_EPOCH, readEndMarker, type TransactionEnd } from "../../wire/records/end-marker.ts";
+import { FORGET_PRODUCERS_EPOCH, readEndMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
 import {
   BATCH_HEADER_BYTES,
   baseSequenceOf,
@@ -14,7 +14,7 @@ import {
   producerIdOf,
   recordsCountOf,
   sizeBytesOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { type OpenTransaction, OpenTransactions } from "./open-transactions-state.ts";
 
 /** How many batches a producer may have in flight, and so how many are remembered (KIP-98, KIP-679). */

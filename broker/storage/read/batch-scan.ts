@@ -1,5 +1,5 @@
 import type { DiskFile } from "#ports/disk.ts";
-import { BATCH_HEADER_BYTES, MAGIC_V2, magicOf, sizeBytesOf } from "../../wire/records/record-batch.ts";
+import { BATCH_HEADER_BYTES, MAGIC_V2, magicOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 
 /** No batch is larger: a request is not. A greater length is damage, and not worth the memory to look at. */
 export const BATCH_BYTES_MAX = 128 * 1024 * 1024;

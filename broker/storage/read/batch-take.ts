@@ -10,7 +10,7 @@ import {
   magicOf,
   recordsCountOf,
   sizeBytesOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { BATCH_BYTES_MAX } from "./batch-scan.ts";
 import type { Segment } from "../segment.ts";
 import { VerifiedRange } from "./verified-range.ts";

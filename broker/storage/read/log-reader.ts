@@ -4,7 +4,7 @@ import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { NO_ITEMS } from "#base/empty.ts";
 import type { FileRange } from "#base/file-range.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
-import { BATCH_HEADER_BYTES } from "../../wire/records/record-batch.ts";
+import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
 import { READ_BYTES_MIN, type TakeLimits, takeBatches } from "./batch-take.ts";
 import {
   damagedError,

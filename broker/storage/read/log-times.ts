@@ -9,8 +9,8 @@ import {
   leaderEpochOf,
   newestTimestampOf,
   sizeBytesOf,
-} from "../../wire/records/record-batch.ts";
-import { findByTimestamp } from "../../wire/records/record-search.ts";
+} from "#protocol/records/record-batch.ts";
+import { findByTimestamp } from "#protocol/records/record-search.ts";
 import { damagedError, expectedOf, fileOf, isDamageError } from "../damage/segment-inspector.ts";
 import { zeroingUnreadable } from "../damage/segment-survey.ts";
 import type { LogReader, ReadLog } from "./log-reader.ts";

@@ -7,7 +7,7 @@ import { workingSystemCalls } from "#adapters/testing/page-cache.ts";
 import { type LeaderEpoch, offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { logName } from "../files/file-names.ts";
 import { defaultLogConfig } from "../log-config.ts";
 import { PartitionLog } from "../partition-log.ts";

@@ -6,7 +6,7 @@ import {
   lastOffsetOf,
   leaderEpochOf,
   recordsCountOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import type { Segment } from "../segment.ts";
 import { sizeOfBatch } from "./batch-take.ts";
 

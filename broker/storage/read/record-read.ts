@@ -11,7 +11,7 @@ import {
   leaderEpochOf,
   recordsCountOf,
   sizeBytesOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 
 interface Bounds {
   readonly endOffset: Offset;

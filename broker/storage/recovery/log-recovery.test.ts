@@ -1,8 +1,8 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, offset } from "#base/ids.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
-import { stampPosition } from "../../wire/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { stampPosition } from "#protocol/records/record-batch.ts";
 import { logName } from "../files/file-names.ts";
 import type { LogConfig } from "../log-config.ts";
 import type { Checkpoint } from "./log-recovery.ts";

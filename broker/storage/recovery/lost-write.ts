@@ -1,6 +1,6 @@
 import type { DiskFile } from "#ports/disk.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
-import { BATCH_HEADER_BYTES } from "../../wire/records/record-batch.ts";
+import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
 import { type Gap, PAGE_BYTES } from "../damage/segment-survey.ts";
 import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
 import { retryingReads } from "./retried-reads.ts";

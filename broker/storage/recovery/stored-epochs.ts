@@ -1,6 +1,6 @@
 import { type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
-import { baseOffsetOf, hasValidCrc, lastOffsetOf, leaderEpochOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf, hasValidCrc, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
 import { type BatchVisitor, ScanBlock } from "../read/batch-scan.ts";
 import { placeBefore } from "../damage/indexed-place.ts";
 import { CHECKED_SUFFIX, EPOCHS_NAME } from "../files/file-names.ts";

@@ -10,7 +10,7 @@ import {
   MAGIC_V2,
   magicOf,
   sizeBytesOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { startOf } from "../damage/indexed-place.ts";
 import { type Place, readAt, zeroingUnreadable } from "../damage/segment-survey.ts";
 import type { LogFolder } from "../log-folder.ts";

@@ -14,7 +14,7 @@ import {
   newestTimestampOf,
   recordsCountOf,
   sizeBytesOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
 import { confirmedPlace, startOf } from "../damage/indexed-place.ts";
 import { type Gap, nextGap, type Place, type SurveyHooks, zeroingUnreadable } from "../damage/segment-survey.ts";

@@ -8,7 +8,7 @@ import {
   lastOffsetOf,
   newestTimestampOf,
   sizeBytesOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { TEMPORARY_SUFFIX } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import type { Segment } from "../segment.ts";

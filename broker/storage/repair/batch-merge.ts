@@ -7,8 +7,8 @@ import {
   lastOffsetDeltaOf,
   recordsCountOf,
   withBody,
-} from "../../wire/records/record-batch.ts";
-import { filterBatch, RecordCursor, withoutRecords } from "../../wire/records/record-filter.ts";
+} from "#protocol/records/record-batch.ts";
+import { filterBatch, RecordCursor, withoutRecords } from "#protocol/records/record-filter.ts";
 import { unlessMalformed } from "../compaction/batch-rewrite.ts";
 
 /** How the transaction of a batch ended. A batch outside a transaction is committed. */

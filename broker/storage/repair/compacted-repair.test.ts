@@ -3,7 +3,7 @@ import { TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, type LeaderEpoch } from "#base/ids.ts";
 import { covers } from "#base/offset-ranges.ts";
 import type { Random } from "#base/random.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { seededRandom } from "../testing/log-fixture.ts";
 import type { Source } from "./supply.ts";

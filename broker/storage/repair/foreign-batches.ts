@@ -5,7 +5,7 @@ import {
   lastOffsetOf,
   newestTimestampOf,
   producerIdOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { PAGE_BYTES } from "../damage/segment-survey.ts";
 import type { LogCore } from "../log-core.ts";
 import type { Segment } from "../segment.ts";

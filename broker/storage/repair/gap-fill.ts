@@ -1,7 +1,7 @@
 import { higherOffset, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
-import { baseOffsetOf, emptyBatch, isPlaceholder, leaderEpochOf } from "../../wire/records/record-batch.ts";
-import type { RecordCursor } from "../../wire/records/record-filter.ts";
+import { baseOffsetOf, emptyBatch, isPlaceholder, leaderEpochOf } from "#protocol/records/record-batch.ts";
+import type { RecordCursor } from "#protocol/records/record-filter.ts";
 import {
   type Copy,
   fullestOf,

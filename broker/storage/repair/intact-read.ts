@@ -1,7 +1,7 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
-import { BATCH_HEADER_BYTES, baseOffsetOf, isPlaceholder, lastOffsetOf } from "../../wire/records/record-batch.ts";
+import { BATCH_HEADER_BYTES, baseOffsetOf, isPlaceholder, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import { type Gap, nextGap, type Place, type ReadableFile, unconfirmedBatches } from "../damage/segment-survey.ts";
 import type { LogCore } from "../log-core.ts";
 import { missing } from "../files/open-files.ts";

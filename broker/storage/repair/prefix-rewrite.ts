@@ -1,7 +1,7 @@
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { describeRanges, type OffsetRange, type OffsetRanges, withRange } from "#base/offset-ranges.ts";
-import { baseOffsetOf, isPlaceholder, lastOffsetOf, producerIdOf } from "../../wire/records/record-batch.ts";
-import { withoutRecords } from "../../wire/records/record-filter.ts";
+import { baseOffsetOf, isPlaceholder, lastOffsetOf, producerIdOf } from "#protocol/records/record-batch.ts";
+import { withoutRecords } from "#protocol/records/record-filter.ts";
 import { logName } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import { ProducerStates } from "../producers/producer-state.ts";

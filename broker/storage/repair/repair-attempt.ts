@@ -1,7 +1,7 @@
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { covers, type OffsetRange, type OffsetRanges, overlaps, rangesWithin, withRange } from "#base/offset-ranges.ts";
-import { emptyBatch } from "../../wire/records/record-batch.ts";
+import { emptyBatch } from "#protocol/records/record-batch.ts";
 import type { LogCompaction } from "../compaction/log-compaction.ts";
 import type { Gap, Place } from "../damage/segment-survey.ts";
 import type { LogCore } from "../log-core.ts";

@@ -16,7 +16,7 @@ import {
   magicOf,
   producerIdOf,
   recordsCountOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { type Copy, isReduced, type Outcome } from "./batch-merge.ts";
 import type { Source, SuppliedBatches } from "./supply.ts";
 

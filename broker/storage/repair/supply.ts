@@ -1,7 +1,7 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { type LeaderEpoch, NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
-import { lastOffsetOf } from "../../wire/records/record-batch.ts";
+import { lastOffsetOf } from "#protocol/records/record-batch.ts";
 import type { LogCore } from "../log-core.ts";
 import { firstReadable } from "../remote/tiers-state.ts";
 import { segmentHolding } from "../segment.ts";

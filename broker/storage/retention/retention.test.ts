@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { type LeaderEpoch, type Offset, offset, type TimestampMs } from "#base/ids.ts";
-import { stampMaxTimestamp } from "../../wire/records/record-batch.ts";
+import { stampMaxTimestamp } from "#protocol/records/record-batch.ts";
 import type { FoundOffset } from "../read/log-times.ts";
 import { deletableSegments, type RetentionLimits } from "./retention.ts";
 import { batchOf, FOLDER, LogFixture } from "../testing/log-fixture.ts";

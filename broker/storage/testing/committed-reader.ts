@@ -1,4 +1,4 @@
-import { readEndMarker } from "../../wire/records/end-marker.ts";
+import { readEndMarker } from "#protocol/records/end-marker.ts";
 import {
   baseOffsetOf,
   batchPositions,
@@ -6,8 +6,8 @@ import {
   isTransactional,
   lastOffsetOf,
   producerIdOf,
-} from "../../wire/records/record-batch.ts";
-import { recordsOf } from "../../wire/records/record-batch-records.ts";
+} from "#protocol/records/record-batch.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 
 /** A transaction that a broker names beside records. */
 interface Aborted {

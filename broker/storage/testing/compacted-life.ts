@@ -1,8 +1,8 @@
 import { assert } from "#base/assert.ts";
 import { type Offset, offset } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
-import { baseOffsetOf, batchPositions, lastOffsetOf, leaderEpochOf } from "../../wire/records/record-batch.ts";
-import { recordsOf } from "../../wire/records/record-batch-records.ts";
+import { baseOffsetOf, batchPositions, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import type { LogConfig } from "../log-config.ts";
 import { type Below, liveAndDie, MortalLog } from "./mortal-log.ts";
 

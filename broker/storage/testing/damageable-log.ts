@@ -1,7 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
 import { offset } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
-import { baseOffsetOf, batchPositions, lastOffsetOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf, batchPositions, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import type { LogConfig } from "../log-config.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import { FOLDER, LogFixture } from "./log-fixture.ts";

@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { type LeaderEpoch, type Offset, offset } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
-import { baseOffsetOf, lastOffsetOf, leaderEpochOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
 import { METADATA_NAME } from "../files/file-names.ts";
 import type { LogConfig } from "../log-config.ts";
 import type { Checkpoint } from "../recovery/log-recovery.ts";

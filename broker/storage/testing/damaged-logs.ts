@@ -1,6 +1,6 @@
 import { type Offset, offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
-import { baseOffsetOf, batchPositions, lastOffsetOf, sizeBytesOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf, batchPositions, lastOffsetOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import type { LogConfig } from "../log-config.ts";
 import type { RepairOutcome } from "../repair/log-repair.ts";
 import type { BatchKeeper } from "../repair/repair-attempt.ts";

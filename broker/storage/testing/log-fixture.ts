@@ -1,10 +1,10 @@
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { type LeaderEpoch, type Offset, offset, type TopicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
-import { endMarker, type TransactionEnd } from "../../wire/records/end-marker.ts";
-import { buildBatch } from "../../wire/records/record-batch-builder.ts";
-import { batchPositions, type CompressionName, lastOffsetOf } from "../../wire/records/record-batch.ts";
-import { recordsOf } from "../../wire/records/record-batch-records.ts";
+import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { batchPositions, type CompressionName, lastOffsetOf } from "#protocol/records/record-batch.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { CompactionRequest, CompactionRun } from "../compaction/log-compaction.ts";

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { type Offset, offset, type TimestampMs } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
-import { baseOffsetOf, batchPositions, lastOffsetOf, leaderEpochOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf, batchPositions, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
 import type { LogConfig } from "../log-config.ts";
 import { ProducerStates } from "../producers/producer-state.ts";
 import { valuesOf } from "./log-fixture.ts";

@@ -1,14 +1,14 @@
 import { assert } from "#base/assert.ts";
 import { type Offset, offset } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
-import { readEndMarker } from "../../wire/records/end-marker.ts";
+import { readEndMarker } from "#protocol/records/end-marker.ts";
 import {
   baseOffsetOf,
   batchPositions,
   isTransactional,
   lastOffsetOf,
   producerIdOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import type { LogConfig } from "../log-config.ts";
 import { type ProducerDescription, ProducerStates } from "../producers/producer-state.ts";
 import { committedOf, shownOf } from "./committed-reader.ts";

@@ -1,8 +1,8 @@
 import { assert } from "#base/assert.ts";
 import { type LeaderEpoch, leaderEpoch, lowerOffset, NO_EPOCH, type Offset, offset } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
-import { endMarker } from "../../wire/records/end-marker.ts";
-import { lastOffsetOf, leaderEpochOf, stampPosition } from "../../wire/records/record-batch.ts";
+import { endMarker } from "#protocol/records/end-marker.ts";
+import { lastOffsetOf, leaderEpochOf, stampPosition } from "#protocol/records/record-batch.ts";
 import { REMOTE_STATE_NAME } from "../files/file-names.ts";
 import type { LogConfig } from "../log-config.ts";
 import { encodeSnapshot } from "../producers/producer-snapshot.ts";

@@ -9,7 +9,7 @@ import {
   MAGIC_V2,
   magicOf,
   newestTimestampOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import type { BatchPlace } from "../segment.ts";
 
 export type FollowerAppend =

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { type Offset, plusRecords } from "#base/ids.ts";
 import { NO_BYTES } from "#base/empty.ts";
-import { lastOffsetOf, sizeBytesOf } from "../../wire/records/record-batch.ts";
+import { lastOffsetOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import type { Segment } from "../segment.ts";
 import type { Droppable, TailBudget } from "./tail-budget.ts";
 

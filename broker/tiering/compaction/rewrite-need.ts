@@ -2,7 +2,7 @@ import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import { dirtyRatio } from "../../storage/compaction/compaction-plan.ts";
 import type { LogConfig } from "../../storage/log-config.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import { batchPositions, lastOffsetOf, newestTimestampOf } from "../../wire/records/record-batch.ts";
+import { batchPositions, lastOffsetOf, newestTimestampOf } from "#protocol/records/record-batch.ts";
 import type { Manifest, RemoteSegment } from "../format/manifest.ts";
 import { isSameManifest } from "../format/object-keys.ts";
 import { blockAt, readBlocks, spanFrom } from "../read/block-run.ts";

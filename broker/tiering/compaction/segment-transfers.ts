@@ -4,7 +4,7 @@ import { NO_EPOCH, type Offset } from "#base/ids.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { logName } from "../../storage/files/file-names.ts";
 import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
-import { baseOffsetOf, batchPositions, lastOffsetOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf, batchPositions, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import { BadObjectError, isBadObjectError } from "../format/bad-object.ts";
 import { abortedBetween, type SegmentIndex } from "../format/footer-codec.ts";
 import type { RemoteSegment } from "../format/manifest.ts";

@@ -16,7 +16,7 @@ import {
   MAGIC_V2,
   magicOf,
   newestTimestampOf,
-} from "../../wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { type Blocks, encodeFooter } from "./footer-codec.ts";
 
 /** A block ends at the first batch boundary from this size on. A read downloads and verifies whole blocks. */

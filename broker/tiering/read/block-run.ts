@@ -1,7 +1,7 @@
 import type { Offset } from "#base/ids.ts";
 import { crc32c } from "#base/crc32c.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
-import { lastOffsetOf, sizeBytesOf } from "../../wire/records/record-batch.ts";
+import { lastOffsetOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import { BadObjectError } from "../format/bad-object.ts";
 import type { SegmentIndex } from "../format/footer-codec.ts";
 import { readRange } from "./read-footer.ts";

@@ -10,8 +10,8 @@ import {
   leaderEpochOf,
   newestTimestampOf,
   sizeBytesOf,
-} from "../../wire/records/record-batch.ts";
-import { findByTimestamp } from "../../wire/records/record-search.ts";
+} from "#protocol/records/record-batch.ts";
+import { findByTimestamp } from "#protocol/records/record-search.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
 import { blockAt, readBlocks, spanFrom } from "./block-run.ts";
 import type { ReadReplica, SegmentCatalog, SegmentList } from "./segment-catalog.ts";

@@ -1,5 +1,5 @@
 import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
-import type { TransactionEnd } from "../../wire/records/end-marker.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import { abortedBetween } from "../format/footer-codec.ts";
 import type { Manifest } from "../format/manifest.ts";
 import type { LeaderTerm } from "./leader-term.ts";

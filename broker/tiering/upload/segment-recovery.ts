@@ -1,6 +1,6 @@
 import { HEADER_BYTES, readRecord } from "#base/checked-record.ts";
 import type { Offset } from "#base/ids.ts";
-import { batchPositions, lastOffsetOf, leaderEpochOf } from "../../wire/records/record-batch.ts";
+import { batchPositions, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
 import { isBadObjectError } from "../format/bad-object.ts";
 import { decodeFooter, type SegmentIndex } from "../format/footer-codec.ts";
 import type { RemoteSegment } from "../format/manifest.ts";

@@ -6,7 +6,7 @@ import type { ObjectBody } from "#ports/object-store.ts";
 import { offsetAfter } from "../../replication/batch-walk.ts";
 import type { EpochStart } from "../../storage/remote/remote-state.ts";
 import { READ_BLOCK_BYTES } from "../../storage/shared-storage.ts";
-import { baseOffsetOf } from "../../wire/records/record-batch.ts";
+import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import { isBadObjectError } from "../format/bad-object.ts";
 import type { Footer } from "../format/footer-codec.ts";
 import type { RemoteSegment } from "../format/manifest.ts";

@@ -1,13 +1,13 @@
 import { expect, test } from "@jest/globals";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
-import { endMarker } from "../../../broker/wire/records/end-marker.ts";
+import { endMarker } from "#protocol/records/end-marker.ts";
 import {
   attributeBits,
   BATCH_HEADER_BYTES,
   compressionCodecs,
   stampPosition,
   writeBatchHeader,
-} from "../../../broker/wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { scanBatches } from "./next-record.ts";
 
 const PRODUCER = 7;

@@ -1,6 +1,6 @@
 /* Finds the next record of a group in the headers of fetched batches. No batch is decompressed. */
-import { fetch } from "../../../broker/wire/apis/01-fetch.ts";
-import { readEndMarker } from "../../../broker/wire/records/end-marker.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { readEndMarker } from "#protocol/records/end-marker.ts";
 import {
   baseOffsetOf,
   baseTimestampOf,
@@ -15,7 +15,7 @@ import {
   newestTimestampOf,
   producerIdOf,
   recordsCountOf,
-} from "../../../broker/wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import type { AdminClient } from "../../../client/admin/admin-client.ts";
 import { type Aborted, AbortedTransactions } from "../../../client/consumer/aborted-batches.ts";
 import { byTopic } from "../../../client/topic-partition.ts";

@@ -1,8 +1,8 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { type Operation, operations } from "#contract/acls.ts";
-import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
-import { metadata } from "../../../broker/wire/apis/03-metadata.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
 import type { AdminClient } from "../../../client/admin/admin-client.ts";
 import type { Address } from "../../../client/network/dial.ts";
 import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";

@@ -1,7 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
-import { metadata } from "../../../broker/wire/apis/03-metadata.ts";
-import { describeCluster } from "../../../broker/wire/apis/60-describe-cluster.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { describeCluster } from "#protocol/apis/60-describe-cluster.ts";
 import { topicDetails } from "../../../client/admin/cluster-events.ts";
 import type { BrokerAccess } from "../../../client/access.ts";
 import { throwIfPermanent } from "../../../client/errors.ts";

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { offsetFetch } from "../../../broker/wire/apis/09-offset-fetch.ts";
-import { listGroups } from "../../../broker/wire/apis/16-list-groups.ts";
-import { describeShareGroupOffsets } from "../../../broker/wire/apis/90-describe-share-group-offsets.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
+import { listGroups } from "#protocol/apis/16-list-groups.ts";
+import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-group-offsets.ts";
 import type { Connection } from "../../../client/network/connection.ts";
 import type { GroupPositions, GroupReading, ListedGroup } from "./tracked-groups.ts";
 

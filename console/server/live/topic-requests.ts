@@ -1,13 +1,13 @@
 /* The requests for what Metadata does not say about topics. Each function stores its results in the given topics. */
 import type { Clock } from "#base/clock.ts";
 import { describeWait } from "#contract/wait-advice.ts";
-import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
-import { describeConfigs } from "../../../broker/wire/apis/32-describe-configs.ts";
-import { describeDamage } from "../../../broker/wire/apis/32000-describe-damage.ts";
-import { describeTopicDetails } from "../../../broker/wire/apis/32003-describe-topic-details.ts";
-import { describeLogDirs } from "../../../broker/wire/apis/35-describe-log-dirs.ts";
-import { listPartitionReassignments } from "../../../broker/wire/apis/46-list-partition-reassignments.ts";
-import { resourceTypes } from "../../../broker/wire/resource-types.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { describeConfigs } from "#protocol/apis/32-describe-configs.ts";
+import { describeDamage } from "#protocol/apis/32000-describe-damage.ts";
+import { describeTopicDetails } from "#protocol/apis/32003-describe-topic-details.ts";
+import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
+import { listPartitionReassignments } from "#protocol/apis/46-list-partition-reassignments.ts";
+import { resourceTypes } from "#protocol/resource-types.ts";
 import { type TopicDetails, topicDetails } from "../../../client/admin/cluster-events.ts";
 import type { Connection } from "../../../client/network/connection.ts";
 import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
-import { endMarker } from "../../../broker/wire/records/end-marker.ts";
+import { endMarker } from "#protocol/records/end-marker.ts";
 import { offsetAfter } from "../../../client/consumer/fetched-records.ts";
 import type { OffsetRange, RecordFilter, RecordRow } from "../../api/records.ts";
 import { PartitionScan } from "./partition-scan.ts";

@@ -1,4 +1,4 @@
-import { baseOffsetOf } from "../../../broker/wire/records/record-batch.ts";
+import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import type { FetchedPartition, PartitionFetch } from "../../../client/consumer/fetch-request.ts";
 import { batchesIn, offsetAfter } from "../../../client/consumer/fetched-records.ts";
 import type { OffsetRange } from "../../api/records.ts";

@@ -1,5 +1,5 @@
 import { randomInt } from "node:crypto";
-import { produce } from "../../../broker/wire/apis/00-produce.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
 import { kafkaErrorIn, throwIfError } from "../../../client/errors.ts";
 import type { Connection } from "../../../client/network/connection.ts";
 import { Partitioner } from "../../../client/producer/partitioner.ts";

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { authorityOf, processFiles } from "#adapters/tls/testing/certificates.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { metadata } from "../../../broker/wire/apis/03-metadata.ts";
-import { saslHandshake } from "../../../broker/wire/apis/17-sasl-handshake.ts";
-import { saslAuthenticate } from "../../../broker/wire/apis/36-sasl-authenticate.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { saslHandshake } from "#protocol/apis/17-sasl-handshake.ts";
+import { saslAuthenticate } from "#protocol/apis/36-sasl-authenticate.ts";
 import { directDial } from "../../../client/network/dial.ts";
 import { ScriptedBroker } from "../../../client/testing/scripted-broker.ts";
 import { SESSION_HEADER } from "../../api/api.ts";

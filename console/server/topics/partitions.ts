@@ -1,4 +1,4 @@
-import { describeLogDirs } from "../../../broker/wire/apis/35-describe-log-dirs.ts";
+import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
 import { topicDetails } from "../../../client/admin/cluster-events.ts";
 import { explainMissing } from "../../../client/admin/topic-requests.ts";
 import { throwIfPermanent } from "../../../client/errors.ts";

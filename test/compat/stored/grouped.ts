@@ -1,6 +1,6 @@
-import { alterShareGroupOffsets } from "../../../broker/wire/apis/91-alter-share-group-offsets.ts";
-import { describeShareGroupOffsets } from "../../../broker/wire/apis/90-describe-share-group-offsets.ts";
-import { shareGroupHeartbeat } from "../../../broker/wire/apis/76-share-group-heartbeat.ts";
+import { alterShareGroupOffsets } from "#protocol/apis/91-alter-share-group-offsets.ts";
+import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-group-offsets.ts";
+import { shareGroupHeartbeat } from "#protocol/apis/76-share-group-heartbeat.ts";
 
 /** What grouped.tar.gz has: a topic with two partitions, and a group of each kind that reads it. */
 export const TOPIC = "orders";

@@ -13,7 +13,7 @@ import { judgeDirectory, readDirectoryFiles } from "../../../broker/storage/dire
 import { DataFolder } from "../../../broker/storage/directory/data-folder.ts";
 import { defaultLogConfig } from "../../../broker/storage/log-config.ts";
 import type { PartitionLog } from "../../../broker/storage/partition-log.ts";
-import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { until } from "../../../cli/up/testing/site.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { BATCH_RECORDS, type Stored, type StoredProducer, worldOf } from "./world.ts";

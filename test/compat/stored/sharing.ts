@@ -2,12 +2,12 @@ import { connect } from "node:net";
 import { socketStream } from "#adapters/socket-stream.ts";
 import type { Offset, PartitionIndex } from "#base/ids.ts";
 import { TestClient } from "../../../broker/testing/test-client.ts";
-import { metadata } from "../../../broker/wire/apis/03-metadata.ts";
-import { findCoordinator } from "../../../broker/wire/apis/10-find-coordinator.ts";
-import { shareGroupHeartbeat } from "../../../broker/wire/apis/76-share-group-heartbeat.ts";
-import { shareFetch } from "../../../broker/wire/apis/78-share-fetch.ts";
-import { describeShareGroupOffsets } from "../../../broker/wire/apis/90-describe-share-group-offsets.ts";
-import { alterShareGroupOffsets } from "../../../broker/wire/apis/91-alter-share-group-offsets.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
+import { shareGroupHeartbeat } from "#protocol/apis/76-share-group-heartbeat.ts";
+import { shareFetch } from "#protocol/apis/78-share-fetch.ts";
+import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-group-offsets.ts";
+import { alterShareGroupOffsets } from "#protocol/apis/91-alter-share-group-offsets.ts";
 import { until } from "../../../cli/up/testing/site.ts";
 
 /** What sharing.tar.gz has: five records. The group began at the second, and has finished that and the fourth. */

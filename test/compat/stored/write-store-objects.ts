@@ -3,7 +3,7 @@ import path from "node:path";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { batchOf } from "../../../broker/storage/testing/log-fixture.ts";
 import { StoredPartition, stamped } from "../../../broker/tiering/read/testing/stored-partition.ts";
-import { endMarker } from "../../../broker/wire/records/end-marker.ts";
+import { endMarker } from "#protocol/records/end-marker.ts";
 import { ABORTED } from "./store-objects.ts";
 
 /* Writes store-objects.json. Run it in a checkout of the version whose objects these are to be. */

@@ -1,4 +1,4 @@
-import { producerIdOf } from "../../../broker/wire/records/record-batch.ts";
+import { producerIdOf } from "#protocol/records/record-batch.ts";
 import { type Feature, mustBe, valuesOf } from "./feature.ts";
 
 export const idempotent: Feature = {

@@ -1,9 +1,4 @@
-import {
-  type CompressionName,
-  compressionCodecs,
-  compressionOf,
-  hasValidCrc,
-} from "../../../broker/wire/records/record-batch.ts";
+import { type CompressionName, compressionCodecs, compressionOf, hasValidCrc } from "#protocol/records/record-batch.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 
 const COUNT = 200;

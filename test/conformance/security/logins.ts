@@ -1,7 +1,7 @@
-import { metadata } from "../../../broker/wire/apis/03-metadata.ts";
-import { saslHandshake } from "../../../broker/wire/apis/17-sasl-handshake.ts";
-import { apiVersions } from "../../../broker/wire/apis/18-api-versions.ts";
-import { saslAuthenticate } from "../../../broker/wire/apis/36-sasl-authenticate.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
+import { saslHandshake } from "#protocol/apis/17-sasl-handshake.ts";
+import { apiVersions } from "#protocol/apis/18-api-versions.ts";
+import { saslAuthenticate } from "#protocol/apis/36-sasl-authenticate.ts";
 import { ScramClient } from "../../../broker/security/testing/scram-client.ts";
 import { essence } from "./essence.ts";
 import { type Answered, RawClient } from "./raw-client.ts";

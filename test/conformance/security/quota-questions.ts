@@ -1,5 +1,5 @@
-import { alterClientQuotas } from "../../../broker/wire/apis/49-alter-client-quotas.ts";
-import { describeClientQuotas } from "../../../broker/wire/apis/48-describe-client-quotas.ts";
+import { alterClientQuotas } from "#protocol/apis/49-alter-client-quotas.ts";
+import { describeClientQuotas } from "#protocol/apis/48-describe-client-quotas.ts";
 import type { RawClient } from "./raw-client.ts";
 
 type Named = readonly (readonly [type: string, name: string | null])[];

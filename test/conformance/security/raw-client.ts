@@ -1,11 +1,11 @@
 import { connect, type Socket } from "node:net";
 import type { ScramMechanism } from "#contract/users.ts";
 import { ScramClient } from "../../../broker/security/testing/scram-client.ts";
-import type { Api } from "../../../broker/wire/api.ts";
-import { saslHandshake } from "../../../broker/wire/apis/17-sasl-handshake.ts";
-import { saslAuthenticate } from "../../../broker/wire/apis/36-sasl-authenticate.ts";
-import { decodeResponse, encodeRequest } from "../../../broker/wire/frame.ts";
-import type { Draft, Infer, Shape } from "../../../broker/wire/schema.ts";
+import type { Api } from "#protocol/api.ts";
+import { saslHandshake } from "#protocol/apis/17-sasl-handshake.ts";
+import { saslAuthenticate } from "#protocol/apis/36-sasl-authenticate.ts";
+import { decodeResponse, encodeRequest } from "#protocol/frame.ts";
+import type { Draft, Infer, Shape } from "#protocol/schema.ts";
 
 const ANSWER_MS_MAX = 10_000;
 const CLIENT_ID = "raw";

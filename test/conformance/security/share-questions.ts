@@ -1,10 +1,10 @@
 import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
-import { shareGroupHeartbeat } from "../../../broker/wire/apis/76-share-group-heartbeat.ts";
-import { shareGroupDescribe } from "../../../broker/wire/apis/77-share-group-describe.ts";
-import { readShareGroupState } from "../../../broker/wire/apis/84-read-share-group-state.ts";
-import { describeShareGroupOffsets } from "../../../broker/wire/apis/90-describe-share-group-offsets.ts";
-import { alterShareGroupOffsets } from "../../../broker/wire/apis/91-alter-share-group-offsets.ts";
-import { deleteShareGroupOffsets } from "../../../broker/wire/apis/92-delete-share-group-offsets.ts";
+import { shareGroupHeartbeat } from "#protocol/apis/76-share-group-heartbeat.ts";
+import { shareGroupDescribe } from "#protocol/apis/77-share-group-describe.ts";
+import { readShareGroupState } from "#protocol/apis/84-read-share-group-state.ts";
+import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-group-offsets.ts";
+import { alterShareGroupOffsets } from "#protocol/apis/91-alter-share-group-offsets.ts";
+import { deleteShareGroupOffsets } from "#protocol/apis/92-delete-share-group-offsets.ts";
 import type { RawClient } from "./raw-client.ts";
 
 /** alice may do everything to `shares`, and nothing to the other group. */

@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import { FIRST_OFFSET, type TimestampMs } from "#base/ids.ts";
-import { compress, decompress } from "../../../broker/wire/records/compression.ts";
-import { endMarker, readEndMarker } from "../../../broker/wire/records/end-marker.ts";
-import { isMalformed } from "../../../broker/wire/malformed.ts";
+import { compress, decompress } from "#protocol/records/compression.ts";
+import { endMarker, readEndMarker } from "#protocol/records/end-marker.ts";
+import { isMalformed } from "#protocol/malformed.ts";
 import {
   BATCH_HEADER_BYTES,
   type CompressionName,
   compressionCodecs,
   withBody,
-} from "../../../broker/wire/records/record-batch.ts";
-import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
-import { recordsOf } from "../../../broker/wire/records/record-batch-records.ts";
-import { UNCHECKED, validateBatch, validateInline } from "../../../broker/wire/records/record-batch-validation.ts";
-import { filterBatch } from "../../../broker/wire/records/record-filter.ts";
-import { findByTimestamp } from "../../../broker/wire/records/record-search.ts";
-import { lz4InSteps, snappyInSteps } from "../../../broker/wire/records/stepwise-decompression.ts";
+} from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
+import { UNCHECKED, validateBatch, validateInline } from "#protocol/records/record-batch-validation.ts";
+import { filterBatch } from "#protocol/records/record-filter.ts";
+import { findByTimestamp } from "#protocol/records/record-search.ts";
+import { lz4InSteps, snappyInSteps } from "#protocol/records/stepwise-decompression.ts";
 import { finished, type Target } from "../target.ts";
 
 const LIMITS = { maxBatchBytes: 1 << 20, requiresKeys: true, timestampMin: 0, timestampMax: 1e14 };

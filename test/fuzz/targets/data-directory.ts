@@ -10,7 +10,7 @@ import { DataFolder } from "../../../broker/storage/directory/data-folder.ts";
 import { defaultLogConfig, type LogConfig } from "../../../broker/storage/log-config.ts";
 import type { PartitionLog } from "../../../broker/storage/partition-log.ts";
 import { batchOf, seededRandom } from "../../../broker/storage/testing/log-fixture.ts";
-import { endMarker } from "../../../broker/wire/records/end-marker.ts";
+import { endMarker } from "#protocol/records/end-marker.ts";
 import { comparable, type Target } from "../target.ts";
 import { type DiskImage, diskWith, imageOf, UnmarkedDisk } from "./disk-image.ts";
 import { TOPIC_ID } from "./metadata-samples.ts";

@@ -1,6 +1,6 @@
 import { leaderEpoch, offset } from "#base/ids.ts";
 import type { StoredRecord } from "../../../broker/coordination/coordinator-log.ts";
-import { assignmentBytes, readAssignment, readSubscription } from "../../../broker/groups/classic/subscription.ts";
+import { assignmentBytes, readAssignment, readSubscription } from "#protocol/subscription.ts";
 import {
   consumerGroupRecord,
   readConsumerGroupRecord,
@@ -22,7 +22,7 @@ import {
 } from "../../../broker/groups/share/coordinator/share-records.ts";
 import { readTransactionRecord, transactionRecord } from "../../../broker/transactions/transaction-records.ts";
 import type { Transaction } from "../../../broker/transactions/transaction-state.ts";
-import { Writer } from "../../../broker/wire/writer.ts";
+import { Writer } from "#protocol/writer.ts";
 import type { Target } from "../target.ts";
 import { TOPIC_ID } from "./metadata-samples.ts";
 

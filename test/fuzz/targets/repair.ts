@@ -7,7 +7,7 @@ import {
   encodeResponse,
   PREFIX_BYTES,
 } from "../../../broker/repair/messages.ts";
-import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { Target } from "../target.ts";
 import { RANGES, TOPIC_ID } from "./metadata-samples.ts";
 

@@ -4,7 +4,7 @@ import * as frames from "../../../broker/replication/transport/frames.ts";
 import { encodeRemote, encodeRestartPoint } from "../../../broker/replication/transport/remote-frames.ts";
 import { encodeSnapshot } from "../../../broker/storage/producers/producer-snapshot.ts";
 import { ProducerStates } from "../../../broker/storage/producers/producer-state.ts";
-import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { comparable, type Sample, type Target } from "../target.ts";
 import { TOPIC_ID } from "./metadata-samples.ts";
 

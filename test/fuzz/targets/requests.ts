@@ -1,8 +1,8 @@
 import { handlers, interBrokerHandlers } from "../../../broker/handlers/table.ts";
-import type { Api } from "../../../broker/wire/api.ts";
-import { encodeRequest, joined, readRequestHeaderRest, SIZE_BYTES } from "../../../broker/wire/frame.ts";
-import { Reader } from "../../../broker/wire/reader.ts";
-import { decodedBytesOf, limitRequest } from "../../../broker/wire/request-limits.ts";
+import type { Api } from "#protocol/api.ts";
+import { encodeRequest, joined, readRequestHeaderRest, SIZE_BYTES } from "#protocol/frame.ts";
+import { Reader } from "#protocol/reader.ts";
+import { decodedBytesOf, limitRequest } from "#protocol/request-limits.ts";
 import { versionsOf } from "../../protocol/declared-apis.ts";
 import { sampleMessage } from "../../protocol/sample-message.ts";
 import type { Sample, Target } from "../target.ts";

@@ -2,7 +2,7 @@ import { sleep } from "#base/clock.ts";
 import { DEFAULT_BACKUP_SETTINGS } from "#contract/backup.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { parsePointId, BackupKeys } from "../../../broker/backup/format/backup-keys.ts";
-import { createTopics } from "../../../broker/wire/apis/19-create-topics.ts";
+import { createTopics } from "#protocol/apis/19-create-topics.ts";
 import { LateRepeats } from "../clients/late-repeats.ts";
 import { SimulatedProducer } from "../clients/producer.ts";
 import { dialects, TransactionalProducer } from "../clients/transactional-producer.ts";

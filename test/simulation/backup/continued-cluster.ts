@@ -1,6 +1,6 @@
-import { produce } from "../../../broker/wire/apis/00-produce.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
 import { decodePoint } from "../../../broker/backup/format/point-codec.ts";
-import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { LogReader, type ReadLog } from "../clients/log-reader.ts";
 import { Routes } from "../clients/routes.ts";
 import type { ExpectedLog } from "../oracle/invariant-23-restored-records.ts";

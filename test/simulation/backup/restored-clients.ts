@@ -1,7 +1,7 @@
 import { OFFSETS_TOPIC, SHARES_TOPIC } from "#contract/internal-topics.ts";
-import { initProducerId } from "../../../broker/wire/apis/22-init-producer-id.ts";
-import { describeShareGroupOffsets } from "../../../broker/wire/apis/90-describe-share-group-offsets.ts";
-import { describeProducers } from "../../../broker/wire/apis/61-describe-producers.ts";
+import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
+import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-group-offsets.ts";
+import { describeProducers } from "#protocol/apis/61-describe-producers.ts";
 import { type ExpectedLog, nameOfLog } from "../oracle/invariant-23-restored-records.ts";
 import { Routes } from "../clients/routes.ts";
 import { stableOffsets } from "../clients/stable-offsets.ts";

@@ -1,6 +1,6 @@
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
-import { NO_TIME } from "../../../broker/wire/apis/32006-describe-backup.ts";
-import { ALTER_OPERATIONS, alterBackup } from "../../../broker/wire/apis/32007-alter-backup.ts";
+import { NO_TIME } from "#protocol/apis/32006-describe-backup.ts";
+import { ALTER_OPERATIONS, alterBackup } from "#protocol/apis/32007-alter-backup.ts";
 import { nameOfLog } from "../oracle/invariant-23-restored-records.ts";
 import { RESTORED_TRANSACTIONS, RestoredTransactions } from "../oracle/invariant-24-restored-transactions.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";

@@ -1,4 +1,4 @@
-import { offsetCommit } from "../../../broker/wire/apis/08-offset-commit.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import { Copier, type CopierOptions, type Owner } from "./copier.ts";
 import type { Place } from "./routes.ts";

@@ -1,4 +1,4 @@
-import { batchEnd, hasValidCrc, MAGIC_V2, magicOf } from "../../../broker/wire/records/record-batch.ts";
+import { batchEnd, hasValidCrc, MAGIC_V2, magicOf } from "#protocol/records/record-batch.ts";
 
 /**
  * The batches of a fetch response up to the first one whose CRC is invalid, as a client with `check.crcs` accepts them.

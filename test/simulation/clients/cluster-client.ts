@@ -1,5 +1,5 @@
 import type { Address } from "#ports/network.ts";
-import { metadata } from "../../../broker/wire/apis/03-metadata.ts";
+import { metadata } from "#protocol/apis/03-metadata.ts";
 import type { SimulatedNetwork } from "../world/network.ts";
 import type { SimulatedProcess } from "../world/process.ts";
 import type { SeededRandom } from "../world/random.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
-import { stampPosition } from "../../../broker/wire/records/record-batch.ts";
-import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
+import { stampPosition } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { batchesHandedOn } from "./committed-view.ts";
 
 const [ABORT, COMMIT] = [0, 1];

@@ -4,8 +4,8 @@ import {
   isTransactional,
   lastOffsetOf,
   producerIdOf,
-} from "../../../broker/wire/records/record-batch.ts";
-import { recordsOf } from "../../../broker/wire/records/record-batch-records.ts";
+} from "#protocol/records/record-batch.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 
 /** From that offset on, until the next marker, records of that producer are to be dropped. */
 export interface AbortedTransaction {

@@ -1,6 +1,6 @@
 import { sleep } from "#base/clock.ts";
-import { fetch } from "../../../broker/wire/apis/01-fetch.ts";
-import { offsetCommit } from "../../../broker/wire/apis/08-offset-commit.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import { Routes } from "./routes.ts";

@@ -1,7 +1,7 @@
 import type { ByteStream } from "#ports/network.ts";
-import type { Api } from "../../../broker/wire/api.ts";
-import { correlationIdOf, decodeResponse, encodeRequest } from "../../../broker/wire/frame.ts";
-import type { Draft, Infer, Shape } from "../../../broker/wire/schema.ts";
+import type { Api } from "#protocol/api.ts";
+import { correlationIdOf, decodeResponse, encodeRequest } from "#protocol/frame.ts";
+import type { Draft, Infer, Shape } from "#protocol/schema.ts";
 import type { SimulatedProcess } from "../world/process.ts";
 
 interface Pending {

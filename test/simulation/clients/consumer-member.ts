@@ -1,7 +1,7 @@
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import type { PartitionIndex, TopicId } from "#base/ids.ts";
-import { offsetCommit } from "../../../broker/wire/apis/08-offset-commit.ts";
-import { consumerGroupHeartbeat } from "../../../broker/wire/apis/68-consumer-group-heartbeat.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
+import { consumerGroupHeartbeat } from "#protocol/apis/68-consumer-group-heartbeat.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { KafkaConnection } from "./connection.ts";
 import { type GroupMember, LONG_REBALANCE_MS, type MemberOptions, type Ownership } from "./group-member.ts";

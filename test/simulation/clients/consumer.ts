@@ -1,5 +1,5 @@
-import { fetch } from "../../../broker/wire/apis/01-fetch.ts";
-import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import { isRetriableCode, kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { checkedRecords } from "./checked-records.ts";
 import type { ClusterClient, PartitionView } from "./cluster-client.ts";

@@ -1,8 +1,8 @@
-import { fetch } from "../../../broker/wire/apis/01-fetch.ts";
-import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { batchPositions, lastOffsetOf } from "../../../broker/wire/records/record-batch.ts";
-import type { RecordDraft } from "../../../broker/wire/records/record-batch-builder.ts";
+import { batchPositions, lastOffsetOf } from "#protocol/records/record-batch.ts";
+import type { RecordDraft } from "#protocol/records/record-batch-builder.ts";
 import { checkedRecords } from "./checked-records.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { KafkaConnection } from "./connection.ts";

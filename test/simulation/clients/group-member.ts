@@ -1,10 +1,10 @@
-import { offsetCommit } from "../../../broker/wire/apis/08-offset-commit.ts";
-import { offsetFetch } from "../../../broker/wire/apis/09-offset-fetch.ts";
-import { findCoordinator } from "../../../broker/wire/apis/10-find-coordinator.ts";
-import { joinGroup } from "../../../broker/wire/apis/11-join-group.ts";
-import { heartbeat } from "../../../broker/wire/apis/12-heartbeat.ts";
-import { leaveGroup } from "../../../broker/wire/apis/13-leave-group.ts";
-import { syncGroup } from "../../../broker/wire/apis/14-sync-group.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
+import { joinGroup } from "#protocol/apis/11-join-group.ts";
+import { heartbeat } from "#protocol/apis/12-heartbeat.ts";
+import { leaveGroup } from "#protocol/apis/13-leave-group.ts";
+import { syncGroup } from "#protocol/apis/14-sync-group.ts";
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { KafkaConnection } from "./connection.ts";

@@ -1,8 +1,8 @@
 import { sleep } from "#base/clock.ts";
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
-import { fetch } from "../../../broker/wire/apis/01-fetch.ts";
-import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
-import { batchPositions, lastOffsetOf } from "../../../broker/wire/records/record-batch.ts";
+import { fetch } from "#protocol/apis/01-fetch.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { batchPositions, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import { type LoggedRecord, loggedRecordsOf } from "../oracle/logged-record.ts";
 import { checkedRecords } from "./checked-records.ts";
 import type { ClusterClient } from "./cluster-client.ts";

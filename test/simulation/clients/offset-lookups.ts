@@ -1,6 +1,6 @@
 import { sleep } from "#base/clock.ts";
-import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
-import { offsetForLeaderEpoch } from "../../../broker/wire/apis/23-offset-for-leader-epoch.ts";
+import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { offsetForLeaderEpoch } from "#protocol/apis/23-offset-for-leader-epoch.ts";
 import type { RemoteBatch } from "../oracle/remote-records.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { KafkaConnection } from "./connection.ts";

@@ -1,5 +1,5 @@
 import { sleep } from "#base/clock.ts";
-import { offsetFetch } from "../../../broker/wire/apis/09-offset-fetch.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { GroupObserver } from "./group-member.ts";
 

@@ -1,4 +1,4 @@
-import { findCoordinator } from "../../../broker/wire/apis/10-find-coordinator.ts";
+import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { KafkaConnection } from "./connection.ts";
 

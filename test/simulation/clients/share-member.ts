@@ -1,7 +1,7 @@
 import { kafkaErrorName, kafkaErrors as codes } from "#base/error-codes.ts";
-import { shareGroupHeartbeat } from "../../../broker/wire/apis/76-share-group-heartbeat.ts";
-import { shareFetch } from "../../../broker/wire/apis/78-share-fetch.ts";
-import { shareAcknowledge } from "../../../broker/wire/apis/79-share-acknowledge.ts";
+import { shareGroupHeartbeat } from "#protocol/apis/76-share-group-heartbeat.ts";
+import { shareFetch } from "#protocol/apis/78-share-fetch.ts";
+import { shareAcknowledge } from "#protocol/apis/79-share-acknowledge.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { KafkaConnection } from "./connection.ts";
 import { type Place, Routes } from "./routes.ts";

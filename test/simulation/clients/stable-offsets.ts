@@ -1,4 +1,4 @@
-import { offsetFetch } from "../../../broker/wire/apis/09-offset-fetch.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { KafkaConnection } from "./connection.ts";
 import type { Place, Routes } from "./routes.ts";

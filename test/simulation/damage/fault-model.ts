@@ -1,6 +1,6 @@
 import { CHECKPOINTS_NAME } from "../../../broker/storage/directory/checkpoint-format.ts";
 import { METADATA_NAME } from "../../../broker/storage/files/file-names.ts";
-import { batchPositions } from "../../../broker/wire/records/record-batch.ts";
+import { batchPositions } from "#protocol/records/record-batch.ts";
 import { headerOf } from "../oracle/damaged-records.ts";
 import type { Facts, PartitionFacts } from "../oracle/facts.ts";
 import { batchCandidates, validBatchAt } from "../oracle/file-mirror.ts";

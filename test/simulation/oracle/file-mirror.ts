@@ -1,4 +1,4 @@
-import { baseOffsetOf, batchEnd, hasValidCrc, MAGIC_V2, magicOf } from "../../../broker/wire/records/record-batch.ts";
+import { baseOffsetOf, batchEnd, hasValidCrc, MAGIC_V2, magicOf } from "#protocol/records/record-batch.ts";
 import { type FileNode, PAGE_BYTES } from "../world/disk-nodes.ts";
 import { type DamagedRecords, headerOf } from "./damaged-records.ts";
 import type { NamesOf } from "./record-names.ts";

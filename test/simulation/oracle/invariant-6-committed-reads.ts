@@ -1,5 +1,5 @@
-import { batchPositions, isControl, isTransactional } from "../../../broker/wire/records/record-batch.ts";
-import { recordsOf } from "../../../broker/wire/records/record-batch-records.ts";
+import { batchPositions, isControl, isTransactional } from "#protocol/records/record-batch.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import { batchesHandedOn } from "../clients/committed-view.ts";
 import type { CommittedReading } from "../clients/consumer.ts";
 import { transactionOf } from "../clients/copier.ts";

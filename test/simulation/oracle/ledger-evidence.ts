@@ -1,5 +1,5 @@
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
-import { recordsOf } from "../../../broker/wire/records/record-batch-records.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Evidence, LedgerRecord, Permit } from "./ledger.ts";
 import { meaningOfBatch, meaningOfCoordinatorRecord } from "./record-meaning.ts";

@@ -5,8 +5,8 @@ import {
   isTransactional,
   leaderEpochOf,
   producerIdOf,
-} from "../../../broker/wire/records/record-batch.ts";
-import { recordsOf } from "../../../broker/wire/records/record-batch-records.ts";
+} from "#protocol/records/record-batch.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import { commitOfMarker } from "../clients/committed-view.ts";
 import { transactionOf } from "../clients/copier.ts";
 

@@ -12,7 +12,7 @@ import {
   producerIdOf,
   recordsCountOf,
   sizeBytesOf,
-} from "../../../broker/wire/records/record-batch.ts";
+} from "#protocol/records/record-batch.ts";
 import { commitOfMarker } from "../clients/committed-view.ts";
 
 export interface MirroredBatch {

@@ -2,7 +2,7 @@ import { OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC } from "#contract/inter
 import { readOffset, subjectOf } from "../../../broker/groups/group-records.ts";
 import { readShareRecord } from "../../../broker/groups/share/coordinator/share-records.ts";
 import { readTransactionRecord } from "../../../broker/transactions/transaction-records.ts";
-import type { OpenedRecord } from "../../../broker/wire/records/record-batch-records.ts";
+import type { OpenedRecord } from "#protocol/records/record-batch-records.ts";
 import type { MirroredBatch } from "./mirrored-batch.ts";
 
 export interface ProducerSession {

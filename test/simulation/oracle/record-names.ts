@@ -8,8 +8,8 @@ import {
   recordsCountOf,
   sizeBytesOf,
   withBody,
-} from "../../../broker/wire/records/record-batch.ts";
-import { type OpenedRecord, recordsOf } from "../../../broker/wire/records/record-batch-records.ts";
+} from "#protocol/records/record-batch.ts";
+import { type OpenedRecord, recordsOf } from "#protocol/records/record-batch-records.ts";
 
 /** Stands where a replica keeps the place of an offset whose record compaction has taken out. No record's name. */
 export const GONE = -1;

@@ -121,7 +121,7 @@ export const injectedBugs: readonly InjectedBug[] = [
   },
   {
     name: "tombstones-go-at-once",
-    replaces: "broker/wire/records/record-filter.ts",
+    replaces: "common/protocol/records/record-filter.ts",
     story: "a tombstone goes at its second compaction, whatever delete.retention.ms says",
   },
   {

@@ -1,11 +1,11 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, NO_EPOCH, type Offset, type PartitionIndex } from "#base/ids.ts";
-import { initializeShareGroupState } from "../../../wire/apis/83-initialize-share-group-state.ts";
-import { readShareGroupState } from "../../../wire/apis/84-read-share-group-state.ts";
-import { writeShareGroupState } from "../../../wire/apis/85-write-share-group-state.ts";
-import { deleteShareGroupState } from "../../../wire/apis/86-delete-share-group-state.ts";
-import { readShareGroupStateSummary } from "../../../wire/apis/87-read-share-group-state-summary.ts";
-import type { AskBroker, Asked } from "../../../wire/question.ts";
+import { initializeShareGroupState } from "#protocol/apis/83-initialize-share-group-state.ts";
+import { readShareGroupState } from "#protocol/apis/84-read-share-group-state.ts";
+import { writeShareGroupState } from "#protocol/apis/85-write-share-group-state.ts";
+import { deleteShareGroupState } from "#protocol/apis/86-delete-share-group-state.ts";
+import { readShareGroupStateSummary } from "#protocol/apis/87-read-share-group-state-summary.ts";
+import type { AskBroker, Asked } from "#protocol/question.ts";
 import type { ShareKey, ShareStateStore, StateBatch, StoredShare } from "../delivery/share-state-store.ts";
 import { knownEpoch } from "./share-state.ts";
 import {

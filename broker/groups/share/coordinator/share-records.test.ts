@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import type { LeaderEpoch, Offset, TopicId } from "#base/ids.ts";
-import { buildBatch } from "../../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { StateBatch } from "../delivery/share-state-store.ts";
 import { readShareRecord, snapshotRecord, updateRecord } from "./share-records.ts";
 import type { ShareState } from "./share-state.ts";

@@ -1,11 +1,11 @@
 import { type LeaderEpoch, NO_EPOCH } from "#base/ids.ts";
 import type { StoredRecord } from "../../../coordination/coordinator-log.ts";
-import { stateBatchShape, writerEpoch } from "../../../wire/apis/84-read-share-group-state.ts";
-import { compileReader, compileWriter } from "../../../wire/codec.ts";
-import { isMalformed } from "../../../wire/malformed.ts";
-import { Reader } from "../../../wire/reader.ts";
-import { array, type Infer, int32, int64, leaderEpoch, offset, string, topicId } from "../../../wire/schema.ts";
-import { Writer } from "../../../wire/writer.ts";
+import { stateBatchShape, writerEpoch } from "#protocol/apis/84-read-share-group-state.ts";
+import { compileReader, compileWriter } from "#protocol/codec.ts";
+import { isMalformed } from "#protocol/malformed.ts";
+import { Reader } from "#protocol/reader.ts";
+import { array, type Infer, int32, int64, leaderEpoch, offset, string, topicId } from "#protocol/schema.ts";
+import { Writer } from "#protocol/writer.ts";
 import type { ShareKey } from "../delivery/share-state-store.ts";
 import { knownEpoch, type ShareState, type ShareUpdate } from "./share-state.ts";
 import { endedCount } from "./state-batches.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "@jest/globals";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
-import { endMarker } from "../../../wire/records/end-marker.ts";
-import { emptyBatch, lastOffsetDeltaOf, stampPosition } from "../../../wire/records/record-batch.ts";
-import { buildBatch } from "../../../wire/records/record-batch-builder.ts";
+import { endMarker } from "#protocol/records/end-marker.ts";
+import { emptyBatch, lastOffsetDeltaOf, stampPosition } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { batchesOf, ReadBatches } from "./read-batches.ts";
 
 const leaderEpoch = 0 as LeaderEpoch;

@@ -1,7 +1,7 @@
 import type { Offset } from "#base/ids.ts";
 import type { AbortedTransaction } from "../../../replication/replica-answers.ts";
-import { ReadableBatches } from "../../../wire/records/readable-batches.ts";
-import { baseOffsetOf, batchEnd, isControl, lastOffsetOf, recordsCountOf } from "../../../wire/records/record-batch.ts";
+import { ReadableBatches } from "#protocol/records/readable-batches.ts";
+import { baseOffsetOf, batchEnd, isControl, lastOffsetOf, recordsCountOf } from "#protocol/records/record-batch.ts";
 import type { OfferedBatches } from "./acquisition-state.ts";
 import type { AcquiredRecords } from "./share-partition-state.ts";
 

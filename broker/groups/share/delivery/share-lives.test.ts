@@ -5,7 +5,7 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import { Deadlines } from "../../../replication/deadlines.ts";
 import { seededRandom } from "../../../storage/testing/log-fixture.ts";
 import { FakeReplica } from "../../../testing/fake-replica.ts";
-import { buildBatch } from "../../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { decide, type ShareEvent, type ShareState } from "../coordinator/share-state.ts";
 import { acknowledgeTypes } from "./share-partition-state.ts";
 import type { SharePartition } from "./share-partition.ts";

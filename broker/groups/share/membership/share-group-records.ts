@@ -1,7 +1,7 @@
 import type { TopicId } from "#base/ids.ts";
 import type { StoredRecord } from "../../../coordination/coordinator-log.ts";
-import { MalformedError } from "../../../wire/malformed.ts";
-import { array, type Infer, int32, int64, int8, type Shape, string, topicId } from "../../../wire/schema.ts";
+import { MalformedError } from "#protocol/malformed.ts";
+import { array, type Infer, int32, int64, int8, type Shape, string, topicId } from "#protocol/schema.ts";
 import { TypedRecords } from "../../typed-records.ts";
 import type { Partitions } from "../../consumer/assignment.ts";
 import type { KeptPartitions, NamedPartitions, ShareCurrent, ShareGroupChange } from "./share-group-changes.ts";

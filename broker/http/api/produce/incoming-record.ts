@@ -1,5 +1,5 @@
 import { SerializedJson, stringify } from "../large-json.ts";
-import type { WrittenRecord } from "../../../wire/records/record-batch-writer.ts";
+import type { WrittenRecord } from "#protocol/records/record-batch-writer.ts";
 import type { Format } from "../media-types.ts";
 
 /** One record of a request, with the bytes that will be stored. */

@@ -5,8 +5,8 @@ import type { TopicRow } from "#contract/rows.ts";
 import type { BrokerContext } from "../../../context/context.ts";
 import { leaderOf, unlessMoved } from "../../../peers/partition-leader.ts";
 import type { Peers } from "../../../peers/peers.ts";
-import { produce } from "../../../wire/apis/00-produce.ts";
-import type { RecordBatchWriter } from "../../../wire/records/record-batch-writer.ts";
+import { produce } from "#protocol/apis/00-produce.ts";
+import type { RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
 import { type ProducerSession, SessionPool } from "./producer-sessions.ts";
 import type { RecordAccumulator } from "./record-accumulator.ts";
 

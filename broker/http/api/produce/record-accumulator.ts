@@ -1,4 +1,4 @@
-import { RecordBatchWriter, recordBytesMax, type WrittenRecord } from "../../../wire/records/record-batch-writer.ts";
+import { RecordBatchWriter, recordBytesMax, type WrittenRecord } from "#protocol/records/record-batch-writer.ts";
 
 /** A record's position: its batch, and its index in the batch. */
 export interface RecordPlace {

@@ -1,7 +1,7 @@
 import type { TimeSlices } from "#base/time-slices.ts";
-import { decompressInline } from "../../../wire/records/compression.ts";
-import { withDecompressed } from "../../../wire/records/compression-in-threads.ts";
-import { MalformedError } from "../../../wire/malformed.ts";
+import { decompressInline } from "#protocol/records/compression.ts";
+import { withDecompressed } from "#protocol/records/compression-in-threads.ts";
+import { MalformedError } from "#protocol/malformed.ts";
 import {
   BATCH_HEADER_BYTES,
   batchPositions,
@@ -9,10 +9,10 @@ import {
   compressionOf,
   lastOffsetOf,
   sizeBytesOf,
-} from "../../../wire/records/record-batch.ts";
-import { type OpenedRecord, recordsIn } from "../../../wire/records/record-batch-records.ts";
+} from "#protocol/records/record-batch.ts";
+import { type OpenedRecord, recordsIn } from "#protocol/records/record-batch-records.ts";
 import type { Format } from "../media-types.ts";
-import { type AbortedTransaction, ReadableBatches } from "../../../wire/records/readable-batches.ts";
+import { type AbortedTransaction, ReadableBatches } from "#protocol/records/readable-batches.ts";
 import { PIECE_LENGTH } from "../large-json.ts";
 import { largeLineOf, lineOf } from "./record-line.ts";
 

@@ -1,10 +1,10 @@
 import { expect, test } from "@jest/globals";
-import type { TransactionEnd } from "../../../wire/records/end-marker.ts";
+import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import type { Peers } from "../../../peers/peers.ts";
 import { MemoryDisk } from "../../../storage/testing/memory-disk.ts";
 import { Alone } from "../../../testing/alone.ts";
 import { idOf } from "../../../testing/test-broker.ts";
-import { buildBatch } from "../../../wire/records/record-batch-builder.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { PartitionFeed, type FeedEvent } from "./feed.ts";
 import { Fetches } from "./fetches.ts";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "@jest/globals";
 import type { Peers } from "../../../peers/peers.ts";
 import { idOf, TestBroker } from "../../../testing/test-broker.ts";
-import { buildBatch } from "../../../wire/records/record-batch-builder.ts";
-import { recordsOf } from "../../../wire/records/record-batch-records.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import { Fetches } from "./fetches.ts";
 
 const topics = [

@@ -13,9 +13,9 @@ import {
 import type { BrokerContext } from "../../../context/context.ts";
 import { leaderOf } from "../../../peers/partition-leader.ts";
 import type { Peers } from "../../../peers/peers.ts";
-import { type FetchResponse, fetch } from "../../../wire/apis/01-fetch.ts";
-import type { BytesDraft } from "../../../wire/writer.ts";
-import type { AbortedTransaction } from "../../../wire/records/readable-batches.ts";
+import { type FetchResponse, fetch } from "#protocol/apis/01-fetch.ts";
+import type { BytesDraft } from "#protocol/writer.ts";
+import type { AbortedTransaction } from "#protocol/records/readable-batches.ts";
 
 /** What a fetch of one partition from an offset on has found. */
 export type Fetched =

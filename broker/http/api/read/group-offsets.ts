@@ -8,10 +8,10 @@ import type { TopicRow } from "#contract/rows.ts";
 import { partitionFor } from "../../../groups/coordinator.ts";
 import type { BrokerContext } from "../../../context/context.ts";
 import { leaderOf } from "../../../peers/partition-leader.ts";
-import type { Asked } from "../../../wire/question.ts";
+import type { Asked } from "#protocol/question.ts";
 import type { Peers } from "../../../peers/peers.ts";
-import { offsetCommit } from "../../../wire/apis/08-offset-commit.ts";
-import { offsetFetch } from "../../../wire/apis/09-offset-fetch.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
+import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
 import { badRequest, conflict, KAFKA_ERROR, ApiError, serviceUnavailable } from "../api-error.ts";
 
 const RETRY_MS_MAX = 10_000;

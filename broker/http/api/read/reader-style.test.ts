@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, test } from "@jest/globals";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { TimeSlices } from "#base/time-slices.ts";
-import { stampPosition } from "../../../wire/records/record-batch.ts";
-import { buildBatch } from "../../../wire/records/record-batch-builder.ts";
+import { stampPosition } from "#protocol/records/record-batch.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { type EncodedRecords, encodeRecords } from "./encoded-records.ts";
 import { eventId, eventStyle, lineStyle, positionsIn, type ReaderPlace } from "./reader-style.ts";
 

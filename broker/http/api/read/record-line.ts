@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { mapInSteps } from "#base/time-slices.ts";
-import type { OpenedRecord, RecordHeader } from "../../../wire/records/record-batch-records.ts";
+import type { OpenedRecord, RecordHeader } from "#protocol/records/record-batch-records.ts";
 import { isSyntaxError, LargeJson } from "../large-json.ts";
 import type { Format } from "../media-types.ts";
 

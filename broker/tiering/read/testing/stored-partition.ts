@@ -2,7 +2,7 @@ import { type LeaderEpoch, type Offset, offset, type PartitionIndex, type TopicI
 import type { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import type { AbortedTransaction } from "../../../storage/producers/producer-state.ts";
 import type { RemoteState } from "../../../storage/remote/remote-state.ts";
-import { lastOffsetOf, stampPosition } from "../../../wire/records/record-batch.ts";
+import { lastOffsetOf, stampPosition } from "#protocol/records/record-batch.ts";
 import type { Manifest, RemoteSegment } from "../../format/manifest.ts";
 import { encodeManifest, remoteStateOf } from "../../format/manifest-codec.ts";
 import { ObjectKeys, objectNameOf, type PartitionRef } from "../../format/object-keys.ts";

@@ -1,4 +1,4 @@
-import { type BatchOptions, RecordBatchWriter } from "../../../../broker/wire/records/record-batch-writer.ts";
+import { type BatchOptions, RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
 import type { FetchedPartition, PartitionFetch } from "../../../../client/consumer/fetch-request.ts";
 import { offsetAfter } from "../../../../client/consumer/fetched-records.ts";
 

@@ -1,4 +1,4 @@
-import { isMalformed } from "../../../../broker/wire/malformed.ts";
+import { isMalformed } from "#protocol/malformed.ts";
 import {
   type CompressionName,
   compressionCodecs,
@@ -6,8 +6,8 @@ import {
   hasLogAppendTime,
   isControl,
   isTransactional,
-} from "../../../../broker/wire/records/record-batch.ts";
-import { RecordBatchWriter } from "../../../../broker/wire/records/record-batch-writer.ts";
+} from "#protocol/records/record-batch.ts";
+import { RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
 import { AbortedTransactions } from "../../../../client/consumer/aborted-batches.ts";
 import { batchesIn, isVisible } from "../../../../client/consumer/fetched-records.ts";
 import type { ReadRecord } from "../../../../client/consumer/read-record.ts";

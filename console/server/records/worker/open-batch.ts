@@ -1,12 +1,7 @@
-import { MalformedError } from "../../../../broker/wire/malformed.ts";
-import { Reader } from "../../../../broker/wire/reader.ts";
-import { decompress, isOverLimit } from "../../../../broker/wire/records/compression.ts";
-import {
-  BATCH_HEADER_BYTES,
-  baseOffsetOf,
-  compressionOf,
-  recordsCountOf,
-} from "../../../../broker/wire/records/record-batch.ts";
+import { MalformedError } from "#protocol/malformed.ts";
+import { Reader } from "#protocol/reader.ts";
+import { decompress, isOverLimit } from "#protocol/records/compression.ts";
+import { BATCH_HEADER_BYTES, baseOffsetOf, compressionOf, recordsCountOf } from "#protocol/records/record-batch.ts";
 import { offsetAfter, recordReader } from "../../../../client/consumer/fetched-records.ts";
 import type { ReadRecord } from "../../../../client/consumer/read-record.ts";
 

@@ -1,5 +1,5 @@
-import { isMalformed } from "../../../../broker/wire/malformed.ts";
-import { baseOffsetOf, maxTimestampOf } from "../../../../broker/wire/records/record-batch.ts";
+import { isMalformed } from "#protocol/malformed.ts";
+import { baseOffsetOf, maxTimestampOf } from "#protocol/records/record-batch.ts";
 import { AbortedTransactions } from "../../../../client/consumer/aborted-batches.ts";
 import { batchesIn, isVisible, offsetAfter } from "../../../../client/consumer/fetched-records.ts";
 import type { ReadRecord } from "../../../../client/consumer/read-record.ts";

@@ -1,5 +1,5 @@
-import type { Offset, TimestampMs } from "#base/ids.ts";
-import type { TimeSlices } from "#base/time-slices.ts";
+import type { Offset, TimestampMs } from "../../base/ids.ts";
+import type { TimeSlices } from "../../base/time-slices.ts";
 import { decompressInline } from "./compression.ts";
 import { withDecompressed } from "./compression-in-threads.ts";
 import { MalformedError } from "../malformed.ts";

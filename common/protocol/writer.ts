@@ -1,5 +1,5 @@
-import { assert } from "#base/assert.ts";
-import { type Chunk, isInMemory } from "#base/file-range.ts";
+import { assert } from "../base/assert.ts";
+import { type Chunk, isInMemory } from "../base/file-range.ts";
 import { digitValue } from "./hexadecimal.ts";
 
 const TWO_32 = 4_294_967_296;

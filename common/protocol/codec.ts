@@ -1,4 +1,4 @@
-import { assert } from "#base/assert.ts";
+import { assert } from "../base/assert.ts";
 import type { Reader } from "./reader.ts";
 import type { AnyField, Kind, Shape } from "./schema.ts";
 import { brokerId, inRange } from "./schema.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
-import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import type { LeaderEpoch, Offset } from "../../base/ids.ts";
 import {
   baseOffsetOf,
   deleteHorizonOf,

@@ -1,7 +1,7 @@
 import { promisify } from "node:util";
 import zlib from "node:zlib";
-import type { TimeSlices } from "#base/time-slices.ts";
-import { Semaphore } from "#base/semaphore.ts";
+import type { TimeSlices } from "../../base/time-slices.ts";
+import { Semaphore } from "../../base/semaphore.ts";
 import {
   asMalformed,
   checkSize,

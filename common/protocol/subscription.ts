@@ -1,9 +1,9 @@
-import type { Infer } from "../../wire/schema.ts";
-import { compileReader, compileWriter } from "../../wire/codec.ts";
-import { MalformedError } from "../../wire/malformed.ts";
-import { Reader } from "../../wire/reader.ts";
-import { array, bytes, int32, string } from "../../wire/schema.ts";
-import { Writer } from "../../wire/writer.ts";
+import type { Infer } from "./schema.ts";
+import { compileReader, compileWriter } from "./codec.ts";
+import { MalformedError } from "./malformed.ts";
+import { Reader } from "./reader.ts";
+import { array, bytes, int32, string } from "./schema.ts";
+import { Writer } from "./writer.ts";
 
 /*
  * What consumers of the classic protocol say to each other by way of the coordinator. Both messages begin with their

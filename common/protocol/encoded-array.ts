@@ -1,4 +1,4 @@
-import { assert } from "#base/assert.ts";
+import { assert } from "../base/assert.ts";
 import type { Api } from "./api.ts";
 import { compileWriter } from "./codec.ts";
 import { Writer } from "./writer.ts";

@@ -1,6 +1,6 @@
-import { assert } from "#base/assert.ts";
-import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TimestampMs, TopicId } from "#base/ids.ts";
-import { NO_TOPIC_ID } from "#base/ids.ts";
+import { assert } from "../base/assert.ts";
+import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TimestampMs, TopicId } from "../base/ids.ts";
+import { NO_TOPIC_ID } from "../base/ids.ts";
 import type { BytesDraft } from "./writer.ts";
 
 /** How a value crosses the wire. */

@@ -1,7 +1,7 @@
-import type { KafkaErrorCode } from "#base/error-codes.ts";
-import { kafkaErrors } from "#base/error-codes.ts";
-import type { TimestampMs } from "#base/ids.ts";
-import { runAtOnce, type TimeSlices } from "#base/time-slices.ts";
+import type { KafkaErrorCode } from "../../base/error-codes.ts";
+import { kafkaErrors } from "../../base/error-codes.ts";
+import type { TimestampMs } from "../../base/ids.ts";
+import { runAtOnce, type TimeSlices } from "../../base/time-slices.ts";
 import { decompressInline, INLINE_BYTES_MAX } from "./compression.ts";
 import { withDecompressed } from "./compression-in-threads.ts";
 import { isMalformed } from "../malformed.ts";

@@ -1,4 +1,4 @@
-import type { TimeSlices } from "#base/time-slices.ts";
+import type { TimeSlices } from "../../base/time-slices.ts";
 import { type Compression, compressInThread, withDecompressed } from "./compression-in-threads.ts";
 import { isMalformed } from "../malformed.ts";
 import {

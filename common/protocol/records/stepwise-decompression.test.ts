@@ -1,5 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
-import { runAtOnce } from "#base/time-slices.ts";
+import { runAtOnce } from "../../base/time-slices.ts";
 import { compress, isOverLimit, xerialFrame } from "./compression.ts";
 import { isMalformed } from "../malformed.ts";
 import { compressionCodecs } from "./record-batch.ts";

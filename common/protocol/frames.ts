@@ -1,4 +1,4 @@
-import { SIZE_BYTES } from "../wire/frame.ts";
+import { SIZE_BYTES } from "./frame.ts";
 
 /** A frame up to this size may be a view on the chunk it came in: the log copies the records of so small a frame. */
 export const VIEW_BYTES_MAX = 16 * 1024 - 1;

@@ -1,4 +1,4 @@
-import type { BrokerId } from "#base/ids.ts";
+import type { BrokerId } from "../base/ids.ts";
 import type { Api } from "./api.ts";
 import type { Draft, Infer, Shape } from "./schema.ts";
 

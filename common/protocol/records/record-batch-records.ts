@@ -1,4 +1,4 @@
-import type { Offset, TimestampMs } from "#base/ids.ts";
+import type { Offset, TimestampMs } from "../../base/ids.ts";
 import { decompress } from "./compression.ts";
 import { MalformedError } from "../malformed.ts";
 import { Reader } from "../reader.ts";

@@ -1,4 +1,4 @@
-import { assert } from "#base/assert.ts";
+import { assert } from "../base/assert.ts";
 import { compileReader, compileWriter } from "./codec.ts";
 import type { Reader } from "./reader.ts";
 import type { AnyField, Draft, Infer, Shape } from "./schema.ts";

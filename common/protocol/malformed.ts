@@ -1,4 +1,4 @@
-import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { isTidemarkError, TidemarkError } from "../base/errors.ts";
 
 /** Bytes of a client or another broker that break the protocol. Their connection has to be closed. */
 export class MalformedError extends TidemarkError {

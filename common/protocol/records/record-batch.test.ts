@@ -1,9 +1,9 @@
 import { describe, expect, test } from "@jest/globals";
-import { kafkaErrors } from "#base/error-codes.ts";
-import type { LeaderEpoch, Offset, TimestampMs } from "#base/ids.ts";
+import { kafkaErrors } from "../../base/error-codes.ts";
+import type { LeaderEpoch, Offset, TimestampMs } from "../../base/ids.ts";
 import { decompress } from "./compression.ts";
 import type { CompressionName } from "./record-batch.ts";
-import { runAtOnce } from "#base/time-slices.ts";
+import { runAtOnce } from "../../base/time-slices.ts";
 import * as batch from "./record-batch.ts";
 import type { RecordDraft } from "./record-batch-builder.ts";
 import { buildBatch } from "./record-batch-builder.ts";

@@ -1,5 +1,5 @@
-import { crc32c } from "#base/crc32c.ts";
-import type { LeaderEpoch, Offset, TimestampMs } from "#base/ids.ts";
+import { crc32c } from "../../base/crc32c.ts";
+import type { LeaderEpoch, Offset, TimestampMs } from "../../base/ids.ts";
 
 /*
  * Reads and changes record batches of format v2 in place. The batch begins at `at` in `bytes`. These functions check no

@@ -1,4 +1,4 @@
-import type { TopicId } from "#base/ids.ts";
+import type { TopicId } from "../base/ids.ts";
 import { byteToHex } from "./hexadecimal.ts";
 import { MalformedError } from "./malformed.ts";
 

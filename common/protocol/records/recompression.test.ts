@@ -1,8 +1,8 @@
-import { FakeClock } from "#base/testing/fake-clock.ts";
-import { TimeSlices } from "#base/time-slices.ts";
+import { FakeClock } from "../../base/testing/fake-clock.ts";
+import { TimeSlices } from "../../base/time-slices.ts";
 import { describe, expect, test } from "@jest/globals";
-import { kafkaErrors } from "#base/error-codes.ts";
-import type { TimestampMs } from "#base/ids.ts";
+import { kafkaErrors } from "../../base/error-codes.ts";
+import type { TimestampMs } from "../../base/ids.ts";
 import { decompress } from "./compression.ts";
 import { compressInThread, decompressInThread } from "./compression-in-threads.ts";
 import { type Recompressed, recompress as recompressTo } from "./recompression.ts";
