@@ -1,5 +1,5 @@
 import type { Clock } from "#base/clock.ts";
-import { backoffMs, type TieringLimits } from "./tiering-limits.ts";
+import { backoffMs, type TieringLimits } from "../remote/remote-limits.ts";
 
 export interface BackgroundTaskOptions {
   readonly limits: TieringLimits;

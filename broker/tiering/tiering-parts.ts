@@ -6,16 +6,16 @@ import { GarbageQueue } from "./cleanup/garbage-queue.ts";
 import { type BackupNeeds, type Released, unneededAmong } from "./cleanup/needed-objects.ts";
 import { Purger } from "./cleanup/purger.ts";
 import { RemoteCleaner } from "./compaction/remote-cleaner.ts";
-import { ObjectKeys } from "./format/object-keys.ts";
-import { OverlayStore } from "./overlay-store.ts";
-import { ManifestCache } from "./read/manifest-cache.ts";
-import type { RemoteAccess } from "./read/remote-access.ts";
-import { RemoteReader } from "./read/remote-reader.ts";
+import { ObjectKeys } from "../remote/format/object-keys.ts";
+import { OverlayStore } from "../remote/store/overlay-store.ts";
+import { ManifestCache } from "../remote/read/manifest-cache.ts";
+import type { RemoteAccess } from "../remote/read/remote-access.ts";
+import { RemoteReader } from "../remote/read/remote-reader.ts";
 import type { TieringHost } from "./tiering-host.ts";
-import type { TieringLimits } from "./tiering-limits.ts";
+import type { TieringLimits } from "../remote/remote-limits.ts";
 import type { MeasuredPartition, TieringFigures } from "./tiering-metrics.ts";
 import type { UploadContext } from "./upload/upload-context.ts";
-import { UploadThrottle } from "./upload/upload-throttle.ts";
+import { UploadThrottle } from "../remote/upload/upload-throttle.ts";
 import { Uploads } from "./upload/uploads.ts";
 
 /** 64 random bits keep names short. */

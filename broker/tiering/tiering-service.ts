@@ -11,17 +11,17 @@ import type { Replica } from "../replication/replica.ts";
 import type { FoundOffset } from "../storage/read/log-times.ts";
 import type { RestartPoint } from "../storage/remote/remote-state.ts";
 import type { BackupNeeds } from "./cleanup/needed-objects.ts";
-import { MarkedStore } from "./marked-store.ts";
-import { MeasuredStore } from "./measured-store.ts";
-import type { RemoteAccess } from "./read/remote-access.ts";
-import { StoreHealth } from "./store-health.ts";
+import { MarkedStore } from "../remote/store/marked-store.ts";
+import { MeasuredStore } from "../remote/store/measured-store.ts";
+import type { RemoteAccess } from "../remote/read/remote-access.ts";
+import { StoreHealth } from "../remote/store/store-health.ts";
 import type { TieringHost } from "./tiering-host.ts";
-import { DEFAULT_TIERING_LIMITS, type TieringLimits } from "./tiering-limits.ts";
+import { DEFAULT_TIERING_LIMITS, type TieringLimits } from "../remote/remote-limits.ts";
 import { addTieringMetrics } from "./tiering-metrics.ts";
 import { TieringParts } from "./tiering-parts.ts";
 import type { LedPartition } from "./upload/led-partition.ts";
 import type { SegmentRewrite } from "./upload/segment-rewrite.ts";
-import type { UploadThrottle } from "./upload/upload-throttle.ts";
+import type { UploadThrottle } from "../remote/upload/upload-throttle.ts";
 
 /** Full remote segments, retries and a shortage of space do not wait for `remote.log.manager.task.interval.ms`. */
 const TICK_MS = 1000;

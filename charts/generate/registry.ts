@@ -32,7 +32,7 @@ import { addOauthMetrics } from "../../broker/security/oauth/token-issuers.ts";
 import { ServerMetrics } from "../../broker/server/server-metrics.ts";
 import { addSetAsideMetrics } from "../../broker/set-aside/set-aside-metrics.ts";
 import { addBackupMetrics, BackupFigures } from "../../broker/backup/backup-metrics.ts";
-import { MeasuredStore } from "../../broker/tiering/measured-store.ts";
+import { MeasuredStore } from "../../broker/remote/store/measured-store.ts";
 import { addTieringMetrics } from "../../broker/tiering/tiering-metrics.ts";
 import { addControllerMetrics, type MeasuredCluster } from "../../operator/cluster-metrics.ts";
 import { blankOverview } from "../../operator/inspection/inspector.ts";

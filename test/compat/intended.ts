@@ -67,7 +67,7 @@ export const corrected: readonly Corrected[] = [
   {
     title: "An object store that has lost the cluster's objects is unavailable",
     reason: "One start with an unmounted store made tiered records unreadable.",
-    test: "broker/tiering/marked-store.test.ts",
+    test: "broker/remote/store/marked-store.test.ts",
   },
   {
     title: "Deleted records leave the bucket by a deadline",

@@ -8,7 +8,7 @@ import { TidemarkError } from "#base/errors.ts";
 import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { probeStore } from "#ports/object-store-probe.ts";
-import { bodyOf } from "../../broker/tiering/format/object-body.ts";
+import { bodyOf } from "../../broker/remote/format/object-body.ts";
 import { type S3Server, STORE_ENV } from "../../bench/systems/s3-server.ts";
 import { startTestServer } from "./test-server.ts";
 

@@ -115,7 +115,7 @@ const broker: readonly Layer[] = [
   },
   {
     path: "broker/tiering",
-    may: [base, ports, contract, "broker/storage", "broker/replication", "common/protocol/records"],
+    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/remote", "common/protocol/records"],
     hint: "tiering moves batches between replicas and the object store; replicas reach it through remote-tier.ts",
   },
   {
@@ -129,6 +129,7 @@ const broker: readonly Layer[] = [
       "broker/groups",
       "broker/storage",
       "broker/replication",
+      "broker/remote",
       "broker/tiering",
       "broker/transactions",
       "common/protocol",

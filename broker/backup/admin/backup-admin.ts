@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { BackupListing, PointReport, RemovalReport, RemovalRequest } from "#contract/backup-reports.ts";
 import { restorePinName } from "#contract/restore.ts";
-import { putMarker } from "../../tiering/marked-store.ts";
+import { putMarker } from "../../remote/store/marked-store.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";
 import { rejectIfRestoring, removeFromBackup } from "../erasure/removal.ts";
 import { isPinName } from "../format/backup-keys.ts";

@@ -3,7 +3,7 @@ import { instantText } from "#base/instant.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { BackedUpTopic, BackupMetadata } from "#contract/backup-metadata.ts";
 import type { TopicRow } from "#contract/rows.ts";
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import { listed } from "../catalog/listed.ts";
 import { openPoint, type ResolvedPoint } from "../catalog/resolve.ts";
 import { parsePointId } from "../format/backup-keys.ts";

@@ -1,5 +1,5 @@
 import { isObjectStoreError } from "#ports/object-store.ts";
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
 
 /** They are also reasons of a condition. */
 export type BackupFailure =

@@ -3,7 +3,7 @@ import type { BackupId, BackupWindow, ClusterDescription } from "#contract/backu
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 import { BackupError } from "./backup-error.ts";
 import { listedDirectories } from "./listed.ts";

@@ -1,5 +1,5 @@
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
-import { isSameManifest } from "../../tiering/format/object-keys.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { isSameManifest } from "../../remote/format/object-keys.ts";
 import type { History, PartitionBackup } from "../format/restore-point.ts";
 import { listed } from "./listed.ts";
 import type { StoredBackup } from "./stored-backup.ts";

@@ -1,8 +1,8 @@
-import { BadObjectError } from "../../tiering/format/bad-object.ts";
-import type { Manifest, RemoteSegment } from "../../tiering/format/manifest.ts";
-import type { PartitionRef } from "../../tiering/format/object-keys.ts";
-import { blockAt, readBlocks, spanFrom } from "../../tiering/read/block-run.ts";
-import { readFooter } from "../../tiering/read/read-footer.ts";
+import { BadObjectError } from "../../remote/format/bad-object.ts";
+import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
+import type { PartitionRef } from "../../remote/format/object-keys.ts";
+import { blockAt, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
+import { readFooter } from "../../remote/read/read-footer.ts";
 import type { History, PartitionBackup } from "../format/restore-point.ts";
 import type { StoredBackup } from "./stored-backup.ts";
 

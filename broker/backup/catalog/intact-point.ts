@@ -2,7 +2,7 @@ import type { TopicId } from "#base/ids.ts";
 import { instantText } from "#base/instant.ts";
 import type { ClusterDescription } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import { gapsOf } from "../format/coverage.ts";
 import type { RestorePoint } from "../format/restore-point.ts";

@@ -1,9 +1,9 @@
 import { higherOffset, partitionKey } from "#base/ids.ts";
 import { overlaps } from "#base/offset-ranges.ts";
 import type { LostRange } from "#contract/backup.ts";
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
-import type { RemoteSegment } from "../../tiering/format/manifest.ts";
-import { readFooter } from "../../tiering/read/read-footer.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { readFooter } from "../../remote/read/read-footer.ts";
 import type { BundleRun, PartitionBackup } from "../format/restore-point.ts";
 import { HEAD_BYTES, listBundles } from "./bundle-reader.ts";
 import { readHistory, readSegment } from "./history-reader.ts";

@@ -1,8 +1,8 @@
 import { partitionKey } from "#base/ids.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import { type BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
-import type { RemoteSegment } from "../../tiering/format/manifest.ts";
-import { compareNames, type ParsedKey, type PartitionRef } from "../../tiering/format/object-keys.ts";
+import { type BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { compareNames, type ParsedKey, type PartitionRef } from "../../remote/format/object-keys.ts";
 import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
 import type { StoredBackup } from "./stored-backup.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { encodeRecord } from "#base/checked-record.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
-import { bodyOf } from "../../tiering/format/object-body.ts";
+import { bodyOf } from "../../remote/format/object-body.ts";
 import { failureOf } from "./backup-error.ts";
 import { listBackups } from "./backups.ts";
 import { resolveTarget } from "./resolve.ts";

@@ -3,7 +3,7 @@ import { instantText } from "#base/instant.ts";
 import type { PointRef, RestoreTarget } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
-import { BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
+import { BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import { gapsOf } from "../format/coverage.ts";
 import type { RestorePoint } from "../format/restore-point.ts";

@@ -1,5 +1,5 @@
 import { lowerOffset, type Offset, partitionKey, plusRecords } from "#base/ids.ts";
-import { BadObjectError } from "../../tiering/format/bad-object.ts";
+import { BadObjectError } from "../../remote/format/bad-object.ts";
 import { baseOffsetOf, batchEnd, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import type { ChunkBounds } from "../format/bundle-codec.ts";
 import type { BundleRun, PartitionBackup } from "../format/restore-point.ts";

@@ -2,7 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import { instantText } from "#base/instant.ts";
 import type { BackupWindow, Problem } from "#contract/backup.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
-import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
+import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
 import { listOf } from "../catalog/resolve.ts";
 import type { Pin, StoredBackup } from "../catalog/stored-backup.ts";
 import { backupGenerations } from "./removal.ts";

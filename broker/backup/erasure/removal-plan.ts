@@ -1,7 +1,7 @@
 import type { ListedObject, ObjectStore } from "#ports/object-store.ts";
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
-import { ObjectKeys } from "../../tiering/format/object-keys.ts";
-import type { FoundObject } from "../../tiering/list-all.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { ObjectKeys } from "../../remote/format/object-keys.ts";
+import type { FoundObject } from "../../remote/store/list-all.ts";
 import type { TieringView } from "../../tiering/tiering-host.ts";
 import { BackupError } from "../catalog/backup-error.ts";
 import { listed } from "../catalog/listed.ts";

@@ -1,9 +1,9 @@
 import { partitionKey } from "#base/ids.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import { BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
-import type { Manifest, RemoteSegment } from "../../tiering/format/manifest.ts";
-import { compareNames, isSameManifest } from "../../tiering/format/object-keys.ts";
-import type { FoundObject } from "../../tiering/list-all.ts";
+import { BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
+import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
+import { compareNames, isSameManifest } from "../../remote/format/object-keys.ts";
+import type { FoundObject } from "../../remote/store/list-all.ts";
 import { type NamedInPartition, NamedObjects } from "../catalog/named-objects.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";

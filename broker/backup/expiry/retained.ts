@@ -1,4 +1,4 @@
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import type { RestorePoint } from "../format/restore-point.ts";

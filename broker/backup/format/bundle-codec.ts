@@ -3,8 +3,8 @@ import { encodeRecord, HEADER_BYTES } from "#base/checked-record.ts";
 import { crc32c } from "#base/crc32c.ts";
 import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { ObjectBody } from "#ports/object-store.ts";
-import type { PartitionRef } from "../../tiering/format/object-keys.ts";
-import { isIntegerList, readVersioned } from "../../tiering/format/versioned-record.ts";
+import type { PartitionRef } from "../../remote/format/object-keys.ts";
+import { isIntegerList, readVersioned } from "../../remote/format/versioned-record.ts";
 import type { BundleName } from "./backup-keys.ts";
 import { NameTable } from "./name-table.ts";
 

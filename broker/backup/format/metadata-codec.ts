@@ -1,7 +1,7 @@
 import { encodeRecord } from "#base/checked-record.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { backupMetadata } from "#contract/row-shapes.ts";
-import { readVersioned } from "../../tiering/format/versioned-record.ts";
+import { readVersioned } from "../../remote/format/versioned-record.ts";
 
 const VERSION = 1;
 

@@ -1,8 +1,8 @@
 import { assert } from "#base/assert.ts";
 import { encodeRecord } from "#base/checked-record.ts";
 import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
-import type { PartitionRef } from "../../tiering/format/object-keys.ts";
-import { isIntegerList, readVersioned } from "../../tiering/format/versioned-record.ts";
+import type { PartitionRef } from "../../remote/format/object-keys.ts";
+import { isIntegerList, readVersioned } from "../../remote/format/versioned-record.ts";
 import { parsePointId } from "./backup-keys.ts";
 import { NameTable } from "./name-table.ts";
 import type { BundleRun, History, PartitionBackup, RestorePoint } from "./restore-point.ts";

@@ -1,6 +1,6 @@
 import type { LeaderEpoch, Offset, TimestampMs } from "#base/ids.ts";
 import type { EpochStart, ManifestId } from "../../storage/remote/remote-state.ts";
-import type { PartitionRef } from "../../tiering/format/object-keys.ts";
+import type { PartitionRef } from "../../remote/format/object-keys.ts";
 
 /** Consecutive offsets of a partition that one leader put into bundles in one leader epoch. */
 export interface BundleRun {

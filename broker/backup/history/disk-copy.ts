@@ -2,12 +2,12 @@ import { higherOffset, type Offset } from "#base/ids.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { remoteBytesBetween } from "../../replication/tiered/remote-states.ts";
 import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
-import { BadObjectError } from "../../tiering/format/bad-object.ts";
-import { abortedBetween, type Footer, type SegmentIndex } from "../../tiering/format/footer-codec.ts";
-import type { RemoteSegment } from "../../tiering/format/manifest.ts";
-import { blockAt, readBlocks, spanFrom } from "../../tiering/read/block-run.ts";
-import { readFooter } from "../../tiering/read/read-footer.ts";
-import type { RemoteAccess } from "../../tiering/read/remote-access.ts";
+import { BadObjectError } from "../../remote/format/bad-object.ts";
+import { abortedBetween, type Footer, type SegmentIndex } from "../../remote/format/footer-codec.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { blockAt, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
+import { readFooter } from "../../remote/read/read-footer.ts";
+import type { RemoteAccess } from "../../remote/read/remote-access.ts";
 import type { BackupHost } from "../backup-host.ts";
 import { bytesOf, type PartitionCopy, segmentsBetween } from "./partition-copy.ts";
 

@@ -8,10 +8,10 @@ import type { BackupReport, PartitionInEpoch } from "#contract/backup-control.ts
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
-import { type BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
-import { sourceObjectOf } from "../../tiering/overlay-store.ts";
-import type { RemoteAccess } from "../../tiering/read/remote-access.ts";
-import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
+import { type BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
+import { sourceObjectOf } from "../../remote/store/overlay-store.ts";
+import type { RemoteAccess } from "../../remote/read/remote-access.ts";
+import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { BackupPart } from "../backup-part.ts";
 import { failureOf } from "../catalog/backup-error.ts";

@@ -5,11 +5,11 @@ import type { RemoteRead, RemoteTier } from "../../replication/remote-tier.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { FoundOffset } from "../../storage/read/log-times.ts";
 import type { RestartPoint } from "../../storage/remote/remote-state.ts";
-import { ObjectKeys } from "../../tiering/format/object-keys.ts";
-import { OverlayStore } from "../../tiering/overlay-store.ts";
-import { ManifestCache } from "../../tiering/read/manifest-cache.ts";
-import type { RemoteAccess } from "../../tiering/read/remote-access.ts";
-import { RemoteReader } from "../../tiering/read/remote-reader.ts";
+import { ObjectKeys } from "../../remote/format/object-keys.ts";
+import { OverlayStore } from "../../remote/store/overlay-store.ts";
+import { ManifestCache } from "../../remote/read/manifest-cache.ts";
+import type { RemoteAccess } from "../../remote/read/remote-access.ts";
+import { RemoteReader } from "../../remote/read/remote-reader.ts";
 import type { BackupHost } from "../backup-host.ts";
 
 type SourceHost = Pick<BackupHost, "clock" | "logger" | "restore" | "cluster" | "session" | "slices" | "config">;

@@ -3,7 +3,7 @@ import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { BackupProgress, BackupRow, BackupWindow, Problem } from "#contract/backup.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
-import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
+import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { BackupFailures, BackupFigures } from "../backup-metrics.ts";
 import type { Loss } from "../catalog/losses.ts";

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { TimestampMs } from "#base/ids.ts";
 import type { BackupWindow, Problem } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import type { BackupHost } from "../backup-host.ts";
 import { BackupError } from "../catalog/backup-error.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";

@@ -1,8 +1,8 @@
 import type { Problem } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
-import { BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
-import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
+import { BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
+import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
 import type { BackupHost } from "../backup-host.ts";
 import { confirmedLosses, costOf, findLosses, type Loss } from "../catalog/losses.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";

@@ -1,7 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { Problem } from "#contract/backup.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
-import type { PartitionRef } from "../../tiering/format/object-keys.ts";
+import type { PartitionRef } from "../../remote/format/object-keys.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
 import type { DamagedPart } from "../upload/object-check.ts";
 import type { SharedAge } from "./backup-age.ts";

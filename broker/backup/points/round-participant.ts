@@ -1,7 +1,7 @@
 import { within } from "#base/clock.ts";
 import { isInternalTopic, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { Replica } from "../../replication/replica.ts";
-import { BadObjectError } from "../../tiering/format/bad-object.ts";
+import { BadObjectError } from "../../remote/format/bad-object.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import type { RestorePoint } from "../format/restore-point.ts";

@@ -1,6 +1,6 @@
 import { partitionKey, type PartitionIndex } from "#base/ids.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import { partitionsIn } from "../../transactions/partition-set.ts";
 import { StoredTransactions } from "../../transactions/stored-transactions.ts";
 import { readAhead } from "../catalog/read-ahead.ts";

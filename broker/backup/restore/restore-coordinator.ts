@@ -3,7 +3,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { PointRef, Problem } from "#contract/backup.ts";
 import { type AutoRestore, isPending, restorePinName } from "#contract/restore.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
-import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
+import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
 import type { RestoreSource } from "../backup-host.ts";
 import type { BackupPart } from "../backup-part.ts";
 import { findOwnBackup, quietMsOf } from "../catalog/auto-restore.ts";

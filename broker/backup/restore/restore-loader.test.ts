@@ -4,7 +4,7 @@ import { TidemarkError } from "#base/errors.ts";
 import { offset, type TopicId } from "#base/ids.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { batchOf } from "../../storage/testing/log-fixture.ts";
-import { stamped } from "../../tiering/read/testing/stored-partition.ts";
+import { stamped } from "../../remote/read/testing/stored-partition.ts";
 import { transactionRecord } from "../../transactions/transaction-records.ts";
 import { endMarker } from "#protocol/records/end-marker.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";

@@ -1,4 +1,4 @@
-import { DEFAULT_TIERING_LIMITS, type TieringLimits } from "../../tiering/tiering-limits.ts";
+import { DEFAULT_TIERING_LIMITS, type TieringLimits } from "../../remote/remote-limits.ts";
 
 /** The limits of backup's uploads that have no configuration key. The simulator and tests scale them down. */
 export interface BackupLimits extends TieringLimits {

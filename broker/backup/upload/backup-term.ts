@@ -1,7 +1,7 @@
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
-import { objectNameOf } from "../../tiering/format/object-keys.ts";
+import { objectNameOf } from "../../remote/format/object-keys.ts";
 import { TermEndedError } from "../../tiering/upload/leader-term.ts";
 import type { BackupContext } from "./upload-context.ts";
 

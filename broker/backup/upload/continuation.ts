@@ -1,7 +1,7 @@
 import { FIRST_OFFSET, lowerOffset, type Offset } from "#base/ids.ts";
-import { withSegments } from "../../tiering/upload/draft-state.ts";
-import { commonEnd } from "../../tiering/upload/log-agreement.ts";
-import { readManifest } from "../../tiering/upload/read-manifest.ts";
+import { withSegments } from "../../remote/upload/draft-state.ts";
+import { commonEnd } from "../../remote/upload/log-agreement.ts";
+import { readManifest } from "../../remote/read/read-manifest.ts";
 import type { BundleRun, History, PartitionBackup } from "../format/restore-point.ts";
 import type { BackupTerm } from "./backup-term.ts";
 import { type CompactionGuard, compactedEnd, EXPIRED_GUARD, guardSince } from "./compaction-guard.ts";

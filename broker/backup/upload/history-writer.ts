@@ -1,12 +1,12 @@
 import { TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
-import type { RemoteSegment } from "../../tiering/format/manifest.ts";
-import { bytesBetween } from "../../tiering/upload/backlog.ts";
-import type { BatchSource } from "../../tiering/upload/batch-source.ts";
-import { type Draft, emptyDraft, withLogStart, withSegments } from "../../tiering/upload/draft-state.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { bytesBetween } from "../../remote/upload/backlog.ts";
+import type { BatchSource } from "../../remote/upload/batch-source.ts";
+import { type Draft, emptyDraft, withLogStart, withSegments } from "../../remote/upload/draft-state.ts";
 import { TermEndedError } from "../../tiering/upload/leader-term.ts";
-import { readManifest } from "../../tiering/upload/read-manifest.ts";
-import { SegmentUploader } from "../../tiering/upload/segment-uploader.ts";
+import { readManifest } from "../../remote/read/read-manifest.ts";
+import { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
 import { type BackupTerm, currentRemote } from "./backup-term.ts";
 import {
   acceptsCompacted,

@@ -1,9 +1,9 @@
 import { type Offset, plusRecords } from "#base/ids.ts";
 import type { RemoteState } from "../../storage/remote/remote-state.ts";
-import type { Manifest } from "../../tiering/format/manifest.ts";
-import { encodeManifest, remoteStateOf } from "../../tiering/format/manifest-codec.ts";
-import { bodyOf } from "../../tiering/format/object-body.ts";
-import type { Draft } from "../../tiering/upload/draft-state.ts";
+import type { Manifest } from "../../remote/format/manifest.ts";
+import { encodeManifest, remoteStateOf } from "../../remote/format/manifest-codec.ts";
+import { bodyOf } from "../../remote/format/object-body.ts";
+import type { Draft } from "../../remote/upload/draft-state.ts";
 import type { History } from "../format/restore-point.ts";
 import type { BackupTerm } from "./backup-term.ts";
 import { type CompactionGuard, EXPIRED_GUARD } from "./compaction-guard.ts";

@@ -1,5 +1,5 @@
 import { partitionKey } from "#base/ids.ts";
-import type { PartitionRef } from "../../tiering/format/object-keys.ts";
+import type { PartitionRef } from "../../remote/format/object-keys.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import { findLosses } from "../catalog/losses.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";

@@ -1,7 +1,7 @@
 import { type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { RemoteState } from "../../storage/remote/remote-state.ts";
-import type { PartitionRef } from "../../tiering/format/object-keys.ts";
+import type { PartitionRef } from "../../remote/format/object-keys.ts";
 import { currentRemote } from "./backup-term.ts";
 import type { HistoryWriter } from "./history-writer.ts";
 import type { KnownHistory } from "./manifests.ts";

@@ -1,7 +1,7 @@
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { UploadContext } from "../../tiering/upload/upload-context.ts";
-import type { UploadThrottle } from "../../tiering/upload/upload-throttle.ts";
+import type { UploadThrottle } from "../../remote/upload/upload-throttle.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { BackupLimits } from "./backup-limits.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import type { Offset } from "#base/ids.ts";
-import { bodyOf } from "../format/object-body.ts";
+import { bodyOf } from "../../remote/format/object-body.ts";
 import {
   BATCH_BYTES,
   DELETE_DELAY_MS,

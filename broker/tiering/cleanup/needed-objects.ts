@@ -1,5 +1,5 @@
 import type { BackupRow } from "#contract/backup.ts";
-import type { ObjectKeys } from "../format/object-keys.ts";
+import type { ObjectKeys } from "../../remote/format/object-keys.ts";
 import type { TieringView } from "../tiering-host.ts";
 
 /** An object that no live manifest names. */

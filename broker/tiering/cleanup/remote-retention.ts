@@ -1,7 +1,7 @@
 import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import type { RemoteSegment } from "../format/manifest.ts";
-import { isSameManifest } from "../format/object-keys.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { isSameManifest } from "../../remote/format/object-keys.ts";
 import type { LeaderTerm } from "../upload/leader-term.ts";
 
 const AGREEMENT_TIMEOUT_MS = 30_000;

@@ -1,10 +1,10 @@
-import type { Manifest, RemoteSegment } from "../format/manifest.ts";
-import { isSameManifest } from "../format/object-keys.ts";
-import { type FoundObject, listAll } from "../list-all.ts";
+import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
+import { isSameManifest } from "../../remote/format/object-keys.ts";
+import { type FoundObject, listAll } from "../../remote/store/list-all.ts";
 import { rejectRivals } from "../upload/fencing.ts";
 import type { LeaderTerm } from "../upload/leader-term.ts";
-import { isPrefixOf } from "../upload/log-agreement.ts";
-import { readManifest } from "../upload/read-manifest.ts";
+import { isPrefixOf } from "../../remote/upload/log-agreement.ts";
+import { readManifest } from "../../remote/read/read-manifest.ts";
 
 export interface Findings {
   /** The keys that nothing needs, if the manifest is one that this leader has confirmed. */

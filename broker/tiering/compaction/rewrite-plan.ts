@@ -1,7 +1,7 @@
 import type { Offset } from "#base/ids.ts";
 import { cleanableCount, groupSegments } from "../../storage/compaction/compaction-plan.ts";
 import type { LogConfig } from "../../storage/log-config.ts";
-import type { Manifest, RemoteSegment } from "../format/manifest.ts";
+import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
 
 /** Retention deletes whole remote segments, so a merged one spans at most this fraction of either retention limit. */
 const RETENTION_FRACTION = 1 / 8;

@@ -16,7 +16,7 @@ import type { BrokerPorts } from "../../broker-setup.ts";
 import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { EMPTY, TOPIC } from "../../testing/played-controller.ts";
 import { brokerRow, partitionRow } from "../../testing/test-broker.ts";
-import { markerKeyOf } from "../marked-store.ts";
+import { markerKeyOf } from "../../remote/store/marked-store.ts";
 import type { TieringHost } from "../tiering-host.ts";
 import { TieringService } from "../tiering-service.ts";
 

@@ -5,9 +5,9 @@ import { offsetAfter } from "../../replication/batch-walk.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { BatchOptions } from "#protocol/records/record-batch-writer.ts";
-import type { Manifest } from "../format/manifest.ts";
-import { decodeManifest } from "../format/manifest-codec.ts";
-import { ObjectKeys } from "../format/object-keys.ts";
+import type { Manifest } from "../../remote/format/manifest.ts";
+import { decodeManifest } from "../../remote/format/manifest-codec.ts";
+import { ObjectKeys } from "../../remote/format/object-keys.ts";
 import { PlayedCluster, type PlayedOptions } from "./played-cluster.ts";
 
 export const ROUND_MS = 100;

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { readFooter } from "../read/read-footer.ts";
+import { readFooter } from "../../remote/read/read-footer.ts";
 import {
   DELETE_DELAY_MS,
   KEYS,

@@ -1,14 +1,14 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
-import { BadObjectError } from "../format/bad-object.ts";
-import type { Manifest } from "../format/manifest.ts";
-import { compareNames, isSameManifest } from "../format/object-keys.ts";
-import { type FoundObject, listAll } from "../list-all.ts";
-import { type Draft, emptyDraft, withSegments } from "./draft-state.ts";
+import { BadObjectError } from "../../remote/format/bad-object.ts";
+import type { Manifest } from "../../remote/format/manifest.ts";
+import { compareNames, isSameManifest } from "../../remote/format/object-keys.ts";
+import { type FoundObject, listAll } from "../../remote/store/list-all.ts";
+import { type Draft, emptyDraft, withSegments } from "../../remote/upload/draft-state.ts";
 import { FencedError } from "./fencing.ts";
 import { type FilledDraft, fillGaps } from "./gap-filling.ts";
 import type { LeaderTerm } from "./leader-term.ts";
-import { commonEnd } from "./log-agreement.ts";
-import { readManifest } from "./read-manifest.ts";
+import { commonEnd } from "../../remote/upload/log-agreement.ts";
+import { readManifest } from "../../remote/read/read-manifest.ts";
 
 /** The manifest that a leader finds after its claim. */
 export interface Predecessor {

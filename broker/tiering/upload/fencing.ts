@@ -1,11 +1,11 @@
 import type { LeaderEpoch } from "#base/ids.ts";
 import { ObjectStoreError } from "#ports/object-store.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import type { Manifest } from "../format/manifest.ts";
-import { encodeManifest } from "../format/manifest-codec.ts";
-import { bodyOf } from "../format/object-body.ts";
-import { compareNames } from "../format/object-keys.ts";
-import { type FoundObject, listAll } from "../list-all.ts";
+import type { Manifest } from "../../remote/format/manifest.ts";
+import { encodeManifest } from "../../remote/format/manifest-codec.ts";
+import { bodyOf } from "../../remote/format/object-body.ts";
+import { compareNames } from "../../remote/format/object-keys.ts";
+import { type FoundObject, listAll } from "../../remote/store/list-all.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 
 /*

@@ -1,8 +1,8 @@
 import { higherOffset, type Offset } from "#base/ids.ts";
-import type { RemoteSegment } from "../format/manifest.ts";
-import { type Draft, withSegments } from "./draft-state.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { type Draft, withSegments } from "../../remote/upload/draft-state.ts";
 import type { LeaderTerm } from "./leader-term.ts";
-import { epochsBetween } from "./log-agreement.ts";
+import { epochsBetween } from "../../remote/upload/log-agreement.ts";
 import { recoverSegments } from "./segment-recovery.ts";
 
 export interface FilledDraft {

@@ -2,8 +2,8 @@ import type { LeaderEpoch } from "#base/ids.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import { objectNameOf } from "../format/object-keys.ts";
-import { isSourceGeneration } from "../overlay-store.ts";
+import { objectNameOf } from "../../remote/format/object-keys.ts";
+import { isSourceGeneration } from "../../remote/store/overlay-store.ts";
 import type { UploadContext } from "./upload-context.ts";
 
 /** Ends the work of a leader that has been replaced. It is no failure. */

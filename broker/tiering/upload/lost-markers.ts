@@ -1,9 +1,9 @@
 import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
 import type { TransactionEnd } from "#protocol/records/end-marker.ts";
-import { abortedBetween } from "../format/footer-codec.ts";
-import type { Manifest } from "../format/manifest.ts";
+import { abortedBetween } from "../../remote/format/footer-codec.ts";
+import type { Manifest } from "../../remote/format/manifest.ts";
 import type { LeaderTerm } from "./leader-term.ts";
-import type { SegmentUploader } from "./segment-uploader.ts";
+import type { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
 
 /**
  * The markers that a log lacks although the manifest is its prefix. Remote segments end at or below a last stable

@@ -1,15 +1,15 @@
 import { assert } from "#base/assert.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
-import type { Manifest, RemoteSegment } from "../format/manifest.ts";
-import { remoteStateOf } from "../format/manifest-codec.ts";
-import { parseObjectName } from "../format/object-keys.ts";
+import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
+import { remoteStateOf } from "../../remote/format/manifest-codec.ts";
+import { parseObjectName } from "../../remote/format/object-keys.ts";
 import { continueFrom, findPredecessor, type Predecessor } from "./continuation.ts";
-import { type Draft, droppedSegments } from "./draft-state.ts";
+import { type Draft, droppedSegments } from "../../remote/upload/draft-state.ts";
 import { claim, putAndConfirm } from "./fencing.ts";
 import { type FilledDraft, fillGaps } from "./gap-filling.ts";
 import type { LeaderTerm } from "./leader-term.ts";
-import { readManifest } from "./read-manifest.ts";
+import { readManifest } from "../../remote/read/read-manifest.ts";
 
 /**
  * The manifests of one leader term. Changes collect in a draft, which only moves forward: a manifest whose put failed

@@ -1,16 +1,16 @@
 import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
-import { isBadObjectError } from "../format/bad-object.ts";
-import { abortedBetween } from "../format/footer-codec.ts";
-import type { RemoteSegment } from "../format/manifest.ts";
-import { type FoundObject, listAll } from "../list-all.ts";
-import { batchesFrom, blockAt, readBlocks, spanFrom } from "../read/block-run.ts";
-import { readFooter } from "../read/read-footer.ts";
-import type { BatchSource } from "./batch-source.ts";
-import type { Draft } from "./draft-state.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { abortedBetween } from "../../remote/format/footer-codec.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { type FoundObject, listAll } from "../../remote/store/list-all.ts";
+import { batchesFrom, blockAt, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
+import { readFooter } from "../../remote/read/read-footer.ts";
+import type { BatchSource } from "../../remote/upload/batch-source.ts";
+import type { Draft } from "../../remote/upload/draft-state.ts";
 import { hole, isHole } from "./gap-filling.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import { recoverSegments } from "./segment-recovery.ts";
-import type { SegmentUploader } from "./segment-uploader.ts";
+import type { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
 
 /** One search of the store for objects that were missing or damaged. Calls reject with ObjectStoreError. */
 export class ReturnedSegments {

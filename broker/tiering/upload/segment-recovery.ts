@@ -1,12 +1,12 @@
 import { HEADER_BYTES, readRecord } from "#base/checked-record.ts";
 import type { Offset } from "#base/ids.ts";
 import { batchPositions, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
-import { isBadObjectError } from "../format/bad-object.ts";
-import { decodeFooter, type SegmentIndex } from "../format/footer-codec.ts";
-import type { RemoteSegment } from "../format/manifest.ts";
-import { compareNames } from "../format/object-keys.ts";
-import { type FoundObject, listAll } from "../list-all.ts";
-import { readBlocks, spanFrom } from "../read/block-run.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { decodeFooter, type SegmentIndex } from "../../remote/format/footer-codec.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { compareNames } from "../../remote/format/object-keys.ts";
+import { type FoundObject, listAll } from "../../remote/store/list-all.ts";
+import { readBlocks, spanFrom } from "../../remote/read/block-run.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 
 /** How much of an object's end is searched for its footer, first and at most. */

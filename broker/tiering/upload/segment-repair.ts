@@ -1,14 +1,14 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { Source } from "../../storage/repair/supply.ts";
-import type { RemoteSegment } from "../format/manifest.ts";
-import { type BatchSource, SuppliedLog } from "./batch-source.ts";
-import { type Draft, isSameSegment, withReplaced } from "./draft-state.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { type BatchSource, SuppliedLog } from "../../remote/upload/batch-source.ts";
+import { type Draft, isSameSegment, withReplaced } from "../../remote/upload/draft-state.ts";
 import { isHole } from "./gap-filling.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import type { ManifestSession } from "./manifest-session.ts";
 import { ReturnedSegments } from "./returned-segments.ts";
-import type { SegmentUploader } from "./segment-uploader.ts";
+import type { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
 
 /** More are reported and counted, but are repaired only when they are found again. */
 const SEGMENTS_MAX = 1000;

@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import type { Offset } from "#base/ids.ts";
-import type { RemoteSegment } from "../format/manifest.ts";
-import { SegmentBuilder } from "../format/segment-builder.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { SegmentBuilder } from "../../remote/format/segment-builder.ts";
 import { DELETE_DELAY_MS, KEYS, SWEEP_MS, TieredScene, values } from "../testing/tiered-scene.ts";
 import type { Replacement, SegmentRewrite } from "./segment-rewrite.ts";
 

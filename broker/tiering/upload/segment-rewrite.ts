@@ -2,12 +2,12 @@ import { assert } from "#base/assert.ts";
 import { higherOffset, type Offset } from "#base/ids.ts";
 import type { Semaphore } from "#base/semaphore.ts";
 import type { ObjectBody } from "#ports/object-store.ts";
-import type { RemoteSegment } from "../format/manifest.ts";
-import type { BuiltSegment } from "../format/segment-builder.ts";
-import { type Draft, withReplaced } from "./draft-state.ts";
+import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import type { BuiltSegment } from "../../remote/format/segment-builder.ts";
+import { type Draft, withReplaced } from "../../remote/upload/draft-state.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import type { ManifestSession } from "./manifest-session.ts";
-import type { SegmentUploader } from "./segment-uploader.ts";
+import type { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
 
 interface RewriteParts {
   readonly session: ManifestSession;

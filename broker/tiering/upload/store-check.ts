@@ -1,16 +1,16 @@
 import { higherOffset, NO_EPOCH } from "#base/ids.ts";
 import { encodeSnapshot } from "../../storage/producers/producer-snapshot.ts";
 import { ProducerStates } from "../../storage/producers/producer-state.ts";
-import { BadObjectError } from "../format/bad-object.ts";
-import type { Manifest } from "../format/manifest.ts";
-import { remoteStateOf } from "../format/manifest-codec.ts";
-import { isSameManifest } from "../format/object-keys.ts";
+import { BadObjectError } from "../../remote/format/bad-object.ts";
+import type { Manifest } from "../../remote/format/manifest.ts";
+import { remoteStateOf } from "../../remote/format/manifest-codec.ts";
+import { isSameManifest } from "../../remote/format/object-keys.ts";
 import type { LeaderTerm } from "./leader-term.ts";
-import { isPrefixOf } from "./log-agreement.ts";
+import { isPrefixOf } from "../../remote/upload/log-agreement.ts";
 import { lostMarkers } from "./lost-markers.ts";
 import type { ManifestSession } from "./manifest-session.ts";
 import type { SegmentRepair } from "./segment-repair.ts";
-import type { SegmentUploader } from "./segment-uploader.ts";
+import type { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
 
 interface CheckParts {
   readonly session: ManifestSession;

@@ -8,10 +8,10 @@ import type { Replica } from "../../replication/replica.ts";
 import type { Source } from "../../storage/repair/supply.ts";
 import type { GarbageQueue } from "../cleanup/garbage-queue.ts";
 import type { Released } from "../cleanup/needed-objects.ts";
-import type { ObjectKeys } from "../format/object-keys.ts";
-import type { ManifestCache } from "../read/manifest-cache.ts";
-import type { TieringLimits } from "../tiering-limits.ts";
-import type { UploadThrottle } from "./upload-throttle.ts";
+import type { ObjectKeys } from "../../remote/format/object-keys.ts";
+import type { ManifestCache } from "../../remote/read/manifest-cache.ts";
+import type { TieringLimits } from "../../remote/remote-limits.ts";
+import type { UploadThrottle } from "../../remote/upload/upload-throttle.ts";
 
 /** What the uploaders of one broker's partitions share. */
 export interface UploadContext {

@@ -1,5 +1,5 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
-import { type Backlog, backlogOf } from "./backlog.ts";
+import { type Backlog, backlogOf } from "../../remote/upload/backlog.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 
 /** While space is short, a backlog of this fraction of a remote segment does not wait for the task interval. */

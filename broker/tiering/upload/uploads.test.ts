@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import type { Offset } from "#base/ids.ts";
-import { abortedBetween } from "../format/footer-codec.ts";
-import { readFooter } from "../read/read-footer.ts";
+import { abortedBetween } from "../../remote/format/footer-codec.ts";
+import { readFooter } from "../../remote/read/read-footer.ts";
 import { decodeSnapshot } from "../../storage/producers/producer-snapshot.ts";
 import {
   BATCH_BYTES,

@@ -8,7 +8,7 @@ import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { StoredBackup } from "../../../broker/backup/catalog/stored-backup.ts";
 import { readShareRecord } from "../../../broker/groups/share/coordinator/share-records.ts";
 import { MemoryDisk } from "../../../broker/storage/testing/memory-disk.ts";
-import { markerKeyOf } from "../../../broker/tiering/marked-store.ts";
+import { markerKeyOf } from "../../../broker/remote/store/marked-store.ts";
 import { stateOf } from "../../../controller/machine/state.ts";
 import { FileStore } from "../../../controller/store/file-store.ts";
 import { FakeApi } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";

@@ -7,12 +7,12 @@ import { TimeSlices } from "#base/time-slices.ts";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { decodeSnapshot } from "../../../broker/storage/producers/producer-snapshot.ts";
 import { valuesOf } from "../../../broker/storage/testing/log-fixture.ts";
-import type { Manifest } from "../../../broker/tiering/format/manifest.ts";
-import { remoteStateOf } from "../../../broker/tiering/format/manifest-codec.ts";
-import { ObjectKeys } from "../../../broker/tiering/format/object-keys.ts";
-import { ManifestCache } from "../../../broker/tiering/read/manifest-cache.ts";
-import { RemoteReader } from "../../../broker/tiering/read/remote-reader.ts";
-import type { ReadReplica } from "../../../broker/tiering/read/segment-catalog.ts";
+import type { Manifest } from "../../../broker/remote/format/manifest.ts";
+import { remoteStateOf } from "../../../broker/remote/format/manifest-codec.ts";
+import { ObjectKeys } from "../../../broker/remote/format/object-keys.ts";
+import { ManifestCache } from "../../../broker/remote/read/manifest-cache.ts";
+import { RemoteReader } from "../../../broker/remote/read/remote-reader.ts";
+import type { ReadReplica } from "../../../broker/remote/read/segment-catalog.ts";
 import { fixtureOf, STORE_WRITERS } from "./fixtures.ts";
 import { ABORTED, CLUSTER_ID, MANIFEST_ID, PARTITION } from "./store-objects.ts";
 

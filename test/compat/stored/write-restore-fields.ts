@@ -5,7 +5,7 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { StoredBackup } from "../../../broker/backup/catalog/stored-backup.ts";
 import { snapshotRecord, updateRecord } from "../../../broker/groups/share/coordinator/share-records.ts";
-import { putMarker } from "../../../broker/tiering/marked-store.ts";
+import { putMarker } from "../../../broker/remote/store/marked-store.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
 import { decide } from "../../../controller/machine/decide.ts";
 import type { Event } from "../../../controller/machine/events.ts";

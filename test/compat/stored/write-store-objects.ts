@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { batchOf } from "../../../broker/storage/testing/log-fixture.ts";
-import { StoredPartition, stamped } from "../../../broker/tiering/read/testing/stored-partition.ts";
+import { StoredPartition, stamped } from "../../../broker/remote/read/testing/stored-partition.ts";
 import { endMarker } from "#protocol/records/end-marker.ts";
 import { ABORTED } from "./store-objects.ts";
 

@@ -1,6 +1,6 @@
 import { BackupKeys } from "../../../broker/backup/format/backup-keys.ts";
-import { decodeManifest } from "../../../broker/tiering/format/manifest-codec.ts";
-import { ObjectKeys } from "../../../broker/tiering/format/object-keys.ts";
+import { decodeManifest } from "../../../broker/remote/format/manifest-codec.ts";
+import { ObjectKeys } from "../../../broker/remote/format/object-keys.ts";
 import type { StoredPoint } from "../backup/bucket-history.ts";
 import type { Bucket } from "../world/object-store.ts";
 

@@ -1,4 +1,4 @@
-import type { Manifest } from "../../../broker/tiering/format/manifest.ts";
+import type { Manifest } from "../../../broker/remote/format/manifest.ts";
 import { WALL_START_MS } from "../world/process.ts";
 import type { MirroredBatch } from "./mirrored-batch.ts";
 

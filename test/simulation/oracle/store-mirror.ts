@@ -1,6 +1,6 @@
 import type { TopicTiering } from "#contract/tiering.ts";
-import { decodeManifest } from "../../../broker/tiering/format/manifest-codec.ts";
-import { compareNames, ObjectKeys, type ParsedKey } from "../../../broker/tiering/format/object-keys.ts";
+import { decodeManifest } from "../../../broker/remote/format/manifest-codec.ts";
+import { compareNames, ObjectKeys, type ParsedKey } from "../../../broker/remote/format/object-keys.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { validBatchAt } from "./file-mirror.ts";
 import type { MirroredManifest, RemoteBatch } from "./remote-records.ts";

@@ -1,7 +1,7 @@
 import type { TopicRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { RemoteState } from "../../../broker/storage/remote/remote-state.ts";
-import type { ParsedKey } from "../../../broker/tiering/format/object-keys.ts";
+import type { ParsedKey } from "../../../broker/remote/format/object-keys.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
 import type { Reading } from "../clients/consumer.ts";
 import { CLUSTER_ID } from "../world/hosts.ts";

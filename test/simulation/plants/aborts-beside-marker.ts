@@ -1,6 +1,6 @@
-import { SegmentBuilder as Original } from "../../../broker/tiering/format/segment-builder.ts";
+import { SegmentBuilder as Original } from "../../../broker/remote/format/segment-builder.ts";
 
-export * from "../../../broker/tiering/format/segment-builder.ts";
+export * from "../../../broker/remote/format/segment-builder.ts";
 
 export class SegmentBuilder extends Original {
   override finish(...[options]: Parameters<Original["finish"]>) {

@@ -1,5 +1,5 @@
-import { compareNames } from "../../../broker/tiering/format/object-keys.ts";
-import { listAll } from "../../../broker/tiering/list-all.ts";
+import { compareNames } from "../../../broker/remote/format/object-keys.ts";
+import { listAll } from "../../../broker/remote/store/list-all.ts";
 import { type claim as original, rejectRivals } from "../../../broker/tiering/upload/fencing.ts";
 
 export * from "../../../broker/tiering/upload/fencing.ts";

@@ -1,4 +1,4 @@
-import type { RemoteSegment } from "../../../broker/tiering/format/manifest.ts";
+import type { RemoteSegment } from "../../../broker/remote/format/manifest.ts";
 import { ManifestSession as Original } from "../../../broker/tiering/upload/manifest-session.ts";
 
 export class ManifestSession extends Original {

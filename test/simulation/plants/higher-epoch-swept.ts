@@ -1,5 +1,5 @@
 import { sweep as original } from "../../../broker/tiering/cleanup/sweep.ts";
-import { listAll } from "../../../broker/tiering/list-all.ts";
+import { listAll } from "../../../broker/remote/store/list-all.ts";
 
 export * from "../../../broker/tiering/cleanup/sweep.ts";
 

@@ -1,5 +1,5 @@
-import { encodeManifest } from "../../../broker/tiering/format/manifest-codec.ts";
-import { bodyOf } from "../../../broker/tiering/format/object-body.ts";
+import { encodeManifest } from "../../../broker/remote/format/manifest-codec.ts";
+import { bodyOf } from "../../../broker/remote/format/object-body.ts";
 import type { putAndConfirm as original } from "../../../broker/tiering/upload/fencing.ts";
 
 export * from "../../../broker/tiering/upload/fencing.ts";

@@ -401,19 +401,19 @@ export const injectedBugs: readonly InjectedBug[] = [
   },
   {
     name: "aborts-beside-marker",
-    replaces: "broker/tiering/format/segment-builder.ts",
+    replaces: "broker/remote/format/segment-builder.ts",
     story: "a remote segment lists only the aborted transactions whose marker it has",
     needs: ["tiering", "copiers"],
   },
   {
     name: "uploads-open-transactions",
-    replaces: "broker/tiering/upload/backlog.ts",
+    replaces: "broker/remote/upload/backlog.ts",
     story: "a leader uploads up to the high watermark instead of the last stable offset",
     needs: ["tiering", "copiers"],
   },
   {
     name: "time-lookup-local-only",
-    replaces: "broker/tiering/read/time-lookup.ts",
+    replaces: "broker/remote/read/time-lookup.ts",
     story: "a lookup by time finds nothing in the store",
     needs: "tiering",
   },

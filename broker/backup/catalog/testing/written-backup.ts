@@ -3,7 +3,7 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { batchOf } from "../../../storage/testing/log-fixture.ts";
-import { StoredPartition, stamped } from "../../../tiering/read/testing/stored-partition.ts";
+import { StoredPartition, stamped } from "../../../remote/read/testing/stored-partition.ts";
 import { pointIdOf } from "../../format/backup-keys.ts";
 import { type Chunk, encodeBundle } from "../../format/bundle-codec.ts";
 import type { BundleRun, History, PartitionBackup, RestorePoint } from "../../format/restore-point.ts";

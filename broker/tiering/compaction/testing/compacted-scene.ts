@@ -5,8 +5,8 @@ import { shownOf } from "../../../storage/testing/committed-reader.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { batchPositions, isControl } from "#protocol/records/record-batch.ts";
 import { recordsOf } from "#protocol/records/record-batch-records.ts";
-import { decodeFooter, type Footer } from "../../format/footer-codec.ts";
-import type { RemoteSegment } from "../../format/manifest.ts";
+import { decodeFooter, type Footer } from "../../../remote/format/footer-codec.ts";
+import type { RemoteSegment } from "../../../remote/format/manifest.ts";
 import type { PlayedOptions } from "../../testing/played-cluster.ts";
 import { KEYS, ROUND_MS, TieredScene } from "../../testing/tiered-scene.ts";
 

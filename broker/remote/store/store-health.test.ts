@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { TieredScene } from "./testing/tiered-scene.ts";
+import { TieredScene } from "../../tiering/testing/tiered-scene.ts";
 
 /** The reasons that the controller has heard, without repetitions. "" is a store that works. */
 function reasons({ said }: TieredScene): string[] {

@@ -14,8 +14,8 @@ import { type BuiltSegment, SegmentBuilder } from "../format/segment-builder.ts"
 import { readFooter } from "../read/read-footer.ts";
 import type { BatchSource, ReadLimits } from "./batch-source.ts";
 import { isSameSegment } from "./draft-state.ts";
-import type { LeaderTerm } from "./leader-term.ts";
-import type { UploadContext } from "./upload-context.ts";
+import type { LeaderTerm } from "../../tiering/upload/leader-term.ts";
+import type { UploadContext } from "../../tiering/upload/upload-context.ts";
 
 /** A larger producer state is kept in memory only for a busy partition. The others read it from the footer again. */
 const IDLE_SNAPSHOT_BYTES_MAX = 1024;

@@ -2,7 +2,7 @@ import type { Clock, Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
-import { backoffMs, type TieringLimits } from "./tiering-limits.ts";
+import { backoffMs, type TieringLimits } from "../remote-limits.ts";
 
 export interface StoreHealthOptions {
   readonly location: string;

@@ -6,8 +6,8 @@ import {
   type ObjectStore,
   ObjectStoreError,
 } from "#ports/object-store.ts";
-import { ObjectKeys } from "./format/object-keys.ts";
-import type { TieringView } from "./tiering-host.ts";
+import { ObjectKeys } from "../format/object-keys.ts";
+import type { TieringView } from "../../tiering/tiering-host.ts";
 
 export interface OverlayOptions {
   /** Null if the cluster has no object store. */

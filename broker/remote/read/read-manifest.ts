@@ -1,7 +1,7 @@
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import type { Manifest } from "../format/manifest.ts";
 import { isSameManifest, type PartitionRef } from "../format/object-keys.ts";
-import type { UploadContext } from "./upload-context.ts";
+import type { UploadContext } from "../../tiering/upload/upload-context.ts";
 
 /** A download may be damaged while the object is intact, and a leader that gives up on a manifest loses its entries. */
 const ATTEMPTS = 3;

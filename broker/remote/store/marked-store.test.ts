@@ -1,8 +1,14 @@
 import { expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
-import { MemoryDisk } from "../storage/testing/memory-disk.ts";
+import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { markerKeyOf, putMarker } from "./marked-store.ts";
-import { DELETE_DELAY_MS, NO_LOCAL_RETENTION, SWEEP_MS, TieredScene, values } from "./testing/tiered-scene.ts";
+import {
+  DELETE_DELAY_MS,
+  NO_LOCAL_RETENTION,
+  SWEEP_MS,
+  TieredScene,
+  values,
+} from "../../tiering/testing/tiered-scene.ts";
 
 async function withRemoteRecords(): Promise<TieredScene> {
   const scene = await TieredScene.start({ topic: NO_LOCAL_RETENTION });

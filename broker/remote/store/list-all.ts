@@ -1,5 +1,5 @@
 import type { ListedObject, ListOptions, ObjectStore } from "#ports/object-store.ts";
-import type { ObjectKeys, ParsedKey } from "./format/object-keys.ts";
+import type { ObjectKeys, ParsedKey } from "../format/object-keys.ts";
 
 export type FoundObject = ListedObject & ParsedKey;
 

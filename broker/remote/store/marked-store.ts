@@ -6,8 +6,8 @@ import {
   type ObjectStore,
   ObjectStoreError,
 } from "#ports/object-store.ts";
-import { bodyOf } from "./format/object-body.ts";
-import type { TieringHost } from "./tiering-host.ts";
+import { bodyOf } from "../format/object-body.ts";
+import type { TieringHost } from "../../tiering/tiering-host.ts";
 
 const MARKER = new TextEncoder().encode("Tidemark uses this store only while this object exists. Do not delete it.\n");
 /** A store is not unmounted and mounted again within this time, so a recent check also covers the next request. */
