@@ -30,7 +30,7 @@ const CONNECT_TIMEOUT_MS = 3000;
 const KEY_TYPES = { group: 0, transaction: 1 } as const;
 
 /**
- * The connections of one principal to one cluster, which may be Tidemark or Apache Kafka. Any API of common/protocol/apis
+ * The connections of one principal to one cluster, which may be Tidemark or Apache Kafka. Any API of common/protocol
  * can be sent. Methods reject with a KafkaError for an error code, with a TidemarkError if no retry can succeed, and
  * otherwise with the reason why a connection failed.
  */

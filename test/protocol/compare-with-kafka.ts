@@ -1,6 +1,6 @@
 /*
- * Compares every declaration of common/protocol/apis with Kafka's own, field by field and version by version: name, order,
- * type, presence, nullability, tag, default and whether an old version may drop it.
+ * Compares every declaration of common/protocol/apis with Kafka's own, field by field and version by version: name,
+ * order, type, presence, nullability, tag, default and whether an old version may drop it.
  *
  *   node test/protocol/compare-with-kafka.ts [--from JAR|FOLDER] [--allow-missing]
  *
