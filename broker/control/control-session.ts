@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { backoffMs } from "#base/backoff.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError } from "#base/errors.ts";
@@ -86,6 +87,8 @@ const SNAPSHOT_BYTES_MAX = 256 * 1024 * 1024;
 const DIAL_TIMEOUT_MS = 1000;
 const REDIAL_MS_MIN = 20;
 const REDIAL_MS_MAX = 250;
+/** An invalid message is likely to repeat, so it counts as this many failed connections. */
+const INVALID_MESSAGE_FAILURES = 4;
 /**
  * The brokers of all Clusters lose their operator at the same time, and each connection attempt costs the next operator
  * a TLS handshake. A broker that has registered before can wait longer, because its next controller announces itself.
@@ -132,7 +135,7 @@ export class ControlSession {
   #clusterId = "";
   #sessionTimeoutMs = 0;
   #features = NO_FEATURES;
-  #redialMs = REDIAL_MS_MIN;
+  #failures = 0;
   #redial: Timer | null = null;
   /** When to warn that there is no controller; null while there is one. */
   #warnAtMs: number | null = null;
@@ -315,13 +318,13 @@ export class ControlSession {
   #redialLater(): void {
     if (this.#state.kind === "stopped") return;
     this.#redial?.cancel();
-    this.#redial = this.#clock.after(this.#redialMs, () => void this.#dial());
     const isKnownToOperator = this.#configured.path !== undefined && this.#clusterId !== "";
-    this.#redialMs = Math.min(this.#redialMs * 2, isKnownToOperator ? OPERATOR_REDIAL_MS_MAX : REDIAL_MS_MAX);
+    const limits = { minMs: REDIAL_MS_MIN, maxMs: isKnownToOperator ? OPERATOR_REDIAL_MS_MAX : REDIAL_MS_MAX };
+    this.#redial = this.#clock.after(backoffMs(++this.#failures, limits), () => void this.#dial());
   }
 
   #redialNow(): void {
-    this.#redialMs = REDIAL_MS_MIN;
+    this.#failures = 0;
     this.#redial?.cancel();
     void this.#dial();
   }
@@ -356,7 +359,7 @@ export class ControlSession {
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
       this.#limitedLogger.warn("received an invalid message from the controller; reconnecting", { why: error.message });
-      this.#redialMs = REDIAL_MS_MAX;
+      this.#failures = INVALID_MESSAGE_FAILURES;
       this.#breakAndRedial("invalid message");
       return;
     }
@@ -445,7 +448,7 @@ export class ControlSession {
     this.events.isRecording = stream.features.has(EVENTS_FEATURE);
     this.#state = { kind: "registered", stream };
     this.#warnAtMs = null;
-    this.#redialMs = REDIAL_MS_MIN;
+    this.#failures = 0;
     this.#apply(update);
     this.#sendHeartbeat();
     this.#handlers.onRegistered(message);

@@ -1,3 +1,4 @@
+import { Backoff } from "#base/backoff.ts";
 import { DamageReports } from "./damage/damage-reports.ts";
 import { FailedReplicas } from "./damage/failed-replicas.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
@@ -46,8 +47,7 @@ import { Upkeep, type UpkeepOptions } from "./cleanup/upkeep.ts";
 const TICK_MS = 500;
 const COPY_PROGRESS_MS = 2000;
 /** The backoff for a directory that could not be opened: the error may pass, or an administrator may correct it. */
-const OPEN_AGAIN_MS_MIN = 1000;
-const OPEN_AGAIN_MS_MAX = 30_000;
+const OPEN_BACKOFF = { minMs: 1000, maxMs: 30_000 };
 /** Directories that are created, closed or removed concurrently. Thousands at once would only use up memory. */
 const FOLDERS_AT_ONCE = 128;
 
@@ -98,7 +98,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly #folderTurns = new Semaphore(FOLDERS_AT_ONCE);
   readonly #beingOpened = new Map<string, StoredName>();
   /** Retry timers of the directories that could not be opened. */
-  readonly #retries = new Map<string, { timer: Timer; delayMs: number }>();
+  readonly #retries = new Map<string, { timer: Timer; backoff: Backoff }>();
   readonly #removals = new Map<TopicId, "running" | "done">();
   /** Partitions that this broker was removed from, and whose row does not reflect the deletion of its data yet. */
   readonly #removed = new Map<string, PartitionName>();
@@ -433,8 +433,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
         if (this.#wantedRow(name) === undefined) this.#retries.delete(key);
         else this.#openLater(name);
       };
-      const delayMs = last === undefined ? OPEN_AGAIN_MS_MIN : Math.min(2 * last.delayMs, OPEN_AGAIN_MS_MAX);
-      this.#retries.set(key, { timer: this.clock.after(delayMs, again), delayMs });
+      const backoff = last?.backoff ?? new Backoff(OPEN_BACKOFF);
+      this.#retries.set(key, { timer: this.clock.after(backoff.nextMs(), again), backoff });
       return null;
     }
   }

@@ -1,3 +1,4 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import { lastLines, sizeOf } from "../local/files.ts";
 import { adoptChild, type Child, type ChildOptions, type Exit, startChild } from "./child-process.ts";
@@ -26,8 +27,7 @@ export interface ProcessExit {
 
 /** A life shorter than this counts as a failed start: the next one waits longer. */
 const STEADY_MS = 5000;
-const WAIT_MS_FIRST = 100;
-const WAIT_MS_MAX = 5000;
+const RESTART_BACKOFF = { minMs: 100, maxMs: 5000 };
 /** Exit code of a broker that the controller does not let join: starting it again changes nothing. */
 const BANNED = 3;
 
@@ -139,8 +139,7 @@ export class SupervisedProcess {
   }
 
   #startLater(): void {
-    const waitMs = Math.min(WAIT_MS_FIRST * 2 ** Math.max(0, this.#failures - 2), WAIT_MS_MAX);
-    this.#again = this.#clock.after(waitMs, () => this.#tryStart());
+    this.#again = this.#clock.after(backoffMs(this.#failures - 1, RESTART_BACKOFF), () => this.#tryStart());
   }
 
   /** Says whether it runs; otherwise that is tried again later. */

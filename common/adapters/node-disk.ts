@@ -25,6 +25,7 @@ import { chmod, mkdir, readdir, readFile, rename, rm, stat, statfs } from "node:
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { backoffMs } from "../base/backoff.ts";
 import { isTidemarkError, TidemarkError } from "../base/errors.ts";
 import type { CachedPart, Disk, DiskFile } from "../ports/disk.ts";
 import { BacklogReads, DIRECT_BYTES_MAX } from "./backlog-reads.ts";
@@ -45,8 +46,7 @@ const syncing = promisify(fdatasync);
 const WRITE_PARTS_MAX = 1024;
 /** Codes for "too many open files": in this process (EMFILE), in the whole machine (ENFILE). */
 const SHORT = new Set(["EMFILE", "ENFILE"]);
-const SHORTAGE_MS_FIRST = 10;
-const SHORTAGE_MS_MAX = 1000;
+const SHORTAGE_BACKOFF = { minMs: 10, maxMs: 1000 };
 
 /** A folder of this machine that belongs to this process alone. */
 export interface OwnedFolder {
@@ -118,14 +118,14 @@ export class NodeDisk implements Disk {
   }
 
   async #patiently<T>(work: () => Promise<T>): Promise<T> {
-    for (let waitMs = SHORTAGE_MS_FIRST; ; waitMs = Math.min(SHORTAGE_MS_MAX, waitMs * 2)) {
+    for (let attempt = 1; ; attempt++) {
       try {
         return await work();
       } catch (error) {
         const { code = "" } = error as NodeJS.ErrnoException;
         if (!SHORT.has(code)) throw error;
         this.#onShortage(code);
-        await sleep(waitMs);
+        await sleep(backoffMs(attempt, SHORTAGE_BACKOFF));
       }
     }
   }

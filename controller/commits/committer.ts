@@ -1,3 +1,4 @@
+import { Backoff } from "#base/backoff.ts";
 import { type Clock, sleep } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { Logger } from "#base/logging.ts";
@@ -5,8 +6,7 @@ import { isNewer, isSameVersion, type MetadataVersion } from "#contract/rows.ts"
 import type { Change } from "../machine/changes.ts";
 import type { Loaded, MetadataStore, StoreWrite, Written } from "../store/metadata-store.ts";
 
-const RETRY_MS_MIN = 10;
-const RETRY_MS_MAX = 500;
+const BACKOFF = { minMs: 10, maxMs: 500 };
 /** An outage of the store is logged after this long, and again after each further period. */
 const OUTAGE_MS = 5000;
 
@@ -131,11 +131,10 @@ export class Committer {
   /** A wait that grows from call to call. */
   #retries(): () => Promise<void> {
     const startMs = this.#clock.monotonic();
-    let delayMs = RETRY_MS_MIN;
+    const backoff = new Backoff(BACKOFF);
     let saidMs = startMs;
     return async () => {
-      await sleep(this.#clock, delayMs);
-      delayMs = Math.min(delayMs * 2, RETRY_MS_MAX);
+      await sleep(this.#clock, backoff.nextMs());
       const nowMs = this.#clock.monotonic();
       if (nowMs - saidMs < OUTAGE_MS) return;
       saidMs = nowMs;

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { backoffMs } from "#base/backoff.ts";
 import { type Clock, nextTurn, sleep, type Timer } from "#base/clock.ts";
 import { partitionKey } from "#base/ids.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
@@ -34,10 +35,9 @@ const BATCH_MAX = 1000;
 /** After deciding for this long, the queue yields so that the event loop can read heartbeats. */
 const SLICE_MS = 20;
 /** Delay before an event that must not be lost is retried after the store rejected it. It doubles each time. */
-const POSTPONED_MS_MIN = 500;
-const POSTPONED_MS_MAX = 10_000;
+const POSTPONED_BACKOFF = { minMs: 500, maxMs: 10_000 };
 /** After several consecutive rejections, the queue pauses before the next write. */
-const PAUSE_MS_MAX = 1000;
+const PAUSE_BACKOFF = { minMs: 20, maxMs: 1000 };
 const REFUSALS_AT_ONCE = 3;
 
 /**
@@ -102,7 +102,7 @@ export class DecisionQueue {
   #refusals = 0;
   /** Events that the store rejected and that must not be lost, keyed by their content. */
   readonly #postponed = new Map<string, Task>();
-  #postponedMs = POSTPONED_MS_MIN;
+  #postponedRetries = 0;
   #retry: Timer | null = null;
   #refusal: string | null = null;
   readonly #clock: Clock;
@@ -262,7 +262,7 @@ export class DecisionQueue {
       else this.#postpone(first.task, reason);
     }
     if (this.#refusals <= REFUSALS_AT_ONCE) return;
-    await sleep(this.#clock, Math.min(PAUSE_MS_MAX, 10 * 2 ** Math.min(this.#refusals - REFUSALS_AT_ONCE, 10)));
+    await sleep(this.#clock, backoffMs(this.#refusals - REFUSALS_AT_ONCE, PAUSE_BACKOFF));
   }
 
   #dropPostponed(key: string): void {
@@ -283,11 +283,11 @@ export class DecisionQueue {
         task.done(answer);
       },
     });
-    this.#retry ??= this.#clock.after(this.#postponedMs, () => {
+    this.#retry ??= this.#clock.after(backoffMs(this.#postponedRetries + 1, POSTPONED_BACKOFF), () => {
       this.#retry = null;
       const tasks = [...this.#postponed.values()];
       this.#postponed.clear();
-      this.#postponedMs = Math.min(this.#postponedMs * 2, POSTPONED_MS_MAX);
+      this.#postponedRetries += 1;
       for (const { event, done } of tasks) this.submit(event, done);
     });
   }
@@ -308,7 +308,7 @@ export class DecisionQueue {
     this.#refusals = 0;
     if (this.#postponed.size === 0) {
       this.#refusal = null;
-      this.#postponedMs = POSTPONED_MS_MIN;
+      this.#postponedRetries = 0;
     }
     const before = this.#state;
     this.#state = apply(before, changes, version);

@@ -1,7 +1,7 @@
+import { Backoff } from "#base/backoff.ts";
 import type { Clock } from "#base/clock.ts";
 
-const FIRST_MS = 1000;
-const DELAY_MS_MAX = 60_000;
+const BACKOFF = { minMs: 1000, maxMs: 60_000 };
 /** After a controller that has lasted so long, the next one waits the least again. */
 const STEADY_MS = 120_000;
 
@@ -11,7 +11,7 @@ const STEADY_MS = 120_000;
  */
 export class RestartDelays {
   readonly #clock: Clock;
-  #delayMs = FIRST_MS;
+  readonly #backoff = new Backoff(BACKOFF);
   #startedAtMs = 0;
 
   constructor(clock: Clock) {
@@ -23,8 +23,7 @@ export class RestartDelays {
   }
 
   nextMs(): number {
-    const delayMs = this.#clock.monotonic() - this.#startedAtMs >= STEADY_MS ? FIRST_MS : this.#delayMs;
-    this.#delayMs = Math.min(delayMs * 2, DELAY_MS_MAX);
-    return delayMs;
+    if (this.#clock.monotonic() - this.#startedAtMs >= STEADY_MS) this.#backoff.reset();
+    return this.#backoff.nextMs();
   }
 }

@@ -1,3 +1,4 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
@@ -39,8 +40,7 @@ export type Queue = Pick<WorkQueue, "depth" | "stop">;
  * concurrency limit, so that it does not delay other groups.
  */
 const SLOW_MS = 500;
-const BACK_OFF_MS_FIRST = 250;
-const BACK_OFF_MS_MAX = 60_000;
+const BACKOFF = { minMs: 250, maxMs: 60_000 };
 
 /**
  * A queue of keys to reconcile. A key is queued at most once, and never reconciled concurrently. A failed reconcile
@@ -199,8 +199,7 @@ export class WorkQueue {
     if (hasFailed) {
       const failures = (this.#failures.get(key) ?? 0) + 1;
       this.#failures.set(key, failures);
-      const delayMs = Math.min(BACK_OFF_MS_MAX, BACK_OFF_MS_FIRST * 2 ** Math.min(failures - 1, 20));
-      return this.addAfter(key, delayMs * (0.5 + this.#ports.random.next() / 2));
+      return this.addAfter(key, backoffMs(failures, BACKOFF) * (0.5 + this.#ports.random.next() / 2));
     }
     this.#failures.delete(key);
     if (requeueAfterMs !== null) this.addAfter(key, requeueAfterMs);

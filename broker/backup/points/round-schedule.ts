@@ -1,3 +1,4 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Problem } from "#contract/backup.ts";
 import { PAUSE_EXPIRED } from "./problems.ts";
 import { PAUSE_MS_MAX } from "./transaction-pause.ts";
@@ -31,6 +32,6 @@ export class RoundSchedule {
     if (problem === null) return Math.max(0, startedAtMs + intervalMs - nowMs);
     // The first retries come soon, because an election takes less than a second.
     const untilFailingMs = this.isFailing ? intervalMs : this.#failingSinceMs + intervalMs - nowMs;
-    return Math.min(RETRY_MS * 2 ** (this.#failures - 1), untilFailingMs);
+    return backoffMs(this.#failures, { minMs: RETRY_MS, maxMs: untilFailingMs });
   }
 }

@@ -1,3 +1,4 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { type BrokerEpoch, type BrokerId, type Offset, offset, partitionKey } from "#base/ids.ts";
@@ -11,8 +12,7 @@ import type { Replica } from "../replica.ts";
 
 /** The broker stops if a failure is recorded neither on its disk nor in the partition's row after this time. */
 const UNRECORDED_MS_MAX = 5000;
-const REOPEN_MS_MIN = 100;
-const REOPEN_MS_MAX = 60_000;
+const REOPEN_BACKOFF = { minMs: 100, maxMs: 60_000 };
 /** A partition that has not failed for this time is reopened without delay again. */
 const BACKOFF_RESET_MS = 10 * 60_000;
 
@@ -61,7 +61,7 @@ export class FailedReplicas {
   readonly #logs: LogStore;
   readonly #failures = new Map<Replica, Failure>();
   /** Oldest first, so that a disk with thousands of failed replicas does not cause a scan for each. */
-  readonly #backoffs = new Map<string, { delayMs: number; atMs: number }>();
+  readonly #backoffs = new Map<string, { failures: number; atMs: number }>();
   /** By partition, the id of the last failure that this process knows of. The row still lists it after the reopen. */
   readonly #lastIds = new Map<string, string>();
   #count = 0;
@@ -171,8 +171,8 @@ export class FailedReplicas {
     }
     const last = this.#backoffs.get(partitionKey(replica));
     this.#backoffs.delete(partitionKey(replica));
-    const delayMs = last === undefined ? REOPEN_MS_MIN : Math.min(2 * last.delayMs, REOPEN_MS_MAX);
-    this.#backoffs.set(partitionKey(replica), { delayMs, atMs });
-    return delayMs;
+    const failures = (last?.failures ?? 0) + 1;
+    this.#backoffs.set(partitionKey(replica), { failures, atMs });
+    return backoffMs(failures, REOPEN_BACKOFF);
   }
 }

@@ -1,3 +1,4 @@
+import { Backoff, backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
@@ -31,8 +32,7 @@ import {
 } from "./frames.ts";
 
 const DIAL_TIMEOUT_MS = 1000;
-const RETRY_MS_MIN = 10;
-const RETRY_MS_MAX = 200;
+const BACKOFF = { minMs: 10, maxMs: 200 };
 /** Each restart point may cost the leader a request to the object store. */
 const RESTART_POINT_AGAIN_MS = 1000;
 const PING_INTERVAL_MS = 2000;
@@ -65,7 +65,7 @@ interface Channel {
 /** A partition that is replicated over this link. */
 interface Copy {
   channel: Channel | null;
-  retryMs: number;
+  failures: number;
   retry: Timer | null;
 }
 
@@ -92,7 +92,7 @@ export class LinkToLeader {
   readonly #timeout: AdaptiveTimeout;
   #isFlushQueued = false;
   #isStopped = false;
-  #redialMs = RETRY_MS_MIN;
+  readonly #redialBackoff = new Backoff(BACKOFF);
   #redial: Timer | null = null;
   #nextHandle = 1;
   #heardAtMs = 0;
@@ -111,7 +111,7 @@ export class LinkToLeader {
 
   follow(following: Following): void {
     if (this.#copies.has(following) || this.#isStopped) return;
-    this.#copies.set(following, { channel: null, retryMs: RETRY_MS_MIN, retry: null });
+    this.#copies.set(following, { channel: null, failures: 0, retry: null });
     if (this.#stream !== null) this.#open(following);
     else this.#dialNow();
   }
@@ -164,7 +164,7 @@ export class LinkToLeader {
   }
 
   #dialNow(): void {
-    this.#redialMs = RETRY_MS_MIN;
+    this.#redialBackoff.reset();
     this.#redial?.cancel();
     this.#redial = null;
     void this.#dial();
@@ -199,8 +199,7 @@ export class LinkToLeader {
   #redialLater(): void {
     if (this.#isStopped || this.#copies.size === 0) return;
     this.#redial?.cancel();
-    this.#redial = this.#host.clock.after(this.#redialMs, () => void this.#dial());
-    this.#redialMs = Math.min(this.#redialMs * 2, RETRY_MS_MAX);
+    this.#redial = this.#host.clock.after(this.#redialBackoff.nextMs(), () => void this.#dial());
   }
 
   #connect(stream: ByteStream): void {
@@ -252,14 +251,13 @@ export class LinkToLeader {
     this.#write(encodeOpen({ handle, topicId, partition, brokerEpoch, ...following.channelStart() }));
   }
 
-  #openLater(following: Following): void {
+  #openLater(following: Following, delayMs?: number): void {
     const copy = this.#copies.get(following);
     if (copy === undefined || copy.retry !== null) return;
-    copy.retry = this.#host.clock.after(copy.retryMs, () => {
+    copy.retry = this.#host.clock.after(delayMs ?? backoffMs(++copy.failures, BACKOFF), () => {
       copy.retry = null;
       if (this.#copies.get(following) === copy) this.#open(following);
     });
-    copy.retryMs = Math.min(copy.retryMs * 2, RETRY_MS_MAX);
   }
 
   /** The channel keeps its handle until the leader confirms: frames for it may still be in flight. */
@@ -319,7 +317,7 @@ export class LinkToLeader {
 
   /** Handles the result of the leader's log comparison: replicate, truncate first, start over, or retry later. */
   #onOpened(frame: OpenedFrame): void {
-    this.#redialMs = RETRY_MS_MIN;
+    this.#redialBackoff.reset();
     const channel = this.#channels.get(frame.handle);
     if (channel === undefined) return;
     if (channel.state !== "asked") {
@@ -330,7 +328,7 @@ export class LinkToLeader {
     if (frame.outcome === "aligned") {
       channel.state = "aligned";
       const copy = this.#copies.get(following);
-      if (copy !== undefined) copy.retryMs = RETRY_MS_MIN;
+      if (copy !== undefined) copy.failures = 0;
       if (following.isCopying) following.onAligned(frame);
       this.ackLogEnd(following);
       if (following.partition.log.logStart > frame.logStart) this.reportLogStart(following);
@@ -392,8 +390,7 @@ export class LinkToLeader {
     if (copy?.channel !== channel) return;
     copy.channel = null;
     if (following.mayRestartAt(point)) return following.restartAt(point, () => this.#open(following));
-    copy.retryMs = RESTART_POINT_AGAIN_MS;
-    this.#openLater(following);
+    this.#openLater(following, RESTART_POINT_AGAIN_MS);
   }
 
   /** The leader has handled a DeleteRecords request, whose client waits until no in-sync replica serves the records. */

@@ -1,3 +1,4 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import { hasKey, type KeySet, keySetIn, NO_KEYS } from "./key-set.ts";
@@ -38,9 +39,7 @@ interface Pace {
 const URL_PACE: Pace = { everyMs: 3_600_000, againMs: 60_000 };
 /** Kubernetes changes mounted files within about a minute. */
 const FILE_PACE: Pace = { everyMs: 60_000, againMs: 5000 };
-/** After a failure. The time doubles with each one. */
-const RETRY_MS_FIRST = 1000;
-const RETRY_MS_MAX = 60_000;
+const BACKOFF = { minMs: 1000, maxMs: 60_000 };
 /** A login whose key is being read waits so long. No other login ever waits. */
 const KEY_WAIT_MS_MAX = 5000;
 
@@ -132,7 +131,7 @@ export class IssuerKeys {
     if (failure === null) this.#stored?.set(this.#at, JSON.stringify(this.#keys));
     this.#tell(failure);
     this.#failures = failure === null ? 0 : this.#failures + 1;
-    const retryMs = Math.min(RETRY_MS_MAX, RETRY_MS_FIRST * 2 ** (this.#failures - 1));
+    const retryMs = backoffMs(this.#failures, BACKOFF);
     this.#timer = this.#clock.after(failure === null ? this.#pace.everyMs : retryMs, () => void this.#readNow());
   }
 

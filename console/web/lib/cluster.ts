@@ -1,5 +1,6 @@
 /* The live state of the cluster, which every page reads. One stream per visible tab keeps it up to date. */
 import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
+import { backoffMs } from "#base/backoff.ts";
 import type { ClusterState, TopicState } from "../../api/cluster-state.ts";
 import { applyUpdate, EMPTY_CLUSTER } from "../../api/cluster-update.ts";
 import type { LiveEvent } from "../../api/live.ts";
@@ -7,7 +8,7 @@ import { call, follow } from "./server.ts";
 
 type Connection = "connecting" | "live" | "disconnected";
 
-const RETRY_MS = { first: 250, max: 4000 };
+const BACKOFF = { minMs: 250, maxMs: 4000 };
 
 const state = signal<ClusterState | null>(null);
 const status = signal<Connection>("connecting");
@@ -61,12 +62,12 @@ async function followOnce(signal: AbortSignal): Promise<boolean> {
 }
 
 async function followUntil(signal: AbortSignal): Promise<void> {
-  let retryMs = RETRY_MS.first;
+  let failures = 1;
   while (!signal.aborted) {
-    retryMs = (await followOnce(signal)) ? RETRY_MS.first : Math.min(2 * retryMs, RETRY_MS.max);
+    failures = (await followOnce(signal)) ? 1 : failures + 1;
     if (signal.aborted) return;
     status.value = "disconnected";
-    await new Promise((resolve) => setTimeout(resolve, retryMs));
+    await new Promise((resolve) => setTimeout(resolve, backoffMs(failures, BACKOFF)));
   }
 }
 

@@ -1,3 +1,4 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
@@ -31,8 +32,7 @@ const SILENCE_MS_MAX = 90_000;
 /** Everything is read anew now and then, whatever the watch said. */
 const RESYNC_MS_LEAST = 600_000;
 const RESYNC_MS_JITTER = 300_000;
-const RETRY_MS_FIRST = 200;
-const RETRY_MS_MAX = 10_000;
+const BACKOFF = { minMs: 200, maxMs: 10_000 };
 /** A watch that stood for so long was a good one: whatever ended it is no reason to wait. */
 const STEADY_MS = 10_000;
 
@@ -202,7 +202,7 @@ class WatchedPart {
   /** Longer each time, with jitter; what fails for one namespace or kind is tried for as long as the process lives. */
   async #rest(): Promise<void> {
     const { clock, random } = this.#ports;
-    const delayMs = Math.min(RETRY_MS_MAX, RETRY_MS_FIRST * 2 ** Math.min(this.#failures - 1, 10));
+    const delayMs = backoffMs(this.#failures, BACKOFF);
     const { promise: woken, resolve } = Promise.withResolvers<void>();
     this.#wake = resolve;
     const timer = clock.after(delayMs * (0.5 + random.next() / 2), resolve);

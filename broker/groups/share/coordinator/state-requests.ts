@@ -1,3 +1,4 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
@@ -44,8 +45,7 @@ interface Task<P, R> {
 /** Coordinators that move are found within a second or two. Clients of share groups wait for up to 30 seconds. */
 const TRY_MS_MAX = 10_000;
 const RETRYING_MAX = 10_000;
-const REST_MS_MIN = 20;
-const REST_MS_MAX = 500;
+const BACKOFF = { minMs: 20, maxMs: 500 };
 
 /** The coordinator has moved, or is about to. */
 const retriable: ReadonlySet<number> = new Set([
@@ -157,8 +157,7 @@ export class StateRequests<P extends OfPartition, R extends Result> {
 
   #tryLater(task: Task<P, R>, errorCode: number): void {
     if (this.#isStopped || this.#ports.clock.monotonic() >= task.endsAtMs) return task.settle(null, errorCode);
-    const restMs = Math.min(REST_MS_MIN * 2 ** task.tries, REST_MS_MAX);
-    task.tries += 1;
+    const restMs = backoffMs(++task.tries, BACKOFF);
     this.#ports.deadlines.after(restMs, () => this.#add(task));
   }
 }
