@@ -1,4 +1,5 @@
 import type { Clock } from "#base/clock.ts";
+import { RateLimiter } from "#base/rate-limiter.ts";
 import { stringBytes } from "../client-state/state-kinds.ts";
 import { type StatePool, unlimitedPool } from "../client-state/state-pool.ts";
 
@@ -6,13 +7,6 @@ import { type StatePool, unlimitedPool } from "../client-state/state-pool.ts";
 export interface Rate {
   readonly perSecond: number;
   readonly burstSeconds: number;
-}
-
-interface Usage {
-  /** What was used, less what the rate has given back since. */
-  used: number;
-  atMs: number;
-  perSecond: number;
 }
 
 /** So many are kept before those that have nothing left to give back are looked for. */
@@ -29,13 +23,13 @@ const usageBytes = (name: string): number => 160 + stringBytes(name);
  */
 export class Usages {
   readonly #clock: Clock;
-  readonly #usages = new Map<string, Usage>();
+  readonly #usages = new Map<string, RateLimiter>();
   #pruneAt = KEPT_MIN;
   #prunedAtMs = Number.NEGATIVE_INFINITY;
   memoryBytes = 0;
   readonly #pool: StatePool;
   /** By rate. Quotas are set by administrators, so there are few. */
-  readonly #shared = new Map<number, Usage>();
+  readonly #shared = new Map<number, RateLimiter>();
 
   constructor(clock: Clock, pool: StatePool = unlimitedPool("quota_usage")) {
     this.#clock = clock;
@@ -50,8 +44,8 @@ export class Usages {
   /** What may be used at once, without a wait. Below 0 after too much was used. */
   left(name: string, rate: Rate): number {
     const usage = this.#usages.get(name) ?? this.#shared.get(rate.perSecond);
-    const used = usage === undefined ? 0 : this.#settled(usage, rate).used;
-    return rate.perSecond * rate.burstSeconds - used;
+    if (usage !== undefined) usage.perSecond = rate.perSecond;
+    return rate.perSecond * rate.burstSeconds - (usage?.debt ?? 0);
   }
 
   /** How long to use nothing until there is something left, in milliseconds. */
@@ -62,14 +56,15 @@ export class Usages {
   /** A negative amount is given back. */
   add(name: string, rate: Rate, amount: number): void {
     const usage = this.#usages.get(name) ?? this.#new(name, rate);
-    this.#settled(usage, rate).used += amount;
+    usage.perSecond = rate.perSecond;
+    usage.charge(amount);
   }
 
-  #new(name: string, { perSecond }: Rate): Usage {
+  #new(name: string, { perSecond }: Rate): RateLimiter {
     const nowMs = this.#clock.monotonic();
     const isDue = this.#pool.isCrowded && nowMs - this.#prunedAtMs >= PRUNE_MS;
     if (isDue || this.#usages.size >= this.#pruneAt) this.#prune();
-    const usage = { used: 0, atMs: nowMs, perSecond };
+    const usage = new RateLimiter(this.#clock, perSecond);
     if (!this.#pool.admitsNew(usageBytes(name))) {
       if (!this.#shared.has(perSecond)) this.#shared.set(perSecond, usage);
       return this.#shared.get(perSecond)!;
@@ -79,21 +74,13 @@ export class Usages {
     return usage;
   }
 
-  #settled(usage: Usage, { perSecond }: Pick<Rate, "perSecond">): Usage {
-    const nowMs = this.#clock.monotonic();
-    usage.used = Math.max(0, usage.used - ((nowMs - usage.atMs) / 1000) * perSecond);
-    usage.atMs = nowMs;
-    usage.perSecond = perSecond;
-    return usage;
-  }
-
   #prune(): void {
     for (const [name, usage] of this.#usages) {
-      if (this.#settled(usage, usage).used > 0) continue;
+      if (usage.debt > 0) continue;
       this.#usages.delete(name);
       this.memoryBytes -= usageBytes(name);
     }
-    for (const [rate, usage] of this.#shared) if (this.#settled(usage, usage).used === 0) this.#shared.delete(rate);
+    for (const [rate, usage] of this.#shared) if (usage.debt === 0) this.#shared.delete(rate);
     this.#prunedAtMs = this.#clock.monotonic();
     this.#pruneAt = Math.max(KEPT_MIN, 2 * this.#usages.size);
   }

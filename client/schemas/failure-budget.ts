@@ -1,4 +1,5 @@
 import type { Clock } from "#base/clock.ts";
+import { RateLimiter } from "#base/rate-limiter.ts";
 
 const BUDGET_MS = 2000;
 /** The share of the elapsed time that failing requests may take in the long run. */
@@ -13,31 +14,20 @@ const DEBT_MS_MAX = 5000;
  * that look like a million different ids would stall a search.
  */
 export class FailureBudget {
-  readonly #clock: Pick<Clock, "monotonic">;
-  #leftMs = BUDGET_MS;
-  #updatedAtMs: number;
+  readonly #limiter: RateLimiter;
   #lastError = "";
 
   constructor(clock: Pick<Clock, "monotonic">) {
-    this.#clock = clock;
-    this.#updatedAtMs = clock.monotonic();
+    this.#limiter = new RateLimiter(clock, 1000 * REFILL_SHARE);
   }
 
   /** The last failure while the budget is exhausted; otherwise null. */
   get exhaustedBy(): string | null {
-    this.#refill();
-    return this.#leftMs > 0 ? null : this.#lastError;
+    return this.#limiter.debt < BUDGET_MS ? null : this.#lastError;
   }
 
   spend(elapsedMs: number, error: string): void {
-    this.#refill();
-    this.#leftMs = Math.max(-DEBT_MS_MAX, this.#leftMs - Math.max(COST_MIN_MS, elapsedMs));
+    this.#limiter.charge(Math.min(Math.max(COST_MIN_MS, elapsedMs), BUDGET_MS + DEBT_MS_MAX - this.#limiter.debt));
     this.#lastError = error;
-  }
-
-  #refill(): void {
-    const nowMs = this.#clock.monotonic();
-    this.#leftMs = Math.min(BUDGET_MS, this.#leftMs + (nowMs - this.#updatedAtMs) * REFILL_SHARE);
-    this.#updatedAtMs = nowMs;
   }
 }

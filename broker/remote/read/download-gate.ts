@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "#base/clock.ts";
+import { RateLimiter } from "#base/rate-limiter.ts";
 
 /** While a download waits, the gate checks the memory and the rate limit at least this often. */
 const POLL_MS = 20;
@@ -17,15 +18,14 @@ interface Waiter {
 
 /** Admits downloads in order, when there is memory for them and the rate limit allows. */
 export class DownloadGate {
-  readonly #options: GateOptions;
+  readonly #clock: Clock;
   readonly #waiters: Waiter[] = [];
-  /** Admitted bytes that the rate limit has not paid off at `#debtAtMs`. */
-  #debtBytes = 0;
-  #debtAtMs = 0;
+  readonly #limiter: RateLimiter;
   #timer: Timer | null = null;
 
   constructor(options: GateOptions) {
-    this.#options = options;
+    this.#clock = options.clock;
+    this.#limiter = new RateLimiter(options.clock, () => options.bytesPerSecond());
   }
 
   get hasWaiters(): boolean {
@@ -42,19 +42,13 @@ export class DownloadGate {
 
   /** Called when memory may have become available. */
   admit(): void {
-    if (this.#waiters.length === 0) return;
-    const { clock } = this.#options;
-    const bytesPerMs = this.#options.bytesPerSecond() / 1000;
-    const nowMs = clock.monotonic();
-    if (nowMs > this.#debtAtMs) this.#debtBytes = Math.max(0, this.#debtBytes - (nowMs - this.#debtAtMs) * bytesPerMs);
-    this.#debtAtMs = nowMs;
-    while (this.#debtBytes <= bytesPerMs * POLL_MS && this.#waiters[0]?.reserve() === true) {
+    while (this.#limiter.debtMs <= POLL_MS && this.#waiters[0]?.reserve() === true) {
       const { sizeBytes, resolve } = this.#waiters.shift()!;
-      this.#debtBytes += sizeBytes;
+      this.#limiter.charge(sizeBytes);
       resolve();
     }
     if (this.#waiters.length === 0) return;
-    this.#timer ??= clock.after(POLL_MS, () => {
+    this.#timer ??= this.#clock.after(POLL_MS, () => {
       this.#timer = null;
       this.admit();
     });

@@ -1,4 +1,5 @@
 import { type Clock, sleep } from "#base/clock.ts";
+import { RateLimiter } from "#base/rate-limiter.ts";
 
 const POLL_MS = 100;
 
@@ -8,28 +9,21 @@ const POLL_MS = 100;
  */
 export class UploadThrottle {
   readonly #clock: Clock;
-  readonly #bytesPerSecond: () => number;
-  /** Bytes that were admitted, and that the time since has not paid for. */
-  #debtBytes = 0;
-  #paidAtMs = 0;
+  readonly #limiter: RateLimiter;
 
   constructor(clock: Clock, bytesPerSecond: () => number) {
     this.#clock = clock;
-    this.#bytesPerSecond = bytesPerSecond;
+    this.#limiter = new RateLimiter(clock, bytesPerSecond);
   }
 
   /** No upload may start now. Leaders check this instead of waiting, which would delay retention too. */
   get isExhausted(): boolean {
-    this.charge(0);
-    return this.#debtBytes >= this.#bytesPerSecond();
+    return this.#limiter.debtMs >= 1000;
   }
 
   /** A negative size returns what was charged in advance. */
   charge(sizeBytes: number): void {
-    const nowMs = this.#clock.monotonic();
-    const paidBytes = ((nowMs - this.#paidAtMs) / 1000) * this.#bytesPerSecond();
-    this.#debtBytes = Math.max(0, Math.max(0, this.#debtBytes - paidBytes) + sizeBytes);
-    this.#paidAtMs = nowMs;
+    this.#limiter.charge(sizeBytes);
   }
 
   /** Waits until an upload may start, and charges it. `check` throws to end the wait. */

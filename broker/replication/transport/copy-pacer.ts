@@ -1,6 +1,6 @@
 import type { Clock } from "#base/clock.ts";
 import type { Offset } from "#base/ids.ts";
-import { CopyBudget } from "./copy-budget.ts";
+import { RateLimiter } from "#base/rate-limiter.ts";
 
 /** A client's request waits for at most one frame on each broker, so paced frames are small. */
 export const PACED_FRAME_BYTES = 128 * 1024;
@@ -42,7 +42,7 @@ export class PacedCopy {
 export class CopyPacer {
   readonly #clock: Clock;
   readonly #clientBytes: () => number;
-  readonly #budget: CopyBudget;
+  readonly #budget: RateLimiter;
   #msPerByte = (1000 * DUTY_CYCLE) / PACED_BYTES_PER_SECOND_MIN;
   #seenClientBytes = 0;
   #checkedAtMs = Number.NEGATIVE_INFINITY;
@@ -52,7 +52,7 @@ export class CopyPacer {
   constructor(clock: Clock, clientBytes: () => number) {
     this.#clock = clock;
     this.#clientBytes = clientBytes;
-    this.#budget = new CopyBudget(clock, () => this.#bytesPerSecond);
+    this.#budget = new RateLimiter(clock, () => this.#bytesPerSecond);
   }
 
   get #bytesPerSecond(): number {
@@ -73,12 +73,12 @@ export class CopyPacer {
 
   /** 0 if the next frame may be sent. Otherwise the milliseconds until the next attempt. */
   waitMs(copy: PacedCopy): number {
-    return copy.creditBytes > 0 ? 0 : this.#budget.waitMs;
+    return copy.creditBytes > 0 ? 0 : this.#budget.pollMs;
   }
 
   onSent(copy: PacedCopy, { bytes, end }: { bytes: number; end: Offset }): void {
     if (copy.creditBytes > 0) copy.creditedBytes += bytes;
-    else this.#budget.spend(bytes);
+    else this.#budget.charge(bytes);
     // The round trip of a short frame is mostly latency, and says little about the cost of a byte.
     if (bytes >= PACED_FRAME_BYTES / 2) copy.probe ??= { end, bytes, sentAtMs: this.#clock.monotonic() };
   }

@@ -1,7 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
+import { RateLimiter } from "#base/rate-limiter.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
-import { CopyBudget } from "./copy-budget.ts";
 import { CopyPacer } from "./copy-pacer.ts";
 
 /** The part of the metadata that says which replica replicates from which broker. */
@@ -43,8 +43,8 @@ export class CopyThrottle {
   readonly #me: BrokerId;
   readonly #view: CopiesView;
   readonly #rates: CopyRates;
-  readonly #sent: CopyBudget;
-  readonly #taken = new Map<BrokerId, CopyBudget>();
+  readonly #sent: RateLimiter;
+  readonly #taken = new Map<BrokerId, RateLimiter>();
   readonly #seen = new Map<string, { readonly atMs: number; readonly value: number }>();
 
   constructor(of: { clock: Clock; me: BrokerId; view: CopiesView }, rates: CopyRates) {
@@ -52,7 +52,7 @@ export class CopyThrottle {
     this.#me = of.me;
     this.#view = of.view;
     this.#rates = rates;
-    this.#sent = new CopyBudget(of.clock, () => rates.ofLeader());
+    this.#sent = new RateLimiter(of.clock, () => rates.ofLeader());
     this.pacer = new CopyPacer(of.clock, () => rates.clientBytes?.() ?? 0);
   }
 
@@ -65,16 +65,16 @@ export class CopyThrottle {
   /** 0 if the next frame may be sent to this follower. Otherwise the milliseconds until the next attempt. */
   waitMs(copied: CopiedPartition, follower: BrokerId): number {
     let waitMs = 0;
-    for (const budget of this.#budgets(copied, follower)) waitMs = Math.max(waitMs, budget.waitMs);
+    for (const budget of this.#budgets(copied, follower)) waitMs = Math.max(waitMs, budget.pollMs);
     return waitMs;
   }
 
   spend(bytes: number, copied: CopiedPartition, follower: BrokerId): void {
-    for (const budget of this.#budgets(copied, follower)) budget.spend(bytes);
+    for (const budget of this.#budgets(copied, follower)) budget.charge(bytes);
   }
 
-  #budgets(copied: CopiedPartition, follower: BrokerId): CopyBudget[] {
-    const budgets: CopyBudget[] = [];
+  #budgets(copied: CopiedPartition, follower: BrokerId): RateLimiter[] {
+    const budgets: RateLimiter[] = [];
     if (isLimit(this.#rates.ofLeader()) && this.#isMeant("leader", copied, this.#me)) budgets.push(this.#sent);
     if (isLimit(this.#rates.ofFollower(follower)) && this.#isMeant("follower", copied, follower)) {
       budgets.push(this.#takenBy(follower));
@@ -82,10 +82,10 @@ export class CopyThrottle {
     return budgets;
   }
 
-  #takenBy(follower: BrokerId): CopyBudget {
+  #takenBy(follower: BrokerId): RateLimiter {
     let budget = this.#taken.get(follower);
     if (budget === undefined) {
-      budget = new CopyBudget(this.#clock, () => this.#rates.ofFollower(follower) / this.#feedersOf(follower));
+      budget = new RateLimiter(this.#clock, () => this.#rates.ofFollower(follower) / this.#feedersOf(follower));
       this.#taken.set(follower, budget);
     }
     return budget;

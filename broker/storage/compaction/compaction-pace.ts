@@ -1,4 +1,5 @@
 import { type Clock, sleep } from "#base/clock.ts";
+import { RateLimiter } from "#base/rate-limiter.ts";
 
 /** Shorter pauses are not worth a timer: they accumulate, and extend the next pause. */
 const PAUSE_MS_MIN = 10;
@@ -16,16 +17,13 @@ const REST_MS_MAX = 100;
  */
 export class CompactionPace {
   readonly #clock: Clock;
-  readonly #bytesPerSecond: number;
-  readonly #startedMs: number;
+  readonly #limiter: RateLimiter;
   #restedMs: number;
-  #bytes = 0;
 
   constructor(clock: Clock, bytesPerSecond: number) {
     this.#clock = clock;
-    this.#bytesPerSecond = bytesPerSecond;
-    this.#startedMs = clock.monotonic();
-    this.#restedMs = this.#startedMs;
+    this.#limiter = new RateLimiter(clock, bytesPerSecond, { keepsCredit: true });
+    this.#restedMs = clock.monotonic();
   }
 
   /** The run has waited for syncs and for the broker since its last step. That was no work, so it needs no rest. */
@@ -35,12 +33,11 @@ export class CompactionPace {
 
   /** Counts `bytes` as read or written. Resolves when the run may continue. */
   async spend(bytes: number): Promise<void> {
-    this.#bytes += bytes;
-    const nowMs = this.#clock.monotonic();
-    const dueMs = this.#startedMs + (this.#bytes / this.#bytesPerSecond) * 1000;
-    const workedMs = nowMs - this.#restedMs;
+    this.#limiter.charge(bytes);
+    const { debtMs } = this.#limiter;
+    const workedMs = this.#clock.monotonic() - this.#restedMs;
     const restMs = workedMs >= TURN_MS ? Math.min(workedMs, REST_MS_MAX) : 0;
-    const pauseMs = Math.max(restMs, dueMs - nowMs >= PAUSE_MS_MIN ? dueMs - nowMs : 0);
+    const pauseMs = Math.max(restMs, debtMs >= PAUSE_MS_MIN ? debtMs : 0);
     if (pauseMs === 0) return;
     await sleep(this.#clock, Math.min(pauseMs, PAUSE_MS_MAX));
     this.resume();

@@ -1,3 +1,6 @@
+import type { Clock } from "#base/clock.ts";
+import { RateLimiter } from "#base/rate-limiter.ts";
+
 /** After a quiet time, the bytes of this much time may be fetched at once. */
 const BURST_MS = 100;
 /** Up to this debt a new reader need not wait, so that a page opens at once beside a search. */
@@ -8,22 +11,20 @@ const DEBT_MS_MAX = 1000;
  * also bounds how fast very large batches can fill the console's memory.
  */
 export class FetchPacer {
-  readonly #bytesPerMs: number;
-  #paidUntilMs = Number.NEGATIVE_INFINITY;
+  readonly #limiter: RateLimiter;
 
-  constructor(bytesPerSecond: number) {
-    this.#bytesPerMs = bytesPerSecond / 1000;
+  constructor(clock: Pick<Clock, "monotonic">, bytesPerSecond: number) {
+    this.#limiter = new RateLimiter(clock, bytesPerSecond);
   }
 
-  /** No reader may fetch before this time. */
-  get opensAtMs(): number {
-    return this.#paidUntilMs - DEBT_MS_MAX;
+  /** No reader may fetch for this time. */
+  get waitMs(): number {
+    return Math.max(0, this.#limiter.debtMs - BURST_MS - DEBT_MS_MAX);
   }
 
-  /** Counts a response, and returns the time of its reader's next fetch. */
-  charge({ sizeBytes, nowMs }: { sizeBytes: number; nowMs: number }): number {
-    if (sizeBytes === 0) return nowMs;
-    this.#paidUntilMs = Math.max(this.#paidUntilMs, nowMs - BURST_MS) + sizeBytes / this.#bytesPerMs;
-    return this.#paidUntilMs;
+  /** Counts a response, and returns the delay before its reader's next fetch. */
+  charge(sizeBytes: number): number {
+    this.#limiter.charge(sizeBytes);
+    return sizeBytes === 0 ? 0 : Math.max(0, this.#limiter.debtMs - BURST_MS);
   }
 }

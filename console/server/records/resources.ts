@@ -1,3 +1,4 @@
+import { nodeClock } from "#adapters/node-clock.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { KafkaClient } from "../../../client/kafka-client.ts";
 import { ProblemError } from "../../api/problem.ts";
@@ -19,7 +20,7 @@ const noRequests = (): Record<Budget, number> => ({ reads: 0, tails: 0 });
 /** What all viewers of a console share. */
 export function consoleResources({ options }: ConsoleScope) {
   const workers = new WorkerPool(options.registry);
-  const pacer = new FetchPacer(options.fetchBytesPerSecond ?? FETCH_BYTES_PER_SECOND);
+  const pacer = new FetchPacer(nodeClock, options.fetchBytesPerSecond ?? FETCH_BYTES_PER_SECOND);
   return { workers, pacer, requests: noRequests(), close: () => workers.close() };
 }
 

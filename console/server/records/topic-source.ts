@@ -184,7 +184,7 @@ export class TopicSource {
     let response: Awaited<ReturnType<typeof sendFetch>>;
     try {
       response = await gate.pass(async () => {
-        await this.#pauseUntil(pacer.opensAtMs);
+        await this.#pauseUntil(performance.now() + pacer.waitMs);
         signal.throwIfAborted();
         const connection = await this.#kafka.connection(leader, "fetch");
         const maxWaitMs = awaitsDownload ? DOWNLOAD_WAIT_MS : 0;
@@ -196,8 +196,7 @@ export class TopicSource {
     const { partitions, throttleTimeMs } = response;
     const nowMs = performance.now();
     const sizeBytes = partitions.reduce((sum, { batches }) => sum + batches.length, 0);
-    const pacedMs = pacer.charge({ sizeBytes, nowMs });
-    this.#fetchAtMs = Math.max(this.#fetchAtMs, pacedMs, nowMs + throttleTimeMs);
+    this.#fetchAtMs = Math.max(this.#fetchAtMs, nowMs + pacer.charge(sizeBytes), nowMs + throttleTimeMs);
     // A broker that throttles a fetch may respond without its records (KIP-219).
     if (throttleTimeMs > 0 && sizeBytes === 0) return [];
     return partitions.map((one) => this.#outcomeOf(one));
