@@ -1,14 +1,13 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { until, type WaitOptions } from "#testing/until.ts";
 
 const WRITER = "tidemark-writer";
 const TOPIC = "cities";
 const BOOTSTRAP = "quickstart-bootstrap:9092";
 const LINE_EVERY_MS = 5;
-const LOOK_EVERY_MS = 500;
-const LIMIT_MS = 5 * 60_000;
+export const WAIT: WaitOptions = { limitMs: 300_000, stepMs: 500 };
 const OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
 
 export interface FaultOptions {
@@ -42,7 +41,7 @@ const faults = (kubectl: Kubectl, namespace: string): readonly { readonly what: 
       const before = new Set(await brokers(kubectl));
       const annotation = `tidemark.dev/restarted-at=${new Date().toISOString()}`;
       await kubectl("annotate", "cluster.tidemark.dev/quickstart", "--overwrite", annotation);
-      await until("all brokers are new", async () => (await brokers(kubectl)).every((uid) => !before.has(uid)));
+      await until("all brokers are new", async () => (await brokers(kubectl)).every((uid) => !before.has(uid)), WAIT);
     },
   },
 ];
@@ -53,14 +52,6 @@ export const BROKER_SELECTOR = "--selector=tidemark.dev/cluster=quickstart,app.k
 const brokers = async (kubectl: Kubectl): Promise<string[]> => {
   return (await kubectl("get", "pods", BROKER_SELECTOR, "--output=jsonpath={.items[*].metadata.uid}")).split(" ");
 };
-
-export async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  const end = performance.now() + LIMIT_MS;
-  while (!(await isSo())) {
-    if (performance.now() > end) throw new Error(`${what}: not within ${LIMIT_MS / 1000} s`);
-    await sleep(LOOK_EVERY_MS);
-  }
-}
 
 /** How many of the lines `RUN-0`, `RUN-1`, … were not read, and how many too often. Lines of others do not count. */
 export function misread(
@@ -98,7 +89,7 @@ export async function hurt(options: FaultOptions, say: (line: string) => void): 
   try {
     for (const { what, act } of faults(kubectl, namespace)) {
       await act();
-      await until("the Cluster is whole again", isWhole);
+      await until("the Cluster is whole again", isWhole, WAIT);
       say(`${what}: every replica is in sync again`);
     }
   } finally {

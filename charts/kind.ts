@@ -8,10 +8,11 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
+import { until } from "#testing/until.ts";
 import { BUILD_FLAGS, buildImage } from "./image/build.ts";
 import { architecturesOf, builderFor, runningEngine, thisHost } from "./image/builders.ts";
 import { print, run, runTarget } from "./image/commands.ts";
-import { BROKER_SELECTOR, hurt, until } from "./kind-faults.ts";
+import { BROKER_SELECTOR, hurt, WAIT } from "./kind-faults.ts";
 
 const NAME = "tidemark";
 const root = path.resolve(import.meta.dirname, "..");
@@ -181,7 +182,7 @@ async function main(): Promise<void> {
   for (const { command, args, input = "", awaited } of steps(options)) {
     print(`${command} ${args.join(" ")}`);
     if (awaited === undefined) run(command, args, { input, stdio: ["pipe", "inherit", "inherit"] });
-    else await until(awaited.what, async () => awaited.isIn(run(command, args)));
+    else await until(awaited.what, async () => awaited.isIn(run(command, args)), WAIT);
   }
   const config = flagsOf(options);
   await hurt({ config, namespace: NAME, image: options.reference }, print);

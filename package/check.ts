@@ -8,10 +8,9 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writ
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
+import { until } from "#testing/until.ts";
 
 const root = path.resolve(import.meta.dirname, "..");
-const WAIT_MS_MAX = 60_000;
-const LOOK_MS = 50;
 
 const OLDEST_NODE = "20.20.2";
 
@@ -38,14 +37,6 @@ function isAlive(pid: number): boolean {
   }
 }
 
-async function until(isSo: () => boolean, what: string): Promise<void> {
-  const endMs = performance.now() + WAIT_MS_MAX;
-  while (!isSo()) {
-    if (performance.now() > endMs) throw new Error(`${what}: not within ${WAIT_MS_MAX / 1000} s`);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-  }
-}
-
 /** Installs `source` and has a record go through a cluster of it. */
 async function check(name: string, { source, folder }: { source: string; folder: string }): Promise<void> {
   mkdirSync(folder);
@@ -63,7 +54,7 @@ async function check(name: string, { source, folder }: { source: string; folder:
   let said = "";
   up.stdout.setEncoding("utf8").on("data", (words: string) => (said += words));
   try {
-    await until(() => said.includes("\n") || up.exitCode !== null, "a cluster is ready");
+    await until("a cluster is ready", () => said.includes("\n") || up.exitCode !== null);
     if (up.exitCode !== null) throw new Error("npx tidemark up exited before it was ready");
     const ready = seconds(upMs);
     run("npx", ["tidemark", "produce", "greetings"], { cwd: folder, input: "hello\n" });
@@ -74,7 +65,7 @@ async function check(name: string, { source, folder }: { source: string; folder:
     );
     up.kill("SIGTERM");
     const processes = [supervisor, controller, ...brokers].map(({ pid }: { pid: number }) => pid);
-    await until(() => !processes.some(isAlive), "all cluster processes exit after npx is terminated");
+    await until("all cluster processes exit after npx is terminated", () => !processes.some(isAlive));
     const count = Object.keys(packages).length;
     process.stdout.write(
       `${name}: ${count} packages in ${installed}, npx to ready in ${ready}, a record went through\n`,

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
+import { until } from "#testing/until.ts";
 import { isAlive } from "../cli/local/process-table.ts";
-import { until } from "../cli/up/testing/site.ts";
 import type { Credentials } from "./index.d.cts";
 import { startCluster } from "./start-cluster.ts";
 

@@ -11,6 +11,7 @@ import { javaArguments, kafkaJars, root, run } from "../bench/systems/jars.ts";
 import { bootstrapOf } from "../bench/workloads/load.ts";
 import { recordsIn } from "../bench/protocol/log-ends.ts";
 import {
+  anyOf,
   killStartedAtExit,
   makeTopic,
   type Running,
@@ -79,10 +80,14 @@ async function produceCompacted(jars: string, running: Running): Promise<void> {
     }
   }
   const wanted = (compressions.length - 1) * keyedRecords;
-  await until("compaction on every broker", { limitMs: 120_000, pids: running.pids }, async () => {
-    const ends = cleanedEnds().filter((end) => end > wanted);
-    return ends.length === replicas ? true : undefined;
-  });
+  await until(
+    "compaction on every broker",
+    async () => {
+      const ends = cleanedEnds().filter((end) => end > wanted);
+      return ends.length === replicas;
+    },
+    { limitMs: 120_000, hasExited: anyOf(running.pids) },
+  );
 }
 
 /** Resolves when every replica has all markers. */
@@ -97,9 +102,10 @@ async function produceTransactions(running: Running): Promise<void> {
     await (value === "COMMIT" ? transaction.commit() : transaction.abort());
   }
   await producer.disconnect();
-  await until("the last marker", { limitMs: 60_000, pids: running.pids }, async () =>
-    (await recordsIn(running, transactional)) === 2 * outcomes.length ? true : undefined,
-  );
+  await until("the last marker", async () => (await recordsIn(running, transactional)) === 2 * outcomes.length, {
+    limitMs: 60_000,
+    hasExited: anyOf(running.pids),
+  });
 }
 
 /** The tool reads every marker, and finds the aborted transactions in the index. */

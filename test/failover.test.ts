@@ -1,6 +1,6 @@
 /* The one test of `make test` that starts a real cluster. The others are integration tests, in test/e2e/. */
 import { afterAll, expect, test } from "@jest/globals";
-import { until } from "../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { byKey, LiveSite, linesOf } from "./e2e/live-site.ts";
 
 const site = new LiveSite();

@@ -15,9 +15,13 @@ export async function ageSecondsOf({ brokers }: Running): Promise<number> {
 /** Waits until a restore point covers everything, and no upload has ended for a while. */
 export async function untilBackedUp(running: Running): Promise<void> {
   const uploaded = (): Promise<number> => clusterMetricOf(running, "tidemark_object_store_uploaded_bytes_total");
-  await until("the end of the backup", { limitMs: 900_000 }, async () => {
-    const beforeBytes = await uploaded();
-    await sleep(QUIET_MS);
-    return ((await ageSecondsOf(running)) === 0 && (await uploaded()) === beforeBytes) || undefined;
-  });
+  await until(
+    "the end of the backup",
+    async () => {
+      const beforeBytes = await uploaded();
+      await sleep(QUIET_MS);
+      return ((await ageSecondsOf(running)) === 0 && (await uploaded()) === beforeBytes) || undefined;
+    },
+    { limitMs: 900_000 },
+  );
 }

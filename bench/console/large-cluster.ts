@@ -57,10 +57,14 @@ async function fill(cluster: Running, { partitions, groups }: Size): Promise<voi
     });
     await Promise.all(commits);
   };
-  await until("a commit of every group", { limitMs: 60_000 }, async () => {
-    for (const broker of cluster.brokers) await withConnection(broker, commitAll);
-    return missing.size === 0 || undefined;
-  });
+  await until(
+    "a commit of every group",
+    async () => {
+      for (const broker of cluster.brokers) await withConnection(broker, commitAll);
+      return missing.size === 0 || undefined;
+    },
+    { limitMs: 60_000 },
+  );
 }
 
 /** The share of one core that each set of processes uses during `windowMs`, in percent. */

@@ -36,7 +36,7 @@ async function heapBytesOf(pid: number, directory: string): Promise<number> {
   const file = path.join(directory, `${pid}.heap`);
   rmSync(file, { force: true });
   process.kill(pid, "SIGUSR2");
-  return await until(`the heap statistics of process ${pid}`, LIMIT, async () => Number(readFileSync(file, "utf8")));
+  return await until(`the heap statistics of process ${pid}`, async () => Number(readFileSync(file, "utf8")), LIMIT);
 }
 
 async function totalsOf(pid: number, { directory, isNode }: Counted): Promise<Counts> {

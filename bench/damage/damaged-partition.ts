@@ -43,9 +43,9 @@ export async function damageOneBatch(
   await using file = await open(segment, "r+");
   await file.write(Buffer.of(original ^ 1), 0, 1, position);
   const startMs = nowMs();
-  await until("the damaged batch", LIMIT, () => fetchIntact(running, index * RECORDS_PER_BATCH));
+  await until("the damaged batch", () => fetchIntact(running, index * RECORDS_PER_BATCH), LIMIT);
   const readMs = nowMs() - startMs;
-  await until("the repair", LIMIT, async () => (await byteAt(segment, position)) === original || undefined);
+  await until("the repair", async () => (await byteAt(segment, position)) === original || undefined, LIMIT);
   const repairMs = nowMs() - startMs;
   // The next round needs an intact replica to hand over to.
   await sleep(3000);

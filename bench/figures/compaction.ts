@@ -120,11 +120,15 @@ async function measure(
     await sleep(times.windowMs);
     const [startMs, cpu] = [nowMs(), cpuSeconds(pids)];
     await compact(broker, topic);
-    const left = await until(`${topic} compacted`, { limitMs: 240_000 }, async () => {
-      await sleep(100);
-      const bytes = await bytesOf(broker, topic);
-      return bytes <= LEFT_BYTES_MAX ? bytes : undefined;
-    });
+    const left = await until(
+      `${topic} compacted`,
+      async () => {
+        await sleep(100);
+        const bytes = await bytesOf(broker, topic);
+        return bytes <= LEFT_BYTES_MAX ? bytes : undefined;
+      },
+      { limitMs: 240_000 },
+    );
     const [endMs, brokerCpuSeconds] = [nowMs(), cpuSeconds(pids) - cpu];
     const sent = await producer.stop();
     if (left < LEFT_BYTES_MIN) throw new Error(`${topic} has ${left} bytes left: fewer than its keys need`);

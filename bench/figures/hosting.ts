@@ -109,7 +109,7 @@ async function restart(
 ): Promise<Restart> {
   const signalledAtMs = nowMs();
   signal(pid, by);
-  await until("the exit of the broker", { limitMs: 300_000 }, async () => (isAlive(pid) ? undefined : true));
+  await until("the exit of the broker", async () => !isAlive(pid), { limitMs: 300_000 });
   const endedAtMs = nowMs();
   const served = untilEachEnds(host.broker, { topics: host.topics, partitions: PARTITIONS, end }).then(nowMs);
   const [next, servedAtMs] = await Promise.all([host.running.revive!(), served]);

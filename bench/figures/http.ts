@@ -105,14 +105,16 @@ async function memoryOf(leader: RunningBroker, topic: string, asked: { readers: 
   const before = residentBytes(leader.pid);
   const readers = Array.from({ length: asked.readers }, () => new EventReader(leader.httpUrl ?? "", topic));
   try {
-    await until(`${asked.readers} readers`, { limitMs: 60_000 }, async () =>
-      readers.every((reader) => reader.isReading) ? true : undefined,
-    );
+    await until(`${asked.readers} readers`, async () => readers.every((reader) => reader.isReading), {
+      limitMs: 60_000,
+    });
     let most = residentBytes(leader.pid);
     const sampling = setInterval(() => (most = Math.max(most, residentBytes(leader.pid))), 200);
     const records = await trickle(leader, topic, asked.windowMs).finally(() => clearInterval(sampling));
-    await until(`${records} records at each reader`, { limitMs: 60_000 }, async () =>
-      readers.every((reader) => reader.isReading && reader.records === records) ? true : undefined,
+    await until(
+      `${records} records at each reader`,
+      async () => readers.every((reader) => reader.isReading && reader.records === records),
+      { limitMs: 60_000 },
     );
     return Math.max(most, residentBytes(leader.pid)) - before;
   } finally {

@@ -26,16 +26,20 @@ function diskBytesOf({ system, running }: Pair): number {
  * that the disk does not fill and the deletion does not run during the other system's round.
  */
 export async function deletingAfter<T>(pair: Pair, topics: readonly string[], use: () => Promise<T>): Promise<T> {
-  const before = await until("the size of the data", { limitMs: 10_000 }, async () => diskBytesOf(pair));
+  const before = await until("the size of the data", async () => diskBytesOf(pair), { limitMs: 10_000 });
   try {
     return await use();
   } finally {
     const broker = pair.running.brokers[0] as RunningBroker;
     for (const topic of topics) await withConnection(broker, (connection) => deleteTopic(connection, topic));
-    await until(`${pair.system.name} to delete ${topics.join(", ")}`, { limitMs: 120_000 }, async () => {
-      await sleep(200);
-      return diskBytesOf(pair) <= before + GROWTH_BYTES_MAX || undefined;
-    });
+    await until(
+      `${pair.system.name} to delete ${topics.join(", ")}`,
+      async () => {
+        await sleep(200);
+        return diskBytesOf(pair) <= before + GROWTH_BYTES_MAX || undefined;
+      },
+      { limitMs: 120_000 },
+    );
   }
 }
 

@@ -44,11 +44,15 @@ const { values: options } = parseArgs({
 const untilHealed = ({ brokers }: Running): Promise<void> =>
   withConnection(brokers[1]!, async (connection) => {
     for (const { name } of BACKLOGS) {
-      await until(`the healing of ${name}`, { limitMs: 120_000 }, async () => {
-        await sleep(POLL_MS);
-        // The dead replica is removed after the new one is synced to disk, so the sync is measured too.
-        return (await metadata(connection, name)).partitions[0]?.replicas.includes(DEAD) === false || undefined;
-      });
+      await until(
+        `the healing of ${name}`,
+        async () => {
+          await sleep(POLL_MS);
+          // The dead replica is removed after the new one is synced to disk, so the sync is measured too.
+          return (await metadata(connection, name)).partitions[0]?.replicas.includes(DEAD) === false || undefined;
+        },
+        { limitMs: 120_000 },
+      );
     }
   });
 

@@ -8,7 +8,7 @@ import { ask } from "../protocol/ask.ts";
 import { Connection } from "../protocol/connection.ts";
 import { nowMs, sleep } from "../measurement/machine.ts";
 import { produce, recordBatch } from "../protocol/requests.ts";
-import { type Running, type RunningBroker, until } from "../systems/system.ts";
+import { anyOf, type Running, type RunningBroker, until } from "../systems/system.ts";
 import { tidemarkSystem } from "../systems/tidemark-system.ts";
 import { batchRequests, batchTopics } from "./batch-requests.ts";
 import { httpRequests } from "./http-requests.ts";
@@ -143,23 +143,29 @@ export class LimitedBroker {
       return { name, numPartitions: 4, replicationFactor: 1, assignments: [], configs };
     });
     await ask(this.#other, createTopics, 7, { topics, timeoutMs: 30_000, validateOnly: false });
-    const wait = { limitMs: 60_000, pids: [this.#broker.pid] };
+    const wait = { limitMs: 60_000, hasExited: anyOf([this.#broker.pid]) };
     // A stream of events would wait for its first record for ever.
     const batch = recordBatch({ count: 1, valueBytes: 1, timestampMs: Date.now() });
-    await until("a leader", wait, async () =>
-      (await produce(this.#other, { topic: TOPIC, partition: 0, batch })) === 0 ? true : undefined,
+    await until(
+      "a leader",
+      async () => (await produce(this.#other, { topic: TOPIC, partition: 0, batch })) === 0,
+      wait,
     );
     const asked = { topics: [{ name: TOPIC }], includeTopicAuthorizedOperations: false };
     this.#topicId = (await ask(this.#other, metadata, 12, asked as never)).topics[0]!.topicId;
     const shareKey = `${TOPIC}:${Buffer.from(this.#topicId, "hex").toString("base64url")}:0`;
     for (const [keyType, key] of [TOPIC, TOPIC, shareKey].entries()) {
-      await until("a coordinator", wait, async () => {
-        const { coordinators } = await ask(this.#other, findCoordinator, 6, {
-          keyType,
-          coordinatorKeys: [key],
-        } as never);
-        return coordinators[0]?.errorCode === 0 ? true : undefined;
-      });
+      await until(
+        "a coordinator",
+        async () => {
+          const { coordinators } = await ask(this.#other, findCoordinator, 6, {
+            keyType,
+            coordinatorKeys: [key],
+          } as never);
+          return coordinators[0]?.errorCode === 0;
+        },
+        wait,
+      );
     }
   }
 }

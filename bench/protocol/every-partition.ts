@@ -18,18 +18,22 @@ export const partitionIndexes = (length: number): PartitionIndex[] =>
 export async function writeToEach(running: Running, topic: string, sequence = 0): Promise<void> {
   const producer = { id: 2 ** 30, epoch: 0, baseSequence: sequence };
   const records = buildBatch([{ value: Buffer.alloc(100), timestamp: Date.now() }], { producer });
-  await until(`a record in each partition of ${topic}`, { limitMs: LIMIT_MS }, async () => {
-    const leaders = await leadersOf(running, topic);
-    for (const [leader, led] of Map.groupBy(partitionIndexes(leaders.length), (index) => leaders[index]!)) {
-      const topicData = [{ name: topic, partitionData: led.map((index) => ({ index, records })) }];
-      const { responses } = await withConnection(leader, (connection) =>
-        ask(connection, produce, 7, { acks: -1, timeoutMs: LIMIT_MS, topicData }),
-      );
-      const refused = responses[0]?.partitionResponses.find(({ errorCode }) => errorCode !== 0);
-      if (refused !== undefined) throw new Error(`a produce failed with error code ${refused.errorCode}`);
-    }
-    return true;
-  });
+  await until(
+    `a record in each partition of ${topic}`,
+    async () => {
+      const leaders = await leadersOf(running, topic);
+      for (const [leader, led] of Map.groupBy(partitionIndexes(leaders.length), (index) => leaders[index]!)) {
+        const topicData = [{ name: topic, partitionData: led.map((index) => ({ index, records })) }];
+        const { responses } = await withConnection(leader, (connection) =>
+          ask(connection, produce, 7, { acks: -1, timeoutMs: LIMIT_MS, topicData }),
+        );
+        const refused = responses[0]?.partitionResponses.find(({ errorCode }) => errorCode !== 0);
+        if (refused !== undefined) throw new Error(`a produce failed with error code ${refused.errorCode}`);
+      }
+      return true;
+    },
+    { limitMs: LIMIT_MS },
+  );
 }
 
 /** Waits until one broker says of every partition of `topics` that it ends at `end`. */
@@ -49,5 +53,5 @@ export async function untilEachEnds(
   };
   // One topic first: to ask for all of them again and again would slow the broker down.
   for (const names of [of.topics.slice(-1), of.topics])
-    await until("the end offset of every partition", { limitMs: LIMIT_MS }, () => isServed(names));
+    await until("the end offset of every partition", () => isServed(names), { limitMs: LIMIT_MS });
 }

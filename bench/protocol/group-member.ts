@@ -72,11 +72,14 @@ function partitionsOf(assigned: Uint8Array): number[] {
 
 /** The group's coordinator, once there is one. */
 export const coordinatorOf = (brokers: readonly Broker[], group: string): Promise<Broker> =>
-  until(`a coordinator of ${group}`, { limitMs: 60_000 }, () =>
-    withConnection(brokers[0] as Broker, async (connection) => {
-      const found = await ask(connection, findCoordinator, 1, { key: group, coordinatorKeys: [] });
-      return brokers.find(({ id }) => (id as BrokerId) === found.nodeId);
-    }),
+  until(
+    `a coordinator of ${group}`,
+    () =>
+      withConnection(brokers[0] as Broker, async (connection) => {
+        const found = await ask(connection, findCoordinator, 1, { key: group, coordinatorKeys: [] });
+        return brokers.find(({ id }) => (id as BrokerId) === found.nodeId);
+      }),
+    { limitMs: 60_000 },
   );
 
 /**
@@ -100,10 +103,14 @@ export class Member {
 
   /** Has itself given an id, without which nobody joins (KIP-394), once the coordinator has loaded the group. */
   async introduce(): Promise<void> {
-    this.memberId = await until(`an id for a member of ${this.group}`, { limitMs: 60_000 }, async () => {
-      const { errorCode, memberId } = await this.join();
-      return errorCode === MEMBER_ID_REQUIRED ? memberId : undefined;
-    });
+    this.memberId = await until(
+      `an id for a member of ${this.group}`,
+      async () => {
+        const { errorCode, memberId } = await this.join();
+        return errorCode === MEMBER_ID_REQUIRED ? memberId : undefined;
+      },
+      { limitMs: 60_000 },
+    );
   }
 
   /**

@@ -36,8 +36,12 @@ async function endOf(leader: RunningBroker, topic: string, partition: number): P
 /** How many records consumers can see in a topic from which nothing was deleted: the sum of its log ends. */
 export const recordsIn = (running: Running, topic: string): Promise<number> =>
   // A leader that was elected a moment ago refuses to tell at first.
-  until(`the end offsets of ${topic}`, { limitMs: 10_000 }, async () => {
-    const leaders = await leadersOf(running, topic);
-    const ends = await Promise.all(leaders.map((leader, partition) => endOf(leader, topic, partition)));
-    return ends.reduce((sum, end) => sum + end, 0);
-  });
+  until(
+    `the end offsets of ${topic}`,
+    async () => {
+      const leaders = await leadersOf(running, topic);
+      const ends = await Promise.all(leaders.map((leader, partition) => endOf(leader, topic, partition)));
+      return ends.reduce((sum, end) => sum + end, 0);
+    },
+    { limitMs: 10_000 },
+  );

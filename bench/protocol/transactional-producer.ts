@@ -42,21 +42,28 @@ export class TransactionalProducer {
     brokers: readonly Broker[],
     to: { leader: Broker; topic: string; partition: number },
   ): Promise<TransactionalProducer> {
-    const coordinator = await until(`a coordinator of ${transactionalId}`, { limitMs: 60_000 }, () =>
-      withConnection(brokers[0] as Broker, async (connection) => {
-        const asked = { key: transactionalId, keyType: OF_TRANSACTIONS, coordinatorKeys: [] };
-        const { nodeId } = await ask(connection, findCoordinator, 2, asked);
-        return brokers.find(({ id }) => id === nodeId);
-      }),
+    const coordinator = await until(
+      `a coordinator of ${transactionalId}`,
+      () =>
+        withConnection(brokers[0] as Broker, async (connection) => {
+          const asked = { key: transactionalId, keyType: OF_TRANSACTIONS, coordinatorKeys: [] };
+          const { nodeId } = await ask(connection, findCoordinator, 2, asked);
+          return brokers.find(({ id }) => id === nodeId);
+        }),
+      { limitMs: 60_000 },
     );
     const producer = new TransactionalProducer(transactionalId, { coordinator, leader: to.leader }, to);
-    await until(`an id for ${transactionalId}`, { limitMs: 60_000 }, async () => {
-      const asked = { transactionalId, transactionTimeoutMs: TIMEOUT_MS };
-      const answer = await ask(producer.coordinator, initProducerId, 4, asked);
-      if (answer.errorCode !== 0) return undefined;
-      producer.take(answer);
-      return true;
-    });
+    await until(
+      `an id for ${transactionalId}`,
+      async () => {
+        const asked = { transactionalId, transactionTimeoutMs: TIMEOUT_MS };
+        const answer = await ask(producer.coordinator, initProducerId, 4, asked);
+        if (answer.errorCode !== 0) return undefined;
+        producer.take(answer);
+        return true;
+      },
+      { limitMs: 60_000 },
+    );
     return producer;
   }
 
@@ -70,13 +77,17 @@ export class TransactionalProducer {
       { producer: { id: this.producerId, epoch: this.epoch, baseSequence: 0 }, isTransactional: true },
     );
     const data = { name: topic, partitionData: [{ index: partition as PartitionIndex, records }] };
-    await until(`records in a transaction of ${transactionalId}`, { limitMs: TIMEOUT_MS }, async () => {
-      const asked = { transactionalId, acks: -1, timeoutMs: TIMEOUT_MS, topicData: [data] };
-      const { responses } = await ask(this.leader, produce, 12, asked);
-      const code = responses[0]?.partitionResponses[0]?.errorCode;
-      if (code !== 0 && code !== CONCURRENT_TRANSACTIONS) throw new Error(`a produce failed with error code ${code}`);
-      return code === 0 ? true : undefined;
-    });
+    await until(
+      `records in a transaction of ${transactionalId}`,
+      async () => {
+        const asked = { transactionalId, acks: -1, timeoutMs: TIMEOUT_MS, topicData: [data] };
+        const { responses } = await ask(this.leader, produce, 12, asked);
+        const code = responses[0]?.partitionResponses[0]?.errorCode;
+        if (code !== 0 && code !== CONCURRENT_TRANSACTIONS) throw new Error(`a produce failed with error code ${code}`);
+        return code === 0;
+      },
+      { limitMs: TIMEOUT_MS },
+    );
   }
 
   /** @throws Error when the coordinator does not commit the transaction */

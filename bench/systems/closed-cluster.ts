@@ -6,7 +6,7 @@ import { Connection } from "../protocol/connection.ts";
 import { root } from "./jars.ts";
 import { createTopic, produce, recordBatch } from "../protocol/requests.ts";
 import { ScramUser } from "../protocol/scram-login.ts";
-import { end, start, until } from "./system.ts";
+import { anyOf, end, start, until } from "./system.ts";
 
 let clusters = 0;
 
@@ -42,8 +42,10 @@ export async function connectionWithTopic({ admin, connect }: Door, topic: strin
   await admin.logIn(connection);
   await createTopic(connection, { name: topic, partitions: 1, replicas: 1 });
   const batch = recordBatch({ count: 1, valueBytes: 1, timestampMs: Date.now() });
-  return until("a leader", { limitMs: 30_000 }, async () =>
-    (await produce(connection, { topic, partition: 0, batch })) === 0 ? connection : undefined,
+  return until(
+    "a leader",
+    async () => ((await produce(connection, { topic, partition: 0, batch })) === 0 ? connection : undefined),
+    { limitMs: 30_000 },
   );
 }
 
@@ -86,17 +88,21 @@ export async function withClosedCluster<T>(
     return new ScramUser("writer", password);
   };
   try {
-    const running = await until("a closed cluster", { limitMs: 60_000, pids: [supervisor] }, async () => {
-      if (!existsSync(path.join(data, "cluster.json"))) return undefined;
-      const { controller, brokers } = JSON.parse(read("cluster.json")) as ClusterFile;
-      const [host = "", port = ""] = brokers[0]?.kafka.split(":") ?? [];
-      const at = { host, port: Number(port) };
-      const entry = { at, ca: hasTls ? read("tls/ca.crt") : null, password: read("admin-password").trim() };
-      const door = doorOf(entry);
-      await logInOnce(door);
-      processes.push(controller.pid, brokers[0]?.pid ?? 0);
-      return { pid: brokers[0]?.pid ?? 0, ...door, entry, writerOf };
-    });
+    const running = await until(
+      "a closed cluster",
+      async () => {
+        if (!existsSync(path.join(data, "cluster.json"))) return undefined;
+        const { controller, brokers } = JSON.parse(read("cluster.json")) as ClusterFile;
+        const [host = "", port = ""] = brokers[0]?.kafka.split(":") ?? [];
+        const at = { host, port: Number(port) };
+        const entry = { at, ca: hasTls ? read("tls/ca.crt") : null, password: read("admin-password").trim() };
+        const door = doorOf(entry);
+        await logInOnce(door);
+        processes.push(controller.pid, brokers[0]?.pid ?? 0);
+        return { pid: brokers[0]?.pid ?? 0, ...door, entry, writerOf };
+      },
+      { limitMs: 60_000, hasExited: anyOf([supervisor]) },
+    );
     return await use(running);
   } finally {
     await end([supervisor], 20_000);

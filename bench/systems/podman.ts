@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "#testing/until.ts";
 
 const SANDBOX = "TIDEMARK_PODMAN_DIRECTORY";
 const PACKAGES = "podman runc netavark aardvark-dns iptables iproute2";
@@ -53,15 +53,6 @@ export async function outputOf(command: readonly string[], options: RunOptions =
 }
 
 export const podman = (...args: string[]): Promise<string> => outputOf(["podman", ...args]);
-
-/** Polls until `probe` returns neither null nor false. */
-export async function until<T>(what: string, probe: () => Promise<T | null | false>): Promise<T> {
-  for (const deadline = Date.now() + TIMEOUT_MS; Date.now() < deadline; await sleep(250)) {
-    const found = await probe();
-    if (found !== null && found !== false) return found;
-  }
-  throw new Error(`timed out waiting for ${what}`);
-}
 
 export async function logsOf(container: string): Promise<string> {
   const { stdout, stderr } = await outcomeOf(["podman", "logs", container]);

@@ -2,10 +2,10 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { CreateBucketCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { type S3Settings, storeLocation } from "#contract/object-store-settings.ts";
+import { until } from "#testing/until.ts";
 
 const CACHE = path.resolve(import.meta.dirname, "../../.cache");
 const START_MS_MAX = 60_000;
@@ -97,16 +97,19 @@ export class S3Server {
       ...{ endpoint: this.endpoint, region: REGION, forcePathStyle: true, credentials: { ...ACCESS_KEY } },
       ...{ maxAttempts: 1, requestChecksumCalculation: "WHEN_REQUIRED" as const },
     });
-    for (const deadlineMs = Date.now() + START_MS_MAX; ; await pause(100)) {
-      try {
-        await configure();
-        await createBucket(client);
-        return client.destroy();
-      } catch (cause) {
-        if (server.exitCode === null && Date.now() < deadlineMs) continue;
-        await this.stop();
-        throw new Error(`${program} did not start; see ${logFile}`, { cause });
-      }
+    const isReady = async (): Promise<boolean> => {
+      await configure();
+      await createBucket(client);
+      return true;
+    };
+    const wait = { limitMs: START_MS_MAX, retriesErrors: true, hasExited: () => server.exitCode !== null };
+    try {
+      await until(`${program} starts (see ${logFile})`, isReady, wait);
+    } catch (error) {
+      await this.stop();
+      throw error;
+    } finally {
+      client.destroy();
     }
   }
 

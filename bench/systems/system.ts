@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, openSync, readFileSync } from "node:fs";
 import path from "node:path";
+import { untilWith } from "#testing/until.ts";
 import { type Access, openConnection, type Place } from "../protocol/access.ts";
 import type { Connection } from "../protocol/connection.ts";
 import { nowMs, sleep } from "../measurement/machine.ts";
@@ -124,7 +125,7 @@ export async function end(pids: readonly number[], graceMs: number): Promise<voi
     signal(pid, "SIGKILL");
     started.delete(pid);
   }
-  while (pids.some(isAlive)) await sleep(20);
+  await until("the exit of the killed processes", () => !pids.some(isAlive), { limitMs: Infinity });
 }
 
 /** However this process ends, broken off too: nothing it started may go on. */
@@ -155,40 +156,26 @@ export function killClients(): void {
   for (const child of clients) child.kill("SIGKILL");
 }
 
-/**
- * Waits until `attempt` answers something other than undefined; a throw counts as "not yet". Throws after `limitMs`,
- * or as soon as `pids` names a process that has ended.
- */
-export async function until<T>(
-  what: string,
-  limit: { limitMs: number; pids?: readonly number[] },
-  attempt: () => Promise<T | undefined>,
-): Promise<T> {
-  const deadline = nowMs() + limit.limitMs;
-  let last: unknown;
-  while (nowMs() < deadline) {
-    if (limit.pids?.every(isAlive) === false) throw new Error(`${what}: a process exited`, { cause: last });
-    try {
-      const value = await attempt();
-      if (value !== undefined) return value;
-    } catch (error) {
-      last = error;
-    }
-    await sleep(10);
-  }
-  throw new Error(`${what}: not within ${limit.limitMs} ms`, { cause: last });
-}
+/** Retries errors, and polls often because some waits are measured. */
+export const until = untilWith({ stepMs: 10, retriesErrors: true });
+
+/** For `hasExited` of a wait. */
+export const anyOf = (pids: readonly number[]) => (): boolean => !pids.every(isAlive);
 
 /** Produces a batch, again and again while the leader of a new partition refuses it. @throws Error after 30 seconds */
 export async function produceSurely(
   connection: Connection,
   to: { topic: string; partition: number; batch: Buffer },
 ): Promise<void> {
-  await until(`a record in ${to.topic}`, { limitMs: 30_000 }, async () => {
-    const code = await produce(connection, to);
-    if (code !== 0) throw new Error(`a produce failed with error code ${code}`);
-    return true;
-  });
+  await until(
+    `a record in ${to.topic}`,
+    async () => {
+      const code = await produce(connection, to);
+      if (code !== 0) throw new Error(`a produce failed with error code ${code}`);
+      return true;
+    },
+    { limitMs: 30_000 },
+  );
 }
 
 /** Runs `use` with a connection to one broker. */
@@ -206,23 +193,26 @@ export async function withConnection<T>(address: Place, use: (connection: Connec
  * for anew each time: after a restart the first answer may still have those of the brokers' earlier lives.
  */
 export async function untilUsable(address: Place, pids: readonly number[], count = 3): Promise<void> {
-  await until("all brokers", { limitMs: START_MS_MAX, pids }, () =>
-    withConnection(address, async (connection) =>
-      (await metadata(connection, null)).brokers.length === count ? true : undefined,
-    ),
+  await until(
+    "all brokers",
+    () => withConnection(address, async (connection) => (await metadata(connection, null)).brokers.length === count),
+    { limitMs: START_MS_MAX, hasExited: anyOf(pids) },
   );
   await makeTopic(address, { name: "usable", partitions: 1, replicas: count });
   const batch = recordBatch({ count: 1, valueBytes: 10, timestampMs: Date.now() });
-  await until("a record acknowledged", { limitMs: START_MS_MAX, pids }, () =>
-    withConnection(address, async (connection) => {
-      const { brokers, partitions } = await metadata(connection, "usable");
-      const broker = brokers.find(({ id }) => id === partitions[0]?.leader);
-      if (broker === undefined) return undefined;
-      return withConnection({ ...broker, access: address.access }, async (toLeader) => {
-        const code = await produce(toLeader, { topic: "usable", partition: 0, batch });
-        return code === 0 ? true : undefined;
-      });
-    }),
+  await until(
+    "a record acknowledged",
+    () =>
+      withConnection(address, async (connection) => {
+        const { brokers, partitions } = await metadata(connection, "usable");
+        const broker = brokers.find(({ id }) => id === partitions[0]?.leader);
+        if (broker === undefined) return undefined;
+        return withConnection({ ...broker, access: address.access }, async (toLeader) => {
+          const code = await produce(toLeader, { topic: "usable", partition: 0, batch });
+          return code === 0;
+        });
+      }),
+    { limitMs: START_MS_MAX, hasExited: anyOf(pids) },
   );
 }
 
@@ -237,18 +227,24 @@ export async function makeTopic(
   const { replicas = 3 } = topic;
   const count = typeof replicas === "number" ? replicas : replicas.length;
   const config = { "min.insync.replicas": `${Math.min(2, count)}`, ...topic.config };
-  await until(`topic ${topic.name}`, { limitMs: 120_000 }, () =>
-    withConnection(address, async (connection) => {
-      const code = await createTopic(connection, { ...topic, replicas, config });
-      const exists = 36;
-      return code === 0 || code === exists ? true : undefined;
-    }),
+  await until(
+    `topic ${topic.name}`,
+    () =>
+      withConnection(address, async (connection) => {
+        const code = await createTopic(connection, { ...topic, replicas, config });
+        const exists = 36;
+        return code === 0 || code === exists;
+      }),
+    { limitMs: 120_000 },
   );
-  await until(`leaders of ${topic.name}`, { limitMs: 120_000 }, () =>
-    withConnection(address, async (connection) => {
-      const { partitions } = await metadata(connection, topic.name);
-      const ready = partitions.filter((partition) => partition.leader >= 0 && partition.isr.length === count);
-      return ready.length === topic.partitions ? true : undefined;
-    }),
+  await until(
+    `leaders of ${topic.name}`,
+    () =>
+      withConnection(address, async (connection) => {
+        const { partitions } = await metadata(connection, topic.name);
+        const ready = partitions.filter((partition) => partition.leader >= 0 && partition.isr.length === count);
+        return ready.length === topic.partitions;
+      }),
+    { limitMs: 120_000 },
   );
 }

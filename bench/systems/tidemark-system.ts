@@ -6,12 +6,13 @@ import { nowMs } from "../measurement/machine.ts";
 import { packagedCommand } from "./packaged.ts";
 import { ScramUser } from "../protocol/scram-login.ts";
 import {
+  anyOf,
   brokerCountOf,
   end,
   isAlive,
+  remember,
   type Running,
   type RunningBroker,
-  remember,
   signal,
   start,
   type StartOptions,
@@ -106,11 +107,15 @@ export const tidemarkOf = (checkout: string): System => ({
     let cluster: ClusterFile;
     let access: Access | undefined;
     try {
-      cluster = await until("cluster.json", { limitMs: 60_000, pids: [supervisor] }, async () => {
-        const found = readCluster(data);
-        // The file of an earlier start names processes that have ended.
-        return found?.brokers.length === count && found.brokers.every(({ pid }) => isAlive(pid)) ? found : undefined;
-      });
+      cluster = await until(
+        "cluster.json",
+        async () => {
+          const found = readCluster(data);
+          // The file of an earlier start names processes that have ended.
+          return found?.brokers.length === count && found.brokers.every(({ pid }) => isAlive(pid)) ? found : undefined;
+        },
+        { limitMs: 60_000, hasExited: anyOf([supervisor]) },
+      );
       if (startOptions.hasTls === true || startOptions.hasAuthorizer === true) access = accessTo(data, startOptions);
       await untilUsable(brokersOf(cluster, access)[0] as RunningBroker, [supervisor], count);
     } catch (error) {
@@ -129,12 +134,16 @@ export const tidemarkOf = (checkout: string): System => ({
       revive: () => {
         // Otherwise `up` starts it again by itself.
         if (startOptions.restartsBrokers === false) signal(supervisor, "SIGUSR2");
-        return until("the broker's next process", { limitMs: 300_000, pids: [supervisor] }, async () => {
-          const pid = readCluster(data)?.brokers[0]?.pid;
-          if (pid === undefined || !isAlive(pid)) return undefined;
-          remember(pid);
-          return pid;
-        });
+        return until(
+          "the broker's next process",
+          async () => {
+            const pid = readCluster(data)?.brokers[0]?.pid;
+            if (pid === undefined || !isAlive(pid)) return undefined;
+            remember(pid);
+            return pid;
+          },
+          { limitMs: 300_000, hasExited: anyOf([supervisor]) },
+        );
       },
       stop: async (options = {}) => {
         const now = readCluster(data);

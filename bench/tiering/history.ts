@@ -76,12 +76,16 @@ async function offsetOf(
 /** Waits until no leader has a record of the topic on its disk. A tiered topic has then been uploaded completely. */
 export async function untilDropped(running: Running, topic: string): Promise<void> {
   for (const [partition, leader] of (await leadersOf(running, topic)).entries()) {
-    await until(`the local records of ${topic}-${partition} to be dropped`, { limitMs: 300_000 }, async () => {
-      const endOffset = await offsetOf(leader, { topic, partition, timestamp: LATEST });
-      if ((await offsetOf(leader, { topic, partition, timestamp: EARLIEST_LOCAL })) === endOffset) return true;
-      await sleep(250);
-      return undefined;
-    });
+    await until(
+      `the local records of ${topic}-${partition} to be dropped`,
+      async () => {
+        const endOffset = await offsetOf(leader, { topic, partition, timestamp: LATEST });
+        if ((await offsetOf(leader, { topic, partition, timestamp: EARLIEST_LOCAL })) === endOffset) return true;
+        await sleep(250);
+        return undefined;
+      },
+      { limitMs: 300_000 },
+    );
   }
 }
 

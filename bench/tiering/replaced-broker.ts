@@ -24,21 +24,29 @@ const QUIET_MS = 2500;
 /** Waits until no upload is due, and none has ended for a while. */
 async function untilUploadsRest(running: Running): Promise<void> {
   const uploaded = (): Promise<number> => clusterMetricOf(running, "tidemark_object_store_uploaded_bytes_total");
-  await until("the end of the uploads", { limitMs: 600_000 }, async () => {
-    const beforeBytes = await uploaded();
-    await sleep(QUIET_MS);
-    const lagSeconds = await clusterMetricOf(running, "tidemark_tiering_upload_lag_seconds");
-    return (lagSeconds === 0 && (await uploaded()) === beforeBytes) || undefined;
-  });
+  await until(
+    "the end of the uploads",
+    async () => {
+      const beforeBytes = await uploaded();
+      await sleep(QUIET_MS);
+      const lagSeconds = await clusterMetricOf(running, "tidemark_tiering_upload_lag_seconds");
+      return (lagSeconds === 0 && (await uploaded()) === beforeBytes) || undefined;
+    },
+    { limitMs: 600_000 },
+  );
 }
 
 const untilIsrsHave = (running: Running, count: number): Promise<true> =>
   withConnection(running.brokers[1]!, (connection) =>
-    until(`${count} replicas in each ISR`, { limitMs: 600_000 }, async () => {
-      await sleep(50);
-      const { partitions } = await metadata(connection, TOPIC);
-      return partitions.filter(({ isr }) => isr.length === count).length === PARTITIONS || undefined;
-    }),
+    until(
+      `${count} replicas in each ISR`,
+      async () => {
+        await sleep(50);
+        const { partitions } = await metadata(connection, TOPIC);
+        return partitions.filter(({ isr }) => isr.length === count).length === PARTITIONS || undefined;
+      },
+      { limitMs: 600_000 },
+    ),
   );
 
 /** All settings are the defaults, so the other brokers still have the whole history on their disks. */

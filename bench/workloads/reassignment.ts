@@ -16,8 +16,12 @@ export const reassign = (topic: string, brokers: readonly RunningBroker[]): Prom
     const { responses } = await ask(connection, alterPartitionReassignments, 0, { topics });
     const code = responses[0]?.partitions[0]?.errorCode;
     if (code !== 0) throw new Error(`the reassignment of ${topic} failed with error code ${code}`);
-    await until(`the reassignment of ${topic}`, { limitMs: LIMIT_MS }, async () => {
-      await sleep(POLL_MS);
-      return (await metadata(connection, topic)).partitions[0]?.isr.length === brokers.length || undefined;
-    });
+    await until(
+      `the reassignment of ${topic}`,
+      async () => {
+        await sleep(POLL_MS);
+        return (await metadata(connection, topic)).partitions[0]?.isr.length === brokers.length || undefined;
+      },
+      { limitMs: LIMIT_MS },
+    );
   });

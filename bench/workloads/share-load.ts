@@ -42,9 +42,7 @@ export async function measureShare(jars: string, running: Running, load: ShareLo
     await read();
     produces = steadyProducer(jars, running, load);
     // A new group begins with what comes after it.
-    await until("a record for the share group", { limitMs: 60_000 }, async () =>
-      (await read()) > 0 ? true : undefined,
-    );
+    await until("a record for the share group", async () => (await read()) > 0, { limitMs: 60_000 });
     await sleep(load.warmUpMs);
     const [first, produced] = [await read(), await recordsIn(running, topic)];
     const [cpu, startMs] = [cpuSeconds(running.pids), nowMs()];

@@ -109,9 +109,9 @@ export async function measureTail(jars: string, running: Running, load: TailLoad
 
 async function consume(reads: Talker, running: Running, load: TailLoad): Promise<TailWindow> {
   const wanted = load.consumers * load.partitions;
-  await until(`${wanted} partitions read`, { limitMs: 120_000 }, async () =>
-    readOf(await reads.next()).partitions === wanted ? true : undefined,
-  );
+  await until(`${wanted} partitions read`, async () => readOf(await reads.next()).partitions === wanted, {
+    limitMs: 120_000,
+  });
   await sleep(load.warmUpMs);
   const [produced, first, startMs] = [await recordsIn(running, load.topic), readOf(await reads.next()), nowMs()];
   const idleBefore = idleSeconds();

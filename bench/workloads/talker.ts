@@ -38,10 +38,14 @@ export class Talker {
   /** The next line that it prints. @throws Error when it has ended, or says nothing for a minute */
   next(): Promise<string> {
     const before = this.lines;
-    return until(`a line of ${this.name}`, { limitMs: 60_000 }, async () => {
-      this.check();
-      return this.lines > before ? this.last : undefined;
-    });
+    return until(
+      `a line of ${this.name}`,
+      async () => {
+        this.check();
+        return this.lines > before ? this.last : undefined;
+      },
+      { limitMs: 60_000 },
+    );
   }
 
   /** @throws Error when it has ended */

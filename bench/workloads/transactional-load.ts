@@ -38,7 +38,7 @@ export async function measureTransactions(
   const talker = new Talker("TransactionalProducers", [...program, ...args]);
   const committed = async (): Promise<number> => Number.parseInt(await talker.next(), 10);
   try {
-    await until("a first transaction", { limitMs: 120_000 }, async () => ((await committed()) > 0 ? true : undefined));
+    await until("a first transaction", async () => (await committed()) > 0, { limitMs: 120_000 });
     await sleep(load.warmUpMs);
     const first = await committed();
     const [cpu, startMs] = [cpuSeconds(running.pids), nowMs()];

@@ -3,8 +3,9 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
+import { until } from "#testing/until.ts";
 import { isAlive } from "../local/process-table.ts";
-import { Site, until } from "./testing/site.ts";
+import { Site } from "./testing/site.ts";
 
 let site: Site;
 let launched: ChildProcess | null = null;

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from "@jest/globals";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { FakeBroker } from "../../controller/testing/cluster.ts";
 import { StartTurns } from "./start-turns.ts";
 import { SupervisedController } from "./supervised-controller.ts";

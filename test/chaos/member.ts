@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import type { Address } from "#ports/network.ts";
+import { until } from "#testing/until.ts";
 import { incarnationAt } from "../../cli/local/controller-client.ts";
-import { until } from "../conformance/cluster.ts";
 import type { Command } from "../conformance/program.ts";
 import { pause } from "../histories/faults.ts";
 
@@ -98,7 +98,7 @@ export class Member {
     return incarnationAt(`http://${host}:${port}`, 1000);
   }
 
-  untilListening(): Promise<void> {
+  untilListening(): Promise<true> {
     return until(`${this.options.name} responds`, async () => (await this.incarnation()) !== null);
   }
 

@@ -1,10 +1,11 @@
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "#testing/until.ts";
 import type { Islands } from "../../bench/systems/islands.ts";
-import { until } from "../conformance/cluster.ts";
 import type { Faults } from "../histories/faults.ts";
 import type { S3Server } from "../../bench/systems/s3-server.ts";
 import { startSeaweedFs } from "../../bench/systems/seaweedfs.ts";
+import { LIVENESS } from "../histories/workload.ts";
 import type { SeededRandom } from "../simulation/world/random.ts";
 import { type ChaosCluster, ISLANDS } from "./cluster.ts";
 import { tiedToThisProcess } from "./member.ts";
@@ -81,16 +82,21 @@ export function storeFaults(cluster: ChaosCluster, store: S3Server): Faults {
 }
 
 /** Afterwards, any read of the history's topic from its start goes through the store. */
-export const untilStartIsRemote = (cluster: ChaosCluster): Promise<void> =>
-  until("every replica has dropped its first segment", () =>
-    historyReplicas(cluster.brokers).every((directory) => (segmentsIn(directory)[0]?.baseOffset ?? 0) > 0),
+export const untilStartIsRemote = (cluster: ChaosCluster): Promise<true> =>
+  until(
+    "every replica has dropped its first segment",
+    () => historyReplicas(cluster.brokers).every((directory) => (segmentsIn(directory)[0]?.baseOffset ?? 0) > 0),
+    LIVENESS,
   );
 
 /** Retention removes only whole segments, so a replica may keep up to one segment more than its limit. */
-export const untilUploadsCatchUp = (cluster: ChaosCluster, segmentBytes: number): Promise<void> =>
-  until("every replica is within its local retention", () =>
-    historyReplicas(cluster.brokers).every((directory) => {
-      const afterFirst = segmentsIn(directory).slice(1);
-      return afterFirst.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) <= LOCAL_RETENTION * segmentBytes;
-    }),
+export const untilUploadsCatchUp = (cluster: ChaosCluster, segmentBytes: number): Promise<true> =>
+  until(
+    "every replica is within its local retention",
+    () =>
+      historyReplicas(cluster.brokers).every((directory) => {
+        const afterFirst = segmentsIn(directory).slice(1);
+        return afterFirst.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) <= LOCAL_RETENTION * segmentBytes;
+      }),
+    LIVENESS,
   );

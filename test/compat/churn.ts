@@ -1,7 +1,8 @@
 import { readdirSync, statSync } from "node:fs";
 import path from "node:path";
 import type { Kafka } from "kafkajs";
-import { type RollingCluster, until } from "./rolling-cluster.ts";
+import { until } from "#testing/until.ts";
+import { type RollingCluster } from "./rolling-cluster.ts";
 
 /** Retention and compaction start within a step of a roll. */
 export const CHURN_CONFIG = { "log.retention.check.interval.ms": "100", "log.cleaner.backoff.ms": "100" };

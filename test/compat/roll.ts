@@ -1,5 +1,6 @@
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import type { Admin } from "kafkajs";
+import { until } from "#testing/until.ts";
 import { Kafka, logLevel } from "../e2e/kafkajs.ts";
 import { Lane } from "../e2e/lane.ts";
 import { releasedCheckout } from "./checkout.ts";
@@ -9,7 +10,7 @@ import { GroupMember } from "./group-member.ts";
 import { IdleShareGroup } from "./idle-share-group.ts";
 import { refusalOfPodOptions } from "./pods.ts";
 import { NEWEST_RELEASE } from "./releases.ts";
-import { RollingCluster, until } from "./rolling-cluster.ts";
+import { RollingCluster } from "./rolling-cluster.ts";
 import { finishTieredLoad, STORE_CONFIG, startTieredLoad, supportsStore } from "./tiered-load.ts";
 
 /*
@@ -117,7 +118,7 @@ async function use(clients: Clients, step: number, config: Readonly<Record<strin
 }
 
 /** Leaders move while brokers are replaced; the client's admin functions ask the old one some times, and give up. */
-const again = (act: () => Promise<unknown>): Promise<void> =>
+const again = (act: () => Promise<unknown>): Promise<true> =>
   until("the client's request is taken", async () => {
     try {
       await act();
@@ -147,7 +148,7 @@ const FEATURES = ["transaction.version", "group.version", "share.version"];
 const SHARES_FROM = 7;
 
 /** A released broker would misread them, and a released controller does not say who knows them. */
-const expectFeature = (cluster: RollingCluster, feature: string, isServed: boolean): Promise<void> =>
+const expectFeature = (cluster: RollingCluster, feature: string, isServed: boolean): Promise<true> =>
   until(`clients are told ${isServed ? "of" : "nothing of"} ${feature}`, async () =>
     (await cluster.toldFeatures()).every((told) => told.includes(feature) === isServed),
   );
@@ -165,7 +166,7 @@ async function expectShares(shares: IdleShareGroup, isFirst: boolean): Promise<v
   await until("the share group is where it was", async () => (await shares.start()) === SHARES_FROM);
 }
 
-const expectOffset = (admin: Admin, groupId: string, offset: number): Promise<void> =>
+const expectOffset = (admin: Admin, groupId: string, offset: number): Promise<true> =>
   again(async () => {
     const [committed] = await admin.fetchOffsets({ groupId, topics: [TOPIC] });
     const found = committed?.partitions.find(({ partition }) => partition === 0)?.offset;

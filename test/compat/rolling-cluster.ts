@@ -6,6 +6,7 @@ import { createInterface } from "node:readline";
 import { isDeepStrictEqual } from "node:util";
 import { NODE_FLAGS } from "#contract/node-flags.ts";
 import { apiVersions } from "#protocol/apis/18-api-versions.ts";
+import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
 import type { ClusterFile } from "../../cli/local/cluster-file.ts";
 import { type ControllerStatus, controllerStatus, incarnationAt } from "../../cli/local/controller-client.ts";
@@ -19,22 +20,12 @@ const FORMER_PLACES: Readonly<Record<string, string>> = {
   "cli/main.ts": "operator/cli/main.ts",
   "controller/main.ts": "operator/controller-main.ts",
 };
-const STEP_LIMIT_MS = 180_000;
 /** Log lines of one of today's processes that has found damage. */
 const DAMAGE = new RegExp(
   "damaged|unreadable|truncated during recovery|partitions are missing|storage error|" +
     "cannot be (opened|read)|cannot (load|open a partition|read (a log|some|the stored))",
   "i",
 );
-
-/** Looks again until `condition` holds; throws, naming what did not come, when it never does. */
-export async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  const limitMs = Date.now() + STEP_LIMIT_MS;
-  while (!(await condition())) {
-    if (Date.now() > limitMs) throw new Error(`waited in vain until ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-}
 
 /** A cluster that the released command started, whose processes are replaced by today's one after the other. */
 export class RollingCluster {

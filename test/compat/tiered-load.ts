@@ -2,8 +2,9 @@ import { deepStrictEqual } from "node:assert";
 import { existsSync } from "node:fs";
 import path from "node:path";
 import type { Admin } from "kafkajs";
+import { until } from "#testing/until.ts";
 import { Lane } from "../e2e/lane.ts";
-import { type RollingCluster, until } from "./rolling-cluster.ts";
+import { type RollingCluster } from "./rolling-cluster.ts";
 
 const TOPIC = "tiered";
 const RESTORED_TOPIC = "tiered-restored";

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type Admin, Kafka, logLevel, type Producer } from "kafkajs";
 import { batchPositions } from "#protocol/records/record-batch.ts";
+import { until } from "#testing/until.ts";
 import { controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { type Run, Site } from "../../cli/up/testing/site.ts";
@@ -18,18 +19,8 @@ interface JsonRecord {
 
 export const BROKERS = [0, 1, 2] as const;
 
-const STEP_LIMIT_MS = 120_000;
 /** Instead of 15 s, which every cell of a compacted topic would wait. */
 const CLEANER_BACKOFF_MS = 500;
-
-/** Looks again until `condition` holds; throws, naming what did not come, when it never does. */
-export async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  const limitMs = Date.now() + STEP_LIMIT_MS;
-  while (!(await condition())) {
-    if (Date.now() > limitMs) throw new Error(`waited in vain until ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
-}
 
 /** What kafkajs needs to log in. */
 const securityOf = ({ authorities, username, password }: Access) => ({
@@ -154,8 +145,8 @@ export class Cluster {
   }
 
   /** Resolves once every partition has a leader, and all its replicas are in sync. */
-  untilInSync(): Promise<void> {
-    return until("every replica is in sync", async () => {
+  async untilInSync(): Promise<void> {
+    await until("every replica is in sync", async () => {
       const rows = await this.#rows();
       return rows.length > 0 && rows.every(({ leader, isr, replicas }) => leader >= 0 && isr.length >= replicas.length);
     });

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { type Admin, Kafka, logLevel } from "kafkajs";
 import { freePorts } from "#adapters/free-port.ts";
-import { until } from "./cluster.ts";
+import { until } from "#testing/until.ts";
 import { type Command, Program, run } from "./program.ts";
 
 const LIMIT_MS = 600_000;

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
 import type { Locator, Page } from "playwright-core";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { commitOffsets } from "../../client/group-offsets.ts";
 import type { GroupType } from "../../console/api/groups.ts";

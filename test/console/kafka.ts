@@ -7,6 +7,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import type { Locator, Page } from "playwright-core";
+import { until } from "#testing/until.ts";
 import { javaArguments, kafkaJars } from "../../bench/systems/jars.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
@@ -17,8 +18,6 @@ import { alterConfigs, configsOf } from "../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { commitOffsets } from "../../client/group-offsets.ts";
 import { directDial } from "../../client/network/dial.ts";
-import { RetryBudget } from "../../client/retry-budget.ts";
-import { until } from "../conformance/cluster.ts";
 import { KafkaNode } from "../conformance/kafka-node.ts";
 import { killStarted } from "../conformance/program.ts";
 import { expectText, TestBrowser } from "./browser.ts";
@@ -46,10 +45,7 @@ async function submit(page: Page, label: string): Promise<void> {
 }
 
 /** Kafka applies a change a moment after it has acknowledged it. */
-const eventually = <T>(attempt: () => Promise<T>): Promise<T> =>
-  new RetryBudget(30_000).with(attempt, (error, isOver) => {
-    if (isOver) throw error;
-  });
+const RETRIES = { retriesErrors: true };
 
 async function seed(node: KafkaNode, admin: AdminClient): Promise<void> {
   const topics = Object.entries({ orders: 2, payments: 1, refunds: 1 });
@@ -67,7 +63,8 @@ async function seed(node: KafkaNode, admin: AdminClient): Promise<void> {
     await producer.send({ topic: "orders", messages: messages.slice(at, at + 100) });
   await producer.disconnect();
   const offsets = [100n, 300n].map((offset, partition) => ({ topic: "orders", partition, offset }));
-  await eventually(() => new GroupAdmin(admin).commit("billing", "classic", offsets));
+  const commit = () => new GroupAdmin(admin).commit("billing", "classic", offsets);
+  await until("the offsets are committed", () => commit().then(() => true), RETRIES);
 }
 
 async function overview({ page, go }: Setting): Promise<void> {
@@ -205,7 +202,8 @@ async function hangingTransaction({ page, go, admin }: Setting): Promise<void> {
   const producer = { id: 4242, epoch: 0, baseSequence: 0 };
   const batch = buildBatch([{ value: "lost", timestamp: HOUR_AGO_MS }], { producer, isTransactional: true });
   const topicData = [{ name: "refunds", partitionData: [{ index: 0, records: batch }] }];
-  await eventually(() => admin.request(produce, { transactionalId: "gone", acks: -1, timeoutMs: 5000, topicData }));
+  const request = { transactionalId: "gone", acks: -1, timeoutMs: 5000, topicData };
+  await until("the transactional record is accepted", () => admin.request(produce, request), RETRIES);
   await go("transactions");
   await expectText(rowOf(page, "refunds-0"), "4242");
   await screenshot(page, "hanging");

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "@jest/globals";
 import type { Locator, Page } from "playwright-core";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { alterConfigs } from "../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { ReassignAdmin, THROTTLE_KEY } from "../../client/admin/reassign-admin.ts";

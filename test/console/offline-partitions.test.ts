@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { linesOf } from "../e2e/live-site.ts";
 import { expectText, inspect, TestBrowser } from "./browser.ts";
 import { ConsoleSite } from "./harness.ts";

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { afterAll, afterEach, beforeAll, expect, test } from "@jest/globals";
 import type { Page } from "playwright-core";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { FakeRegistry, withSchemaId } from "../../client/schemas/testing/fake-registry.ts";
 import { expectText, FOREIGN_HOST, inspect, TestBrowser } from "./browser.ts";
 import { ConsoleSite } from "./harness.ts";

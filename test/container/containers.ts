@@ -1,7 +1,8 @@
 /* The steps that the scenarios share. Commands are strings whose words contain no spaces. */
 import assert from "node:assert/strict";
 import path from "node:path";
-import { logLine, logsOf, outcomeOf, outputOf, podman, type RunOptions, until } from "../../bench/systems/podman.ts";
+import { until } from "#testing/until.ts";
+import { logLine, logsOf, outcomeOf, outputOf, podman, type RunOptions } from "../../bench/systems/podman.ts";
 
 export const ROOT = path.resolve(import.meta.dirname, "../..");
 export const IMAGE = "localhost/tidemark:test";

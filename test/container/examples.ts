@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { cpSync, existsSync } from "node:fs";
 import path from "node:path";
+import { until } from "#testing/until.ts";
 import { IMAGE, onHost, READY, ROOT, type Scenario, whenHealthy, words } from "./containers.ts";
-import { logLine, logsOf, outputOf, until } from "../../bench/systems/podman.ts";
+import { logLine, logsOf, outputOf } from "../../bench/systems/podman.ts";
 
 const DOWNLOAD_TIMEOUT_MS = 600_000;
 

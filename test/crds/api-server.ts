@@ -5,12 +5,11 @@ import { request } from "node:https";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { freePorts } from "#adapters/free-port.ts";
+import { until } from "#testing/until.ts";
 import type { ApiAccess } from "../../operator/adapters/kubernetes/credentials.ts";
 import { ensureBinaries } from "../e2e/kubernetes/cluster/binaries.ts";
 import { installPackages } from "../e2e/kubernetes/cluster/packages.ts";
 
-const READY_LIMIT_MS = 120_000;
-const READY_LOOK_MS = 100;
 const REQUEST_LIMIT_MS = 60_000;
 
 /** What the API server answered. */
@@ -88,15 +87,11 @@ export class ApiServer {
   }
 
   async #whenReady(): Promise<void> {
-    const endMs = performance.now() + READY_LIMIT_MS;
-    for (;;) {
-      const gone = this.#processes.find(({ exitCode, signalCode }) => exitCode !== null || signalCode !== null);
-      if (gone !== undefined) throw new Error(`${gone.spawnfile} ended; read the logs in ${this.#folder}`);
-      const answer = await this.call({ method: "GET", path: "/readyz" }).catch(() => null);
-      if (answer?.status === 200) return;
-      if (performance.now() > endMs) throw new Error(`the API server is not ready; read the logs in ${this.#folder}`);
-      await new Promise((resolve) => setTimeout(resolve, READY_LOOK_MS));
-    }
+    const isReady = async (): Promise<boolean> => (await this.call({ method: "GET", path: "/readyz" })).status === 200;
+    await until(`the API server is ready (see the logs in ${this.#folder})`, isReady, {
+      retriesErrors: true,
+      hasExited: () => this.#processes.some(({ exitCode, signalCode }) => exitCode !== null || signalCode !== null),
+    });
   }
 
   /** For the operator's own adapters, as an administrator. */

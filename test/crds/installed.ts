@@ -1,12 +1,11 @@
 import { parse, parseAllDocuments } from "yaml";
+import { until } from "#testing/until.ts";
 import { API_VERSION } from "../../operator/resources/fields.ts";
 import type { Answer, ApiServer } from "./api-server.ts";
 import { type Kind, PLURALS, topic } from "./case.ts";
 import { crdFiles, policyFile } from "./files.ts";
 
 const DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-const LIMIT_MS = 30_000;
-const LOOK_MS = 50;
 
 export const messageOf = ({ status, body }: Answer): string =>
   `${status} ${typeof body["message"] === "string" ? body["message"] : JSON.stringify(body)}`;
@@ -14,14 +13,6 @@ export const messageOf = ({ status, body }: Answer): string =>
 /** Objects of one kind in the namespace `default`; one of them, or a subresource of it. */
 export const pathOf = (kind: Kind, name = "", subresource = ""): string =>
   ["/apis/tidemark.dev/v1alpha1/namespaces/default", PLURALS[kind], name, subresource].filter(Boolean).join("/");
-
-export async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const endMs = performance.now() + LIMIT_MS;
-  while (!(await holds())) {
-    if (performance.now() > endMs) throw new Error(`${what}: not within ${LIMIT_MS} ms`);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-  }
-}
 
 /** Applies every definition of `crds/`; resolves once the API server serves their objects. */
 export async function installDefinitions(server: ApiServer): Promise<void> {

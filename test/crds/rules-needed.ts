@@ -1,6 +1,7 @@
+import { until } from "#testing/until.ts";
 import type { ApiServer } from "./api-server.ts";
 import { cluster, type Kind, topic, type Value } from "./case.ts";
-import { pathOf, replaceSchema, schemaOf, until } from "./installed.ts";
+import { pathOf, replaceSchema, schemaOf } from "./installed.ts";
 import { objectOf } from "./judge.ts";
 
 type Node = Readonly<Record<string, unknown>>;

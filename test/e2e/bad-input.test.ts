@@ -6,6 +6,7 @@ import { crc32 } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "@jest/globals";
 import { socketStream } from "#adapters/socket-stream.ts";
 import type { PartitionIndex } from "#base/ids.ts";
+import { until } from "#testing/until.ts";
 import { TestClient } from "../../broker/testing/test-client.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
@@ -17,7 +18,6 @@ import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-con
 import { decodeResponse, encodeRequest, joined } from "#protocol/frame.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
-import { until } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
 
 const MEBIBYTE = 1024 * 1024;

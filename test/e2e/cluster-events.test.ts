@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, expect, test } from "@jest/globals";
 import type { ClusterEvent } from "#contract/cluster-events.ts";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { clusterEvents, topicDetails } from "../../client/admin/cluster-events.ts";
 import { timelineOf } from "../../client/admin/timeline.ts";
 import { KafkaClient } from "../../client/kafka-client.ts";

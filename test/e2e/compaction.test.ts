@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
+import { until } from "#testing/until.ts";
 import { Kafka, logLevel, type Producer } from "./kafkajs.ts";
-import { until } from "../../cli/up/testing/site.ts";
 import { LiveSite } from "./live-site.ts";
 
 jest.setTimeout(180_000);

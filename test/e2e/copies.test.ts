@@ -1,6 +1,6 @@
 import { cpSync, renameSync } from "node:fs";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { byKey, LiveSite, linesOf } from "./live-site.ts";
 
 let original: LiveSite;

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { Kafka, logLevel } from "kafkajs";
+import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
@@ -14,21 +15,11 @@ import { Lane } from "./lane.ts";
 const CASES = 8;
 const TOPIC = "written";
 const LANES = [0, 1, 2];
-const STEP_LIMIT_MS = 180_000;
 const ACKS_PER_CASE = 30;
 
 const site = new Site();
 let failed = 0;
 let passed = 0;
-
-/** Looks again until `condition` holds; throws, naming what did not come, when it never does. */
-async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  const limitMs = Date.now() + STEP_LIMIT_MS;
-  while (!(await condition())) {
-    if (Date.now() > limitMs) throw new Error(`waited in vain until ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-}
 
 const rows = async (): Promise<readonly PartitionStatus[]> =>
   (await controllerStatus(controllerOf(site.folder)))?.partitions ?? [];

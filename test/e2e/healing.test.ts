@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { byKey, LiveSite, linesOf } from "./live-site.ts";
 
 const RESOURCES = `apiVersion: tidemark.dev/v1alpha1

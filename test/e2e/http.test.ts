@@ -3,8 +3,8 @@ import { connect } from "node:net";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
+import { until } from "#testing/until.ts";
 import { partitionOfKey } from "../../broker/http/api/produce/partitioner.ts";
-import { until } from "../../cli/up/testing/site.ts";
 import { curl, events, eventsIn, get, lineIn, lines, post, produce } from "./http-client.ts";
 import { LiveSite } from "./live-site.ts";
 

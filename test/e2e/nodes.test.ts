@@ -2,9 +2,9 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, expect, jest, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
+import { until } from "#testing/until.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { requestController } from "../../cli/local/controller-client.ts";
-import { until } from "../../cli/up/testing/site.ts";
 import { byKey, LiveSite, linesOf } from "./live-site.ts";
 
 jest.setTimeout(180_000);

@@ -2,11 +2,11 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { Admin } from "@platformatic/kafka";
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
+import { until } from "#testing/until.ts";
 import { type Consumer, Kafka, logLevel } from "./kafkajs.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { controllerAdmin } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
-import { until } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
 
 const RESOURCES = `apiVersion: tidemark.dev/v1alpha1

@@ -7,7 +7,7 @@ import { authoritiesIn, filesOf, renewedCertificate } from "#adapters/tls/renewa
 import { processHostOf } from "#contract/process-host.ts";
 import { propertiesIn } from "#contract/client-properties.ts";
 import { Kafka, logLevel } from "kafkajs";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { writeSecretFile } from "../../cli/local/files.ts";
 import { byKey, linesOf, LiveSite } from "./live-site.ts";
 

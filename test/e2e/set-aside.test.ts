@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { LiveSite } from "./live-site.ts";
 
 const site = new LiveSite();

@@ -2,8 +2,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
+import { until } from "#testing/until.ts";
 import { SCRATCH_DIRECTORY } from "../../broker/tiering/compaction/scratch-directory.ts";
-import { until } from "../../cli/up/testing/site.ts";
 import { LiveSite } from "./live-site.ts";
 
 const KEYS = 1000;

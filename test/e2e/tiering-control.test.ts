@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, expect, test } from "@jest/globals";
 import type { TopicTiering } from "#contract/tiering.ts";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { LiveSite, linesOf } from "./live-site.ts";
 
 const sites: LiveSite[] = [];

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/globals";
 import { openObjectStore } from "#adapters/object-store/open-store.ts";
-import { until } from "../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { type S3Server, STORE_ENV } from "../../bench/systems/s3-server.ts";
 import { startTestServer } from "../object-store/test-server.ts";
 import { LiveSite } from "./live-site.ts";

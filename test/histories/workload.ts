@@ -1,5 +1,6 @@
+import { until } from "#testing/until.ts";
 import { oneLine } from "../conformance/cell.ts";
-import { type Cluster, until } from "../conformance/cluster.ts";
+import { type Cluster } from "../conformance/cluster.ts";
 import type { Command } from "../conformance/program.ts";
 import { anomaliesIn } from "./checker.ts";
 import { cyclesOf } from "./cycles.ts";
@@ -8,6 +9,8 @@ import { type History, type Placed, polledBy, type Transaction } from "./history
 import { Worker } from "./worker.ts";
 
 export const TOPIC = "history";
+/** A cluster that takes longer to make progress fails the run. */
+export const LIVENESS = { limitMs: 120_000 };
 export const PARTITIONS = 6;
 /** Each protocol is a group. A client that is held to version 1 of transactions knows no KIP-848. */
 const WORKERS = [
@@ -44,7 +47,7 @@ export const tally = (names: readonly string[]): string[] =>
 
 export async function untilEachCommits(workers: readonly Worker[]): Promise<void> {
   const before = workers.map(({ commits }) => commits);
-  await until("every client commits", () => workers.every(({ commits }, at) => commits > before[at]!));
+  await until("every client commits", () => workers.every(({ commits }, at) => commits > before[at]!), LIVENESS);
 }
 
 /** Writes a last record to each partition, and reads up to there: then every transaction before it has ended. */

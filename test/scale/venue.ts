@@ -32,7 +32,7 @@ export function whenSaid(
   venue: Venue,
   resource: ObjectReference,
   { type, reason }: { type: string; reason: string },
-): Promise<void> {
+): Promise<true> {
   const isSaid = async (): Promise<boolean> => {
     const said = conditionOf(
       (await call(venue, { method: "GET", path: objectPath(resource) })) as ClusterResource,

@@ -19,7 +19,7 @@ export const layerOf = (file: string): Layer | undefined =>
 
 /** Where a specifier of ours leads, relative to the root; undefined for packages and node's own modules. */
 export function targetOf(file: string, specifier: string): string | undefined {
-  const alias = /^#(adapters|base|contract|planner|ports|protocol)\//.exec(specifier);
+  const alias = /^#(adapters|base|contract|planner|ports|protocol|testing)\//.exec(specifier);
   if (alias !== null) return `common/${specifier.slice(1)}`;
   if (specifier.startsWith(".")) return path.posix.join(path.posix.dirname(file), specifier);
   return undefined;

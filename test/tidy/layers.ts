@@ -19,6 +19,9 @@ const [base, ports, contract, adapters] = [
   "common/adapters",
 ] as const;
 
+/** The launchers and the wait helper of tests and benchmarks. */
+const testing = "common/testing";
+
 const common: readonly Layer[] = [
   { path: base, may: [], hint: "code that depends on Kafka or disks belongs in a higher layer" },
   { path: ports, may: [base], hint: "a port uses only types of common/base" },
@@ -26,6 +29,7 @@ const common: readonly Layer[] = [
   { path: "common/planner", may: [base, contract], hint: "the planner is pure: add the value to its model" },
   { path: "common/protocol", may: [base], hint: "the protocol only encodes and decodes: it opens no socket" },
   { path: adapters, may: [base, ports, contract], hint: "an adapter implements a port of common/ports" },
+  { path: testing, may: [base, adapters], hint: "a launcher starts a program, and imports none of its code" },
 ];
 
 /** The modules that a broker layer needs to call any handler generically. */
@@ -401,7 +405,7 @@ const around: readonly Layer[] = [
   {
     path: "package",
     // The launcher for an unsupported Node has to exit with npm, as the command does.
-    may: ["cli/local/launch-context", "console/server/assets"],
+    may: ["cli/local/launch-context", "console/server/assets", testing],
     hint: "the build finds the files to pack by following imports, and imports none of them",
   },
   {
@@ -432,6 +436,7 @@ const around: readonly Layer[] = [
     // It starts what users start, and inspects the controller and the bytes on disk, which no client can do.
     may: [
       adapters,
+      testing,
       "common/protocol/records/record-batch",
       "cli/client/running",
       "cli/local/controller-client",

@@ -72,11 +72,6 @@ export class Run {
   }
 }
 
-/** Looks again until `condition` holds. */
-export async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 20));
-}
-
 /** A data folder and every run of the command on it; `dispose` ends all that was started there. */
 export class Site {
   readonly folder = mkdtempSync(path.join(tmpdir(), "tidemark-up-"));

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { BROKERS, until } from "../../conformance/cluster.ts";
+import { until } from "#testing/until.ts";
+import { BROKERS } from "../../conformance/cluster.ts";
 import type { Faults } from "../../histories/faults.ts";
 import type { Worker } from "../../histories/worker.ts";
 import { untilEachCommits } from "../../histories/workload.ts";

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
-import { until } from "../../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { askCoordinator, GroupMember } from "../group-member.ts";
 import { fixtureOf, WRITERS } from "./fixtures.ts";

@@ -7,6 +7,7 @@ import { nodeRandom } from "#adapters/node-random.ts";
 import { brokerId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
+import { until } from "#testing/until.ts";
 import { LogFolders } from "../../../broker/log-manager/log-folders.ts";
 import { checkMetadataFiles } from "../../../broker/control/metadata-file.ts";
 import { judgeDirectory, readDirectoryFiles } from "../../../broker/storage/directory/directory-files.ts";
@@ -14,7 +15,6 @@ import { DataFolder } from "../../../broker/storage/directory/data-folder.ts";
 import { defaultLogConfig } from "../../../broker/storage/log-config.ts";
 import type { PartitionLog } from "../../../broker/storage/partition-log.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
-import { until } from "../../../cli/up/testing/site.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { BATCH_RECORDS, type Stored, type StoredProducer, worldOf } from "./world.ts";
 

@@ -1,6 +1,7 @@
 import { connect } from "node:net";
 import { socketStream } from "#adapters/socket-stream.ts";
 import type { Offset, PartitionIndex } from "#base/ids.ts";
+import { until } from "#testing/until.ts";
 import { TestClient } from "../../../broker/testing/test-client.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
 import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
@@ -8,7 +9,6 @@ import { shareGroupHeartbeat } from "#protocol/apis/76-share-group-heartbeat.ts"
 import { shareFetch } from "#protocol/apis/78-share-fetch.ts";
 import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-group-offsets.ts";
 import { alterShareGroupOffsets } from "#protocol/apis/91-alter-share-group-offsets.ts";
-import { until } from "../../../cli/up/testing/site.ts";
 
 /** What sharing.tar.gz has: five records. The group began at the second, and has finished that and the fourth. */
 export const TOPIC = "orders";

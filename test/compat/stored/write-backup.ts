@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
-import { until } from "../../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { GROUP, LINES, OPEN_ID, PIN, RESTORED_TOPIC, TIERED_TOPIC, TOPIC } from "./backup.ts";
 

@@ -1,7 +1,8 @@
 import { execFileSync } from "node:child_process";
 import path from "node:path";
 import type { Offset, PartitionIndex } from "#base/ids.ts";
-import { Site, until } from "../../../cli/up/testing/site.ts";
+import { until } from "#testing/until.ts";
+import { Site } from "../../../cli/up/testing/site.ts";
 import { askCoordinator, GroupMember } from "../group-member.ts";
 import { CONSUMERS, SETTING, SHARE_HEARTBEAT, SHARE_OFFSETS_CHANGE, SHARERS, TOPIC } from "./grouped.ts";
 

@@ -7,7 +7,8 @@
 import assert from "node:assert/strict";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { Cluster, until } from "../cluster.ts";
+import { until } from "#testing/until.ts";
+import { Cluster } from "../cluster.ts";
 import { withFolder } from "../features/folder.ts";
 import { java } from "../installers.ts";
 import { type Command, killStarted, Program } from "../program.ts";

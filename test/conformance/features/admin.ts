@@ -1,5 +1,5 @@
 import kafkajs from "kafkajs";
-import { until } from "../cluster.ts";
+import { until } from "#testing/until.ts";
 import type { Feature } from "./feature.ts";
 
 export const admin: Feature = {

@@ -1,5 +1,5 @@
+import { until } from "#testing/until.ts";
 import type { Pair } from "../driver.ts";
-import { until } from "../cluster.ts";
 import { type Feature, mustBe } from "./feature.ts";
 
 const KEYS = 10;

@@ -1,4 +1,5 @@
-import { BROKERS, until } from "../cluster.ts";
+import { until } from "#testing/until.ts";
+import { BROKERS } from "../cluster.ts";
 import { Program } from "../program.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 import { withFolder } from "./folder.ts";
@@ -36,7 +37,7 @@ async function copyThroughKills(bench: Bench, args: readonly string[]): Promise<
   const input: string[] = [];
   let copier: Program | null = null;
   /** A copier may end when it has copied everything. It must not end with an error because a broker died. */
-  const runUntil = (what: string, condition: () => Promise<boolean>): Promise<void> =>
+  const runUntil = (what: string, condition: () => Promise<boolean>): Promise<true> =>
     until(what, async () => {
       if (copier?.hasEnded === true) await copier.success();
       if (copier === null || copier.hasEnded) copier = new Program(command, args, LIMIT_MS);

@@ -1,5 +1,5 @@
+import { until } from "#testing/until.ts";
 import { committedOffsets } from "../../e2e/committed-offsets.ts";
-import { until } from "../cluster.ts";
 import type { Driven, Verbs } from "../driver.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 

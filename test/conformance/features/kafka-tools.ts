@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { until } from "../cluster.ts";
+import { until } from "#testing/until.ts";
 import { messageCopier } from "./copiers.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 import { withFolder } from "./folder.ts";

@@ -1,4 +1,4 @@
-import { until } from "../cluster.ts";
+import { until } from "#testing/until.ts";
 import { type Feature, mustBe } from "./feature.ts";
 
 const ACKS = 20;

@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import kafkajs, { type Admin, type Kafka } from "kafkajs";
+import { until } from "#testing/until.ts";
 import { committedOffsets } from "../../e2e/committed-offsets.ts";
 import { type Access, javaSettings } from "../access.ts";
-import { until } from "../cluster.ts";
 import { KafkaNode } from "../kafka-node.ts";
 import { type Command, Program } from "../program.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";

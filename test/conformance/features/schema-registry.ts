@@ -1,6 +1,6 @@
 import { freePorts } from "#adapters/free-port.ts";
+import { until } from "#testing/until.ts";
 import { javaSettings } from "../access.ts";
-import { until } from "../cluster.ts";
 import { type Command, Program } from "../program.ts";
 import type { Bench, Feature } from "./feature.ts";
 import { decodeRecords, type Registration, type SchemaRegistry } from "./schema-records.ts";

@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
-import { BROKERS, until } from "../cluster.ts";
+import { until } from "#testing/until.ts";
+import { BROKERS } from "../cluster.ts";
 import { Program } from "../program.ts";
 import type { Bench, Feature } from "./feature.ts";
 import { withFolder } from "./folder.ts";

@@ -1,5 +1,5 @@
 import path from "node:path";
-import { until } from "../cluster.ts";
+import { until } from "#testing/until.ts";
 import { Program } from "../program.ts";
 import type { Bench, Feature } from "./feature.ts";
 import { withFolder } from "./folder.ts";

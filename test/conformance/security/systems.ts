@@ -12,6 +12,7 @@ import { createTopics } from "#protocol/apis/19-create-topics.ts";
 import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
 import { createAcls } from "#protocol/apis/30-create-acls.ts";
 import { alterUserScramCredentials } from "#protocol/apis/51-alter-user-scram-credentials.ts";
+import { until } from "#testing/until.ts";
 import { Site } from "../../../cli/up/testing/site.ts";
 import { KafkaNode } from "../kafka-node.ts";
 import type { Command } from "../program.ts";
@@ -126,8 +127,8 @@ export async function furnish({ bootstrap }: Closed): Promise<World> {
   return { topicIds };
 }
 
-async function untilLed(client: RawClient): Promise<Map<string, TopicId>> {
-  for (;;) {
+function untilLed(client: RawClient): Promise<Map<string, TopicId>> {
+  return until("every topic has a leader", async () => {
     const answer = await client.ask(metadata, 12, {
       topics: TOPICS.map((name) => ({ name })),
       allowAutoTopicCreation: false,
@@ -136,9 +137,8 @@ async function untilLed(client: RawClient): Promise<Map<string, TopicId>> {
     });
     if (typeof answer === "string") throw new Error(`the cluster is ${answer}`);
     const isLed = answer.topics.every(({ partitions }) => partitions.length > 0 && partitions[0]!.leaderId >= 0);
-    if (isLed) return new Map(answer.topics.map(({ name, topicId }) => [name!, topicId]));
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
+    return isLed && new Map(answer.topics.map(({ name, topicId }) => [name!, topicId]));
+  });
 }
 
 /** A new Kafka takes a while until it has a coordinator for groups, and ids for producers. */
@@ -152,5 +152,5 @@ async function untilCoordinated(client: RawClient): Promise<void> {
     if (typeof found === "string" || typeof read === "string" || typeof id === "string") return false;
     return found.coordinators[0]?.errorCode === 0 && read.groups[0]?.errorCode === 0 && id.errorCode === 0;
   };
-  while (!(await answers())) await new Promise((resolve) => setTimeout(resolve, 100));
+  await until("the coordinators respond", answers);
 }

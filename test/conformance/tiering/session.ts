@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import { until, WaitError } from "#testing/until.ts";
 import type { Tools } from "./tools.ts";
 
 const SETTLE_MS_MAX = 40_000;
@@ -32,8 +32,11 @@ export class Session {
 
   /** Uploads, retention and configuration changes take effect in the background. */
   async until(what: string, condition: () => Promise<boolean>): Promise<void> {
-    for (const limitMs = Date.now() + SETTLE_MS_MAX; !(await condition()); await sleep(POLL_MS)) {
-      if (Date.now() > limitMs) return void this.failures.push(what);
+    try {
+      await until(what, condition, { limitMs: SETTLE_MS_MAX, stepMs: POLL_MS });
+    } catch (error) {
+      if (!(error instanceof WaitError)) throw error;
+      this.failures.push(what);
     }
   }
 

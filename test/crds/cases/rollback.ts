@@ -1,5 +1,6 @@
+import { until } from "#testing/until.ts";
 import { cluster, type Value } from "../case.ts";
-import { pathOf, replaceSchema, schemaOf, until } from "../installed.ts";
+import { pathOf, replaceSchema, schemaOf } from "../installed.ts";
 import { faultOf, objectOf, stored, write } from "../judge.ts";
 import type { Behaviour } from "./behaviour.ts";
 

@@ -20,7 +20,7 @@ import {
   SERVICE_RANGE,
   stateFolder,
 } from "./settings.ts";
-import { HarnessError, run, startDetached, tryRun, until } from "./shell.ts";
+import { HarnessError, logFileOf, run, startDetached, tryRun, until } from "./shell.ts";
 import { refuseForeignCluster, tearDown } from "./teardown.ts";
 
 type Say = (line: string) => void;
@@ -81,7 +81,7 @@ async function joinNodes(binaries: Binaries): Promise<void> {
     await startNode(node, binaries);
     const isReady = async () => (await kubectl(binaries, ["get", "node", node.name, readiness])).trim() === "True";
     const limitMs = Math.round(endMs - performance.now());
-    await until(`${node.name} is Ready`, isReady, { limitMs, log: `kubelet-${node.name}` });
+    await until(`${node.name} is Ready (see ${logFileOf(`kubelet-${node.name}`)})`, isReady, { limitMs });
   }
 }
 

@@ -4,7 +4,7 @@ import path from "node:path";
 import type { Binaries } from "./binaries.ts";
 import { certificateFile, keyFile, kubeconfigOf } from "./certificates.ts";
 import { API_PORT, auditLogFile, ETCD_PORT, HOST_ADDRESS, POD_RANGE, SERVICE_RANGE, stateFolder } from "./settings.ts";
-import { startDetached, until } from "./shell.ts";
+import { logFileOf, startDetached, until } from "./shell.ts";
 
 const etcdUrl = `http://127.0.0.1:${ETCD_PORT}`;
 const inState = (name: string): string => path.join(stateFolder, name);
@@ -95,7 +95,7 @@ export function startApiServer(binaries: Binaries): void {
 }
 
 export async function apiServerReady(limitMs = 90_000): Promise<void> {
-  await until("the API server is ready", isApiReady, { limitMs, log: "apiserver" });
+  await until(`the API server is ready (see ${logFileOf("apiserver")})`, isApiReady, { limitMs });
 }
 
 function startControllerManager(binaries: Binaries): void {

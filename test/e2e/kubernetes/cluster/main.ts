@@ -1,3 +1,4 @@
+import { WaitError } from "#testing/until.ts";
 import { ensureBinaries } from "./binaries.ts";
 import { bringUp, importEverywhere } from "./cluster.ts";
 import { kubeconfigFile, stateFolder } from "./settings.ts";
@@ -33,7 +34,7 @@ async function main(): Promise<void> {
 try {
   await main();
 } catch (error) {
-  const isOurs = error instanceof HarnessError;
+  const isOurs = error instanceof HarnessError || error instanceof WaitError;
   const told = isOurs ? error.message : Error.isError(error) ? (error.stack ?? error.message) : String(error);
   say(told);
   process.exitCode = 1;

@@ -4,7 +4,7 @@ import type { Binaries } from "./binaries.ts";
 import { certificateFile, kubeconfigOf } from "./certificates.ts";
 import { cgroupFolders, killAll, processesInCgroup, processesOf } from "./processes.ts";
 import { BRIDGE, DNS_ADDRESS, HOST_ADDRESS, type NodePlace, PAUSE_IMAGE, POD_RANGE } from "./settings.ts";
-import { run, startDetached, tryRun, until } from "./shell.ts";
+import { logFileOf, run, startDetached, tryRun, until } from "./shell.ts";
 
 /** Where the CNI library notes what it did for each pod. */
 export const CNI_RESULTS = "/var/lib/cni/results";
@@ -105,7 +105,7 @@ async function startContainerd(node: NodePlace): Promise<void> {
   const config = inNode(node, "containerd.toml");
   startDetached(`containerd-${node.name}`, "containerd", ["--config", config]);
   const asks = async (): Promise<boolean> => (await tryRun("ctr", ["--address", node.socket, "version"])) !== null;
-  await until(`containerd of ${node.name} answers`, asks, { log: `containerd-${node.name}` });
+  await until(`containerd of ${node.name} answers (see ${logFileOf(`containerd-${node.name}`)})`, asks);
 }
 
 function startKubelet(node: NodePlace, binaries: Binaries): void {

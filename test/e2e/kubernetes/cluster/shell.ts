@@ -1,7 +1,7 @@
 import { execFile, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import path from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { untilWith } from "#testing/until.ts";
 import { stateFolder } from "./settings.ts";
 
 /** What the person who runs the harness is to read: one line. */
@@ -46,11 +46,12 @@ export function run(command: string, args: readonly string[], options: RunOption
 export const tryRun = (command: string, args: readonly string[], options: RunOptions = {}): Promise<string | null> =>
   run(command, args, options).catch(() => null);
 
+export const logFileOf = (name: string): string => path.join(stateFolder, "logs", `${name}.log`);
+
 /** Starts a process that outlives this one; what it says goes to `logs/NAME.log`. */
 export function startDetached(name: string, command: string, args: readonly string[]): number {
-  const folder = path.join(stateFolder, "logs");
-  mkdirSync(folder, { recursive: true });
-  const log = openSync(path.join(folder, `${name}.log`), "a");
+  mkdirSync(path.dirname(logFileOf(name)), { recursive: true });
+  const log = openSync(logFileOf(name), "a");
   const env = { ...process.env, PATH: searchPath };
   const child = spawn(command, [...args], { detached: true, stdio: ["ignore", log, log], cwd: stateFolder, env });
   child.on("error", (error) => process.stderr.write(`${name}: ${error.message}\n`));
@@ -59,33 +60,5 @@ export function startDetached(name: string, command: string, args: readonly stri
   return child.pid ?? -1;
 }
 
-export interface UntilOptions {
-  readonly limitMs?: number;
-  readonly stepMs?: number;
-  /** Where to look when it never comes. */
-  readonly log?: string;
-}
-
-/** Looks again until `condition` holds; an error of the condition counts as "not yet" and is told at the end. */
-export async function until(
-  what: string,
-  condition: () => boolean | Promise<boolean>,
-  options: UntilOptions = {},
-): Promise<void> {
-  const { limitMs = 60_000, stepMs = 100, log } = options;
-  const end = performance.now() + limitMs;
-  let fault = "";
-  for (;;) {
-    try {
-      if (await condition()) return;
-      fault = "";
-    } catch (error) {
-      fault = `: ${Error.isError(error) ? error.message : String(error)}`;
-    }
-    if (performance.now() > end) {
-      const where = log === undefined ? "" : ` (see ${path.join(stateFolder, "logs", `${log}.log`)})`;
-      throw new HarnessError(`waited ${limitMs / 1000} s in vain until ${what}${fault}${where}`);
-    }
-    await sleep(stepMs);
-  }
-}
+/** Retries errors, because the API server and the pods are often unavailable while a scenario runs. */
+export const until = untilWith({ limitMs: 60_000, retriesErrors: true });

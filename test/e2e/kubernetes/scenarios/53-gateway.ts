@@ -93,7 +93,7 @@ async function exchangeRecords(kafka: Kafka): Promise<void> {
   }
 }
 
-const routeCountIs = (gateway: SniGateway, count: number): Promise<void> =>
+const routeCountIs = (gateway: SniGateway, count: number): Promise<true> =>
   until(`there are ${count} TLSRoutes`, async () => (await gateway.routes()).length === count, { stepMs: 500 });
 
 /** Starts with two brokers and no Gateway API, and ends with three routed brokers. */
