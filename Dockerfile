@@ -7,6 +7,7 @@ USER 0
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 COPY .ci/package.json .ci/
+COPY package/libraries/package.json package/libraries/
 # Scripts are not needed: native add-ons come as packages of their own.
 RUN npm ci --ignore-scripts
 COPY LICENSE tsconfig.json ./

@@ -24,7 +24,8 @@ function difference() {
     if (wanted[name]?.version !== entry.version) return `${name} ${entry.version} is not what package-lock.json says`;
   }
   for (const [name, entry] of Object.entries(wanted)) {
-    if (name.startsWith("node_modules/") && !entry.optional && !installed[name]) return `${name} is missing`;
+    if (entry.link || !name.startsWith("node_modules/")) continue;
+    if (!entry.optional && !installed[name]) return `${name} is missing`;
   }
   if (!existsSync(path.join(root, "node_modules", "node", "bin", "node"))) return "Node 26 is missing";
   return "";

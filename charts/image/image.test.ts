@@ -70,12 +70,23 @@ test("packages for development and for other platforms stay out", () => {
   const packages = productionPackages(root, platform);
   expect(packages.filter((name) => lock[name].dev === true)).toEqual([]);
   expect(packages).toContain("node_modules/snappy");
+  expect(packages).not.toContain("node_modules/express");
   expect(packages.filter((name) => /darwin|win32|musl|android/.test(name))).toEqual([]);
+});
+
+test("every bundled library is a runtime dependency in the lockfile, where scanners look for it", () => {
+  const lock = JSON.parse(readFileSync(path.join(root, "package-lock.json"), "utf8")).packages;
+  const runtime = Object.keys(lock)
+    .filter((at) => lock[at].dev !== true && lock[at].devOptional !== true)
+    .map((at) => `${at.split("node_modules/").at(-1)}@${lock[at].version}`);
+  const bundled = built.components.map(({ name, version }) => `${name}@${version}`);
+  expect(bundled.filter((one) => !runtime.includes(one))).toEqual([]);
+  expect(lock[""].devDependencies).toMatchObject(lock["package/libraries"].dependencies);
 });
 
 test("a package that production needs and that is not installed stops the build by name", () => {
   inFolder((folder) => {
-    const lock = { packages: { "": {}, "node_modules/gone": { version: "1.0.0" } } };
+    const lock = { packages: { "": { dependencies: { gone: "1.0.0" } }, "node_modules/gone": { version: "1.0.0" } } };
     writeFileSync(path.join(folder, "package-lock.json"), JSON.stringify(lock));
     expect(() => productionPackages(folder, platform)).toThrow("node_modules/gone is needed in production");
   });

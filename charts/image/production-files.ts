@@ -17,9 +17,8 @@ export const linuxOn = (cpu: string): Platform => ({ os: "linux", cpu, libc: "gl
 interface LockedPackage {
   readonly version?: string;
   readonly integrity?: string;
-  readonly link?: boolean;
-  readonly dev?: boolean;
-  readonly devOptional?: boolean;
+  readonly dependencies?: Readonly<Record<string, string>>;
+  readonly optionalDependencies?: Readonly<Record<string, string>>;
   readonly optional?: boolean;
   readonly os?: readonly string[];
   readonly cpu?: readonly string[];
@@ -30,21 +29,29 @@ const fits = (allowed: readonly string[] | undefined, value: string): boolean =>
   allowed === undefined || allowed.includes(value);
 
 /**
- * Folders of the packages that run in production on `platform`, as package-lock.json has them. Packages of types only
- * are left out: nothing imports them at run time.
+ * The root package's dependencies on `platform`, direct and indirect, by directory. The lockfile's `dev` flag does not
+ * identify them, because the bundled libraries (package/libraries) lack it too.
  */
 export function lockedPackages(root: string, platform: Platform): [string, LockedPackage][] {
-  const lock = JSON.parse(readFileSync(path.join(root, "package-lock.json"), "utf8")) as {
+  const { packages } = JSON.parse(readFileSync(path.join(root, "package-lock.json"), "utf8")) as {
     packages: Record<string, LockedPackage>;
   };
-  return Object.entries(lock.packages).filter(([folder, locked]) => {
-    // The rest are folders of the repository itself.
-    if (!folder.startsWith("node_modules/") || locked.link === true) return false;
-    // `devOptional` marks a development dependency that a production package would use if it were there.
-    if (locked.dev === true || locked.devOptional === true || folder.includes("node_modules/@types/")) return false;
-    if (!fits(locked.os, platform.os) || !fits(locked.cpu, platform.cpu)) return false;
-    return fits(locked.libc, platform.libc);
-  });
+  const resolve = (name: string, from: string): string => {
+    const directory = path.posix.join(from, "node_modules", name);
+    return directory in packages || from === "." ? directory : resolve(name, path.posix.dirname(from));
+  };
+  const found = new Map([[".", packages[""] ?? {}]]);
+  for (const [parent, { dependencies, optionalDependencies }] of found) {
+    for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
+      const directory = resolve(name, parent);
+      const locked = packages[directory];
+      if (locked === undefined || name.startsWith("@types/")) continue;
+      if ((["os", "cpu", "libc"] as const).every((key) => fits(locked[key], platform[key]))) {
+        found.set(directory, locked);
+      }
+    }
+  }
+  return [...found].slice(1);
 }
 
 /** The directories of the locked packages under `root`. @throws Error if a required package is not installed. */

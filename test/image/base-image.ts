@@ -19,7 +19,8 @@ function debianArchive(scratch: string): string {
 
 /** Fills an npm cache with the locked packages, because the build runs without a network. */
 function fillNpmCache({ cache, scratch }: { cache: string; scratch: string }): void {
-  for (const file of ["package.json", "package-lock.json", ".npmrc", ".ci/package.json"]) {
+  const manifests = ["package.json", ".ci/package.json", "package/libraries/package.json"];
+  for (const file of [...manifests, "package-lock.json", ".npmrc"]) {
     cpSync(path.join(root, file), path.join(scratch, file));
   }
   run("npm", ["ci", "--ignore-scripts", "--cache", cache], { cwd: scratch });
