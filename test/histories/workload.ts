@@ -57,12 +57,13 @@ async function finish(cluster: HistoryCluster, transactions: readonly Transactio
   const sends = values.map((value, partition) => ({ partition, value, offset: null }));
   const last: Transaction = { name: "last", client: "last", group: "", outcome: "committed", sends, polls: [] };
   let finalRead: Placed[] = [];
-  await until("no transaction is open", async () => {
+  const isAllRead = async (): Promise<boolean> => {
     const records = await cluster.records(TOPIC);
     finalRead = records.map(({ partition, offset, value }) => ({ partition, offset, value: value ?? "" }));
     return values.every((value) => finalRead.some((record) => record.value === value));
-    // The checker reports what could not be read as unseen.
-  }).catch((error: unknown) => print(String(error)));
+  };
+  // The checker reports what could not be read as unseen.
+  await until("no transaction is open", isAllRead, LIVENESS).catch((error: unknown) => print(String(error)));
   return { transactions: [...transactions, last], finalRead };
 }
 
