@@ -2,11 +2,12 @@ import { existsSync, mkdirSync, readFileSync, rmdirSync, rmSync, writeFileSync }
 import { createServer } from "node:net";
 import path from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
+import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import type { ClusterFile } from "../local/cluster-file.ts";
 import { healthProblem } from "../local/health.ts";
 import { isAlive } from "../local/process-table.ts";
-import { type Run, Site } from "./testing/site.ts";
+import { Site } from "./testing/site.ts";
 
 /** Programs that only look like a controller and brokers: what is tested here is the watch over processes. */
 const programs = { TIDEMARK_PROGRAMS: path.resolve("cli/up/testing") };

@@ -1,8 +1,9 @@
 import { execFileSync } from "node:child_process";
 import path from "node:path";
+import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { requestJson } from "../../cli/local/json-request.ts";
-import { type Run, Site } from "../../cli/up/testing/site.ts";
+import { Site } from "../../cli/up/testing/site.ts";
 import { readText } from "../../cli/local/files.ts";
 import { operatorAnswers } from "./operator-answers.ts";
 import type { Surface } from "./surface.ts";

@@ -6,13 +6,13 @@ import { createInterface } from "node:readline";
 import { isDeepStrictEqual } from "node:util";
 import { NODE_FLAGS } from "#contract/node-flags.ts";
 import { apiVersions } from "#protocol/apis/18-api-versions.ts";
+import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
 import type { ClusterFile } from "../../cli/local/cluster-file.ts";
 import { type ControllerStatus, controllerStatus, incarnationAt } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { credentialsIn, renewTls, tlsFolderOf } from "../../cli/local/tls-files.ts";
-import { Run } from "../../cli/up/testing/site.ts";
 import { clientAt } from "./group-member.ts";
 
 const TODAY = path.resolve(import.meta.dirname, "../..");

@@ -2,10 +2,11 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type Admin, Kafka, logLevel, type Producer } from "kafkajs";
 import { batchPositions } from "#protocol/records/record-batch.ts";
+import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
-import { type Run, Site } from "../../cli/up/testing/site.ts";
+import { Site } from "../../cli/up/testing/site.ts";
 import { type Access, type Logins, loginsIn, resourcesFor, type Subject } from "./access.ts";
 import type { Pair } from "./driver.ts";
 

@@ -4,9 +4,10 @@ import { createServer } from "node:net";
 import path from "node:path";
 import { afterEach, expect, test } from "@jest/globals";
 import { isPortFree } from "#adapters/free-port.ts";
+import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
-import { type Run, Site } from "../../cli/up/testing/site.ts";
+import { Site } from "../../cli/up/testing/site.ts";
 import { ConsoleClient } from "../../console/server/testing/console-client.ts";
 import { startCluster } from "../../package/start-cluster.ts";
 

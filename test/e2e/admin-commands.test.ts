@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "@jest/globals";
-import type { CommandResult } from "../../cli/up/testing/site.ts";
+import type { CommandResult } from "#testing/tidemark.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
 
 describe("the commands that administer", () => {

@@ -6,7 +6,7 @@ import path from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { afterAll, describe, expect, jest, test } from "@jest/globals";
-import { Run } from "../../cli/up/testing/site.ts";
+import { Run } from "#testing/tidemark.ts";
 
 jest.setTimeout(180_000);
 

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "@jest/globals";
+import { Run, type CommandResult } from "#testing/tidemark.ts";
 import { FakeApiServer } from "../../operator/adapters/kubernetes/testing/fake-api-server.ts";
-import { Run, type CommandResult } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
 
 const CLUSTERS = "/apis/tidemark.dev/v1alpha1/namespaces/shop/clusters";

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
+import type { CommandResult } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { committedOffsets } from "./committed-offsets.ts";
 import { type Consumer as ClassicConsumer, Kafka, logLevel } from "./kafkajs.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
-import { type CommandResult } from "../../cli/up/testing/site.ts";
 import { LiveSite } from "./live-site.ts";
 
 jest.setTimeout(180_000);

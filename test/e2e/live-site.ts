@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { type Run, type CommandResult } from "#testing/tidemark.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { type ControllerStatus, controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
-import { type Run, Site, type CommandResult } from "../../cli/up/testing/site.ts";
+import { Site } from "../../cli/up/testing/site.ts";
 
 const START_ATTEMPTS = 3;
 const PORT_TAKEN = /could not start: .* is in use; stop its process/;

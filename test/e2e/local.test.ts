@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
+import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
-import { Run } from "../../cli/up/testing/site.ts";
 import { byKey, LiveSite, linesOf } from "./live-site.ts";
 
 let site: LiveSite;

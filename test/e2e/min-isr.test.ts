@@ -2,8 +2,8 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
+import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { type Run } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
 
 const topic = (name: string, minIsr: number): string => `---

@@ -2,9 +2,9 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { type Run, type CommandResult } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
-import { type Run, type CommandResult } from "../../cli/up/testing/site.ts";
 import { LiveSite } from "./live-site.ts";
 
 jest.setTimeout(180_000);

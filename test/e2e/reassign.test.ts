@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
+import type { CommandResult } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { type CommandResult } from "../../cli/up/testing/site.ts";
 import { byKey, linesOf, LiveSite } from "./live-site.ts";
 
 jest.setTimeout(180_000);

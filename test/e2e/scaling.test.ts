@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { stringify } from "yaml";
+import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { type Run } from "../../cli/up/testing/site.ts";
 import { byKey, linesOf, LiveSite } from "./live-site.ts";
 
 const site = new LiveSite();

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
+import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { ask } from "../../../bench/protocol/ask.ts";
 import { Connection } from "../../../bench/protocol/connection.ts";
@@ -10,7 +11,7 @@ import { produce } from "#protocol/apis/00-produce.ts";
 import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
 import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
-import { type Run, Site } from "../../../cli/up/testing/site.ts";
+import { Site } from "../../../cli/up/testing/site.ts";
 import { snapshotController } from "./snapshot-controller.ts";
 import { BATCH_RECORDS, COMPACTED, type Stored, type StoredProducer, worldOf } from "./world.ts";
 
