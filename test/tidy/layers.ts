@@ -38,6 +38,9 @@ const anyHandler = ["broker/handlers/table", "broker/handlers/handler", "broker/
 /** Every layer that holds client state accounts for its memory there. */
 const clientState = "broker/client-state";
 
+/** Every layer with background work schedules it there. */
+const tasks = "broker/tasks";
+
 /** The components that handlers call. */
 const belowHandlers = [
   base,
@@ -66,6 +69,7 @@ const broker: readonly Layer[] = [
     may: [base],
     hint: "count only bytes here: the state's types belong to the layers that hold it",
   },
+  { path: tasks, may: [base, contract], hint: "the scheduler knows no feature: pass the behaviour as a task's option" },
   {
     path: "broker/control",
     may: [base, ports, contract],
@@ -92,6 +96,7 @@ const broker: readonly Layer[] = [
       base,
       ports,
       contract,
+      tasks,
       clientState,
       "broker/storage",
       "common/protocol/records/record-batch",
@@ -105,6 +110,7 @@ const broker: readonly Layer[] = [
       base,
       ports,
       contract,
+      tasks,
       "broker/set-aside/pending-copies",
       "broker/storage",
       "broker/replication",
@@ -114,12 +120,21 @@ const broker: readonly Layer[] = [
   },
   {
     path: "broker/set-aside",
-    may: [base, ports, contract, "broker/storage", "broker/replication", "common/protocol/records/record-batch"],
+    may: [base, ports, contract, tasks, "broker/storage", "broker/replication", "common/protocol/records/record-batch"],
     hint: "the broker stores and serves set-aside batches; the client decodes them",
   },
   {
     path: "broker/tiering",
-    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/remote", "common/protocol/records"],
+    may: [
+      base,
+      ports,
+      contract,
+      tasks,
+      "broker/storage",
+      "broker/replication",
+      "broker/remote",
+      "common/protocol/records",
+    ],
     hint: "tiering moves batches between replicas and the object store; replicas reach it through remote-tier.ts",
   },
   {
@@ -128,6 +143,7 @@ const broker: readonly Layer[] = [
       base,
       ports,
       contract,
+      tasks,
       "broker/control",
       "broker/coordination",
       "broker/groups",
@@ -191,7 +207,7 @@ const broker: readonly Layer[] = [
   },
   {
     path: "broker/context",
-    may: [...belowHandlers, "broker/backup/backup-service"],
+    may: [...belowHandlers, tasks, "broker/backup/backup-service"],
     hint: "the context holds what handlers use, and imports no handler",
   },
   {
