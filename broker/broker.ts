@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { type Incarnation, NO_TOPIC_ID } from "#base/ids.ts";
+import type { Incarnation } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import { Metrics } from "#base/metrics.ts";
 import { abilitiesOf } from "#contract/abilities.ts";
@@ -164,7 +164,7 @@ export class Broker {
       onBug: (error) => this.onBug(error),
     });
     this.#running = running;
-    running.start();
+    running.services.start();
     this.#session.start();
   }
 
@@ -188,7 +188,7 @@ export class Broker {
     const departed = running.backup?.flushAround(() => this.#depart() ?? Promise.resolve()) ?? this.#depart();
     if (departed !== null) await departed;
     this.#isServing = false;
-    await running.stop();
+    await running.services.close();
     this.#session.stop();
     const logs = Array.from(running.replicas.replicas(), ({ log }) => log);
     if (this.#failure === null) await this.#metadata.close();
@@ -253,58 +253,20 @@ export class Broker {
   }
 
   #onChange(change: ImageChange, update: ImageUpdate): void {
-    this.#running?.replicas.applyRows(change.rows);
-    this.#running?.tiering?.onRows(change.rows);
-    this.#running?.backup?.onRows(change.rows);
-    this.#updateCoordinators(change);
-    if (change.rows.brokers.length > 0) {
-      this.#running?.peers.refresh();
-      this.#running?.repair.onBrokers();
-    }
-    if (change.rows.brokerConfigs.length > 0) this.#running?.scrubber.refresh();
+    this.#running?.services.onRows(change.rows, change.unmentioned);
     // Checked on every change, because the broker may be caught up only briefly, between two readiness probes.
     this.#noteIfCaughtUp();
     this.#metadata.save(update).catch((error: unknown) => this.#fail(error));
     this.#running?.folder.notePlaintextRefused(!this.allowsPlaintext).catch((error: unknown) => this.#fail(error));
   }
 
-  /**
-   * Loads and unloads coordinators as leadership of their partitions changes. Also deletes the committed offsets and
-   * the share group state of deleted topics.
-   */
-  #updateCoordinators({ rows: { topics, partitions, deletions }, unmentioned }: ImageChange): void {
-    const context = this.#running?.context;
-    if (context === undefined) return;
-    const { groups, transactions, shareStates } = context;
-    const names = new Set([...topics, ...deletions, ...unmentioned].map(({ name }) => name));
-    if (names.size > 0 || partitions.length > 0) {
-      groups.refresh();
-      transactions.refresh();
-      shareStates.refresh();
-    }
-    if (names.size > 0) groups.onTopicsChanged(names);
-    if (deletions.length === 0) return;
-    shareStates.forget();
-    const deletedIds = new Set(deletions.map(({ topicId }) => topicId));
-    const deletedNames = new Set(deletions.map(({ name }) => name));
-    // An offset without a topic id is kept if a topic of that name exists again, because it may belong to that topic.
-    const isNameGone = (name: string): boolean => deletedNames.has(name) && this.image.topicByName(name) === undefined;
-    groups.forget((name, topicId) => (topicId === NO_TOPIC_ID ? isNameGone(name) : deletedIds.has(topicId)));
-  }
-
   #registered(clusterId: string): void {
     assert(this.#running !== null, "a session begins only after recovery");
-    const { folder, replicas } = this.#running;
+    const { folder, services } = this.#running;
     this.#running.earlierRows = null;
     folder.adopt(clusterId).catch((error: unknown) => this.#fail(error));
     this.#isServing = true;
-    replicas.onSession();
-    this.#running.load.onSession();
-    this.#running.repair.onSession();
-    this.#running.setAside.pending.start();
-    this.#running.scrubber.refresh();
-    this.#running.tiering?.onSession();
-    this.#running.backup?.onSession();
+    services.onSession();
     this.#departure?.ask();
     const waiting = this.#onRegistered;
     this.#onRegistered = [];
@@ -337,9 +299,7 @@ export class Broker {
     this.#isServing = false;
     this.#session.send({ type: "storageFailed" });
     this.#session.stop();
-    this.#running?.server.stop();
-    this.#running?.backup?.stop();
-    this.#running?.tiering?.stop();
+    this.#running?.fail();
     const { promise: isOver, resolve: giveUp } = Promise.withResolvers<void>();
     const timer = this.#ports.clock.after(MARK_MS_MAX, giveUp);
     // The write of the marker may fail too, on the same disk.

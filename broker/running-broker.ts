@@ -1,7 +1,6 @@
 import { Scrubber } from "./scrub/scrubber.ts";
 import { addSyncMetrics } from "./http/sync-metrics.ts";
 import { addScrubMetrics } from "./http/scrub-metrics.ts";
-import { every, type Timer } from "#base/clock.ts";
 import { type Incarnation, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Metrics } from "#base/metrics.ts";
@@ -19,6 +18,7 @@ import type { MetadataFile } from "./control/metadata-file.ts";
 import type { MetadataImage } from "./control/metadata-image.ts";
 import { GroupLagWatch } from "./lag/group-lag-watch.ts";
 import { BrokerContext } from "./context/context.ts";
+import { coordinatorService } from "./context/coordinator-service.ts";
 import { EffectiveConfig } from "./context/effective-config.ts";
 import { addFetchSessionMetrics } from "./fetch-sessions/fetch-sessions.ts";
 import { addShareMetrics } from "./groups/share/delivery/share-counts.ts";
@@ -42,6 +42,8 @@ import { addOauthMetrics } from "./security/oauth/token-issuers.ts";
 import { KafkaServer } from "./server/kafka-server.ts";
 import { addSetAsideMetrics } from "./set-aside/set-aside-metrics.ts";
 import { SetAsideRecords } from "./set-aside/set-aside-records.ts";
+import { Scheduler } from "./tasks/scheduler.ts";
+import { Services } from "./tasks/services.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
 import { DataFolder } from "./storage/directory/data-folder.ts";
 import type { TieringService } from "./tiering/tiering-service.ts";
@@ -100,7 +102,7 @@ export class RunningBroker {
   readonly peers: Peers;
   readonly lag: GroupLagWatch;
   readonly load: LoadReporter;
-  readonly scrubber: Scrubber;
+  readonly services: Services;
   /** Null without an object store. */
   readonly tiering: TieringService | null;
   /** Null without an object store and a restore source. */
@@ -110,9 +112,9 @@ export class RunningBroker {
   readonly #base: BrokerBase;
   readonly #config: EffectiveConfig;
   readonly #memory: StateMemory;
-  readonly #logs: LogFolders;
-  readonly #cleaner: LogCleaner;
-  #expiry: Timer | null = null;
+  readonly #scheduler: Scheduler;
+  /** Stops when a shutdown begins. Only the replicas' tasks continue, until the logs are closed. */
+  readonly #tasks: Scheduler;
 
   /**
    * Opens the data directory and recovers every log.
@@ -144,6 +146,8 @@ export class RunningBroker {
     const { ports, setup, image, session, metrics, onBug } = base;
     const { clock, random, logger } = ports;
     this.#base = base;
+    this.#scheduler = new Scheduler(clock);
+    this.#tasks = this.#scheduler.child();
     this.folder = folder;
     this.earlierRows = earlierRows;
     this.#config = new EffectiveConfig(setup.brokerId, image, setup.config);
@@ -156,7 +160,6 @@ export class RunningBroker {
       verifiesAllReads: this.#config.ofBroker().logVerifyAllReadsEnable,
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
     });
-    this.#logs = logs;
     addSyncMetrics(metrics, () => logs.backgroundSync.oldestAgeMs(clock.monotonic()));
     this.tiering = this.#newTiering(newTiering);
     this.backup = this.#newBackup(newBackup);
@@ -205,10 +208,7 @@ export class RunningBroker {
     addGroupMetrics(metrics, () => this.lag.lags);
     addTransactionMetrics(metrics, this.context.transactions);
     this.load = this.#newLoadReporter();
-    this.#cleaner = this.#logCleaner();
-    addCleanerMetrics(metrics, this.#cleaner.figures, ...(this.tiering === null ? [] : [this.tiering.cleanerFigures]));
-    this.scrubber = this.#newScrubber();
-    addScrubMetrics(metrics, { figures: this.scrubber.figures, nowMs: () => clock.now() });
+    this.services = this.#newServices(logs);
   }
 
   /**
@@ -225,42 +225,53 @@ export class RunningBroker {
     return !effectiveBrokerConfig({ broker: {}, cluster, static: setup.config }).isPlaintextRefused;
   }
 
-  /** Starts all periodic work. */
-  start(): void {
-    const { context } = this;
-    this.replicas.start();
-    this.#logs.backgroundSync.start(context.clock, () => context.config().logUnsyncedAgeMsMax);
-    this.#cleaner.start();
-    // Free space is monitored only if the disk reports it.
-    if (this.#base.ports.disk.space !== undefined) void context.space.start();
-    this.authentication?.issuers.start();
-    context.transactions.start();
-    this.#expiry = every(this.#base.ports.clock, context.config().offsetsRetentionCheckIntervalMs, () =>
-      context.expireOffsets(),
-    );
+  /** Stops every service and task at once. Never throws, because the I/O error marker must still be written. */
+  fail(): void {
+    this.#scheduler.stop();
+    try {
+      this.services.stop();
+    } catch {
+      // The failure may have left a service inconsistent. The process exits with the original error.
+    }
   }
 
-  /** Closes all connections, then syncs and closes every log. */
-  async stop(): Promise<void> {
-    this.peers.stop();
-    this.server.stop();
-    const keysStored = this.authentication?.issuers.stop();
-    this.#expiry?.cancel();
-    this.#logs.backgroundSync.stop();
-    this.#cleaner.stop();
-    this.backup?.stop();
-    this.tiering?.stop();
-    const repairStopped = this.repair.stop();
-    this.context.space.stop();
-    this.context.groups.stop();
-    this.context.transactions.stop();
-    this.context.shareStore.stop();
-    this.context.shareStates.stop();
-    await this.scrubber.stop();
-    await undisturbed(this.#base.ports.disk, () => this.replicas.stop());
-    await this.setAside.stop();
-    await repairStopped;
-    await keysStored;
+  /** Replicas get their rows before the services that act on them. Connections are the first to be closed. */
+  #newServices({ backgroundSync }: LogFolders): Services {
+    const { replicas, context, peers } = this;
+    const { ports, metrics } = this.#base;
+    const { clock, disk } = ports;
+    const issuers = this.authentication?.issuers ?? null;
+    const cleaner = this.#logCleaner();
+    addCleanerMetrics(metrics, cleaner.figures, ...(this.tiering === null ? [] : [this.tiering.cleanerFigures]));
+    const scrubber = this.#newScrubber();
+    addScrubMetrics(metrics, { figures: scrubber.figures, nowMs: () => clock.now() });
+    return new Services([
+      issuers && { start: () => issuers.start(), stop: () => void issuers.stop(), close: () => issuers.stop() },
+      // These two close after the replicas: a repair ends with its log, and a removal may still set records aside.
+      this.repair,
+      this.setAside,
+      {
+        start: () => replicas.start(),
+        onRows: (rows) => replicas.applyRows(rows),
+        onSession: () => replicas.onSession(),
+        close: () => undisturbed(disk, () => replicas.stop()),
+      },
+      {
+        start: () => backgroundSync.start(clock, () => context.config().logUnsyncedAgeMsMax),
+        stop: () => backgroundSync.stop(),
+      },
+      this.load,
+      cleaner,
+      scrubber,
+      // Free space is monitored only if the disk reports it.
+      disk.space === undefined ? null : { start: () => void context.space.start(), stop: () => context.space.stop() },
+      coordinatorService(context, this.#tasks),
+      this.tiering,
+      this.backup,
+      this.#tasks,
+      this.server,
+      { onRows: ({ brokers }) => brokers.length > 0 && peers.refresh(), stop: () => peers.stop() },
+    ]);
   }
 
   #accessControl(): AccessControl | null {

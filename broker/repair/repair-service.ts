@@ -6,6 +6,7 @@ import { commonRanges, covers, describeRanges, type OffsetRanges, withRange } fr
 import { Semaphore } from "#base/semaphore.ts";
 import { EXTENSION_MS_MAX, type QueryLogEnds } from "#contract/control.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
+import type { MetadataRows } from "#contract/rows.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
 import type { Replica } from "../replication/replica.ts";
@@ -14,6 +15,7 @@ import type { PendingCopies } from "../set-aside/pending-copies.ts";
 import type { RepairOutcome } from "../storage/repair/log-repair.ts";
 import type { BatchKeeper } from "../storage/repair/repair-attempt.ts";
 import type { Source, Supply } from "../storage/repair/supply.ts";
+import type { Service } from "../tasks/services.ts";
 import { extendLog, strandedSupply } from "./log-extension.ts";
 import type { RepairFetch } from "./messages.ts";
 import { QuarantineSweep, type SweepHost } from "./quarantine-sweep.ts";
@@ -58,7 +60,7 @@ interface Job {
 }
 
 /** Refetches the damaged ranges of this broker's replicas, and serves the other brokers' repairs (docs/adr/0042). */
-export class RepairService {
+export class RepairService implements Service {
   readonly figures: RepairFigures = { repairedRanges: 0, repairedBytes: 0, failedAttempts: 0, skippedRanges: 0 };
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -111,6 +113,10 @@ export class RepairService {
     this.onBrokers();
   }
 
+  onRows({ brokers }: MetadataRows): void {
+    if (brokers.length > 0) this.onBrokers();
+  }
+
   /** A broker may have returned. */
   onBrokers(): void {
     if (this.#state === "running") this.#startChecks.start();
@@ -155,12 +161,16 @@ export class RepairService {
     }
   }
 
-  /** Resolves when no attempt runs. Attempts end soon after their logs are closed. */
-  async stop(): Promise<void> {
+  stop(): void {
     this.#state = "stopped";
     this.#transport.stop();
     this.#sweep.stop();
     for (const job of this.#jobs.values()) job.timer?.cancel();
+    void this.#startChecks.stop();
+  }
+
+  /** Resolves when no attempt runs. Attempts end soon after their logs are closed. */
+  async close(): Promise<void> {
     await Promise.all([...this.#running, this.#startChecks.stop()]);
   }
 

@@ -16,7 +16,7 @@ async function scrubbed(limits = { intervalMs: HOUR_MS, bytesPerSecondMax: 1e9 }
   const start = (): Scrubber => {
     const options = { logs: () => [log], limits: () => limits, verifyDirectory: async () => {}, onBug: fail };
     const scrubber = new Scrubber({ clock, disk, logger: silent }, options);
-    scrubber.refresh();
+    scrubber.onSession();
     return scrubber;
   };
   const flip = async (): Promise<void> => {
@@ -45,7 +45,7 @@ test("the scrub stays within its read rate limit, and a restart continues its pa
   const { log, clock, start } = await scrubbed({ intervalMs: HOUR_MS, bytesPerSecondMax: 1024 });
   const first = start();
   await clock.advance(160_000);
-  await first.stop();
+  await first.close();
   expect(first.figures.bytesRead).toBeGreaterThan(0);
   expect(first.figures.bytesRead).toBeLessThan(log.sizeBytes);
   const second = start();
@@ -69,7 +69,7 @@ test("a restart between two passes does not start a new one", async () => {
   const { clock, start } = await scrubbed();
   const first = start();
   await clock.advance(HOUR_MS / 4);
-  await first.stop();
+  await first.close();
   const second = start();
   await clock.advance(HOUR_MS / 4);
   expect(second.figures.bytesRead).toBe(0);
@@ -81,7 +81,7 @@ test("a disabled scrub reads nothing until it is enabled", async () => {
   await clock.advance(HOUR_MS);
   expect(scrubber.figures).toEqual({ bytesRead: 0, verifiedAtMs: null });
   limits.intervalMs = HOUR_MS;
-  scrubber.refresh();
+  scrubber.onSession();
   await clock.advance(HOUR_MS / 4);
   expect(scrubber.figures.bytesRead).toBe(log.sizeBytes);
 });

@@ -2,8 +2,10 @@ import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import type { MetadataRows } from "#contract/rows.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
+import type { Service } from "../tasks/services.ts";
 import { loadProgress, type ScrubProgress, storeProgress } from "./scrub-progress.ts";
 
 /** A pass is paced to take this fraction of the interval, which leaves room for growth and restarts. */
@@ -46,7 +48,7 @@ class Interrupted extends Error {}
  * Reads every replica of a broker once per interval, leaders and followers alike, so that damage is found and repaired
  * while other copies are still intact. The logs record what it finds.
  */
-export class Scrubber {
+export class Scrubber implements Service {
   readonly figures = new ScrubFigures();
   readonly #ports: { clock: Clock; disk: Disk; logger: Logger };
   readonly #options: ScrubberOptions;
@@ -65,8 +67,12 @@ export class Scrubber {
     this.#options = options;
   }
 
+  onRows({ brokerConfigs }: MetadataRows): void {
+    if (brokerConfigs.length > 0) this.onSession();
+  }
+
   /** Starts the scrub, or makes it follow a new configuration. */
-  refresh(): void {
+  onSession(): void {
     this.#endPause();
     if (this.#running !== null || !this.#isEnabled) return;
     this.#running = this.#run()
@@ -79,9 +85,13 @@ export class Scrubber {
       });
   }
 
-  async stop(): Promise<void> {
+  stop(): void {
     this.#isStopped = true;
     this.#endPause();
+  }
+
+  async close(): Promise<void> {
+    this.stop();
     await this.#running;
     if (this.#progress?.pass) await storeProgress(this.#ports.disk, this.#progress);
   }

@@ -97,7 +97,7 @@ async function setAside(): Promise<string[]> {
       cursor = page!.next;
     } while (cursor !== null);
   }
-  await keeper.stop();
+  await keeper.close();
   return values;
 }
 

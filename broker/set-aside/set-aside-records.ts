@@ -10,6 +10,7 @@ import { epochBefore } from "../replication/leader-epochs.ts";
 import type { ComparedReplica, StoredName } from "../replication/log-store.ts";
 import { folderOf } from "../storage/directory/data-folder.ts";
 import type { LogConfig } from "../storage/log-config.ts";
+import type { Service } from "../tasks/services.ts";
 import { copyLogEnd, deleteCopy, forEachSegment, segmentsIn } from "./copy-files.ts";
 import { type CopyName, directoryOf, parseDirectory, temporaryOf } from "./copy-name.ts";
 import { type Cursor, type Page, readPage } from "./copy-reader.ts";
@@ -37,7 +38,7 @@ interface SetAsideHost extends PendingHost {
 type KeepRequest = Parameters<RecordKeeper["keep"]>[1];
 
 /** The possibly committed records that this broker's replicas had to delete (docs/adr/0053). Idle without any. */
-export class SetAsideRecords implements RecordKeeper {
+export class SetAsideRecords implements RecordKeeper, Service {
   /** Attempts to set records aside that a disk error ended. */
   failureCount = 0;
   readonly pending: PendingCopies;
@@ -66,7 +67,11 @@ export class SetAsideRecords implements RecordKeeper {
     }
   }
 
-  async stop(): Promise<void> {
+  onSession(): void {
+    this.pending.start();
+  }
+
+  async close(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
     await this.pending.stop();
