@@ -436,6 +436,7 @@ export class RunningBroker {
   #logCleaner(): LogCleaner {
     const { ports } = this.#base;
     return new LogCleaner(ports, {
+      tasks: this.#tasks,
       compactor: this.#newCompactor(),
       replicas: () => this.replicas.replicas(),
       limits: () => {

@@ -6,6 +6,7 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import type { CompactionRequest, CompactionRun, Dirtiness } from "../../storage/compaction/log-compaction.ts";
 import { seededRandom } from "../../storage/testing/log-fixture.ts";
+import { Scheduler } from "../../tasks/scheduler.ts";
 import { LogCleaner } from "./log-cleaner.ts";
 import type { Replica } from "../replica.ts";
 
@@ -46,11 +47,13 @@ class Partition {
 
 let order: string[];
 let clock: FakeClock;
+let tasks: Scheduler;
 let lines: string[];
 
 beforeEach(() => {
   order = [];
   clock = new FakeClock();
+  tasks = new Scheduler(clock);
   lines = [];
 });
 
@@ -59,6 +62,7 @@ function cleanerOf(partitions: readonly Partition[]): LogCleaner {
   const cleaner = new LogCleaner(
     { clock, random: seededRandom(1), logger },
     {
+      tasks,
       compactor: {} as Compactor,
       replicas: () => partitions as unknown as Replica[],
       limits: () => ({ backoffMs: BACKOFF_MS, keyBytesMax: 1000, bytesPerSecond: 1e9 }),
@@ -132,10 +136,10 @@ test("what its owner rewrites itself is left alone, and nothing is begun after t
   const partition = new Partition("t", 0.9);
   const deleting = new Partition("deleting", 1);
   deleting.config.isCompacted = false;
-  const cleaner = cleanerOf([new Partition("__consumer_offsets", 1), deleting, partition]);
+  cleanerOf([new Partition("__consumer_offsets", 1), deleting, partition]);
   await clock.advance(BACKOFF_MS);
   expect(order).toEqual(["t"]);
-  cleaner.stop();
+  tasks.stop();
   partition.need = { ratio: 1, isOverdue: false };
   await clock.advance(BACKOFF_MS * 2);
   expect(order).toEqual(["t"]);

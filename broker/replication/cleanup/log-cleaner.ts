@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "#base/clock.ts";
+import type { Clock } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
@@ -6,13 +6,14 @@ import type { Random } from "#base/random.ts";
 import type { SipKey } from "#base/sip-hash.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import type { CompactionRun, Dirtiness } from "../../storage/compaction/log-compaction.ts";
+import { ItemBackoffs } from "../../tasks/item-backoffs.ts";
+import type { Scheduler } from "../../tasks/scheduler.ts";
+import type { Service } from "../../tasks/services.ts";
 import type { Replica } from "../replica.ts";
 import { isTiered } from "../tiered/remote-states.ts";
 
 /** A partition that could not be compacted is left alone so long: most causes stay until a person removes them. */
 const FAILURE_PAUSE_MS = 15 * 60_000;
-/** Longer than any timer can run: such a time means never. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** Configuration in force now. */
 export interface CleanerLimits {
@@ -25,6 +26,7 @@ export interface CleanerLimits {
 }
 
 export interface LogCleanerOptions {
+  readonly tasks: Scheduler;
   readonly compactor: Compactor;
   replicas(): Iterable<Replica>;
   limits(): CleanerLimits;
@@ -49,45 +51,36 @@ export class CleanerFigures {
  * Compacts the partitions of one broker, one after the other and the dirtiest first, whether it leads or follows: each
  * replica by itself. A partition that fails is left alone for a while; the others go on. Source: Kafka's LogCleaner.
  */
-export class LogCleaner {
+export class LogCleaner implements Service {
   readonly figures = new CleanerFigures();
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #logger: Logger;
   readonly #options: LogCleanerOptions;
-  /** When a replica that failed is tried again. */
-  readonly #pausedUntilMs = new Map<Replica, number>();
-  #timer: Timer | null = null;
-  #isStopped = false;
+  readonly #backoffs: ItemBackoffs<Replica>;
 
   constructor(ports: { clock: Clock; random: Random; logger: Logger }, options: LogCleanerOptions) {
     this.#clock = ports.clock;
     this.#random = ports.random;
     this.#logger = ports.logger;
     this.#options = options;
+    this.#backoffs = new ItemBackoffs(ports.clock, () => ({ minMs: FAILURE_PAUSE_MS, maxMs: FAILURE_PAUSE_MS }));
   }
 
   start(): void {
-    const backoffMs = Math.min(this.#options.limits().backoffMs, TIMER_MS_MAX);
-    this.#timer = this.#clock.after(backoffMs, () => void this.#round());
+    const intervalMs = (): number => this.#options.limits().backoffMs;
+    this.#options.tasks.add({ intervalMs, step: () => this.#round() }).wakeWithin(intervalMs());
   }
 
-  /** Begins no further run. A run under way ends with its log. */
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
-  }
-
-  /** Compacts until nothing needs it, then waits. */
+  /** Compacts until nothing needs it. When the broker stops, a run in progress ends with its log. */
   async #round(): Promise<void> {
-    while (!this.#isStopped && (await this.#cleanOne())) continue;
-    if (!this.#isStopped) this.start();
+    while (!this.#options.tasks.isStopped && (await this.#cleanOne())) continue;
   }
 
   /** False when no partition needs it. */
   async #cleanOne(): Promise<boolean> {
     const replica = await this.#dirtiest();
-    if (replica === null || this.#isStopped) return false;
+    if (replica === null || this.#options.tasks.isStopped) return false;
     await this.#attempt(replica, async () => {
       const { keyBytesMax, bytesPerSecond } = this.#options.limits();
       const limits = { keyBytesMax, bytesPerSecond, hashKey: randomHashKey(this.#random) };
@@ -102,12 +95,15 @@ export class LogCleaner {
     // Tiered topics are compacted in the object store.
     const isCleaned = (replica: Replica): boolean =>
       replica.config.isCompacted && replica.log.compaction.isDirty && !isLeftAlone(replica.topic) && !isTiered(replica);
-    const replicas = [...this.#options.replicas()].filter(isCleaned);
-    for (const paused of this.#pausedUntilMs.keys()) if (!replicas.includes(paused)) this.#pausedUntilMs.delete(paused);
+    const replicas: Replica[] = [];
+    for (const replica of this.#options.replicas()) {
+      if (isCleaned(replica)) replicas.push(replica);
+      else this.#backoffs.reset(replica);
+    }
     let most: { replica: Replica; dirtiness: Dirtiness } | null = null;
     let ratioMax = 0;
     for (const replica of replicas) {
-      if ((this.#pausedUntilMs.get(replica) ?? 0) > this.#clock.monotonic()) continue;
+      if (this.#backoffs.isPaused(replica)) continue;
       const dirtiness = await this.#attempt(replica, () => this.#dirtinessOf(replica));
       if (dirtiness === null || dirtiness === undefined) continue;
       ratioMax = Math.max(ratioMax, dirtiness.ratio);
@@ -115,7 +111,7 @@ export class LogCleaner {
       if (isDue && (most === null || isBefore(dirtiness, most.dirtiness))) most = { replica, dirtiness };
     }
     this.figures.dirtyRatioMax = ratioMax;
-    this.figures.uncleanable = this.#pausedUntilMs.size;
+    this.figures.uncleanable = replicas.filter((replica) => this.#backoffs.hasFailed(replica)).length;
     return most?.replica ?? null;
   }
 
@@ -127,16 +123,15 @@ export class LogCleaner {
   async #attempt<T>(replica: Replica, work: () => Promise<T>): Promise<T | undefined> {
     try {
       const result = await work();
-      this.#pausedUntilMs.delete(replica);
+      this.#backoffs.reset(replica);
       return result;
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
       this.figures.failures++;
-      this.#pausedUntilMs.set(replica, this.#clock.monotonic() + FAILURE_PAUSE_MS);
-      this.figures.uncleanable = this.#pausedUntilMs.size;
+      const triedAgainMs = this.#backoffs.pause(replica, { isFailure: true });
       const { topic, partition } = replica;
-      const fields = { topic, partition, code: error.code, why: error.message, triedAgainMs: FAILURE_PAUSE_MS };
-      if (!this.#isStopped) this.#logger.error("log compaction failed", fields);
+      const fields = { topic, partition, code: error.code, why: error.message, triedAgainMs };
+      if (!this.#options.tasks.isStopped) this.#logger.error("log compaction failed", fields);
       return undefined;
     }
   }
