@@ -165,8 +165,8 @@ export class RunningBroker {
     this.backup = this.#newBackup(newBackup);
     const replicas = this.#replicaManager(logs);
     this.replicas = replicas;
-    const stranded = this.setAside.pending;
-    this.repair = new RepairService(ports, { replicas, cluster: image, quarantine: logs.quarantine, stranded, onBug });
+    const copies = { quarantine: logs.quarantine, stranded: this.setAside.pending };
+    this.repair = new RepairService(ports, { ...copies, tasks: this.#tasks, replicas, cluster: image, onBug });
     addDamageMetrics(metrics, replicas, this.repair.figures);
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
     addStableOffsetMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });

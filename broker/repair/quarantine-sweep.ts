@@ -1,13 +1,15 @@
-import type { Clock, Timer } from "#base/clock.ts";
 import type { PartitionIndex } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
 import type { ReplicaManager } from "../replication/replica-manager.ts";
 import type { Quarantine } from "../storage/repair/quarantine.ts";
+import type { Scheduler } from "../tasks/scheduler.ts";
+import type { Task } from "../tasks/task.ts";
 
 const SWEEP_MS = 60_000;
 
 export interface SweepHost {
+  readonly tasks: Scheduler;
   readonly replicas: Pick<ReplicaManager, "me" | "getByName">;
   readonly cluster: Pick<ClusterView, "partition"> & { topicByName(name: string): TopicRow | undefined };
   readonly quarantine: Quarantine;
@@ -16,15 +18,13 @@ export interface SweepHost {
 
 /** Deletes the quarantined copies of replicas that are intact and in sync again. Idle while there are no copies. */
 export class QuarantineSweep {
-  readonly #clock: Clock;
   readonly #host: SweepHost;
-  #timer: Timer | null = null;
+  readonly #task: Task;
   #isStarted = false;
-  #isStopped = false;
 
-  constructor(clock: Clock, host: SweepHost) {
-    this.#clock = clock;
+  constructor(host: SweepHost) {
     this.#host = host;
+    this.#task = host.tasks.add({ step: () => this.#sweep(), onError: (error) => host.onBug(error) });
   }
 
   /** To be called once the broker has the metadata. */
@@ -32,32 +32,19 @@ export class QuarantineSweep {
     if (this.#isStarted) return;
     this.#isStarted = true;
     const { quarantine } = this.#host;
-    quarantine.onKept = () => this.#schedule();
+    quarantine.onKept = () => this.#task.wakeWithin(SWEEP_MS);
     quarantine.folders().then(
-      (folders) => folders.length > 0 && this.#schedule(),
+      (folders) => folders.length > 0 && this.#task.wakeWithin(SWEEP_MS),
       (error: unknown) => this.#host.onBug(error),
     );
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
-  }
-
-  #schedule(): void {
-    if (this.#isStopped) return;
-    this.#timer ??= this.#clock.after(SWEEP_MS, () => {
-      this.#timer = null;
-      this.#sweep().catch((error: unknown) => this.#host.onBug(error));
-    });
   }
 
   async #sweep(): Promise<void> {
     const { quarantine } = this.#host;
     for (const folder of await quarantine.folders()) {
-      if (this.#isStopped) return;
+      if (this.#host.tasks.isStopped) return;
       if (this.#isRepaired(folder)) await quarantine.release(folder);
-      else this.#schedule();
+      else this.#task.wakeWithin(SWEEP_MS);
     }
   }
 

@@ -9,6 +9,7 @@ import { TestCluster, TOPIC } from "../replication/testing/test-cluster.ts";
 import { logName } from "../storage/files/file-names.ts";
 import { QUARANTINE_NAME } from "../storage/repair/quarantine.ts";
 import { batchOf, valuesOf } from "../storage/testing/log-fixture.ts";
+import { Scheduler } from "../tasks/scheduler.ts";
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from "./messages.ts";
 import { RepairService } from "./repair-service.ts";
 
@@ -86,6 +87,7 @@ class Brokers {
     const service = new RepairService(
       { clock: cluster.clock, network: this.#network(), logger: silent },
       {
+        tasks: new Scheduler(cluster.clock),
         replicas,
         cluster: { ...replicas.cluster, topicByName },
         quarantine: cluster.replica(id).log.repair.core.folder.shared.quarantine,

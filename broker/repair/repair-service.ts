@@ -1,4 +1,5 @@
-import { type Clock, sleep, type Timer } from "#base/clock.ts";
+import type { BackoffLimits } from "#base/backoff.ts";
+import { type Clock, sleep } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
@@ -15,22 +16,23 @@ import type { PendingCopies } from "../set-aside/pending-copies.ts";
 import type { RepairOutcome } from "../storage/repair/log-repair.ts";
 import type { BatchKeeper } from "../storage/repair/repair-attempt.ts";
 import type { Source, Supply } from "../storage/repair/supply.ts";
+import { Pool } from "../tasks/pool.ts";
 import type { Service } from "../tasks/services.ts";
+import type { StepResult, Task } from "../tasks/task.ts";
 import { extendLog, strandedSupply } from "./log-extension.ts";
 import type { RepairFetch } from "./messages.ts";
 import { QuarantineSweep, type SweepHost } from "./quarantine-sweep.ts";
 import { RepairTransport } from "./repair-transport.ts";
-import { StartChecks, suppliedStart } from "./start-checks.ts";
+import { checkStarts, suppliedStart } from "./start-checks.ts";
 
 /** Replicas that a broker repairs at a time. */
 const ATTEMPTS_MAX = 2;
 /** Logs that a broker extends at a time. */
 const EXTENSIONS_MAX = 8;
 const EXTENSION_RETRY_MS = 500;
-const BACKOFF_MS_MIN = 100;
-const BACKOFF_MS_MAX = 30_000;
+const BACKOFF: BackoffLimits = { minMs: 100, maxMs: 30_000 };
 
-export interface RepairHost extends Pick<SweepHost, "quarantine" | "onBug"> {
+export interface RepairHost extends Pick<SweepHost, "tasks" | "quarantine" | "onBug"> {
   readonly replicas: Pick<ReplicaManager, "me" | "clusterId" | "get" | "getByName" | "replicas">;
   readonly cluster: ClusterView & SweepHost["cluster"];
   readonly stranded: Pick<PendingCopies, "read" | "keep" | "reportWithin">;
@@ -47,11 +49,7 @@ export interface RepairFigures {
 
 /** The repair of one replica, from its first damaged range until it has none. */
 interface Job {
-  state: "queued" | "running" | "waiting";
-  timer: Timer | null;
-  backoffMs: number;
-  /** Something changed during the running attempt, so the next attempt does not wait. */
-  isDue: boolean;
+  readonly task: Task;
   /** The damaged ranges at the start of the last attempt. */
   tried: OffsetRanges;
   skip: OffsetRanges;
@@ -67,10 +65,9 @@ export class RepairService implements Service {
   readonly #host: RepairHost;
   readonly #transport: RepairTransport;
   readonly #sweep: QuarantineSweep;
-  readonly #startChecks: StartChecks;
-  /** In the order in which queued jobs run. */
+  readonly #startChecks: Task;
   readonly #jobs = new Map<Replica, Job>();
-  readonly #running = new Set<Promise<void>>();
+  readonly #attempts: Pool;
   readonly #extensions = new Semaphore(EXTENSIONS_MAX);
   #state: "starting" | "running" | "stopped" = "starting";
 
@@ -78,11 +75,17 @@ export class RepairService implements Service {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#host = host;
-    this.#sweep = new QuarantineSweep(ports.clock, host);
-    this.#startChecks = new StartChecks(ports.clock, {
-      replicas: () => host.replicas.replicas(),
-      sourcesOf: (replica) => this.sourcesOf(replica),
-      onBug: (error) => this.#onBug(error),
+    this.#attempts = new Pool(ports.clock, ATTEMPTS_MAX);
+    this.#sweep = new QuarantineSweep(host);
+    this.#startChecks = host.tasks.add({
+      backoff: () => BACKOFF,
+      step: () =>
+        checkStarts({
+          tasks: host.tasks,
+          replicas: () => host.replicas.replicas(),
+          sourcesOf: (replica) => this.sourcesOf(replica),
+          onBug: (error) => this.#onBug(error),
+        }),
     });
     this.#transport = new RepairTransport(ports, (fetch) => this.#supply(fetch));
   }
@@ -96,19 +99,12 @@ export class RepairService implements Service {
   onDamage(replica: Replica): void {
     const { ranges } = replica.log.damage;
     const job = this.#jobs.get(replica);
-    if (this.#state === "stopped" || (job === undefined && ranges.length === 0)) return;
-    if (job === undefined) {
-      const fresh = { timer: null, backoffMs: 0, isDue: false, tried: [], skip: [], problem: "" };
-      this.#jobs.set(replica, { state: "queued", ...fresh });
-      this.#clock.soon(() => this.#startQueued());
-    } else if (!ranges.every((range) => covers(job.tried, range))) {
-      this.#hurry(job);
-    }
+    if (!ranges.every((range) => covers(job?.tried ?? [], range))) (job ?? this.#addJob(replica)).task.retryNow();
   }
 
   /** The broker has registered, so it knows the other replicas. */
   onSession(): void {
-    if (this.#state === "starting") this.#state = "running";
+    this.#state = "running";
     this.#sweep.start();
     this.onBrokers();
   }
@@ -119,10 +115,10 @@ export class RepairService implements Service {
 
   /** A broker may have returned. */
   onBrokers(): void {
-    if (this.#state === "running") this.#startChecks.start();
-    for (const job of this.#jobs.values()) {
-      job.backoffMs = 0;
-      this.#hurry(job);
+    if (this.#state !== "running") return;
+    for (const task of this.#tasks) {
+      task.resetBackoff();
+      task.retryNow();
     }
   }
 
@@ -132,7 +128,7 @@ export class RepairService implements Service {
     const job = replica && this.#jobs.get(replica);
     if (replica === undefined || job === undefined) return;
     job.skip = commonRanges(ranges, replica.log.damage.ranges).reduce(withRange, job.skip);
-    this.#hurry(job);
+    job.task.retryNow();
   }
 
   /** Handles `extendFrom`. Never rejects: the election proceeds with the log as it is. */
@@ -164,14 +160,11 @@ export class RepairService implements Service {
   stop(): void {
     this.#state = "stopped";
     this.#transport.stop();
-    this.#sweep.stop();
-    for (const job of this.#jobs.values()) job.timer?.cancel();
-    void this.#startChecks.stop();
   }
 
   /** Resolves when no attempt runs. Attempts end soon after their logs are closed. */
   async close(): Promise<void> {
-    await Promise.all([...this.#running, this.#startChecks.stop()]);
+    await Promise.all(this.#tasks.map((task) => task.join()));
   }
 
   async #supply({ clusterId, topicId, partition, ...request }: RepairFetch): Promise<Supply | null> {
@@ -188,28 +181,24 @@ export class RepairService implements Service {
     return rowOrNull?.isr.includes(this.#host.replicas.me) === true;
   }
 
-  #hurry(job: Job): void {
-    job.isDue = true;
-    if (job.state === "running") return;
-    job.timer?.cancel();
-    job.state = "queued";
-    this.#clock.soon(() => this.#startQueued());
+  get #tasks(): Task[] {
+    return [this.#startChecks, ...this.#jobs.values().map(({ task }) => task)];
   }
 
-  #startQueued(): void {
-    for (const [replica, job] of this.#jobs) {
-      if (this.#state !== "running" || this.#running.size >= ATTEMPTS_MAX) return;
-      if (job.state !== "queued") continue;
-      job.state = "running";
-      job.isDue = false;
-      const running = this.#attempt(replica, job)
-        .catch((error: unknown) => this.#onBug(error))
-        .then(() => {
-          this.#running.delete(running);
-          this.#afterAttempt(replica, job);
-        });
-      this.#running.add(running);
-    }
+  #addJob(replica: Replica): Job {
+    const task = this.#host.tasks.add({
+      pool: () => this.#attempts,
+      backoff: () => BACKOFF,
+      isDue: () => this.#state === "running" && this.#jobs.get(replica) === job,
+      step: async (): Promise<StepResult> => {
+        await this.#attempt(replica, job);
+        return this.#needsRepair(replica) ? "retry" : void this.#jobs.delete(replica);
+      },
+      onError: (error) => this.#onBug(error),
+    });
+    const job: Job = { task, tried: [], skip: [], problem: "" };
+    this.#jobs.set(replica, job);
+    return job;
   }
 
   #needsRepair(replica: Replica): boolean {
@@ -224,7 +213,7 @@ export class RepairService implements Service {
     const { log, highWatermark, start } = replica;
     job.tried = log.damage.ranges;
     // Repair gives up deleted records only below a stored log start, and a follower may not store one for minutes.
-    if (!start.isSaved && job.tried.some(({ from }) => from < log.logStart)) start.save(() => this.#hurry(job));
+    if (!start.isSaved && job.tried.some(({ from }) => from < log.logStart)) start.save(() => job.task.retryNow());
     const follower = replica.isLeading ? undefined : { isInSync: this.#isInSync(replica) };
     const keeper: BatchKeeper = {
       keep: (batches) => this.#host.stranded.keep(replica, batches),
@@ -277,7 +266,7 @@ export class RepairService implements Service {
         offsets: describeRanges(skipped),
       });
     }
-    if (error === "overtaken") return void (job.backoffMs = 0);
+    if (error === "overtaken") return job.task.resetBackoff();
     if (error === null) replica.setUnavailable(unavailable);
     const problem = error?.message ?? describeRanges(unavailable);
     if (problem === job.problem || !this.#needsRepair(replica)) return;
@@ -290,17 +279,6 @@ export class RepairService implements Service {
         offsets: problem,
       });
     }
-  }
-
-  #afterAttempt(replica: Replica, job: Job): void {
-    this.#jobs.delete(replica);
-    if (this.#needsRepair(replica)) {
-      this.#jobs.set(replica, job);
-      job.state = "waiting";
-      job.backoffMs = Math.min(BACKOFF_MS_MAX, Math.max(BACKOFF_MS_MIN, job.backoffMs * 2));
-      job.timer = this.#clock.after(job.isDue ? BACKOFF_MS_MIN : job.backoffMs, () => this.#hurry(job));
-    }
-    this.#startQueued();
   }
 
   #onBug(error: unknown): void {
