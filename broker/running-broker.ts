@@ -390,6 +390,7 @@ export class RunningBroker {
     const { disk, clock, logger } = ports;
     const setAside = new SetAsideRecords({
       ...{ disk, clock, logger, onBug },
+      tasks: this.#tasks,
       me: this.#base.setup.brokerId,
       cluster: image,
       replicaOf: (topicId, partition) => this.replicas.get(topicId, partition),

@@ -14,6 +14,7 @@ import type { Source } from "../storage/repair/supply.ts";
 import { putFile } from "../storage/testing/file-damage.ts";
 import { batchOf, FOLDER, seededRandom, TOPIC_ID, valuesOf } from "../storage/testing/log-fixture.ts";
 import { MemoryDisk } from "../storage/testing/memory-disk.ts";
+import { Scheduler } from "../tasks/scheduler.ts";
 import type { Cursor } from "./copy-reader.ts";
 import { SetAsideRecords } from "./set-aside-records.ts";
 
@@ -35,6 +36,7 @@ async function start(disk: MemoryDisk) {
     me: ME,
     cluster: { topic: () => undefined, partition: () => row, isDeleted: () => false },
     replicaOf: () => log && { log, alignedEpoch: EPOCH, isClosed: false, damageReport: { ...NAME, ranges: [] } },
+    tasks: new Scheduler(clock),
     retentionOf: () => null,
     onFirstCopy: () => undefined,
     onBug: (error) => expect(error).toBeUndefined(),

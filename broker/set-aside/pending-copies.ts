@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "#base/clock.ts";
+import type { Clock } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import {
   type BrokerId,
@@ -21,6 +21,8 @@ import type { Replica } from "../replication/replica.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import type { StrandedBatch } from "../storage/recovery/stranded-batches.ts";
 import { batchPositions, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
+import type { Scheduler } from "../tasks/scheduler.ts";
+import type { Task } from "../tasks/task.ts";
 import { deleteCopy, forEachSegment } from "./copy-files.ts";
 import { type CopyName, directoryOf } from "./copy-name.ts";
 import { type Cursor, readFrom, readPage } from "./copy-reader.ts";
@@ -32,6 +34,7 @@ export interface PendingHost {
   readonly me: BrokerId;
   readonly disk: Disk;
   readonly clock: Clock;
+  readonly tasks: Scheduler;
   readonly logger: Logger;
   readonly cluster: Pick<ClusterView, "partition" | "isDeleted">;
   replicaOf(
@@ -63,14 +66,22 @@ export class PendingCopies {
   /** By partition key. */
   readonly #copies = new Map<string, Set<PendingCopy>>();
   readonly #turns = new Semaphore(1);
+  readonly #checks: Task;
   #lastAtMs = -1;
-  #timer: Timer | null = null;
   #state: "starting" | "running" | "stopped" = "starting";
 
   /** @param announce  takes over a copy whose records may be lost */
   constructor(host: PendingHost, announce: (name: CopyName) => Promise<void>) {
     this.#host = host;
     this.#announce = announce;
+    this.#checks = host.tasks.add({
+      intervalMs: () => CHECK_MS,
+      isDue: () => this.#state === "running" && this.#copies.size > 0,
+      step: async () => {
+        for (const copy of this.#all) await this.#settle(copy, () => this.#judge(copy));
+      },
+      onError: host.onBug,
+    });
   }
 
   /** Adds a copy that an earlier process left. */
@@ -133,12 +144,11 @@ export class PendingCopies {
   /** To be called once the broker has the metadata. */
   start(): void {
     if (this.#state === "starting") this.#state = "running";
-    this.#schedule();
+    if (this.#copies.size > 0) this.#checks.wakeWithin(CHECK_MS);
   }
 
   async stop(): Promise<void> {
     this.#state = "stopped";
-    this.#timer?.cancel();
     await this.#turns.pass(async () => undefined);
   }
 
@@ -169,18 +179,7 @@ export class PendingCopies {
     const key = partitionKey(copy);
     this.#copies.set(key, (this.#copies.get(key) ?? new Set<PendingCopy>()).add(copy));
     this.#lastAtMs = Math.max(this.#lastAtMs, copy.atMs);
-    this.#schedule();
-  }
-
-  #schedule(): void {
-    if (this.#state !== "running" || this.#copies.size === 0) return;
-    this.#timer ??= this.#host.clock.after(CHECK_MS, () => void this.#checkAll().catch(this.#host.onBug));
-  }
-
-  async #checkAll(): Promise<void> {
-    for (const copy of this.#all) await this.#settle(copy, () => this.#judge(copy));
-    this.#timer = null;
-    this.#schedule();
+    this.#checks.wakeWithin(CHECK_MS);
   }
 
   /** After a disk error the copy stays pending. */

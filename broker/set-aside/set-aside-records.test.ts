@@ -8,6 +8,7 @@ import type { StoredName } from "../replication/log-store.ts";
 import { DiskStore } from "../replication/testing/disk-store.ts";
 import { TestCluster } from "../replication/testing/test-cluster.ts";
 import { batchOf, FOLDER, valuesOf } from "../storage/testing/log-fixture.ts";
+import { Scheduler } from "../tasks/scheduler.ts";
 import { segmentName } from "./copy-files.ts";
 import type { Cursor } from "./copy-reader.ts";
 import { SetAsideRecords } from "./set-aside-records.ts";
@@ -22,6 +23,7 @@ const keeperOn = (disk: Disk, clock: FakeClock): SetAsideRecords =>
     me: 1 as BrokerId,
     replicaOf: () => undefined,
     cluster: { topic: () => undefined, partition: () => cluster.row, isDeleted: () => false },
+    tasks: new Scheduler(clock),
     retentionOf: () => cluster.config,
     onFirstCopy: () => undefined,
     onBug: (error) => cluster.failures.push(error),

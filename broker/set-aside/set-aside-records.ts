@@ -1,4 +1,3 @@
-import type { Timer } from "#base/clock.ts";
 import { crc32c } from "#base/crc32c.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, NO_EPOCH, NO_OFFSET, type Offset, type TopicId } from "#base/ids.ts";
@@ -11,6 +10,7 @@ import type { ComparedReplica, StoredName } from "../replication/log-store.ts";
 import { folderOf } from "../storage/directory/data-folder.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import type { Service } from "../tasks/services.ts";
+import type { Task } from "../tasks/task.ts";
 import { copyLogEnd, deleteCopy, forEachSegment, segmentsIn } from "./copy-files.ts";
 import { type CopyName, directoryOf, parseDirectory, temporaryOf } from "./copy-name.ts";
 import { type Cursor, type Page, readPage } from "./copy-reader.ts";
@@ -50,12 +50,17 @@ export class SetAsideRecords implements RecordKeeper, Service {
   readonly #writers = new Semaphore(COPIES_AT_ONCE);
   /** Serializes reads and deletions. */
   readonly #turns = new Semaphore(1);
-  #timer: Timer | null = null;
-  #isStopped = false;
+  readonly #expiry: Task;
 
   constructor(host: SetAsideHost) {
     this.#host = host;
     this.pending = new PendingCopies(host, (name) => this.#announce(name));
+    this.#expiry = host.tasks.add({
+      intervalMs: () => EXPIRY_CHECK_MS,
+      isDue: () => this.#copies.size > 0,
+      step: () => this.#deleteDue(this.copies),
+      onError: host.onBug,
+    });
   }
 
   /** Finds the copies that earlier processes left. To be called before the logs are recovered. */
@@ -72,8 +77,6 @@ export class SetAsideRecords implements RecordKeeper, Service {
   }
 
   async close(): Promise<void> {
-    this.#isStopped = true;
-    this.#timer?.cancel();
     await this.pending.stop();
     await this.#turns.pass(async () => undefined);
   }
@@ -205,18 +208,8 @@ export class SetAsideRecords implements RecordKeeper, Service {
     const copy = { ...name, id: crc32c(Buffer.from(directory)).toString(16).padStart(8, "0"), sizeBytes };
     this.#copies.set(directory, copy);
     if (this.#copies.size === 1) this.#host.onFirstCopy();
-    this.#scheduleExpiry();
+    this.#expiry.wakeWithin(EXPIRY_CHECK_MS);
     return copy;
-  }
-
-  #scheduleExpiry(): void {
-    if (this.#isStopped || this.#copies.size === 0) return;
-    this.#timer ??= this.#host.clock.after(EXPIRY_CHECK_MS, () => {
-      this.#deleteDue(this.copies).then(() => {
-        this.#timer = null;
-        this.#scheduleExpiry();
-      }, this.#host.onBug);
-    });
   }
 
   /** A disk error in a copy must not stop the broker. */
