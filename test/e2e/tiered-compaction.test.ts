@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
-import { SCRATCH_DIRECTORY } from "../../broker/tiering/compaction/scratch-directory.ts";
+import { SCRATCH_DIRECTORY } from "../../broker/remote/scratch-directory.ts";
 import { LiveSite } from "./live-site.ts";
 
 const KEYS = 1000;

@@ -9,7 +9,7 @@ import { blockAt, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
 import { readFooter } from "../../remote/read/read-footer.ts";
 import type { RemoteAccess } from "../../remote/read/remote-access.ts";
 import type { BackupHost } from "../backup-host.ts";
-import { bytesOf, type PartitionCopy, segmentsBetween } from "./partition-copy.ts";
+import { bytesOf, type PartitionCopy, segmentsBetween } from "../../remote/partition-copy.ts";
 
 const RANGE_BYTES = 4 * 1024 * 1024;
 /** After this many remote segments, other partitions take their turn. */

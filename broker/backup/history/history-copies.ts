@@ -17,8 +17,8 @@ import type { BackupPart } from "../backup-part.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { DiskCopy } from "./disk-copy.ts";
 import { checkRoom } from "./disk-room.ts";
-import type { PartitionCopy } from "./partition-copy.ts";
-import { scratchOf, StoreCopy } from "./store-copy.ts";
+import type { PartitionCopy } from "../../remote/partition-copy.ts";
+import { scratchOf, StoreCopy } from "../../tiering/compaction/store-copy.ts";
 
 const TICK_MS = 500;
 /** Reports that have not changed are repeated after this many ticks. */

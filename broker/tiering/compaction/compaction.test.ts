@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
 import { decodeSnapshot } from "../../storage/producers/producer-snapshot.ts";
 import { DELETE_DELAY_MS, NO_LOCAL_RETENTION, ROUND_MS } from "../testing/tiered-scene.ts";
-import { SCRATCH_DIRECTORY } from "./scratch-directory.ts";
+import { SCRATCH_DIRECTORY } from "../../remote/scratch-directory.ts";
 import { CompactedScene, newProducer, SETTLE_MS, TOMBSTONE_MS } from "./testing/compacted-scene.ts";
 
 const EAGER = { "min.cleanable.dirty.ratio": "0" };

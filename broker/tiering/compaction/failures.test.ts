@@ -2,7 +2,7 @@ import { expect, test } from "@jest/globals";
 import { TidemarkError } from "#base/errors.ts";
 import type { PlayedOptions } from "../testing/played-cluster.ts";
 import { DELETE_DELAY_MS, NO_LOCAL_RETENTION, SWEEP_MS } from "../testing/tiered-scene.ts";
-import { SCRATCH_DIRECTORY } from "./scratch-directory.ts";
+import { SCRATCH_DIRECTORY } from "../../remote/scratch-directory.ts";
 import { CompactedScene, SETTLE_MS, TOMBSTONE_MS } from "./testing/compacted-scene.ts";
 
 const WRITTEN = "a=1 b=1 a=2 c=1 b= d=1 d=2 a=3";

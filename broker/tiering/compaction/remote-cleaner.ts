@@ -8,7 +8,7 @@ import type { LedPartition } from "../upload/led-partition.ts";
 import type { Uploads } from "../upload/uploads.ts";
 import { type Need, RewriteNeed } from "./rewrite-need.ts";
 import { RewriteRun } from "./rewrite-run.ts";
-import { ScratchDirectory } from "./scratch-directory.ts";
+import { ScratchDirectory } from "../../remote/scratch-directory.ts";
 
 /** The pause after a failure starts at `log.cleaner.backoff.ms`, and doubles up to this. */
 const FAILURE_PAUSE_MS_MAX = 15 * 60_000;

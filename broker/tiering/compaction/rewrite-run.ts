@@ -9,7 +9,7 @@ import type { Draft } from "../../remote/upload/draft-state.ts";
 import type { LeaderTerm } from "../upload/leader-term.ts";
 import type { Replacement } from "../upload/segment-rewrite.ts";
 import { cleanableSegments, dirtySegments, groupsOf, mergeableRun, type PlanLimits } from "./rewrite-plan.ts";
-import { SCRATCH_DIRECTORY } from "./scratch-directory.ts";
+import { SCRATCH_DIRECTORY } from "../../remote/scratch-directory.ts";
 import { SegmentTransfers, type TransferParts } from "./segment-transfers.ts";
 
 const LEADER_CHECK_TIMEOUT_MS = 30_000;

@@ -16,7 +16,7 @@ import { type Draft, isSameSegment } from "../../remote/upload/draft-state.ts";
 import type { PartitionUploader } from "../upload/partition-uploader.ts";
 import type { SegmentRewrite } from "../upload/segment-rewrite.ts";
 import { retentionTimeOf } from "./rewrite-plan.ts";
-import type { ScratchDirectory, ScratchFile } from "./scratch-directory.ts";
+import type { ScratchDirectory, ScratchFile } from "../../remote/scratch-directory.ts";
 
 const RANGE_BYTES = 4 * 1024 * 1024;
 const RANGES_AT_ONCE = 2;

@@ -1,6 +1,6 @@
 import { TidemarkError } from "#base/errors.ts";
 import type { Disk, DiskFile } from "#ports/disk.ts";
-import { ScanBlock } from "../../storage/read/batch-scan.ts";
+import { ScanBlock } from "../storage/read/batch-scan.ts";
 
 /** In the data directory. A partition's directory ends with a number, so the names cannot collide. */
 export const SCRATCH_DIRECTORY = "remote-compaction";

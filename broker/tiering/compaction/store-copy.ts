@@ -1,18 +1,18 @@
 import type { Problem } from "#contract/backup.ts";
 import type { Disk } from "#ports/disk.ts";
-import { ScratchDirectory } from "../../tiering/compaction/scratch-directory.ts";
-import { SegmentTransfers } from "../../tiering/compaction/segment-transfers.ts";
+import { ScratchDirectory } from "../../remote/scratch-directory.ts";
+import { SegmentTransfers } from "./segment-transfers.ts";
 import { type BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
 import type { RemoteSegment } from "../../remote/format/manifest.ts";
 import { isSameManifest } from "../../remote/format/object-keys.ts";
 import type { RemoteAccess } from "../../remote/read/remote-access.ts";
-import type { TieringService } from "../../tiering/tiering-service.ts";
+import type { TieringService } from "../tiering-service.ts";
 import { isSameSegment } from "../../remote/upload/draft-state.ts";
-import { isFencedError } from "../../tiering/upload/fencing.ts";
-import { type LeaderTerm, TermEndedError } from "../../tiering/upload/leader-term.ts";
-import type { LedPartition } from "../../tiering/upload/led-partition.ts";
-import type { Replacement, SegmentRewrite } from "../../tiering/upload/segment-rewrite.ts";
-import { bytesOf, type PartitionCopy } from "./partition-copy.ts";
+import { isFencedError } from "../upload/fencing.ts";
+import { type LeaderTerm, TermEndedError } from "../upload/leader-term.ts";
+import type { LedPartition } from "../upload/led-partition.ts";
+import type { Replacement, SegmentRewrite } from "../upload/segment-rewrite.ts";
+import { bytesOf, type PartitionCopy } from "../../remote/partition-copy.ts";
 
 /** Every step writes the whole manifest. An election repeats at most one step. */
 const STEP_BYTES = 256 * 1024 * 1024;

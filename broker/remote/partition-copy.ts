@@ -1,6 +1,6 @@
 import type { Offset } from "#base/ids.ts";
 import type { Problem } from "#contract/backup.ts";
-import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import type { RemoteSegment } from "./format/manifest.ts";
 
 /** Copies the history of one restored partition on this broker. */
 export interface PartitionCopy {
