@@ -9,13 +9,11 @@ import type { FileRoom } from "#ports/file-room.ts";
 import type { HostIdentity } from "#ports/host-identity.ts";
 import type { Address, Network } from "#ports/network.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
-import type { BackupHost, RestoreSource } from "./backup/backup-host.ts";
-import type { BackupService } from "./backup/backup-service.ts";
+import type { RemoteServices, RemoteServicesHost } from "./remote-services.ts";
+import type { RestoreSource } from "./remote/remote-host.ts";
 import type { AuthorizationRules } from "./security/access-control.ts";
 import type { AuthenticationOptions } from "./security/authentication.ts";
 import type { ReadKeys } from "./security/oauth/issuer-keys.ts";
-import type { TieringHost } from "./tiering/tiering-host.ts";
-import type { TieringService } from "./tiering/tiering-service.ts";
 
 /** Everything outside the process, as ports: `serve.ts` has the real ones, the simulator its own. */
 export interface BrokerPorts {
@@ -36,12 +34,10 @@ export interface BrokerPorts {
   readonly readKeys?: ReadKeys;
   /** If omitted, the broker has no tiered storage. The broker closes the store when it stops. */
   readonly objectStore?: ObjectStore;
-  /** If omitted, a broker with an object store imports the service at startup, and uses its default limits. */
-  readonly newTiering?: (host: TieringHost) => TieringService;
   /** The object store and the restore point that a new cluster starts from. The broker closes the store. */
   readonly restore?: RestoreSource;
-  /** If omitted, a broker with `objectStore` or `restore` imports the service at startup. */
-  readonly newBackup?: (host: BackupHost) => BackupService;
+  /** If omitted, a broker with `objectStore` or `restore` imports the services at startup. */
+  readonly newRemoteServices?: (host: RemoteServicesHost) => RemoteServices;
 }
 
 export interface BrokerSetup {

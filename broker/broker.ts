@@ -74,7 +74,7 @@ export class Broker {
         diskShortage: () => this.#running?.context.space.shortage ?? null,
         setAside: () => this.#running?.setAside.summary ?? null,
         lacksOauthKeys: () => this.#lacksOauthKeys,
-        objectStore: () => this.#running?.tiering?.report ?? null,
+        objectStore: () => this.#running?.remote?.health.report ?? null,
         onChange: (change, update) => this.#onChange(change, update),
         onRegistered: (registered) => this.#registered(registered.clusterId),
         onDirective: (directive) => this.#onDirective(directive),

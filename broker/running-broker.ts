@@ -1,3 +1,5 @@
+import type { RemoteServicesHost } from "./remote-services.ts";
+import type { RemoteLayer } from "./remote/remote-layer.ts";
 import { Scrubber } from "./scrub/scrubber.ts";
 import { addSyncMetrics } from "./http/sync-metrics.ts";
 import { addScrubMetrics } from "./http/scrub-metrics.ts";
@@ -64,24 +66,9 @@ export interface BrokerBase {
   onBug(error: unknown): void;
 }
 
-type NewTiering = NonNullable<BrokerPorts["newTiering"]>;
-
-async function importTiering(): Promise<NewTiering> {
-  const { TieringService: Service } = await import("./tiering/tiering-service.ts");
-  return (host) => new Service(host);
-}
-
-type NewBackup = NonNullable<BrokerPorts["newBackup"]>;
-
-async function importBackup(): Promise<NewBackup> {
-  const { BackupService: Service } = await import("./backup/backup-service.ts");
-  return (host) => new Service(host);
-}
-
 interface Recovered {
   readonly earlierRows: MetadataRows | null;
-  readonly newTiering: NewTiering | null;
-  readonly newBackup: NewBackup | null;
+  readonly newRemote: BrokerPorts["newRemoteServices"];
 }
 
 /** The components of a broker that exist from the recovery of its data directory until shutdown. */
@@ -105,7 +92,8 @@ export class RunningBroker {
   readonly services: Services;
   /** Null without an object store. */
   readonly tiering: TieringService | null;
-  /** Null without an object store and a restore source. */
+  /** Both are null without an object store and a restore source. */
+  readonly remote: RemoteLayer | null;
   readonly backup: BackupService | null;
   /** Partitions that have lost records or their directory. Every registration reports them to the controller. */
   damaged: readonly PartitionName[] = [];
@@ -126,11 +114,12 @@ export class RunningBroker {
     const folder = await DataFolder.open({ disk, random, logger, clusterId, brokerId, host, path });
     const earlier = await base.metadata.load(logger);
     const partitions = earlier?.partitions.filter(({ replicas }) => replicas.includes(brokerId)) ?? [];
-    const newTiering = base.ports.objectStore === undefined ? null : (base.ports.newTiering ?? (await importTiering()));
     const hasStore = base.ports.objectStore !== undefined || base.ports.restore !== undefined;
-    const newBackup = hasStore ? (base.ports.newBackup ?? (await importBackup())) : null;
+    const newRemote = hasStore
+      ? (base.ports.newRemoteServices ?? (await import("./remote-services.ts")).newRemoteServices)
+      : undefined;
     const earlierRows = earlier && { ...earlier, partitions };
-    const broker = new RunningBroker(base, folder, { earlierRows, newTiering, newBackup });
+    const broker = new RunningBroker(base, folder, { earlierRows, newRemote });
     await broker.setAside.load();
     const damaged = await undisturbed(disk, () => broker.replicas.recover());
     folder.noteIncomplete([...damaged, ...broker.#missingPartitions()]);
@@ -142,7 +131,7 @@ export class RunningBroker {
     return broker;
   }
 
-  private constructor(base: BrokerBase, folder: DataFolder, { earlierRows, newTiering, newBackup }: Recovered) {
+  private constructor(base: BrokerBase, folder: DataFolder, { earlierRows, newRemote }: Recovered) {
     const { ports, setup, image, session, metrics, onBug } = base;
     const { clock, random, logger } = ports;
     this.#base = base;
@@ -161,8 +150,10 @@ export class RunningBroker {
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
     });
     addSyncMetrics(metrics, () => logs.backgroundSync.oldestAgeMs(clock.monotonic()));
-    this.tiering = this.#newTiering(newTiering);
-    this.backup = this.#newBackup(newBackup);
+    const services = newRemote?.(this.#remoteHost());
+    this.remote = services?.remote ?? null;
+    this.tiering = services?.tiering ?? null;
+    this.backup = services?.backup ?? null;
     const replicas = this.#replicaManager(logs);
     this.replicas = replicas;
     const copies = { quarantine: logs.quarantine, stranded: this.setAside.pending };
@@ -266,6 +257,7 @@ export class RunningBroker {
       // Free space is monitored only if the disk reports it.
       disk.space === undefined ? null : { start: () => void context.space.start(), stop: () => context.space.stop() },
       coordinatorService(context, this.#tasks),
+      this.remote,
       this.tiering,
       this.backup,
       this.#tasks,
@@ -316,7 +308,7 @@ export class RunningBroker {
         controller: session,
         logs,
         keeper: this.setAside,
-        remoteTier: this.tiering ?? this.backup?.sourceTier ?? null,
+        remoteTier: this.remote?.reader,
         onDamage: (replica) => this.repair.onDamage(replica),
         clusterId: () => session.clusterId,
         brokerEpoch: () => session.brokerEpoch,
@@ -337,42 +329,14 @@ export class RunningBroker {
     );
   }
 
-  #newTiering(create: NewTiering | null): TieringService | null {
+  #remoteHost(): RemoteServicesHost {
     const { ports, setup, image, session, metrics, onBug } = this.#base;
-    const { clock, random, logger, disk, objectStore: store } = ports;
-    if (create === null || store === undefined) return null;
-    return create({
-      me: setup.brokerId,
-      clock,
-      random,
-      logger,
-      metrics,
-      store,
-      source: ports.restore?.store,
-      disk,
-      compactor: this.#newCompactor(),
-      cluster: image,
-      session,
-      config: () => this.#config.ofBroker(),
-      replicas: () => this.replicas.replicas(),
-      sourcesOf: (replica) => this.repair.sourcesOf(replica) ?? [],
-      isShortOfSpace: () => this.replicas.isShortOfSpace,
-      slices: () => this.context.slices,
-      onBug,
-    });
-  }
-
-  #newBackup(create: NewBackup | null): BackupService | null {
-    if (create === null) return null;
-    const { ports, setup, image, session, metrics, onBug } = this.#base;
-    const { clock, random, logger, disk } = ports;
+    const { clock, random, logger, disk, objectStore } = ports;
     const { security } = setup;
-    return create({
-      ...{ clock, random, logger, metrics, disk, session, onBug },
+    return {
+      ...{ clock, random, logger, metrics, disk, objectStore, session, onBug },
       me: setup.brokerId,
-      store: ports.objectStore === undefined ? null : (this.tiering?.ownStore ?? null),
       restore: ports.restore ?? null,
-      tiering: this.tiering,
       staticConfig: setup.config,
       cluster: image,
       ask: (broker, question) => this.peers.ask(broker, question),
@@ -381,8 +345,10 @@ export class RunningBroker {
       config: () => this.#config.ofBroker(),
       replicas: () => this.replicas.replicas(),
       replica: (topicId, partition) => this.replicas.get(topicId, partition),
+      sourcesOf: (replica) => this.repair.sourcesOf(replica) ?? [],
+      newCompactor: () => this.#newCompactor(),
       isShortOfSpace: () => this.replicas.isShortOfSpace,
-    });
+    };
   }
 
   #newSetAside(): SetAsideRecords {

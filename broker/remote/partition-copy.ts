@@ -1,6 +1,8 @@
 import type { Offset } from "#base/ids.ts";
 import type { Problem } from "#contract/backup.ts";
+import type { Disk } from "#ports/disk.ts";
 import type { RemoteSegment } from "./format/manifest.ts";
+import { ScratchDirectory } from "./scratch-directory.ts";
 
 /** Copies the history of one restored partition on this broker. */
 export interface PartitionCopy {
@@ -23,6 +25,10 @@ export interface PartitionCopy {
    */
   step(slot: number): Promise<boolean>;
 }
+
+/** The name ends with a letter, because that of a partition's directory ends with a number. */
+export const scratchOf = (disk: Disk, slot: number): ScratchDirectory =>
+  new ScratchDirectory(disk, `history-copy-${(10 + slot).toString(36)}`);
 
 export const bytesOf = (segments: readonly RemoteSegment[]): number =>
   segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);

@@ -15,7 +15,7 @@ export type RemoteRead =
   /** The store failed, or the object is missing or damaged. */
   | { readonly kind: "failed" };
 
-/** What replicas need of the object store; broker/tiering implements it. A broker without a store has none. */
+/** What replicas need of the object store; broker/remote implements it. A broker without a store has none. */
 export interface RemoteTier<Replica> {
   /** Reads records below the local log start. Never waits. */
   read(replica: Replica, from: Offset, limits: { readonly endOffset: Offset; readonly maxBytes: number }): RemoteRead;

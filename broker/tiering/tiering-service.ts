@@ -1,192 +1,151 @@
-import { assert } from "#base/assert.ts";
 import type { Timer } from "#base/clock.ts";
-import type { Offset, TimestampMs } from "#base/ids.ts";
 import type { MetadataRows } from "#contract/rows.ts";
-import type { BrokerStore } from "#contract/tiering.ts";
-import type { ObjectStore } from "#ports/object-store.ts";
-import { probeStore } from "#ports/object-store-probe.ts";
+import { isObjectStoreError } from "#ports/object-store.ts";
+import { newWriter } from "../remote/format/object-keys.ts";
+import type { PartitionCopy } from "../remote/partition-copy.ts";
+import type { RemoteLayer } from "../remote/remote-layer.ts";
 import { CleanerFigures } from "../replication/cleanup/log-cleaner.ts";
-import type { RemoteRead, RemoteTier } from "../replication/remote-tier.ts";
 import type { Replica } from "../replication/replica.ts";
-import type { FoundOffset } from "../storage/read/log-times.ts";
-import type { RestartPoint } from "../storage/remote/remote-state.ts";
+import type { Service } from "../tasks/services.ts";
+import { BackgroundTask } from "./background-task.ts";
 import type { BackupNeeds } from "./cleanup/needed-objects.ts";
-import { MarkedStore } from "../remote/store/marked-store.ts";
-import { MeasuredStore } from "../remote/store/measured-store.ts";
-import type { RemoteAccess } from "../remote/read/remote-access.ts";
-import { StoreHealth } from "../remote/store/store-health.ts";
-import type { TieringHost } from "./tiering-host.ts";
-import { DEFAULT_TIERING_LIMITS, type TieringLimits } from "../remote/remote-limits.ts";
-import { addTieringMetrics } from "./tiering-metrics.ts";
-import { TieringParts } from "./tiering-parts.ts";
-import type { LedPartition } from "./upload/led-partition.ts";
-import type { SegmentRewrite } from "./upload/segment-rewrite.ts";
-import type { UploadThrottle } from "../remote/upload/upload-throttle.ts";
+import { Purger } from "./cleanup/purger.ts";
+import { RemoteCleaner } from "./compaction/remote-cleaner.ts";
+import { StoreCopy } from "./compaction/store-copy.ts";
+import { addTieringMetrics, type MeasuredPartition } from "./tiering-metrics.ts";
+import type { PartitionUploader } from "./upload/partition-uploader.ts";
+import { newUploadContext, type TieringHost, type UploadContext } from "./upload/upload-context.ts";
+import { Uploads } from "./upload/uploads.ts";
 
 /** Full remote segments, retries and a shortage of space do not wait for `remote.log.manager.task.interval.ms`. */
 const TICK_MS = 1000;
 /** A partition that awaits the store is offline, so new rows bring the next tick forward. */
 const AFTER_ROWS_MS = 10;
 
-/** Tiered storage on one broker (docs/adr/0048). A broker without an object store does not load this module. */
-export class TieringService implements RemoteTier<Replica> {
+/** Tiered storage on one broker that has an object store (docs/adr/0048). */
+export class TieringService implements Service {
   readonly cleanerFigures = new CleanerFigures();
-  /** The backup service replaces it, because tiered storage cannot read restore points. */
-  backupNeeds: BackupNeeds = async (_backup, objects) => new Set(objects.map(({ key }) => key));
-  readonly #host: TieringHost;
-  readonly #limits: TieringLimits;
-  readonly #store: MarkedStore;
-  readonly #health: StoreHealth;
-  /** Null until the broker has registered: keys need the cluster id, and stored metadata may be a copy's. */
-  #parts: TieringParts | null = null;
+  readonly #context: UploadContext;
+  readonly #uploads: Uploads;
+  readonly #purger: Purger;
+  readonly #cleaner: RemoteCleaner;
+  readonly #deletions: readonly BackgroundTask[];
   #tick: { readonly timer: Timer; readonly atMs: number } | null = null;
   #roundAtMs = 0;
-  #isStopped = false;
+  /** Nothing runs before the first registration: keys need the cluster id, and stored metadata may be a copy's. */
+  #isActive = false;
 
-  constructor(host: TieringHost, overrides: Partial<TieringLimits> = {}) {
-    this.#host = host;
-    this.#limits = { ...DEFAULT_TIERING_LIMITS, ...overrides };
-    const measured = new MeasuredStore(host.store, { metrics: host.metrics, onError: () => this.#health.suspect() });
-    this.#store = new MarkedStore(measured, host, () => this.#health.suspect());
-    this.#health = new StoreHealth(host, {
-      location: host.store.location,
-      limits: this.#limits,
-      probe: async (onPutFailed) => {
-        const isMarked = await this.#store.check();
-        await probeStore(measured, { clusterId: host.session.clusterId, name: host.random.id(), onPutFailed });
-        if (!isMarked) await this.#store.mark();
-      },
-      onChange: () => {
-        host.session.hurryHeartbeat();
-        this.#tickWithin(0);
-      },
-      onBug: host.onBug,
-    });
+  constructor(host: TieringHost, remote: RemoteLayer, backupNeeds: BackupNeeds) {
+    const context = newUploadContext(host, remote, backupNeeds);
+    const { garbage, figures, reader } = context;
+    this.#context = context;
+    this.#uploads = new Uploads(context);
+    this.#purger = new Purger(context);
+    this.#cleaner = new RemoteCleaner(context, { uploads: this.#uploads, figures: this.cleanerFigures });
+    this.#deletions = [
+      this.#deletionTask(garbage, () => garbage.deleteDue()),
+      this.#deletionTask(this.#purger, () => this.#purger.purgeNext()),
+    ];
     addTieringMetrics(host.metrics, {
-      isAvailable: () => this.#health.isUsable,
-      partitions: () => this.#parts?.measurePartitions() ?? [],
-      figures: () => this.#parts?.figures ?? { badObjects: 0, repairedObjects: 0, cachedBytes: 0 },
+      isAvailable: () => remote.health.isUsable,
+      partitions: () => this.#measurePartitions(),
+      figures: () => ({
+        ...figures,
+        badObjects: figures.badObjects + reader.badObjects,
+        cachedBytes: reader.cachedBytes,
+      }),
     });
   }
 
-  /** The cluster's object store, with metrics of its requests. */
-  get ownStore(): ObjectStore {
-    return this.#store;
-  }
-
-  /** Whether the probe of the object store succeeds. */
-  get isStoreUsable(): boolean {
-    return this.#health.isUsable;
-  }
-
-  /** Also true while the store only rejects uploads, as a full bucket does. */
-  get isStoreReadable(): boolean {
-    return this.#health.isReadable;
-  }
-
-  /** Only after the first registration. */
-  get access(): RemoteAccess {
-    return this.#started().access;
-  }
-
-  /** Backup shares the rate limit of uploads. Only after the first registration. */
-  get uploadThrottle(): UploadThrottle {
-    return this.#started().uploadThrottle;
-  }
-
-  /** For the broker's registration and heartbeats. */
-  get report(): BrokerStore {
-    const { report, isUsable } = this.#health;
-    return isUsable && this.#store.hasSeenMarker ? { ...report, isMarked: true } : report;
-  }
-
-  /** The broker has registered. */
   onSession(): void {
-    this.#started().purger.refresh();
-    this.#health.start();
+    this.#isActive = true;
+    this.#context.writer ||= newWriter(this.#context.random);
+    this.#purger.refresh();
     this.#tickWithin(0);
   }
 
   onRows({ topics, partitions, deletions, brokers, brokerConfigs }: MetadataRows): void {
-    const { cluster } = this.#host;
-    if (topics.length + deletions.length + brokers.length > 0) this.#parts?.purger.refresh();
+    const { cluster } = this.#context;
+    if (topics.length + deletions.length + brokers.length > 0) this.#purger.refresh();
     const isTiered = ({ topicId }: (typeof partitions)[number]): boolean =>
       cluster.topic(topicId)?.tiering !== undefined;
     const hasNews = topics.length + deletions.length + brokerConfigs.length > 0 || partitions.some(isTiered);
     if (hasNews) this.#tickWithin(AFTER_ROWS_MS);
   }
 
-  read(replica: Replica, from: Offset, limits: { readonly endOffset: Offset; readonly maxBytes: number }): RemoteRead {
-    return this.#started().reader.read(replica, from, limits);
-  }
-
-  offsetForTimestamp(replica: Replica, timestampMs: TimestampMs): Promise<FoundOffset | null> {
-    return this.#started().reader.offsetForTimestamp(replica, timestampMs);
-  }
-
-  offsetOfMaxTimestamp(replica: Replica): Promise<FoundOffset | null> {
-    return this.#started().reader.offsetOfMaxTimestamp(replica);
-  }
-
-  restartPoint(replica: Replica): Promise<RestartPoint> {
-    return this.#started().reader.restartPoint(replica);
-  }
-
-  keptFrom(replica: Replica): Offset | null {
-    return this.#parts?.uploads.get(replica)?.uploader.repair.keptFrom ?? null;
+  onHealthChange(): void {
+    this.#tickWithin(0);
   }
 
   /** Undefined unless this broker leads the partition, and may upload its records. */
-  led(replica: Replica): LedPartition | undefined {
-    return this.#parts?.uploads.get(replica);
+  uploaderOf(replica: Replica): PartitionUploader | undefined {
+    return this.#isActive ? this.#uploads.get(replica)?.uploader : undefined;
   }
 
-  /** Null unless this broker leads the tiered partition. The caller must end the rewrite. */
-  beginRewrite(replica: Replica): SegmentRewrite | null {
-    return this.#parts?.uploads.get(replica)?.uploader.beginRewrite() ?? null;
+  hurry(replica: Replica): void {
+    this.uploaderOf(replica)?.schedule.hurry();
+  }
+
+  copyHistory(replica: Replica, checkSpace: (scratchBytes: number) => Promise<void>): PartitionCopy | null {
+    const led = this.#uploads.get(replica);
+    return led === undefined ? null : new StoreCopy(led, checkSpace);
   }
 
   /** Does not wait: a request in progress may still take effect, as after a crash. */
   stop(): void {
-    if (this.#isStopped) return;
-    this.#isStopped = true;
+    this.#isActive = false;
     this.#tick?.timer.cancel();
-    this.#health.stop();
-    this.#parts?.stop();
-    this.#store.close();
+    this.#uploads.stop();
+    this.#cleaner.stop();
   }
 
-  #started(): TieringParts {
-    const host = this.#host;
-    assert(host.session.clusterId !== "", "tiering starts after the first registration");
-    this.#parts ??= new TieringParts(
-      { ...host, store: this.#store },
-      {
-        limits: this.#limits,
-        cleanerFigures: this.cleanerFigures,
-        backupNeeds: (backup, objects) => this.backupNeeds(backup, objects),
-        isStoreUsable: () => this.#health.isUsable,
-        isStoreReadable: () => this.#health.isReadable,
+  #deletionTask(queue: { readonly isDue: boolean }, run: () => Promise<void>): BackgroundTask {
+    const { clock, limits, health, session, logger, onBug } = this.#context;
+    return new BackgroundTask(clock, {
+      limits,
+      // Without a controller the broker would not hear of a new generation, which inherits the objects.
+      isDue: () => health.isReadable && session.isRegistered && queue.isDue,
+      run: () => run().then(() => true),
+      onError: (error) => {
+        if (!isObjectStoreError(error)) onBug(error);
+        if (health.isReadable) logger.warn("cannot delete objects; retrying", { why: String(error) });
       },
-    );
-    return this.#parts;
+    });
+  }
+
+  *#measurePartitions(): Generator<MeasuredPartition> {
+    for (const replica of this.#context.replicas()) {
+      if (replica.tiering?.isEnabled !== true) continue;
+      const { topic, log, awaitsStore } = replica;
+      const uploader = this.uploaderOf(replica);
+      const leader = uploader && {
+        remoteBytes: log.remote?.sizeBytes ?? 0,
+        lagBytes: uploader.schedule.backlog.sizeBytes,
+        lagMs: uploader.schedule.lagMs,
+        badSegments: uploader.repair.count,
+      };
+      yield { topic, localBytes: log.sizeBytes, awaitsStore, leader };
+    }
   }
 
   #tickWithin(delayMs: number): void {
-    const { clock } = this.#host;
+    const { clock } = this.#context;
     const atMs = clock.monotonic() + delayMs;
-    if (this.#isStopped || this.#parts === null || (this.#tick !== null && this.#tick.atMs <= atMs)) return;
+    if (!this.#isActive || (this.#tick !== null && this.#tick.atMs <= atMs)) return;
     this.#tick?.timer.cancel();
     this.#tick = { atMs, timer: clock.after(delayMs, () => this.#onTick()) };
   }
 
   #onTick(): void {
-    const nowMs = this.#host.clock.monotonic();
-    const { remoteTaskIntervalMs } = this.#host.config();
+    const nowMs = this.#context.clock.monotonic();
+    const { remoteTaskIntervalMs } = this.#context.config();
     const isRound = nowMs - this.#roundAtMs >= remoteTaskIntervalMs;
     if (isRound) this.#roundAtMs = nowMs;
     this.#tick = null;
     this.#tickWithin(Math.min(TICK_MS, this.#roundAtMs + remoteTaskIntervalMs - nowMs));
-    this.#parts?.tick({ isRound });
+    this.#uploads.tick({ isRound });
+    this.#purger.report();
+    this.#cleaner.poke();
+    for (const task of this.#deletions) task.poke();
   }
 }

@@ -63,6 +63,17 @@ const belowHandlers = [
 /** These run at partition leaders and share coordinators, which the group coordinator reaches only by requests. */
 const shareRecords = ["broker/groups/share/delivery", "broker/groups/share/coordinator"];
 
+const belowRemote = [
+  base,
+  ports,
+  contract,
+  tasks,
+  "broker/control",
+  "broker/storage",
+  "broker/replication",
+  "common/protocol/records",
+];
+
 const broker: readonly Layer[] = [
   {
     path: clientState,
@@ -124,18 +135,14 @@ const broker: readonly Layer[] = [
     hint: "the broker stores and serves set-aside batches; the client decodes them",
   },
   {
+    path: "broker/remote",
+    may: belowRemote,
+    hint: "tiering and backup both build on the remote layer; it calls them only through RemoteLayerOptions",
+  },
+  {
     path: "broker/tiering",
-    may: [
-      base,
-      ports,
-      contract,
-      tasks,
-      "broker/storage",
-      "broker/replication",
-      "broker/remote",
-      "common/protocol/records",
-    ],
-    hint: "tiering moves batches between replicas and the object store; replicas reach it through remote-tier.ts",
+    may: [...belowRemote, "broker/remote"],
+    hint: "tiering moves batches between replicas and the object store; broker/remote-services.ts connects it",
   },
   {
     path: "broker/backup",
@@ -150,11 +157,12 @@ const broker: readonly Layer[] = [
       "broker/storage",
       "broker/replication",
       "broker/remote",
-      "broker/tiering",
+      "broker/tiering/background-task",
+      "broker/tiering/upload/leader-term",
       "broker/transactions",
       "common/protocol",
     ],
-    hint: "backup reaches the rest of its broker through a host interface",
+    hint: "backup reaches tiering and the rest of its broker through backup-host.ts",
   },
   {
     path: "broker/coordination",

@@ -12,7 +12,7 @@ const FIRST_BYTE = { position: 0, sizeBytes: 1 };
 export type AdminHost = Pick<BackupHost, "clock" | "random" | "cluster"> & {
   readonly store: ObjectStore;
   readonly session: Pick<BackupHost["session"], "clusterId" | "admin">;
-  /** See `BackupService.flush`. */
+  /** Asks for a restore point now, and resolves after the attempt or a timeout. Null while backup is disabled. */
   flush(): Promise<void> | null;
 };
 

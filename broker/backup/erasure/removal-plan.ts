@@ -1,15 +1,15 @@
 import type { ListedObject, ObjectStore } from "#ports/object-store.ts";
+import type { MetadataImage } from "../../control/metadata-image.ts";
 import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import { ObjectKeys } from "../../remote/format/object-keys.ts";
 import type { FoundObject } from "../../remote/store/list-all.ts";
-import type { TieringView } from "../../tiering/tiering-host.ts";
 import { BackupError } from "../catalog/backup-error.ts";
 import { listed } from "../catalog/listed.ts";
 import { NamedObjects } from "../catalog/named-objects.ts";
 import { type ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 
-export type LiveCluster = Pick<TieringView, "backup" | "topic" | "topics" | "deletions">;
+export type LiveCluster = Pick<MetadataImage, "backup" | "topic" | "topics" | "deletions">;
 
 export interface PlanOptions {
   readonly store: ObjectStore;

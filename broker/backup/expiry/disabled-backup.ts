@@ -1,6 +1,6 @@
 import { partitionKey } from "#base/ids.ts";
-import type { Released } from "../../tiering/cleanup/needed-objects.ts";
 import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import type { Released } from "../../remote/format/manifest.ts";
 import { mayPrecede, NamedObjects } from "../catalog/named-objects.ts";
 import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
 import type { RestorePoint } from "../format/restore-point.ts";

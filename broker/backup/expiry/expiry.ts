@@ -2,9 +2,9 @@ import type { Clock } from "#base/clock.ts";
 import type { TimestampMs } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { BrokerConfig } from "#contract/config-values.ts";
+import type { MetadataImage } from "../../control/metadata-image.ts";
 import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import type { FoundObject } from "../../remote/store/list-all.ts";
-import type { TieringView } from "../../tiering/tiering-host.ts";
 import { spans } from "../catalog/bundle-reader.ts";
 import { listed } from "../catalog/listed.ts";
 import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
@@ -22,7 +22,7 @@ export interface ExpiryContext {
   readonly backup: StoredBackup;
   readonly clock: Clock;
   readonly logger: Pick<Logger, "info" | "warn">;
-  readonly cluster: Pick<TieringView, "topic" | "topics" | "deletions">;
+  readonly cluster: Pick<MetadataImage, "topic" | "topics" | "deletions">;
   config(): Pick<BrokerConfig, "remoteOrphanCheckIntervalMs">;
   windowMs(): number;
   /** Null until the coordinator has found or written a restore point. */

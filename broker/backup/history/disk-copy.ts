@@ -7,7 +7,6 @@ import { abortedBetween, type Footer, type SegmentIndex } from "../../remote/for
 import type { RemoteSegment } from "../../remote/format/manifest.ts";
 import { blockAt, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
 import { readFooter } from "../../remote/read/read-footer.ts";
-import type { RemoteAccess } from "../../remote/read/remote-access.ts";
 import type { BackupHost } from "../backup-host.ts";
 import { bytesOf, type PartitionCopy, segmentsBetween } from "../../remote/partition-copy.ts";
 
@@ -15,25 +14,22 @@ const RANGE_BYTES = 4 * 1024 * 1024;
 /** After this many remote segments, other partitions take their turn. */
 const SEGMENTS_IN_ONE_STEP = 8;
 
-export interface DiskCopyParts extends Pick<BackupHost, "me" | "config"> {
-  readonly access: RemoteAccess;
-  /** Throws TidemarkError DISK_FULL unless the disk has room for all history that this broker still has to copy. */
-  checkSpace(): Promise<void>;
-}
-
 /** `history: "disks"`: puts the remote segments in front of one replica's local log, the newest first. */
 export class DiskCopy implements PartitionCopy {
   readonly obstacle = null;
   readonly #replica: Replica;
-  readonly #parts: DiskCopyParts;
+  readonly #host: BackupHost;
+  /** Throws TidemarkError DISK_FULL unless the disk has room for all history that this broker still has to copy. */
+  readonly #checkSpace: () => Promise<void>;
   /** By the end offset of a remote segment. */
   readonly #abortedAfterEnd = new Map<Offset, readonly AbortedTransaction[]>();
   /** By the manifest: the bytes between the log start and `localStart`. */
   #measured: { readonly localStart: Offset; readonly sizeBytes: number } | null = null;
 
-  constructor(replica: Replica, parts: DiskCopyParts) {
+  constructor(replica: Replica, host: BackupHost, checkSpace: () => Promise<void>) {
     this.#replica = replica;
-    this.#parts = parts;
+    this.#host = host;
+    this.#checkSpace = checkSpace;
   }
 
   get isCurrent(): boolean {
@@ -49,7 +45,7 @@ export class DiskCopy implements PartitionCopy {
   /** A replica outside the ISR may have yet to learn that there is history. A lost remote state looks like damage. */
   get isDone(): boolean {
     const { log, row } = this.#replica;
-    if (row.awaitsRestore === true || !row.isr.includes(this.#parts.me) || this.#lacksHistory) return false;
+    if (row.awaitsRestore === true || !row.isr.includes(this.#host.me) || this.#lacksHistory) return false;
     return log.remote !== null || log.damage.ranges.length === 0;
   }
 
@@ -76,7 +72,7 @@ export class DiskCopy implements PartitionCopy {
   async step(): Promise<boolean> {
     const replica = this.#replica;
     const { log } = replica;
-    const { manifests, keys } = this.#parts.access;
+    const { manifests, keys } = this.#host.remote;
     const manifest = await manifests.load(replica);
     // Each footer is needed twice: for its own records, and for the producer state before the next ones.
     let known: { readonly segment: RemoteSegment; readonly footer: Footer } | null = null;
@@ -89,7 +85,7 @@ export class DiskCopy implements PartitionCopy {
         throw new BadObjectError(keys.manifest(replica, manifest.id), `lacks offset ${to - 1}`);
       }
       this.#measured = { localStart: to, sizeBytes: bytesOf(missing) };
-      await this.#parts.checkSpace();
+      await this.#checkSpace();
       const { index }: Footer = known?.segment === segment ? known.footer : await this.#footerOf(segment);
       known = previous === undefined ? null : { segment: previous, footer: await this.#footerOf(previous) };
       const range = { from: higherOffset(segment.baseOffset, log.logStart), to };
@@ -129,7 +125,7 @@ export class DiskCopy implements PartitionCopy {
   }
 
   #footerOf(segment: RemoteSegment): Promise<Footer> {
-    const { store, keys } = this.#parts.access;
+    const { store, keys } = this.#host.remote;
     return readFooter(store, { key: keys.segment(this.#replica, segment), segment });
   }
 
@@ -137,12 +133,12 @@ export class DiskCopy implements PartitionCopy {
     object: { readonly key: string; readonly index: SegmentIndex },
     { from, to }: { readonly from: Offset; readonly to: Offset },
   ): AsyncGenerator<Uint8Array> {
-    const { access, config } = this.#parts;
+    const { remote, config } = this.#host;
     for (let at = from; at < to; ) {
       const maxBytes = Math.min(RANGE_BYTES, config().remoteFetchBytesPerSecondMax);
       const span = spanFrom(object.index, { first: blockAt(object.index, at), maxBytes, belowOffset: to });
-      await access.reader.admitDownload(span.sizeBytes);
-      const { bytes, endOffset } = await readBlocks(access.store, object, span);
+      await remote.reader.admitDownload(span.sizeBytes);
+      const { bytes, endOffset } = await readBlocks(remote.store, object, span);
       yield bytes;
       at = endOffset;
     }

@@ -10,15 +10,12 @@ import type { Replica } from "../../replication/replica.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
 import { type BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
 import { sourceObjectOf } from "../../remote/store/overlay-store.ts";
-import type { RemoteAccess } from "../../remote/read/remote-access.ts";
 import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
 import type { BackupHost } from "../backup-host.ts";
-import type { BackupPart } from "../backup-part.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { DiskCopy } from "./disk-copy.ts";
 import { checkRoom } from "./disk-room.ts";
-import type { PartitionCopy } from "../../remote/partition-copy.ts";
-import { scratchOf, StoreCopy } from "../../tiering/compaction/store-copy.ts";
+import { type PartitionCopy, scratchOf } from "../../remote/partition-copy.ts";
 
 const TICK_MS = 500;
 /** Reports that have not changed are repeated after this many ticks. */
@@ -38,9 +35,8 @@ interface Job {
 const hasHistory = ({ restore, tiering }: TopicRow): boolean => restore !== undefined && tiering?.isEnabled === true;
 
 /** Copies the history of this broker's restored partitions, and reports to the controller (docs/adr/0049). */
-export class HistoryCopies implements BackupPart {
+export class HistoryCopies {
   readonly #host: BackupHost;
-  readonly #access: () => RemoteAccess;
   readonly #logger: Logger;
   readonly #jobs = new Map<Replica, Job>();
   readonly #turns = new Semaphore(STEPS_AT_ONCE);
@@ -53,9 +49,8 @@ export class HistoryCopies implements BackupPart {
   #isLoading = false;
   #isStopped = false;
 
-  constructor(host: BackupHost, access: () => RemoteAccess) {
+  constructor(host: BackupHost) {
     this.#host = host;
-    this.#access = access;
     this.#logger = new LimitedLogger(host);
   }
 
@@ -105,16 +100,10 @@ export class HistoryCopies implements BackupPart {
 
   #copyOf(replica: Replica): PartitionCopy | null {
     const host = this.#host;
-    const { me, disk, config, tiering } = host;
     const { restore, partition } = replica;
     if (restore === null || partition >= restore.partitionCount || replica.tiering?.isEnabled !== true) return null;
-    const access = this.#access();
-    if (restore.history === "disks") {
-      return new DiskCopy(replica, { me, config, access, checkSpace: () => checkRoom(host, this.#sum("diskBytes")) });
-    }
-    const led = tiering?.led(replica);
-    if (tiering === null || led === undefined) return null;
-    return new StoreCopy(led, { access, disk, tiering, checkSpace: (sizeBytes) => checkRoom(host, sizeBytes) });
+    if (restore.history === "disks") return new DiskCopy(replica, host, () => checkRoom(host, this.#sum("diskBytes")));
+    return host.tiering?.copyHistory(replica, (sizeBytes) => checkRoom(host, sizeBytes)) ?? null;
   }
 
   #jobOf(replica: Replica, copy: PartitionCopy): Job {
@@ -162,7 +151,7 @@ export class HistoryCopies implements BackupPart {
 
   /** The administrator needs the key that the object has in the source. */
   #defectOf({ key, message }: BadObjectError): string {
-    const inSource = sourceObjectOf(key, { keys: this.#access().keys, cluster: this.#host.cluster });
+    const inSource = sourceObjectOf(key, { keys: this.#host.remote.keys, cluster: this.#host.cluster });
     // A partial restore of a large history detects only missing objects.
     const skip = "to skip only this object, move it out of the store, and start a new restore with --allow-partial";
     const defect = message.replace(key, () => inSource?.key ?? key);

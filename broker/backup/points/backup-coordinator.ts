@@ -37,8 +37,6 @@ export interface CoordinatorParts {
   readonly age: BackupAge;
   readonly figures: BackupFigures;
   row(): BackupRow;
-  isStoreUsable(): boolean;
-  isStoreReadable(): boolean;
   /** Unique within the cluster. */
   newAttemptId(): string;
 }
@@ -188,7 +186,7 @@ export class BackupCoordinator {
 
   get #mayDelete(): boolean {
     const { isRegistered } = this.#host.session;
-    return !this.#isStopped && this.#chain.conflict === null && isRegistered && this.#parts.isStoreReadable();
+    return !this.#isStopped && this.#chain.conflict === null && isRegistered && this.#host.remote.health.isReadable;
   }
 
   async #run(): Promise<void> {
@@ -219,8 +217,8 @@ export class BackupCoordinator {
     const { brokers, silent, hasChanges } = await this.#observe();
     if (chain.conflict !== null) return chain.conflict;
     if (!hasChanges) return null;
-    if (this.#parts.isStoreReadable()) await this.#load();
-    if (!this.#parts.isStoreUsable()) return STORE_UNAVAILABLE;
+    if (this.#host.remote.health.isReadable) await this.#load();
+    if (!this.#host.remote.health.isUsable) return STORE_UNAVAILABLE;
     const { pauseMs, isFailing: allowsPartial } = this.#schedule;
     if (silent.length > 0 && !allowsPartial) return brokersUnreachable(silent);
     const attempt = this.#parts.newAttemptId();
@@ -361,7 +359,7 @@ export class BackupCoordinator {
       session.sendBackup({ type: "backupConflict", generation });
     // Before its first result, the coordinator does not know the window.
     if (this.#confirmed === null && this.#failure === null) return;
-    const outage = this.#parts.isStoreUsable() ? this.#expiryFailure : STORE_UNAVAILABLE;
+    const outage = this.#host.remote.health.isUsable ? this.#expiryFailure : STORE_UNAVAILABLE;
     const progress: BackupProgress = {
       generation,
       window: this.window,

@@ -1,13 +1,13 @@
 import { every, sleep, type Timer, within } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
-import type { BackupRow, BackupWindow } from "#contract/backup.ts";
+import type { BackupRow } from "#contract/backup.ts";
 import { FLUSH_MS_MAX } from "#contract/backup-control.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
 import type { Replica } from "../../replication/replica.ts";
-import type { TieringService } from "../../tiering/tiering-service.ts";
 import { backupRound } from "#protocol/apis/32005-backup-round.ts";
 import type { BackupHost } from "../backup-host.ts";
-import type { BackupFailures, BackupFigures } from "../backup-metrics.ts";
+import type { BackupFigures } from "../backup-metrics.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
 import type { BackupLimits } from "../upload/backup-limits.ts";
 import { BackupUploads } from "../upload/backup-uploads.ts";
@@ -24,19 +24,18 @@ const LAST_FLUSH_DELAYS_MS = [0, 100, 200, 400, 800];
 
 export interface RunningOptions {
   readonly row: BackupRow;
-  readonly tiering: TieringService;
   readonly figures: BackupFigures;
-  readonly limits: Partial<BackupLimits>;
+  readonly limits: BackupLimits;
   nextSequence(): number;
 }
 
 /** One generation of the cluster's backup on one broker, while backup is enabled. */
 export class RunningBackup {
   readonly generation: string;
+  readonly uploads: BackupUploads;
   readonly #host: BackupHost;
   readonly #options: RunningOptions;
   readonly #stored: StoredBackup;
-  readonly #uploads: BackupUploads;
   readonly #age: BackupAge;
   readonly #participant: RoundParticipant;
   readonly #timer: Timer;
@@ -46,26 +45,18 @@ export class RunningBackup {
   #coordinatorId: BrokerId | undefined;
   #attempts = 0;
 
-  constructor(host: BackupHost, options: RunningOptions) {
-    const { row, tiering, limits } = options;
+  constructor(host: BackupHost & { readonly store: ObjectStore }, options: RunningOptions) {
+    const { row, limits, nextSequence } = options;
     const backupId = { clusterId: host.session.clusterId, generation: row.generation };
-    const store = tiering.ownStore;
     this.generation = row.generation;
     this.#host = host;
     this.#options = options;
     this.#row = row;
-    this.#stored = new StoredBackup(store, backupId);
-    this.#uploads = new BackupUploads(
-      {
-        ...{ ...host, store, throttle: tiering.uploadThrottle, isStoreUsable: () => tiering.isStoreUsable },
-        nextSequence: options.nextSequence,
-        windowMs: () => this.#row.windowMs,
-        hurryTiering: (replica) => tiering.led(replica)?.uploader.schedule.hurry(),
-      },
-      { backupId, limits },
-    );
+    this.#stored = new StoredBackup(host.store, backupId);
+    const windowMs = (): number => this.#row.windowMs;
+    this.uploads = new BackupUploads({ ...host, nextSequence, windowMs }, { backupId, limits });
     this.#age = new BackupAge(host.clock);
-    this.#participant = new RoundParticipant(host, { uploads: this.#uploads, stored: this.#stored, age: this.#age });
+    this.#participant = new RoundParticipant(host, { uploads: this.uploads, stored: this.#stored, age: this.#age });
     this.#timer = every(host.clock, CHECK_MS, () => {
       this.#participant.check();
       this.#coordinator?.updateAge(CHECK_MS).catch(host.onBug);
@@ -77,22 +68,8 @@ export class RunningBackup {
     return this.#age.ageMs;
   }
 
-  /** Null except on the coordinator. */
-  get window(): BackupWindow | null {
-    return this.#coordinator?.window ?? null;
-  }
-
-  /** Null except on the coordinator. */
-  get failures(): BackupFailures | null {
-    return this.#coordinator?.failures ?? null;
-  }
-
-  get uploadedBytes(): number {
-    return this.#uploads.uploadedBytes;
-  }
-
-  onSession(): void {
-    this.#coordinator?.onSession();
+  get coordinator(): BackupCoordinator | null {
+    return this.#coordinator;
   }
 
   /** The metadata has changed. `row` is of this generation. */
@@ -167,19 +144,17 @@ export class RunningBackup {
     this.#timer.cancel();
     this.#stopCoordinator();
     this.#participant.stop();
-    this.#uploads.stop();
+    this.uploads.stop();
   }
 
   #newCoordinator(): BackupCoordinator {
-    const { tiering, figures } = this.#options;
-    const { writer } = this.#uploads;
+    const { figures } = this.#options;
+    const { writer } = this.uploads;
     return new BackupCoordinator(this.#host, {
       ...{ writer, figures },
       stored: this.#stored,
       age: this.#age,
       row: () => this.#row,
-      isStoreUsable: () => tiering.isStoreUsable,
-      isStoreReadable: () => tiering.isStoreReadable,
       newAttemptId: () => `${writer}-${++this.#attempts}`,
     });
   }

@@ -3,9 +3,8 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { PointRef, Problem } from "#contract/backup.ts";
 import { type AutoRestore, isPending, restorePinName } from "#contract/restore.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
+import type { RestoreSource } from "../../remote/remote-host.ts";
 import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
-import type { RestoreSource } from "../backup-host.ts";
-import type { BackupPart } from "../backup-part.ts";
 import { findOwnBackup, quietMsOf } from "../catalog/auto-restore.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { resolveTarget } from "../catalog/resolve.ts";
@@ -29,7 +28,7 @@ interface ObsoletePin {
  * The first and the last step of a restore, which the live broker with the lowest id takes: it offers the restore point
  * to the controller, and deletes the pin. A step is repeated with a backoff until the rows show its effect.
  */
-export class RestoreCoordinator implements BackupPart {
+export class RestoreCoordinator {
   readonly #host: RestoreHost;
   #isRunning = false;
   #timer: Timer | null = null;

@@ -6,7 +6,6 @@ import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
-import type { BackupPart } from "../backup-part.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { openPoint } from "../catalog/resolve.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
@@ -48,7 +47,7 @@ const jobKeyOf = ({ restore }: TopicRow): string =>
   [restore!.scope, restore!.point.generation, restore!.point.pointId].join("/");
 
 /** Loads the restore points of the partitions that this broker leads with `awaitsRestore`, and reports them. */
-export class RestoreLoader implements BackupPart {
+export class RestoreLoader {
   readonly #host: RestoreHost;
   readonly #jobs = new Map<string, Job>();
   readonly #loaded = new WeakMap<Replica, Loaded>();

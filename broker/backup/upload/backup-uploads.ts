@@ -7,12 +7,12 @@ import type { BackupId } from "#contract/backup.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
-import { ObjectKeys, type PartitionRef } from "../../remote/format/object-keys.ts";
+import { newWriter, type PartitionRef } from "../../remote/format/object-keys.ts";
 import { ManifestCache } from "../../remote/read/manifest-cache.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
 import { BackupKeys } from "../format/backup-keys.ts";
 import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
-import { type BackupLimits, DEFAULT_BACKUP_LIMITS } from "./backup-limits.ts";
+import type { BackupLimits } from "./backup-limits.ts";
 import { type BackupTerm, isTermEnded } from "./backup-term.ts";
 import { renewOldTails, type Target, withoutBacklogs } from "./bundle-plan.ts";
 import { BundleWriter } from "./bundle-writer.ts";
@@ -22,8 +22,6 @@ import { type DamagedPart, ObjectCheck } from "./object-check.ts";
 import { type Position, positionOf } from "./position.ts";
 import type { BackupContext, UploadHost } from "./upload-context.ts";
 
-/** 64 random bits keep names short. */
-const WRITER_DIGITS = 16;
 /** An idle broker looks at its partitions only in one of this many ticks. */
 const IDLE_TICKS = 20;
 
@@ -49,7 +47,6 @@ export interface Covered {
 
 /** Uploads the records of the partitions that one broker leads, for one backup (docs/adr/0049). */
 export class BackupUploads {
-  readonly #host: UploadHost;
   readonly #context: BackupContext;
   readonly #partitions: LedPartitions;
   readonly #bundles: BundleWriter;
@@ -68,25 +65,23 @@ export class BackupUploads {
   #coveredSequence = 0;
   #isStopped = false;
 
-  constructor(host: UploadHost, options: { backupId: BackupId; limits?: Partial<BackupLimits> | undefined }) {
-    const context = contextOf(host, options.backupId, { ...DEFAULT_BACKUP_LIMITS, ...options.limits });
-    const { clock, limits } = context;
-    const isStoreUsable = (): boolean => host.isStoreUsable();
-    this.#host = host;
+  constructor(host: UploadHost, options: { backupId: BackupId; limits: BackupLimits }) {
+    const context = contextOf(host, options.backupId, options.limits);
+    const { clock, limits, health } = context;
     this.#context = context;
-    this.#partitions = new LedPartitions(context, { isStoreUsable, onError: (...what) => this.#onError(...what) });
+    this.#partitions = new LedPartitions(context, (error, term) => this.#onError(error, term));
     this.#bundles = new BundleWriter(context, new BackupKeys(options.backupId));
-    this.#erasure = new ErasureReview(context, host, this.#partitions);
+    this.#erasure = new ErasureReview(context, this.#partitions);
     this.#earlyBundles = new BackgroundTask(clock, {
       limits,
-      isDue: () => isStoreUsable() && this.#earlyTargets().length > 0,
+      isDue: () => health.isUsable && this.#earlyTargets().length > 0,
       run: () => this.#turns.pass(() => this.#writeEarlyBundle()),
       onError: (error) => this.#onError(error),
     });
     this.#check = new ObjectCheck(context, new StoredBackup(host.store, options.backupId));
     this.#checking = new BackgroundTask(clock, {
       limits,
-      isDue: () => !this.#isStopped && isStoreUsable() && this.#check.isDue,
+      isDue: () => !this.#isStopped && health.isUsable && this.#check.isDue,
       run: () => this.#check.run().then(() => true),
       onError: (error) => this.#onError(error),
     });
@@ -190,7 +185,7 @@ export class BackupUploads {
   }
 
   #isRestoring({ topicId }: Position): boolean {
-    return this.#host.cluster.topic(topicId)?.restore !== undefined;
+    return this.#context.cluster.topic(topicId)?.restore !== undefined;
   }
 
   /** Resolves when the bundles are stored. A large backlog gets remote segments instead. */
@@ -262,7 +257,7 @@ export class BackupUploads {
       logger.warn("cannot upload records for the backup; retrying", fields);
     } else {
       logger.error("backup failed with an internal error", fields);
-      this.#host.onBug(error);
+      this.#context.onBug(error);
     }
   }
 }
@@ -275,16 +270,13 @@ function unlessOfOnePartition(error: unknown): void {
   if (!isTermEnded(error) && !isTidemarkError(error)) throw error;
 }
 
-function contextOf(host: UploadHost, { clusterId, generation }: BackupId, limits: BackupLimits): BackupContext {
-  const { clock, store, throttle } = host;
-  const keys = new ObjectKeys(clusterId);
+function contextOf(host: UploadHost, { generation }: BackupId, limits: BackupLimits): BackupContext {
+  const { health, keys, throttle } = host.remote;
   return {
-    ...{ clock, store, throttle, keys, generation, limits },
+    ...{ ...host, health, keys, throttle, generation, limits },
     logger: new LimitedLogger(host),
-    manifests: new ManifestCache({ store, keys }),
-    writer: host.random.id().slice(-WRITER_DIGITS),
+    manifests: new ManifestCache({ store: host.store, keys }),
+    writer: newWriter(host.random),
     figures: { uploadedBytes: 0 },
-    nextSequence: () => host.nextSequence(),
-    config: () => host.config(),
   };
 }

@@ -1,7 +1,7 @@
 import { compactionMark } from "./compaction-guard.ts";
 import type { LedPartitions } from "./led-partitions.ts";
 import type { PartitionCoverage } from "./partition-coverage.ts";
-import type { BackupContext, UploadHost } from "./upload-context.ts";
+import type { BackupContext } from "./upload-context.ts";
 
 const REVIEWS_IN_WINDOW = 8;
 /** An object is replaced only after this fraction of the window, which bounds the repeated uploads. */
@@ -13,7 +13,6 @@ const AGE_FRACTION = 1 / 2;
  */
 export class ErasureReview {
   readonly #context: BackupContext;
-  readonly #host: Pick<UploadHost, "windowMs" | "hurryTiering">;
   readonly #partitions: LedPartitions;
   #reviewedMs: number;
   #deletions = { endedCount: 0, mark: 0 };
@@ -22,9 +21,8 @@ export class ErasureReview {
   #deletedAtMs = Number.NEGATIVE_INFINITY;
   #staleAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: BackupContext, host: UploadHost, partitions: LedPartitions) {
+  constructor(context: BackupContext, partitions: LedPartitions) {
     this.#context = context;
-    this.#host = host;
     this.#partitions = partitions;
     this.#reviewedMs = context.clock.now();
   }
@@ -41,19 +39,19 @@ export class ErasureReview {
     for (const coverage of covered) {
       if (leftBytes <= 0 || !this.#hasStaleTail(coverage)) continue;
       leftBytes -= coverage.renewTail();
-      if (coverage.tail.length > 0 && !coverage.term.writesHistory) this.#host.hurryTiering(coverage.term.replica);
+      if (coverage.tail.length > 0 && !coverage.term.writesHistory) this.#context.tiering?.hurry(coverage.term.replica);
     }
   }
 
   get #isReviewDue(): boolean {
-    const periodMs = this.#host.windowMs() / REVIEWS_IN_WINDOW;
+    const periodMs = this.#context.windowMs() / REVIEWS_IN_WINDOW;
     return Math.floor(this.#context.clock.now() / periodMs) !== Math.floor(this.#reviewedMs / periodMs);
   }
 
   #review(): void {
     const { clock } = this.#context;
     const { all, endedCount } = this.#partitions;
-    const ageMsMin = this.#host.windowMs() * AGE_FRACTION;
+    const ageMsMin = this.#context.windowMs() * AGE_FRACTION;
     this.#reviewedMs = clock.now();
     this.#reviewedAtMs = clock.monotonic();
     // A bundle has chunks of many partitions. A partition that this broker no longer leads may lose records unnoticed.

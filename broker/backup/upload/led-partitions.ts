@@ -20,11 +20,6 @@ interface Led {
   base: PartitionBackup | null | "superseded";
 }
 
-interface LedHooks {
-  isStoreUsable(): boolean;
-  onError(error: unknown, term: BackupTerm): void;
-}
-
 /** A restore point's entries by partition. */
 export function entriesOf(point: RestorePoint | null): Map<string, PreviousEntry> {
   if (point === null) return new Map();
@@ -40,14 +35,14 @@ export function entriesOf(point: RestorePoint | null): Map<string, PreviousEntry
 /** The partitions that this broker backs up, from the first restore point of their leader epoch on. */
 export class LedPartitions {
   readonly #context: BackupContext;
-  readonly #hooks: LedHooks;
+  readonly #onError: (error: unknown, term: BackupTerm) => void;
   readonly #led = new Map<Replica, Led>();
   readonly #uploads = new Semaphore(UPLOADS_AT_ONCE);
   #termCount = 0;
 
-  constructor(context: BackupContext, hooks: LedHooks) {
+  constructor(context: BackupContext, onError: (error: unknown, term: BackupTerm) => void) {
     this.#context = context;
-    this.#hooks = hooks;
+    this.#onError = onError;
   }
 
   get all(): PartitionCoverage[] {
@@ -119,13 +114,13 @@ export class LedPartitions {
   }
 
   #historyTask(coverage: PartitionCoverage): BackgroundTask {
-    const { clock, limits } = this.#context;
-    const isDue = (): boolean => coverage.writer.isDue && this.#hooks.isStoreUsable();
+    const { clock, limits, health } = this.#context;
+    const isDue = (): boolean => coverage.writer.isDue && health.isUsable;
     return new BackgroundTask(clock, {
       limits,
       isDue,
       run: () => this.#uploads.pass(async () => !isDue() || (await coverage.writer.step())),
-      onError: (error) => this.#hooks.onError(error, coverage.term),
+      onError: (error) => this.#onError(error, coverage.term),
     });
   }
 }

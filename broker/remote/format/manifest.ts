@@ -32,3 +32,12 @@ export interface Manifest {
   /** Ascending, without gaps or overlaps; the last one ends at `endOffset`. */
   readonly segments: readonly RemoteSegment[];
 }
+
+/** An object that no live manifest names. */
+export interface Released {
+  readonly key: string;
+  /** By the store's clock, if the caller has listed the object. */
+  readonly modifiedMs?: number;
+  /** No confirmed manifest has ever named it, so no restore point does. Expiry cannot tell it from a pending upload. */
+  readonly isAbandoned?: boolean;
+}

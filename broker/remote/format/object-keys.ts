@@ -1,4 +1,6 @@
+import { assert } from "#base/assert.ts";
 import type { LeaderEpoch, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { Random } from "#base/random.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import type { RemoteSegment } from "./manifest.ts";
 
@@ -28,6 +30,9 @@ const KEY = /^([0-9a-f]{32})\/([0-9a-f]+)\/(0|[1-9]\d{0,9})\/(manifests|segments
 
 const padded = (value: number): string => String(value).padStart(10, "0");
 
+/** The random part of the names that one writer uses. 64 bits keep names short. */
+export const newWriter = (random: Random): string => random.id().slice(-16);
+
 export const objectNameOf = ({ leaderEpoch, sequence, writer }: ObjectName): string =>
   `${padded(leaderEpoch)}-${padded(sequence)}-${writer}`;
 
@@ -47,10 +52,16 @@ export const isSameManifest = (one: ManifestId, other: ManifestId): boolean =>
 
 /** The keys of one cluster's objects. Every prefix ends with a slash. */
 export class ObjectKeys {
-  readonly topicsPrefix: string;
+  readonly #cluster: { readonly clusterId: string };
 
-  constructor(clusterId: string) {
-    this.topicsPrefix = `${clusterId}/topics/`;
+  /** A broker passes its session, because it learns the cluster id at its first registration. */
+  constructor(cluster: string | { readonly clusterId: string }) {
+    this.#cluster = typeof cluster === "string" ? { clusterId: cluster } : cluster;
+  }
+
+  get topicsPrefix(): string {
+    assert(this.#cluster.clusterId !== "", "a broker uses the object store only after its first registration");
+    return `${this.#cluster.clusterId}/topics/`;
   }
 
   generationPrefix(topicId: TopicId, generation: string): string {

@@ -21,6 +21,8 @@ const QUEUED_LOOKUPS_MAX = 2048;
 
 export interface RemoteReaderOptions<Replica extends ReadReplica> extends RangeReaderOptions, CatalogOptions<Replica> {
   readonly slices: Pick<TimeSlices, "run">;
+  /** See `RemoteTier.keptFrom`. */
+  keptFrom?(replica: Replica): Offset | null;
   /** The budget for downloaded records and indexes. Default: 32 MiB. */
   readonly memoryBytes?: number | undefined;
 }
@@ -83,6 +85,10 @@ export class RemoteReader<Replica extends ReadReplica = BrokerReplica> {
       const { producerSnapshot } = await readFooter(store, { key: keys.segment(replica, segment), segment });
       return { offset: segment.endOffset, logStart, remote, producerSnapshot };
     });
+  }
+
+  keptFrom(replica: Replica): Offset | null {
+    return this.#options.keptFrom?.(replica) ?? null;
   }
 
   async #lookUp<Result>(replica: Replica, find: (list: SegmentList) => Promise<Result>): Promise<Result> {

@@ -26,7 +26,7 @@ function hide({ bucket }: TieredScene, keys = bucket.keys()): () => void {
   };
 }
 
-const reasonOf = (scene: TieredScene) => scene.processes.get(1)!.host.tiering!.report.failure?.reason;
+const reasonOf = (scene: TieredScene) => scene.processes.get(1)!.remote.health.report!.failure?.reason;
 
 test.each([true, false])("an empty store is unavailable until its objects return (restart: %s)", async (restarts) => {
   const scene = await withRemoteRecords();
@@ -59,7 +59,7 @@ test("a broker without tiered replicas does not mark the unmounted store of 0.2.
   scene.disks.set(2, new MemoryDisk());
   await scene.start(2);
   await scene.run(1000);
-  expect(scene.processes.get(2)!.host.tiering!.report).toEqual({ location: scene.bucket.location });
+  expect(scene.processes.get(2)!.remote.health.report).toEqual({ location: scene.bucket.location });
   expect(scene.bucket.keys()).toEqual([]);
 });
 

@@ -1,3 +1,4 @@
+import { probeStore } from "#ports/object-store-probe.ts";
 import {
   type ByteRange,
   type ListOptions,
@@ -7,7 +8,7 @@ import {
   ObjectStoreError,
 } from "#ports/object-store.ts";
 import { bodyOf } from "../format/object-body.ts";
-import type { TieringHost } from "../../tiering/tiering-host.ts";
+import type { RemoteHost } from "../remote-host.ts";
 
 const MARKER = new TextEncoder().encode("Tidemark uses this store only while this object exists. Do not delete it.\n");
 /** A store is not unmounted and mounted again within this time, so a recent check also covers the next request. */
@@ -19,8 +20,6 @@ export const markerKeyOf = (clusterId: string): string => `${clusterId}/marker`;
 export const putMarker = (store: ObjectStore, clusterId: string): Promise<void> =>
   store.put(markerKeyOf(clusterId), bodyOf(MARKER));
 
-type Host = Pick<TieringHost, "clock" | "cluster" | "session" | "replicas">;
-
 /**
  * Tells the cluster's store from an empty one in its place, such as a directory that is not mounted. A list, or the
  * absence of an object counts only while the store has the cluster's marker; otherwise the call rejects.
@@ -28,12 +27,12 @@ type Host = Pick<TieringHost, "clock" | "cluster" | "session" | "replicas">;
 export class MarkedStore implements ObjectStore {
   readonly location: string;
   readonly #store: ObjectStore;
-  readonly #host: Host;
+  readonly #host: RemoteHost;
   readonly #onMissing: () => void;
   #hasSeenMarker = false;
   #checkedAtMs = -Infinity;
 
-  constructor(store: ObjectStore, host: Host, onMissing: () => void) {
+  constructor(store: ObjectStore, host: RemoteHost, onMissing: () => void) {
     this.location = store.location;
     this.#store = store;
     this.#host = host;
@@ -41,7 +40,7 @@ export class MarkedStore implements ObjectStore {
   }
 
   /** Resolves to false if the store is the cluster's, but has no marker yet. Rejects with ObjectStoreError. */
-  async check(): Promise<boolean> {
+  async #check(): Promise<boolean> {
     const { clock, session } = this.#host;
     const key = markerKeyOf(session.clusterId);
     // Taken before the request, because another broker may write the marker while the response is on its way.
@@ -64,10 +63,14 @@ export class MarkedStore implements ObjectStore {
     return this.#hasSeenMarker;
   }
 
-  /** Writes the marker, unless only other brokers can tell whether the store should have objects. */
-  async mark(): Promise<void> {
-    if (this.#expected() === "nothing" && this.#isUsedOnlyByOthers()) return;
-    await putMarker(this.#store, this.#host.session.clusterId);
+  /** Checks that the store works and is the cluster's, and writes the first marker. Rejects with ObjectStoreError. */
+  async probe(onPutFailed: () => void): Promise<void> {
+    const { session, random } = this.#host;
+    const isMarked = await this.#check();
+    await probeStore(this.#store, { clusterId: session.clusterId, name: random.id(), onPutFailed });
+    // Only the brokers that use the store can tell whether it should have objects.
+    if (isMarked || (this.#expected() === "nothing" && this.#isUsedOnlyByOthers())) return;
+    await putMarker(this.#store, session.clusterId);
     this.#hasSeenMarker = true;
   }
 
@@ -106,14 +109,14 @@ export class MarkedStore implements ObjectStore {
     const result = await call();
     if (isProof(result)) return result;
     if (!wasFresh) return await this.#betweenChecks(call);
-    await this.check();
+    await this.#check();
     return result;
   }
 
   async #betweenChecks<Result>(call: () => Promise<Result>): Promise<Result> {
-    if (!this.#isFresh) await this.check();
+    if (!this.#isFresh) await this.#check();
     const result = await call();
-    await this.check();
+    await this.#check();
     return result;
   }
 

@@ -6,8 +6,8 @@ import {
   type ObjectStore,
   ObjectStoreError,
 } from "#ports/object-store.ts";
+import type { MetadataImage } from "../../control/metadata-image.ts";
 import { ObjectKeys } from "../format/object-keys.ts";
-import type { TieringView } from "../../tiering/tiering-host.ts";
 
 export interface OverlayOptions {
   /** Null if the cluster has no object store. */
@@ -15,7 +15,7 @@ export interface OverlayOptions {
   /** The store of the brokers' option `restore`. */
   readonly source: ObjectStore | null;
   readonly keys: ObjectKeys;
-  readonly cluster: Pick<TieringView, "topic">;
+  readonly cluster: Pick<MetadataImage, "topic">;
 }
 
 /** Whether the objects of a generation are those of the restore point from which the topic was restored. */

@@ -1,17 +1,15 @@
-import type { Clock, Timer } from "#base/clock.ts";
-import type { Logger } from "#base/logging.ts";
+import type { Timer } from "#base/clock.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
+import type { RemoteHost } from "../remote-host.ts";
 import { backoffMs, type TieringLimits } from "../remote-limits.ts";
+import type { MarkedStore } from "./marked-store.ts";
 
 export interface StoreHealthOptions {
-  readonly location: string;
+  readonly store: MarkedStore | null;
   readonly limits: TieringLimits;
-  /** Rejects with ObjectStoreError. */
-  probe(onPutFailed: () => void): Promise<void>;
   /** `report` has changed. */
   onChange(): void;
-  onBug(error: unknown): void;
 }
 
 const PROBING = { reason: "Probing", message: "the first probe of the object store has not finished" };
@@ -21,8 +19,7 @@ const PROBING = { reason: "Probing", message: "the first probe of the object sto
  * Each change of the report is a metadata commit, so a short outage is not reported, and neither is a new message.
  */
 export class StoreHealth {
-  readonly #clock: Clock;
-  readonly #logger: Logger;
+  readonly #host: RemoteHost;
   readonly #options: StoreHealthOptions;
   #failure: BrokerStore["failure"] = PROBING;
   #state: "new" | "idle" | "probing" | "stopped" = "new";
@@ -33,15 +30,17 @@ export class StoreHealth {
   #failingSinceMs = 0;
   #succeededAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(ports: { clock: Clock; logger: Logger }, options: StoreHealthOptions) {
-    this.#clock = ports.clock;
-    this.#logger = ports.logger;
+  constructor(host: RemoteHost, options: StoreHealthOptions) {
+    this.#host = host;
     this.#options = options;
   }
 
-  get report(): BrokerStore {
-    const { location } = this.#options;
-    return this.#failure === undefined ? { location } : { location, failure: this.#failure };
+  /** For the broker's registration and heartbeats. Null without a store. */
+  get report(): BrokerStore | null {
+    if (this.#options.store === null) return null;
+    const { location, hasSeenMarker } = this.#options.store;
+    if (this.#failure !== undefined) return { location, failure: this.#failure };
+    return this.isUsable && hasSeenMarker ? { location, isMarked: true } : { location };
   }
 
   /** While this is false, nothing is written: fencing is safe only in a store that passes the probe. */
@@ -56,13 +55,14 @@ export class StoreHealth {
 
   /** Does nothing after the first call. */
   start(): void {
-    if (this.#state === "new") this.#probeAfter(0);
+    if (this.#state === "new" && this.#options.store !== null) this.#probeAfter(0);
   }
 
   /** A request has failed. If only some requests fail, probes are `failureMs` apart. */
   suspect(): void {
     if (this.#state !== "idle") return;
-    this.#probeAfter(Math.max(0, this.#succeededAtMs + this.#options.limits.failureMs - this.#clock.monotonic()));
+    const dueAtMs = this.#succeededAtMs + this.#options.limits.failureMs;
+    this.#probeAfter(Math.max(0, dueAtMs - this.#host.clock.monotonic()));
   }
 
   stop(): void {
@@ -72,10 +72,10 @@ export class StoreHealth {
 
   #probeAfter(delayMs: number): void {
     this.#state = "probing";
-    this.#timer = this.#clock.after(delayMs, () => {
-      if (this.#failures === 0) this.#failingSinceMs = this.#clock.monotonic();
+    this.#timer = this.#host.clock.after(delayMs, () => {
+      if (this.#failures === 0) this.#failingSinceMs = this.#host.clock.monotonic();
       let isPutFailing = false;
-      const probe = this.#options.probe(() => void (isPutFailing = true));
+      const probe = this.#options.store!.probe(() => void (isPutFailing = true));
       probe.then(
         () => this.#onSuccess(),
         (error: unknown) => this.#onFailure(error, { isPutFailing }),
@@ -87,28 +87,35 @@ export class StoreHealth {
     if (this.#state === "stopped") return;
     this.#state = "idle";
     this.#failures = 0;
-    this.#succeededAtMs = this.#clock.monotonic();
+    this.#succeededAtMs = this.#host.clock.monotonic();
     if (this.#failure === undefined) return;
-    this.#logger.info("object store is available", { location: this.#options.location });
+    this.#host.logger.info("object store is available", { location: this.#options.store!.location });
     this.#failure = undefined;
+    this.#host.session.hurryHeartbeat();
     this.#options.onChange();
   }
 
   #onFailure(error: unknown, { isPutFailing }: { isPutFailing: boolean }): void {
     if (this.#state === "stopped") return;
     this.#isOnlyPutFailing = isPutFailing;
-    const { limits, location } = this.#options;
+    const { limits } = this.#options;
+    const { location } = this.#options.store!;
     this.#probeAfter(backoffMs(++this.#failures, limits));
-    if (!isObjectStoreError(error)) this.#options.onBug(error);
+    if (!isObjectStoreError(error)) this.#host.onBug(error);
     const reason = isObjectStoreError(error) ? error.reason : "Unavailable";
     const message = Error.isError(error) ? error.message : String(error);
-    const isShort = this.#clock.monotonic() - this.#failingSinceMs < limits.failureMs;
+    const isShort = this.#host.clock.monotonic() - this.#failingSinceMs < limits.failureMs;
     if (this.#failure === undefined && reason === "Unavailable" && isShort) return;
     // A timeout between two equal answers of the store says nothing new.
     const isKnown = this.#failure !== undefined && this.#failure !== PROBING;
     if (isKnown && (reason === this.#failure?.reason || reason === "Unavailable")) return;
-    this.#logger.error("object store failed; uploads are paused until it works", { location, reason, why: message });
+    this.#host.logger.error("object store failed; uploads are paused until it works", {
+      location,
+      reason,
+      why: message,
+    });
     this.#failure = { reason, message };
+    this.#host.session.hurryHeartbeat();
     this.#options.onChange();
   }
 }

@@ -4,6 +4,7 @@ import { lowerOffset, type Offset } from "#base/ids.ts";
 import { releaseBlock } from "#base/memory-pool.ts";
 import type { ObjectBody } from "#ports/object-store.ts";
 import { offsetAfter } from "../../replication/batch-walk.ts";
+import type { Replica } from "../../replication/replica.ts";
 import type { EpochStart } from "../../storage/remote/remote-state.ts";
 import { READ_BLOCK_BYTES } from "../../storage/shared-storage.ts";
 import { baseOffsetOf } from "#protocol/records/record-batch.ts";
@@ -12,10 +13,10 @@ import type { Footer } from "../format/footer-codec.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
 import { type BuiltSegment, SegmentBuilder } from "../format/segment-builder.ts";
 import { readFooter } from "../read/read-footer.ts";
+import type { RemoteHost } from "../remote-host.ts";
+import type { RemoteLayer } from "../remote-layer.ts";
 import type { BatchSource, ReadLimits } from "./batch-source.ts";
 import { isSameSegment } from "./draft-state.ts";
-import type { LeaderTerm } from "../../tiering/upload/leader-term.ts";
-import type { UploadContext } from "../../tiering/upload/upload-context.ts";
 
 /** A larger producer state is kept in memory only for a busy partition. The others read it from the footer again. */
 const IDLE_SNAPSHOT_BYTES_MAX = 1024;
@@ -28,8 +29,12 @@ export interface UploadedSegment {
 }
 
 /** A leader term of tiered storage, or of backup. */
-export interface SegmentTerm extends Pick<LeaderTerm, "replica" | "check" | "newSegmentName"> {
-  readonly context: Pick<UploadContext, "clock" | "store" | "keys" | "throttle" | "config">;
+export interface SegmentTerm {
+  readonly context: Pick<RemoteHost & RemoteLayer, "clock" | "config" | "store" | "keys" | "throttle">;
+  readonly replica: Replica;
+  /** Throws once the term has ended. */
+  check(): void;
+  newSegmentName(): Pick<RemoteSegment, "generation" | "name">;
 }
 
 interface SegmentRange {

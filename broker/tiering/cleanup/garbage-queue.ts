@@ -1,7 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import type { TopicId } from "#base/ids.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
-import type { Released } from "./needed-objects.ts";
+import type { Released } from "../../remote/format/manifest.ts";
 
 const DELETE_KEYS_MAX = 1000;
 /** A deletion waits for this further fraction of the delay, so that one request deletes many objects. */

@@ -1,21 +1,13 @@
 import type { BackupRow } from "#contract/backup.ts";
+import type { MetadataImage } from "../../control/metadata-image.ts";
+import type { Released } from "../../remote/format/manifest.ts";
 import type { ObjectKeys } from "../../remote/format/object-keys.ts";
-import type { TieringView } from "../tiering-host.ts";
-
-/** An object that no live manifest names. */
-export interface Released {
-  readonly key: string;
-  /** By the store's clock, if the caller has listed the object. */
-  readonly modifiedMs?: number;
-  /** No confirmed manifest has ever named it, so no restore point does. Expiry cannot tell it from a pending upload. */
-  readonly isAbandoned?: boolean;
-}
 
 /** The keys of those objects that a restore point or pin of a disabled backup may name. */
 export type BackupNeeds = (backup: BackupRow, objects: readonly Released[]) => Promise<ReadonlySet<string>>;
 
 export interface NeedsContext {
-  readonly cluster: Pick<TieringView, "backup">;
+  readonly cluster: Pick<MetadataImage, "backup">;
   readonly keys: ObjectKeys;
   readonly location: string;
   readonly backupNeeds: BackupNeeds;

@@ -1,5 +1,4 @@
 import type { TopicId } from "#base/ids.ts";
-import type { TieringView } from "../tiering-host.ts";
 import type { UploadContext } from "../upload/upload-context.ts";
 
 /** A pass lists all objects of its generation, so it is rare while a disabled backup keeps them. */
@@ -18,28 +17,21 @@ interface Purge {
   isKept?: boolean;
 }
 
-type PurgeContext = Pick<
-  UploadContext,
-  "me" | "clock" | "logger" | "store" | "keys" | "config" | "report" | "isBackedUp" | "unneeded"
->;
-
 /**
  * Deletes the generations that rows list in `purges`, on the live broker with the lowest id. A put may arrive late, so
  * a generation counts as purged only if it is still empty a deletion delay after its writers have stopped.
  */
 export class Purger {
-  readonly #context: PurgeContext;
-  readonly #cluster: TieringView;
+  readonly #context: UploadContext;
   #purges = new Map<string, Purge>();
 
-  constructor(context: PurgeContext, cluster: TieringView) {
+  constructor(context: UploadContext) {
     this.#context = context;
-    this.#cluster = cluster;
   }
 
   /** The rows of brokers, topics or deletions have changed. */
   refresh(): void {
-    const cluster = this.#cluster;
+    const { cluster } = this.#context;
     const known = this.#purges;
     this.#purges = new Map();
     if (cluster.brokers().find(({ isFenced }) => !isFenced)?.id !== this.#context.me) return;
@@ -70,7 +62,7 @@ export class Purger {
   /** Repeats the reports that the rows do not show yet. */
   report(): void {
     for (const { topicId, generation, isDone } of this.#purges.values()) {
-      if (isDone) this.#context.report({ type: "storePurged", topicId, generation });
+      if (isDone) this.#context.session.sendTiering({ type: "storePurged", topicId, generation });
     }
   }
 
@@ -87,7 +79,7 @@ export class Purger {
     purge.quietSinceMs = clock.monotonic();
     if (!purge.isDone) return;
     this.#context.logger.info("deleted a topic's objects from the object store", { topicId, generation });
-    this.#context.report({ type: "storePurged", topicId, generation });
+    this.#context.session.sendTiering({ type: "storePurged", topicId, generation });
   }
 
   /** Resolves to true if the generation had no objects but claims. */
@@ -100,7 +92,7 @@ export class Purger {
       const { objects, isTruncated } = await store.list(prefix, { after });
       const data = objects.filter(({ key }) => keys.parse(key)?.kind !== "claim");
       // Without its successor's claim, a deposed leader would confirm a manifest, and drop its local records.
-      const needsClaims = purge.quietSinceMs === null && this.#cluster.topic(purge.topicId) !== undefined;
+      const needsClaims = purge.quietSinceMs === null && this.#context.cluster.topic(purge.topicId) !== undefined;
       const released = needsClaims ? data : objects;
       const deleted = await unneeded(released);
       if (deleted.length > 0) await store.delete(deleted);

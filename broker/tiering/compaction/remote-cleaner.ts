@@ -1,10 +1,11 @@
 import { isTidemarkError } from "#base/errors.ts";
+import type { Compactor } from "#ports/compactor.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { type CleanerFigures, randomHashKey } from "../../replication/cleanup/log-cleaner.ts";
 import type { LogConfig } from "../../storage/log-config.ts";
-import type { TieringHost } from "../tiering-host.ts";
 import { TermEndedError } from "../upload/leader-term.ts";
 import type { LedPartition } from "../upload/led-partition.ts";
+import type { UploadContext } from "../upload/upload-context.ts";
 import type { Uploads } from "../upload/uploads.ts";
 import { type Need, RewriteNeed } from "./rewrite-need.ts";
 import { RewriteRun } from "./rewrite-run.ts";
@@ -12,14 +13,6 @@ import { ScratchDirectory } from "../../remote/scratch-directory.ts";
 
 /** The pause after a failure starts at `log.cleaner.backoff.ms`, and doubles up to this. */
 const FAILURE_PAUSE_MS_MAX = 15 * 60_000;
-
-export interface RemoteCleanerOptions {
-  readonly uploads: Uploads;
-  readonly figures: CleanerFigures;
-  isStoreUsable(): boolean;
-  /** Resolves when `remote.log.manager.fetch.max.bytes.per.second` allows a download. */
-  admitDownload(sizeBytes: number): Promise<void>;
-}
 
 /** One partition in one leader term. */
 interface Candidate {
@@ -35,8 +28,9 @@ interface Candidate {
  */
 export class RemoteCleaner {
   readonly #figures: CleanerFigures;
-  readonly #host: TieringHost;
-  readonly #options: RemoteCleanerOptions;
+  readonly #context: UploadContext;
+  readonly #uploads: Uploads;
+  readonly #compactor: Compactor;
   readonly #scratch: ScratchDirectory;
   readonly #candidates = new WeakMap<LedPartition, Candidate>();
   readonly #warned = new WeakSet<LedPartition>();
@@ -45,16 +39,17 @@ export class RemoteCleaner {
   /** Null until the first round, which removes the scratch files of the previous process. */
   #idleSinceMs: number | null = null;
 
-  constructor(host: TieringHost, options: RemoteCleanerOptions) {
-    this.#host = host;
-    this.#options = options;
-    this.#figures = options.figures;
-    this.#scratch = new ScratchDirectory(host.disk);
+  constructor(context: UploadContext, { uploads, figures }: { uploads: Uploads; figures: CleanerFigures }) {
+    this.#context = context;
+    this.#uploads = uploads;
+    this.#figures = figures;
+    this.#compactor = context.newCompactor();
+    this.#scratch = new ScratchDirectory(context.disk);
   }
 
   /** Starts a round if `log.cleaner.backoff.ms` has passed since the last one. */
   poke(): void {
-    const { clock, config, onBug } = this.#host;
+    const { clock, config, onBug } = this.#context;
     const isEarly = this.#idleSinceMs !== null && clock.monotonic() - this.#idleSinceMs < config().logCleanerBackoffMs;
     if (this.#isRunning || isEarly) return;
     this.#isRunning = true;
@@ -68,7 +63,7 @@ export class RemoteCleaner {
 
   stop(): void {
     this.#isStopped = true;
-    this.#host.compactor.release();
+    this.#compactor.release();
   }
 
   async #round(): Promise<void> {
@@ -84,13 +79,13 @@ export class RemoteCleaner {
     let most: { candidate: Candidate; need: Need } | null = null;
     let ratioMax = 0;
     for (const candidate of candidates) {
-      if (this.#isStopped || !this.#options.isStoreUsable()) return null;
-      if (candidate.pausedUntilMs > this.#host.clock.monotonic()) continue;
+      if (this.#isStopped || !this.#context.health.isUsable) return null;
+      if (candidate.pausedUntilMs > this.#context.clock.monotonic()) continue;
       const need = await this.#attempt(candidate, () => candidate.need.find());
       if (need === undefined) continue;
       ratioMax = Math.max(ratioMax, need.ratio);
       // A merge frees nothing, so it does not take the last free space for its scratch files.
-      if (need.due === null || (need.due === "merge" && this.#host.isShortOfSpace())) candidate.failures = 0;
+      if (need.due === null || (need.due === "merge" && this.#context.isShortOfSpace())) candidate.failures = 0;
       else if (most === null || urgencyOf(need) > urgencyOf(most.need)) most = { candidate, need };
     }
     this.#figures.dirtyRatioMax = ratioMax;
@@ -99,14 +94,14 @@ export class RemoteCleaner {
   }
 
   *#ledPartitions(): Generator<Candidate> {
-    for (const replica of this.#host.replicas()) {
-      const led = replica.log.remote === null ? undefined : this.#options.uploads.get(replica);
+    for (const replica of this.#context.replicas()) {
+      const led = replica.log.remote === null ? undefined : this.#uploads.get(replica);
       if (led === undefined) continue;
       this.#warnIfUncompactable(led);
       // An ELR member may be offline, and the leader check at the end of a run would wait for it.
       if (!mayRewrite(led) || replica.row.elr.length > 0) continue;
       let candidate = this.#candidates.get(led);
-      candidate ??= { led, need: new RewriteNeed(led.uploader.term), failures: 0, pausedUntilMs: 0 };
+      candidate ??= { led, need: new RewriteNeed(led.term), failures: 0, pausedUntilMs: 0 };
       this.#candidates.set(led, candidate);
       yield candidate;
     }
@@ -114,7 +109,7 @@ export class RemoteCleaner {
 
   /** The controller rejects this combination of topic configs, but a broker default can still produce it. */
   #warnIfUncompactable(led: LedPartition): void {
-    const { context, replica, names } = led.uploader.term;
+    const { context, replica, names } = led.term;
     const { isCompacted, tiering } = replica.config;
     if (!isCompacted || tiering?.isCopyDisabled !== true || this.#warned.has(led)) return;
     this.#warned.add(led);
@@ -122,26 +117,24 @@ export class RemoteCleaner {
   }
 
   async #run(candidate: Candidate, { due }: Need): Promise<void> {
-    const { compactor, random, clock, config } = this.#host;
+    const { random, clock, config } = this.#context;
     const { led } = candidate;
-    const { uploader } = led;
-    const { replica } = uploader.term;
+    const { replica } = led.term;
     const planned = replica.config;
     const check = (): void => {
       const isWanted = due !== "compaction" || stillAllows(replica.config, planned);
       if (!mayRewrite(led) || !isWanted) throw new TermEndedError("the partition is no longer rewritten here");
     };
     check();
-    const rewrite = uploader.beginRewrite();
-    const { admitDownload } = this.#options;
-    const run = new RewriteRun({ uploader, rewrite, scratch: this.#scratch, admitDownload, check });
+    const rewrite = led.uploader.beginRewrite();
+    const run = new RewriteRun({ rewrite, scratch: this.#scratch, check });
     // Unless the run publishes a manifest, the partition stays due and must not be picked again immediately.
     const before = replica.log.remote;
     let hasProgress = false;
     try {
       let isCommitted = true;
       if (due === "trim") candidate.need.onTrimmed(await run.trim());
-      else isCommitted = await (due === "merge" ? run.merge() : run.compact(compactor, randomHashKey(random)));
+      else isCommitted = await (due === "merge" ? run.merge() : run.compact(this.#compactor, randomHashKey(random)));
       hasProgress = isCommitted && replica.log.remote !== before;
       candidate.failures = 0;
       if (due === "compaction") this.#figures.runs++;
@@ -150,16 +143,16 @@ export class RemoteCleaner {
       this.#figures.bytesRead += run.readBytes;
       this.#figures.bytesRemoved += run.removedBytes;
       rewrite.end();
-      compactor.release();
+      this.#compactor.release();
       await this.#clearScratch();
     }
   }
 
   /** Undefined if `work` failed. */
   async #attempt<Result>(candidate: Candidate, work: () => Promise<Result>): Promise<Result | undefined> {
-    const { clock, config } = this.#host;
+    const { clock, config } = this.#context;
     const { led } = candidate;
-    const { context, names } = led.uploader.term;
+    const { context, names } = led.term;
     try {
       return await work();
     } catch (error) {
@@ -186,7 +179,7 @@ export class RemoteCleaner {
 }
 
 /** `remote.log.copy.disable` makes the remote segments read-only (KIP-950). */
-function mayRewrite({ uploader: { term }, isFenced }: LedPartition): boolean {
+function mayRewrite({ term, isFenced }: LedPartition): boolean {
   const { replica } = term;
   const { remote } = replica.log;
   // Without published records, the draft may be a first upload that must not be committed yet.

@@ -28,7 +28,7 @@ export class RewriteRun {
 
   constructor(parts: TransferParts) {
     this.#parts = parts;
-    this.#term = parts.uploader.term;
+    this.#term = parts.rewrite.term;
     this.#transfers = new SegmentTransfers(parts);
   }
 

@@ -12,9 +12,9 @@ import { SegmentBuilder } from "../../remote/format/segment-builder.ts";
 import { type BlockSpan, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
 import { readFooter } from "../../remote/read/read-footer.ts";
 import { backoffMs } from "../../remote/remote-limits.ts";
-import { type Draft, isSameSegment } from "../../remote/upload/draft-state.ts";
-import type { PartitionUploader } from "../upload/partition-uploader.ts";
+import type { Draft } from "../../remote/upload/draft-state.ts";
 import type { SegmentRewrite } from "../upload/segment-rewrite.ts";
+import type { UploadContext } from "../upload/upload-context.ts";
 import { retentionTimeOf } from "./rewrite-plan.ts";
 import type { ScratchDirectory, ScratchFile } from "../../remote/scratch-directory.ts";
 
@@ -26,11 +26,8 @@ const ATTEMPTS = 8;
 const BAD_OBJECT_ATTEMPTS = 3;
 
 export interface TransferParts {
-  readonly uploader: PartitionUploader;
   readonly rewrite: SegmentRewrite;
   readonly scratch: ScratchDirectory;
-  /** Resolves when the rate limit allows a download. */
-  admitDownload(sizeBytes: number): Promise<void>;
   /** Throws TermEndedError if the run must stop. */
   check(): void;
 }
@@ -47,15 +44,17 @@ export interface Downloaded {
 /** Moves remote segments between the object store and the scratch directory, and verifies them in both directions. */
 export class SegmentTransfers {
   readonly #parts: TransferParts;
+  readonly #context: UploadContext;
 
   constructor(parts: TransferParts) {
     this.#parts = parts;
+    this.#context = parts.rewrite.term.context;
   }
 
   /** Replaces the content of the scratch directory. Reports a missing or damaged object for repair. */
   async download(segments: readonly RemoteSegment[]): Promise<Downloaded> {
-    const { uploader, rewrite, scratch } = this.#parts;
-    const { context, replica } = uploader.term;
+    const { rewrite, scratch } = this.#parts;
+    const { context, replica } = rewrite.term;
     const files: ScratchFile[] = [];
     const aborted = new Map<string, AbortedTransaction>();
     let producerSnapshot: Uint8Array = new Uint8Array();
@@ -72,8 +71,7 @@ export class SegmentTransfers {
         }
         producerSnapshot = footer.producerSnapshot;
       } catch (error) {
-        if (!isBadObjectError(error)) throw error;
-        if ((await rewrite.load()).segments.some((one) => isSameSegment(one, segment))) uploader.repair.add(segment);
+        if (isBadObjectError(error)) await rewrite.onBadSource(segment);
         throw error;
       }
       files.push({ name, sizeBytes: segment.sizeBytes });
@@ -121,10 +119,9 @@ export class SegmentTransfers {
 
   async *#batchesOf(object: { key: string; index: SegmentIndex }): AsyncGenerator<Uint8Array> {
     const { index } = object;
-    const { context } = this.#parts.uploader.term;
     const belowOffset = Number.POSITIVE_INFINITY;
     for (let first = 0; first < index.endOffsets.length; ) {
-      const maxBytes = Math.min(RANGE_BYTES, context.config().remoteFetchBytesPerSecondMax);
+      const maxBytes = Math.min(RANGE_BYTES, this.#context.config().remoteFetchBytesPerSecondMax);
       const ranges: Promise<Uint8Array>[] = [];
       while (ranges.length < RANGES_AT_ONCE && first < index.endOffsets.length) {
         const span = spanFrom(index, { first, maxBytes, belowOffset });
@@ -136,14 +133,14 @@ export class SegmentTransfers {
   }
 
   async #readSpan(object: { key: string; index: SegmentIndex }, span: BlockSpan): Promise<Uint8Array> {
-    await this.#parts.admitDownload(span.sizeBytes);
-    const { bytes, endOffset } = await readBlocks(this.#parts.uploader.term.context.store, object, span);
+    await this.#context.reader.admitDownload(span.sizeBytes);
+    const { bytes, endOffset } = await readBlocks(this.#context.store, object, span);
     if (endOffset < span.endOffset) throw new BadObjectError(object.key, `has a damaged block at offset ${endOffset}`);
     return bytes;
   }
 
   async #retrying<Result>(request: () => Promise<Result>): Promise<Result> {
-    const { clock, limits } = this.#parts.uploader.term.context;
+    const { clock, limits } = this.#context;
     for (let attempt = 1; ; attempt++) {
       this.#parts.check();
       try {

@@ -1,35 +1,20 @@
 import type { Problem } from "#contract/backup.ts";
-import type { Disk } from "#ports/disk.ts";
 import { ScratchDirectory } from "../../remote/scratch-directory.ts";
 import { SegmentTransfers } from "./segment-transfers.ts";
 import { type BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
 import type { RemoteSegment } from "../../remote/format/manifest.ts";
 import { isSameManifest } from "../../remote/format/object-keys.ts";
-import type { RemoteAccess } from "../../remote/read/remote-access.ts";
-import type { TieringService } from "../tiering-service.ts";
 import { isSameSegment } from "../../remote/upload/draft-state.ts";
 import { isFencedError } from "../upload/fencing.ts";
 import { type LeaderTerm, TermEndedError } from "../upload/leader-term.ts";
 import type { LedPartition } from "../upload/led-partition.ts";
 import type { Replacement, SegmentRewrite } from "../upload/segment-rewrite.ts";
-import { bytesOf, type PartitionCopy } from "../../remote/partition-copy.ts";
+import { bytesOf, type PartitionCopy, scratchOf } from "../../remote/partition-copy.ts";
 
 /** Every step writes the whole manifest. An election repeats at most one step. */
 const STEP_BYTES = 256 * 1024 * 1024;
 const SEGMENTS_IN_ONE_STEP = 64;
 const LEADER_CHECK_TIMEOUT_MS = 10_000;
-
-export interface StoreCopyParts {
-  readonly access: RemoteAccess;
-  readonly disk: Disk;
-  readonly tiering: Pick<TieringService, "isStoreUsable" | "report">;
-  /** Throws TidemarkError DISK_FULL unless the disk has room for a scratch file. */
-  checkSpace(scratchBytes: number): Promise<void>;
-}
-
-/** The name ends with a letter, because that of a partition's directory ends with a number. */
-export const scratchOf = (disk: Disk, slot: number): ScratchDirectory =>
-  new ScratchDirectory(disk, `history-copy-${(10 + slot).toString(36)}`);
 
 /** `history: "store"`: replaces the source's remote segments in a leader's manifest with copies in its generation. */
 export class StoreCopy implements PartitionCopy {
@@ -38,15 +23,15 @@ export class StoreCopy implements PartitionCopy {
   readonly diskBytes = 0;
   readonly #led: LedPartition;
   readonly #term: LeaderTerm;
-  readonly #parts: StoreCopyParts;
+  readonly #checkSpace: (scratchBytes: number) => Promise<void>;
   /** They are tried again after all others. */
   #bad: RemoteSegment[] = [];
   #isDone = false;
 
-  constructor(led: LedPartition, parts: StoreCopyParts) {
+  constructor(led: LedPartition, checkSpace: (scratchBytes: number) => Promise<void>) {
     this.#led = led;
-    this.#term = led.uploader.term;
-    this.#parts = parts;
+    this.#term = led.term;
+    this.#checkSpace = checkSpace;
     this.totalBytes = this.#term.replica.log.remote?.sizeBytes ?? 0;
     this.remainingBytes = this.totalBytes;
   }
@@ -56,11 +41,11 @@ export class StoreCopy implements PartitionCopy {
   }
 
   get isDue(): boolean {
-    return !this.#isDone && this.#mayWrite && this.#parts.tiering.isStoreUsable;
+    return !this.#isDone && this.#mayWrite && this.#term.context.health.isUsable;
   }
 
   get obstacle(): Problem | null {
-    const { location, failure } = this.#parts.tiering.report;
+    const { location, failure } = this.#term.context.health.report!;
     if (failure === undefined || failure.reason === "Probing") return null;
     return { reason: failure.reason, message: `cannot copy history to ${location}: ${failure.message}` };
   }
@@ -78,7 +63,7 @@ export class StoreCopy implements PartitionCopy {
     if (await this.#isPublished()) return await this.#finish();
     const { log } = this.#term.replica;
     const before = log.remote;
-    const scratch = scratchOf(this.#parts.disk, slot);
+    const scratch = scratchOf(this.#term.context.disk, slot);
     const rewrite = this.#led.uploader.beginRewrite();
     try {
       await this.#copy(rewrite, scratch);
@@ -100,7 +85,7 @@ export class StoreCopy implements PartitionCopy {
     // A lost remote state looks like damage.
     if (remote === null) return damage.ranges.length === 0;
     if (term.isOfSource(remote.manifest)) return false;
-    const manifest = await this.#parts.access.manifests.load(term.replica).catch((error: unknown) => {
+    const manifest = await term.context.manifests.load(term.replica).catch((error: unknown) => {
       if (isBadObjectError(error)) return null;
       throw error;
     });
@@ -122,18 +107,15 @@ export class StoreCopy implements PartitionCopy {
     const { segments, epochs, cleanedEnd } = await rewrite.load();
     const uncopied = segments.filter((segment) => this.#term.isOfSource(segment));
     this.remainingBytes = bytesOf(uncopied);
-    const transfers = new SegmentTransfers({
-      ...{ uploader: this.#led.uploader, rewrite, scratch },
-      admitDownload: (sizeBytes) => this.#parts.access.reader.admitDownload(sizeBytes),
-      check: () => {
-        if (!this.#mayWrite) throw new TermEndedError("history is no longer copied here");
-      },
-    });
+    const check = (): void => {
+      if (!this.#mayWrite) throw new TermEndedError("history is no longer copied here");
+    };
+    const transfers = new SegmentTransfers({ rewrite, scratch, check });
     const replacements: Replacement[] = [];
     let failure: BadObjectError | null = null;
     for (const segment of this.#nextOf(uncopied)) {
       try {
-        await this.#parts.checkSpace(segment.sizeBytes);
+        await this.#checkSpace(segment.sizeBytes);
         const output = await transfers.upload(await transfers.download([segment]), epochs);
         replacements.push({ sources: [segment], outputs: [output] });
       } catch (error) {

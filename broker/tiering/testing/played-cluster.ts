@@ -9,16 +9,13 @@ import type { TopicTiering } from "#contract/tiering.ts";
 import type { ByteStream, ExchangeResult, Network } from "#ports/network.ts";
 import { MemoryObjectStore, type StoredObject } from "#ports/testing/memory-object-store.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
-import type { BackupHost } from "../../backup/backup-host.ts";
-import { BackupService } from "../../backup/backup-service.ts";
+import { newRemoteServices, type RemoteServices, type RemoteServicesHost } from "../../remote-services.ts";
 import { Broker } from "../../broker.ts";
 import type { BrokerPorts } from "../../broker-setup.ts";
 import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { EMPTY, TOPIC } from "../../testing/played-controller.ts";
 import { brokerRow, partitionRow } from "../../testing/test-broker.ts";
 import { markerKeyOf } from "../../remote/store/marked-store.ts";
-import type { TieringHost } from "../tiering-host.ts";
-import { TieringService } from "../tiering-service.ts";
 
 export interface PlayedOptions {
   readonly brokers?: readonly number[];
@@ -29,10 +26,9 @@ export interface PlayedOptions {
   readonly objects?: Map<string, StoredObject>;
 }
 
-export interface Process {
+export interface Process extends RemoteServices {
   readonly broker: Broker;
-  readonly host: BackupHost;
-  readonly backup: BackupService;
+  readonly host: RemoteServicesHost;
   /** This broker's client of the bucket. */
   readonly store: MemoryObjectStore;
 }
@@ -85,19 +81,17 @@ export class PlayedCluster {
     const random = { next: () => 0, id: () => (++ids).toString(16).padStart(32, "0") };
     const log = (message: string): void => void this.lines.push(message);
     const logger: Logger = { debug: () => {}, info: log, warn: log, error: log };
-    const newTiering = (host: TieringHost): TieringService =>
-      new TieringService(host, { backoffMsMin: 50, backoffMsMax: 200, failureMs: 1000 });
-    const newBackup = (host: BackupHost): BackupService => {
-      const backup = new BackupService(host);
-      this.processes.set(id, { broker, host, backup, store });
-      return backup;
+    const newServices = (host: RemoteServicesHost): RemoteServices => {
+      const services = newRemoteServices(host, { backoffMsMin: 50, backoffMsMax: 200, failureMs: 1000 });
+      this.processes.set(id, { ...services, broker, host, store });
+      return services;
     };
     const disk = this.disks.get(id)!.mount();
     const { http, endpoints } = brokerRow(id);
     const host = { bootId: "boot", device: "disk", mountId: "mount" };
     const network = this.#network(id, () => this.processes.get(id)?.broker === broker);
     const broker: Broker = new Broker(
-      this.portsOf({ clock, random, disk, network, logger, objectStore: store, newTiering, newBackup }),
+      this.portsOf({ clock, random, disk, network, logger, objectStore: store, newRemoteServices: newServices }),
       {
         brokerId: brokerId(id),
         clusterId: "c",
@@ -124,10 +118,11 @@ export class PlayedCluster {
 
   /** Kills the process. Its disk keeps what was written. */
   kill(id: number): void {
-    const { host, backup } = this.processes.get(id)!;
+    const { remote, tiering, backup } = this.processes.get(id)!;
     this.processes.delete(id);
     backup.stop();
-    host.tiering?.stop();
+    tiering?.stop();
+    remote.stop();
     this.isolate(id);
     this.dropSession(id);
     this.disks.get(id)!.crash({ losesPageCache: false });

@@ -13,24 +13,23 @@ export interface UploadSlots {
   readonly uploads: Semaphore;
   /** A partition that awaits the store is offline, so its check does not queue behind uploads. */
   readonly checks: Semaphore;
-  isStoreUsable(): boolean;
 }
 
 /** Runs the steps of one leader term when they are due, handles their errors, and reports to the controller. */
 export class LedPartition {
   readonly uploader: PartitionUploader;
-  readonly #term: LeaderTerm;
+  readonly term: LeaderTerm;
   readonly #task: BackgroundTask;
   /** Once it is set, this term writes nothing more. */
   #conflict: FencedError | null = null;
   #sweepPeriod: number;
 
   constructor(term: LeaderTerm, slots: UploadSlots) {
-    const { clock, limits } = term.context;
-    this.#term = term;
+    const { clock, limits, health } = term.context;
+    this.term = term;
     this.uploader = new PartitionUploader(term, () => clock.after(0, () => this.poke()));
     this.#sweepPeriod = this.#periodNow();
-    const isDue = (): boolean => this.#conflict === null && slots.isStoreUsable() && this.uploader.isDue;
+    const isDue = (): boolean => this.#conflict === null && health.isUsable && this.uploader.isDue;
     this.#task = new BackgroundTask(clock, {
       limits,
       isDue,
@@ -52,7 +51,7 @@ export class LedPartition {
   /** Notes what has become due, and repeats the reports that the rows do not show yet. */
   look(occasion: Occasion): void {
     this.#report();
-    if (!this.#term.replica.isLeading) return;
+    if (!this.term.replica.isLeading) return;
     this.uploader.schedule.look(occasion);
     if (!occasion.isRound) return;
     const period = this.#periodNow();
@@ -69,7 +68,7 @@ export class LedPartition {
    * epoch, that writer is a copy of the cluster: this resolves to the work that fences it.
    */
   end(): (() => Promise<void>) | null {
-    const term = this.#term;
+    const term = this.term;
     const { replica } = term;
     term.end();
     const isInherited = replica.tiering?.inherits.includes(term.tiering.generation) === true;
@@ -78,8 +77,8 @@ export class LedPartition {
   }
 
   onError(error: unknown): void {
-    const { context, names } = this.#term;
-    if (!this.#term.isCurrent || (Error.isError(error) && error.name === "TermEndedError")) return;
+    const { context, names } = this.term;
+    if (!this.term.isCurrent || (Error.isError(error) && error.name === "TermEndedError")) return;
     const why = Error.isError(error) ? error.message : String(error);
     if (isFencedError(error)) {
       this.#conflict = error;
@@ -94,21 +93,21 @@ export class LedPartition {
   }
 
   #report(): void {
-    const { context, replica, leaderEpoch, tiering, isCurrent } = this.#term;
+    const { context, replica, leaderEpoch, tiering, isCurrent } = this.term;
     const { topicId, partition } = replica;
     if (!isCurrent) return;
     if (this.#conflict !== null) {
       const { claimedEpoch } = this.#conflict;
       const { generation } = tiering;
-      context.report({ type: "storeConflict", topicId, partition, generation, leaderEpoch, claimedEpoch });
+      context.session.sendTiering({ type: "storeConflict", topicId, partition, generation, leaderEpoch, claimedEpoch });
     } else if (replica.awaitsStore && this.uploader.isChecked) {
-      context.report({ type: "storeChecked", topicId, partition, leaderEpoch });
+      context.session.sendTiering({ type: "storeChecked", topicId, partition, leaderEpoch });
     }
   }
 
   /** Each partition has its own fixed time in the interval, so restarts and elections neither skip nor add sweeps. */
   #periodNow(): number {
-    const { context, replica } = this.#term;
+    const { context, replica } = this.term;
     const phase = crc32c(Buffer.from(partitionKey(replica))) / 2 ** 32;
     return Math.floor(context.clock.now() / context.config().remoteOrphanCheckIntervalMs + phase);
   }

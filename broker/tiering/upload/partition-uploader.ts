@@ -90,7 +90,7 @@ export class PartitionUploader {
     // The rewrite opens the session, and an earlier leader may have left the outputs of its own.
     this.#isSweepDue ||= !this.#session.isOpen;
     const parts = { session: this.#session, segments: this.#segments, turns: this.#turns, reserved: this.#reserved };
-    return new SegmentRewrite(this.term, parts);
+    return new SegmentRewrite(this.term, { ...parts, repair: this.repair });
   }
 
   get #isWriteDue(): boolean {

@@ -7,7 +7,7 @@ import type { Replacement, SegmentRewrite } from "./segment-rewrite.ts";
 
 /** Uploads the first two remote segments as one. */
 async function merged(scene: TieredScene): Promise<{ rewrite: SegmentRewrite; replacement: Replacement }> {
-  const rewrite = scene.processes.get(1)!.host.tiering!.beginRewrite(scene.replica())!;
+  const rewrite = scene.processes.get(1)!.tiering!.uploaderOf(scene.replica())!.beginRewrite();
   const sources = (await rewrite.load()).segments.slice(0, 2);
   const batchesOf = (segment: RemoteSegment): Uint8Array =>
     scene.bucket.objects.get(KEYS.segment(scene.rows[0]!, segment))!.bytes.subarray(0, segment.sizeBytes);
@@ -38,7 +38,7 @@ test("a rewritten remote segment survives sweeps, and the deletion of its source
 test("a remote segment that replaces itself stays, even if the manifest was downloaded again meanwhile", async () => {
   const scene = await TieredScene.start();
   await scene.produce(8);
-  const rewrite = scene.processes.get(1)!.host.tiering!.beginRewrite(scene.replica())!;
+  const rewrite = scene.processes.get(1)!.tiering!.uploaderOf(scene.replica())!.beginRewrite();
   const sources = (await rewrite.load()).segments.map((segment) => ({ ...segment }));
   const committed = rewrite.commit({ replacements: [{ sources, outputs: sources }], cleanedEnd: 8 as Offset });
   await scene.run(2 * DELETE_DELAY_MS);

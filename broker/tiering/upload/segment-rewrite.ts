@@ -4,14 +4,16 @@ import type { Semaphore } from "#base/semaphore.ts";
 import type { ObjectBody } from "#ports/object-store.ts";
 import type { RemoteSegment } from "../../remote/format/manifest.ts";
 import type { BuiltSegment } from "../../remote/format/segment-builder.ts";
-import { type Draft, withReplaced } from "../../remote/upload/draft-state.ts";
+import { type Draft, isSameSegment, withReplaced } from "../../remote/upload/draft-state.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import type { ManifestSession } from "./manifest-session.ts";
 import type { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
+import type { SegmentRepair } from "./segment-repair.ts";
 
 interface RewriteParts {
   readonly session: ManifestSession;
   readonly segments: SegmentUploader;
+  readonly repair: SegmentRepair;
   /** Serializes the use of `session` with the partition's uploads. */
   readonly turns: Semaphore;
   readonly reserved: Set<string>;
@@ -29,13 +31,13 @@ export interface Replacement {
  * ObjectStoreError, FencedError or TermEndedError.
  */
 export class SegmentRewrite {
-  readonly #term: LeaderTerm;
+  readonly term: LeaderTerm;
   readonly #parts: RewriteParts;
   /** Uploaded, and not in the draft. */
   readonly #unused = new Set<string>();
 
   constructor(term: LeaderTerm, parts: RewriteParts) {
-    this.#term = term;
+    this.term = term;
     this.#parts = parts;
   }
 
@@ -44,10 +46,15 @@ export class SegmentRewrite {
     return this.#parts.turns.pass(() => this.#parts.session.load());
   }
 
+  /** Reports a missing or damaged source for repair, unless it has left the manifest. */
+  async onBadSource(segment: RemoteSegment): Promise<void> {
+    if ((await this.load()).segments.some((one) => isSameSegment(one, segment))) this.#parts.repair.add(segment);
+  }
+
   /** Uploads a remote segment that no manifest names yet. `batches` yields what was added to the builder. */
   async put(built: BuiltSegment, batches: ObjectBody["chunks"]): Promise<RemoteSegment> {
-    await this.#term.context.throttle.admit(built.sizeBytes + built.footer.length, () => this.#term.check());
-    const name = this.#term.newSegmentName();
+    await this.term.context.throttle.admit(built.sizeBytes + built.footer.length, () => this.term.check());
+    const name = this.term.newSegmentName();
     this.#unused.add(name.name);
     this.#parts.reserved.add(name.name);
     return await this.#parts.segments.put(built, batches, name);
@@ -85,7 +92,7 @@ export class SegmentRewrite {
 
   /** Queues the uploads that were not committed for deletion. No manifest has ever named them. */
   end(): void {
-    const { context, replica, tiering } = this.#term;
+    const { context, replica, tiering } = this.term;
     const { generation } = tiering;
     const keys = [...this.#unused].map((name) => context.keys.segment(replica, { generation, name }));
     context.garbage.add({ topicId: replica.topicId, generation }, keys, { isAbandoned: true });

@@ -1,31 +1,27 @@
-import type { Clock } from "#base/clock.ts";
-import type { BrokerId } from "#base/ids.ts";
-import type { Logger } from "#base/logging.ts";
-import type { BrokerConfig } from "#contract/config-values.ts";
-import type { TieringReport } from "#contract/tiering.ts";
-import type { ObjectStore } from "#ports/object-store.ts";
+import { LimitedLogger } from "#base/limited-logger.ts";
+import type { Compactor } from "#ports/compactor.ts";
+import type { Released } from "../../remote/format/manifest.ts";
+import type { RemoteHost } from "../../remote/remote-host.ts";
+import type { RemoteLayer } from "../../remote/remote-layer.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { Source } from "../../storage/repair/supply.ts";
-import type { GarbageQueue } from "../cleanup/garbage-queue.ts";
-import type { Released } from "../cleanup/needed-objects.ts";
-import type { ObjectKeys } from "../../remote/format/object-keys.ts";
-import type { ManifestCache } from "../../remote/read/manifest-cache.ts";
-import type { TieringLimits } from "../../remote/remote-limits.ts";
-import type { UploadThrottle } from "../../remote/upload/upload-throttle.ts";
+import { GarbageQueue } from "../cleanup/garbage-queue.ts";
+import { type BackupNeeds, unneededAmong } from "../cleanup/needed-objects.ts";
 
-/** What the uploaders of one broker's partitions share. */
-export interface UploadContext {
-  readonly me: BrokerId;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly limits: TieringLimits;
-  readonly store: ObjectStore;
-  readonly keys: ObjectKeys;
-  readonly manifests: ManifestCache;
+export interface TieringHost extends RemoteHost {
+  /** The result works on `disk`, and has no other user. */
+  newCompactor(): Compactor;
+  /** The other replicas of the partition, those most likely to respond first. */
+  sourcesOf(replica: Replica): readonly Source[];
+}
+
+type Shared = "store" | "health" | "keys" | "manifests" | "reader" | "throttle" | "limits";
+
+/** What all tiering work on one broker shares. */
+export interface UploadContext extends TieringHost, Pick<RemoteLayer, Shared> {
   readonly garbage: GarbageQueue;
-  readonly throttle: UploadThrottle;
   /** The random part of the names that this process uses. */
-  readonly writer: string;
+  writer: string;
   readonly figures: { badObjects: number; repairedObjects: number };
   /**
    * From 1. The whole process has one counter, so a replica that is reopened within a leader epoch reuses no name, and
@@ -33,12 +29,30 @@ export interface UploadContext {
    */
   nextSequence(): number;
   lastSequence(): number;
-  config(): BrokerConfig;
   /** Restore points may name released objects, so only the expiry of backup deletes those (docs/adr/0049). */
   isBackedUp(): boolean;
   /** See `unneededAmong`. Every deletion asks it first. */
   unneeded(objects: readonly Released[]): Promise<string[]>;
-  report(report: TieringReport): void;
-  sourcesOf(replica: Replica): readonly Source[];
-  onBug(error: unknown): void;
+}
+
+export function newUploadContext(host: TieringHost, remote: RemoteLayer, backupNeeds: BackupNeeds): UploadContext {
+  const { clock, cluster, config } = host;
+  const { store, health, keys, manifests, reader, throttle, limits } = remote;
+  const unneeded = (objects: readonly Released[]): Promise<string[]> =>
+    unneededAmong({ cluster, keys, location: store.location, backupNeeds }, objects);
+  let sequence = 0;
+  return {
+    ...{ ...host, store, health, keys, manifests, reader, throttle, limits, unneeded },
+    logger: new LimitedLogger(host),
+    garbage: new GarbageQueue({
+      ...{ clock, store, unneeded },
+      delayMs: () => config().remoteDeleteDelayMs,
+      isOwned: ({ topicId, generation }) => cluster.topic(topicId)?.tiering?.generation === generation,
+    }),
+    writer: "",
+    figures: { badObjects: 0, repairedObjects: 0 },
+    nextSequence: () => ++sequence,
+    lastSequence: () => sequence,
+    isBackedUp: () => cluster.backup?.isEnabled === true,
+  };
 }

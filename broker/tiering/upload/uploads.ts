@@ -1,7 +1,6 @@
 import { Semaphore } from "#base/semaphore.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { BackgroundTask } from "../background-task.ts";
-import type { TieringHost } from "../tiering-host.ts";
 import { LeaderTerm } from "./leader-term.ts";
 import { LedPartition, type UploadSlots } from "./led-partition.ts";
 import type { UploadContext } from "./upload-context.ts";
@@ -9,12 +8,9 @@ import type { UploadContext } from "./upload-context.ts";
 const UPLOADS_AT_ONCE = 8;
 const CHECKS_AT_ONCE = 16;
 
-type UploadsHost = Pick<TieringHost, "replicas" | "cluster" | "isShortOfSpace"> & Pick<UploadSlots, "isStoreUsable">;
-
 /** The tiered partitions that this broker leads. */
 export class Uploads {
   readonly #context: UploadContext;
-  readonly #host: UploadsHost;
   readonly #slots: UploadSlots;
   readonly #led = new Map<Replica, LedPartition>();
   /** See `retireGeneration`. */
@@ -22,14 +18,12 @@ export class Uploads {
   readonly #retiring: BackgroundTask;
   #isStopped = false;
 
-  constructor(context: UploadContext, host: UploadsHost) {
-    const { isStoreUsable } = host;
+  constructor(context: UploadContext) {
     this.#context = context;
-    this.#host = host;
-    this.#slots = { uploads: new Semaphore(UPLOADS_AT_ONCE), checks: new Semaphore(CHECKS_AT_ONCE), isStoreUsable };
+    this.#slots = { uploads: new Semaphore(UPLOADS_AT_ONCE), checks: new Semaphore(CHECKS_AT_ONCE) };
     this.#retiring = new BackgroundTask(context.clock, {
       limits: context.limits,
-      isDue: () => this.#retirements.length > 0 && isStoreUsable(),
+      isDue: () => this.#retirements.length > 0 && context.health.isUsable,
       run: async () => {
         await this.#retirements[0]!();
         this.#retirements.shift();
@@ -42,16 +36,16 @@ export class Uploads {
   /** Undefined unless this broker leads the partition, and it is tiered. */
   get(replica: Replica): LedPartition | undefined {
     const led = this.#led.get(replica);
-    return led?.uploader.term.isCurrent === true ? led : this.#renew(replica);
+    return led?.term.isCurrent === true ? led : this.#renew(replica);
   }
 
   /** Starts what is due, the largest backlogs first. */
   tick({ isRound }: { isRound: boolean }): void {
     for (const replica of this.#led.keys()) if (replica.isClosed) this.#renew(replica);
-    const isShort = this.#host.isShortOfSpace();
+    const isShort = this.#context.isShortOfSpace();
     const backlogs: { readonly led: LedPartition; readonly sizeBytes: number }[] = [];
     let pendingBytes = 0;
-    for (const replica of this.#host.replicas()) {
+    for (const replica of this.#context.replicas()) {
       const led = replica.tiering === null ? undefined : this.get(replica);
       if (led === undefined) continue;
       led.look({ isRound, isShortOfSpace: isShort || this.#hasShortReplica(replica) });
@@ -75,7 +69,7 @@ export class Uploads {
   }
 
   #hasShortReplica({ row }: Replica): boolean {
-    return row.replicas.some((id) => this.#host.cluster.broker(id)?.diskShortage !== undefined);
+    return row.replicas.some((id) => this.#context.cluster.broker(id)?.diskShortage !== undefined);
   }
 
   #renew(replica: Replica): LedPartition | undefined {

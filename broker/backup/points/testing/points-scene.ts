@@ -145,7 +145,7 @@ export class PointsScene extends TieredScene {
         await this.beforeStep((decodeMessage(message) as RoundRequest).step, broker);
         return await ask(broker, question);
       };
-    return { ...ports, newBackup: (host) => ports.newBackup!({ ...host, ask: observed(host.ask) }) };
+    return { ...ports, newRemoteServices: (host) => ports.newRemoteServices!({ ...host, ask: observed(host.ask) }) };
   }
 }
 

@@ -12,7 +12,7 @@ import { readTails } from "../../catalog/tail-reader.ts";
 import { pointIdOf } from "../../format/backup-keys.ts";
 import { gapOf } from "../../format/coverage.ts";
 import type { PartitionBackup, RestorePoint } from "../../format/restore-point.ts";
-import type { BackupLimits } from "../backup-limits.ts";
+import { type BackupLimits, DEFAULT_BACKUP_LIMITS } from "../backup-limits.ts";
 import { BackupUploads, type Covered } from "../backup-uploads.ts";
 import type { Position } from "../position.ts";
 
@@ -20,7 +20,8 @@ export const BACKUP_ID = { clusterId: "c", generation: "b1" };
 
 /** Remote segments of 16 batches, bundles of 8, and a backlog from 64 on. */
 const CONFIG = { "remote.log.segment.bytes": "4096", "log.cleaner.backoff.ms": String(ROUND_MS) };
-const LIMITS: Partial<BackupLimits> = {
+const LIMITS: BackupLimits = {
+  ...DEFAULT_BACKUP_LIMITS,
   ...{ tickMs: 50, backoffMsMin: 50, backoffMsMax: 200 },
   ...{ bundleBytes: 2048, backlogBytesMin: 8192, smallTailBytes: 1024 },
 };
@@ -64,10 +65,10 @@ export class BackupScene extends CompactedScene {
 
   override async start(id: number): Promise<void> {
     await super.start(id);
-    const { host, store } = this.processes.get(id)!;
-    const uploadHost = { ...host, store, throttle: host.tiering!.uploadThrottle, isStoreUsable: () => true };
+    const { host, store, remote } = this.processes.get(id)!;
+    const uploadHost = { ...host, store, remote, tiering: null };
     let sequence = 0;
-    const hooks = { nextSequence: () => ++sequence, windowMs: () => Number.MAX_SAFE_INTEGER, hurryTiering: () => {} };
+    const hooks = { nextSequence: () => ++sequence, windowMs: () => Number.MAX_SAFE_INTEGER };
     this.#uploads.set(id, new BackupUploads({ ...uploadHost, ...hooks }, { backupId: BACKUP_ID, limits: LIMITS }));
   }
 
