@@ -307,6 +307,7 @@ export class RunningBroker {
         cluster: image,
         controller: session,
         logs,
+        tasks: this.#scheduler,
         keeper: this.setAside,
         remoteTier: this.remote?.reader,
         onDamage: (replica) => this.repair.onDamage(replica),

@@ -1,7 +1,7 @@
 import { Backoff } from "#base/backoff.ts";
 import { DamageReports } from "./damage/damage-reports.ts";
 import { FailedReplicas } from "./damage/failed-replicas.ts";
-import { type Clock, every, type Timer } from "#base/clock.ts";
+import type { Clock, Timer } from "#base/clock.ts";
 import { concernsOneFolder } from "#base/errors.ts";
 import {
   type BrokerEpoch,
@@ -26,6 +26,7 @@ import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
 import type { DeletionRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { LogConfig } from "../storage/log-config.ts";
+import type { Scheduler } from "../tasks/scheduler.ts";
 import type { ClusterView, ControllerLink } from "./cluster-view.ts";
 import { type CopiesView, type CopyRates, CopyThrottle } from "./transport/copy-throttle.ts";
 import { Deadlines } from "./deadlines.ts";
@@ -104,11 +105,11 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly #removed = new Map<string, PartitionName>();
   readonly #linksToFollowers = new Set<LinkToFollower>();
   readonly #linksToLeaders = new Map<BrokerId, LinkToLeader>();
-  readonly #timers: Timer[] = [];
+  readonly #tasks: Scheduler;
   /** The replicas that need ticks. All other replicas cost nothing while they are idle. */
   readonly #active = new Set<Replica>();
   readonly #upkeep: Upkeep;
-  readonly #reports = new DamageReports(this);
+  readonly #reports: DamageReports;
   readonly #failed: FailedReplicas;
   readonly producerLimit: Upkeep["producerLimit"];
   #attempts = 0;
@@ -128,6 +129,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.#options = options;
     this.keeper = options.keeper;
     this.remoteTier = options.remoteTier ?? null;
+    this.#tasks = options.tasks.child();
+    this.#reports = new DamageReports(this, this.#tasks);
     this.#upkeep = new Upkeep(this, options);
     this.#failed = new FailedReplicas(this, options.logs);
     this.producerLimit = this.#upkeep.producerLimit;
@@ -142,10 +145,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
 
   /** Starts all periodic work. */
   start(): void {
-    this.#timers.push(
-      every(this.clock, TICK_MS, () => this.#tick()),
-      every(this.clock, COPY_PROGRESS_MS, () => this.#reportCopyProgress()),
-    );
+    this.#tasks.every(TICK_MS, () => this.#tick());
+    this.#tasks.every(COPY_PROGRESS_MS, () => this.#reportCopyProgress());
     this.#upkeep.start();
   }
 
@@ -343,12 +344,11 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   /** Closes all streams, syncs and closes every log, and writes the checkpoints. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    for (const timer of this.#timers) timer.cancel();
+    this.#tasks.stop();
     for (const link of this.#linksToLeaders.values()) link.stop();
     for (const link of [...this.#linksToFollowers]) link.close();
     const replicas = [...this.#table.all()];
     for (const replica of replicas) replica.retire();
-    this.#reports.stop();
     await this.#failed.stop();
     await Promise.all(replicas.map((replica) => this.#folderTurns.pass(() => replica.close())));
     // A log that is being removed was not synced: its directory must be gone before the shutdown is marked clean.

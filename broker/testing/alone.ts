@@ -20,6 +20,7 @@ import { produce } from "#protocol/apis/00-produce.ts";
 import { fetch } from "#protocol/apis/01-fetch.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { BatchOptions } from "#protocol/records/record-batch-writer.ts";
+import { Scheduler } from "../tasks/scheduler.ts";
 import { partitionRow, TestBroker, type TopicSpec } from "./test-broker.ts";
 import type { TestClient } from "./test-client.ts";
 
@@ -74,6 +75,7 @@ export class Alone {
       { clock, network: NOWHERE, logger: silent },
       {
         me: 1 as BrokerId,
+        tasks: new Scheduler(clock),
         cluster: this.broker.image,
         controller: { send: () => {}, hasFeature: () => false },
         logs: new LogFolders({ disk, clock, logger: silent }, this.#folder),

@@ -1,6 +1,7 @@
-import { type Clock, every, type Timer } from "#base/clock.ts";
+import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import { type StatePool, unlimitedPool } from "../../client-state/state-pool.ts";
+import type { Scheduler } from "../../tasks/scheduler.ts";
 import type { LogStore } from "../log-store.ts";
 import { ProducerLimit } from "../producers/producer-limit.ts";
 import type { Replica } from "../replica.ts";
@@ -16,6 +17,7 @@ const UNUSED_MS = 30_000;
 const RESTS_BEFORE_FLUSH = 30;
 
 export interface UpkeepOptions {
+  readonly tasks: Scheduler;
   readonly logs: LogStore;
   /** `log.retention.check.interval.ms`. */
   readonly retentionCheckMs: number;
@@ -39,15 +41,15 @@ export class Upkeep {
   readonly producerLimit: ProducerLimit<Replica>;
   readonly #broker: KeptBroker;
   readonly #options: UpkeepOptions;
-  readonly #timers: Timer[] = [];
+  readonly #tasks: Scheduler;
   /** Logs that are to be flushed. */
   readonly #quiet = new Set<Replica>();
   #isFreeingSpace = false;
-  #isStopped = false;
 
   constructor(broker: KeptBroker, options: UpkeepOptions) {
     this.#broker = broker;
     this.#options = options;
+    this.#tasks = options.tasks.child();
     this.producerLimit = new ProducerLimit({
       clock: broker.clock,
       logger: broker.logger,
@@ -70,8 +72,7 @@ export class Upkeep {
   }
 
   stop(): void {
-    this.#isStopped = true;
-    for (const timer of this.#timers) timer.cancel();
+    this.#tasks.stop();
   }
 
   /** Drops the local segments that are in the object store, without waiting for the next retention round. */
@@ -79,7 +80,7 @@ export class Upkeep {
     if (this.#isFreeingSpace) return;
     this.#isFreeingSpace = true;
     for (const replica of [...this.#broker.replicas()]) {
-      if (this.#isStopped) break;
+      if (this.#tasks.isStopped) break;
       if (isTiered(replica) && replica.log.sizeBytes > 0) await replica.applyLocalRetention();
     }
     this.#isFreeingSpace = false;
@@ -87,15 +88,8 @@ export class Upkeep {
 
   /** A round is left out while the one before it is still under way. */
   #repeat(periodMs: number, round: () => Promise<void>): void {
-    let isRunning = false;
-    const begin = (): void => {
-      if (isRunning) return;
-      isRunning = true;
-      round()
-        .catch((error: unknown) => this.#broker.onStorageFailure(error))
-        .finally(() => (isRunning = false));
-    };
-    this.#timers.push(every(this.#broker.clock, periodMs, begin));
+    const task = this.#tasks.add({ step: round, onError: (error) => this.#broker.onStorageFailure(error) });
+    this.#tasks.every(periodMs, () => task.isRunning || task.wake());
   }
 
   #applyRetention(): Promise<void> {
@@ -104,7 +98,7 @@ export class Upkeep {
       clock: this.#broker.clock,
       logs,
       producerIdExpirationMs,
-      isStopped: () => this.#isStopped,
+      isStopped: () => this.#tasks.isStopped,
       onProducersExpired: (replica, count) => this.producerLimit.noteExpired(replica, count),
     });
   }

@@ -1,9 +1,11 @@
-import type { Clock, Timer } from "#base/clock.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
 import { areSameRanges, commonRanges, type OffsetRanges } from "#base/offset-ranges.ts";
+import type { ToController } from "#contract/control.ts";
 import { REPORTED_RANGES_MAX, type ReplicaDamage } from "#contract/damage.ts";
 import { DAMAGE_FEATURE } from "#contract/features.ts";
 import { damageOf, INTACT } from "#contract/partition-damage.ts";
+import { RepeatedReports } from "../../tasks/repeated-reports.ts";
+import type { Scheduler } from "../../tasks/scheduler.ts";
 import type { ClusterView, ControllerLink } from "../cluster-view.ts";
 
 /** A report that the partition's row does not reflect after this time is sent again. */
@@ -17,7 +19,6 @@ export interface ReportedReplica {
 
 interface ReportHost {
   readonly me: BrokerId;
-  readonly clock: Clock;
   readonly cluster: ClusterView;
   readonly controller: ControllerLink;
   find(topicId: TopicId, partition: PartitionIndex): ReportedReplica | undefined;
@@ -27,35 +28,33 @@ interface ReportHost {
 export class DamageReports {
   readonly #host: ReportHost;
   /** Replicas whose last report is not in their row yet. */
-  readonly #unconfirmed = new Set<ReportedReplica>();
+  readonly #unconfirmed: RepeatedReports<ReportedReplica, ToController>;
   /** Replicas that were damaged or failed when they last reported. */
   readonly #damaged = new WeakSet<ReportedReplica>();
   /** How often a previously intact replica was found to be damaged or to have failed. */
   foundCount = 0;
-  #timer: Timer | null = null;
-  #isStopped = false;
 
-  constructor(host: ReportHost) {
+  constructor(host: ReportHost, tasks: Scheduler) {
     this.#host = host;
+    this.#unconfirmed = new RepeatedReports(tasks, {
+      repeatMs: RESEND_MS,
+      reportOf: (replica) => this.#unconfirmedOf(replica),
+      send: (reports) => reports.forEach((report) => host.controller.send(report)),
+    });
   }
 
   /** The replica's damage changed, or a new session began. */
   report(replica: ReportedReplica): void {
     this.#count(replica);
+    if (!this.#host.controller.hasFeature(DAMAGE_FEATURE)) return;
     // An earlier report in flight could still change the row, so this report is sent even if the row matches it now.
-    if (this.#unconfirmed.has(replica) || !this.#isInRow(replica)) this.#send(replica);
+    if (this.#unconfirmed.has(replica) || !this.#isInRow(replica)) this.#unconfirmed.force(replica, messageOf(replica));
   }
 
   /** The replica has a new row. */
   compare(replica: ReportedReplica): void {
     this.#count(replica);
-    if (this.#isInRow(replica)) this.#unconfirmed.delete(replica);
-    else if (!this.#unconfirmed.has(replica)) this.#send(replica);
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#unconfirmed.update([replica]);
   }
 
   #count(replica: ReportedReplica): void {
@@ -72,23 +71,15 @@ export class DamageReports {
     return isSameDamage(damageOf(cluster.partition(topicId, partition), me), damageReport);
   }
 
-  #send(replica: ReportedReplica): void {
-    const { controller, clock } = this.#host;
-    if (this.#isStopped || !controller.hasFeature(DAMAGE_FEATURE)) return;
-    const { topicId, partition, damageReport } = replica;
-    controller.send({ type: "replicaDamage", topicId, partition, ...damageReport });
-    this.#unconfirmed.add(replica);
-    this.#timer ??= clock.after(RESEND_MS, () => this.#resend());
+  #unconfirmedOf(replica: ReportedReplica): ToController | null {
+    const isHosted = this.#host.find(replica.topicId, replica.partition) === replica;
+    const isNews = isHosted && !this.#isInRow(replica) && this.#host.controller.hasFeature(DAMAGE_FEATURE);
+    return isNews ? messageOf(replica) : null;
   }
+}
 
-  #resend(): void {
-    this.#timer = null;
-    const replicas = [...this.#unconfirmed];
-    this.#unconfirmed.clear();
-    for (const replica of replicas) {
-      if (this.#host.find(replica.topicId, replica.partition) === replica) this.compare(replica);
-    }
-  }
+function messageOf({ topicId, partition, damageReport }: ReportedReplica): ToController {
+  return { type: "replicaDamage", topicId, partition, ...damageReport };
 }
 
 const isSameDamage = (one: ReplicaDamage, other: ReplicaDamage): boolean =>

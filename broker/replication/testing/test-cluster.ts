@@ -8,6 +8,7 @@ import type { TopicTiering } from "#contract/tiering.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { defaultLogConfig, type LogConfig } from "../../storage/log-config.ts";
+import { Scheduler } from "../../tasks/scheduler.ts";
 import type { ClusterView } from "../cluster-view.ts";
 import type { CopiesView } from "../transport/copy-throttle.ts";
 import type { RemoteTier } from "../remote-tier.ts";
@@ -256,6 +257,7 @@ export class TestCluster {
       { clock: this.clock, network: this.#network(id), logger: silent },
       {
         me: id as BrokerId,
+        tasks: new Scheduler(this.clock),
         cluster,
         controller: { send: (message) => this.#onSaid(id, message), hasFeature: () => !this.isControllerOlder },
         logs: this.stores.get(id) as TestStore,
