@@ -383,6 +383,7 @@ export class RunningBroker {
 
   #newScrubber(): Scrubber {
     return new Scrubber(this.#base.ports, {
+      tasks: this.#tasks,
       logs: () => Array.from(this.replicas.replicas(), ({ log }) => log),
       limits: () => {
         const config = this.#config.ofBroker();

@@ -3,6 +3,8 @@ import { offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { logName } from "../storage/files/file-names.ts";
 import { FOLDER, LogFixture } from "../storage/testing/log-fixture.ts";
+import { Scheduler } from "../tasks/scheduler.ts";
+import { Services } from "../tasks/services.ts";
 import { Scrubber } from "./scrubber.ts";
 
 const HOUR_MS = 3_600_000;
@@ -13,11 +15,12 @@ async function scrubbed(limits = { intervalMs: HOUR_MS, bytesPerSecondMax: 1e9 }
   const log = await fixture.open();
   for (let batch = 0; batch < 30; batch++) fixture.append(["x".repeat(1000)]);
   await Promise.all([log.flush(), clock.advance(1)]);
-  const start = (): Scrubber => {
+  const start = () => {
+    const tasks = new Scheduler(clock);
     const options = { logs: () => [log], limits: () => limits, verifyDirectory: async () => {}, onBug: fail };
-    const scrubber = new Scrubber({ clock, disk, logger: silent }, options);
+    const scrubber = new Scrubber({ clock, disk, logger: silent }, { ...options, tasks });
     scrubber.onSession();
-    return scrubber;
+    return Object.assign(new Services([scrubber, tasks]), { figures: scrubber.figures });
   };
   const flip = async (): Promise<void> => {
     const file = await disk.open(`${FOLDER}/${logName(log.segments[2]!.baseOffset)}`);

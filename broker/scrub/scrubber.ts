@@ -1,11 +1,14 @@
-import type { Clock, Timer } from "#base/clock.ts";
+import type { Clock } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { RateLimiter } from "#base/rate-limiter.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
+import type { Scheduler } from "../tasks/scheduler.ts";
 import type { Service } from "../tasks/services.ts";
+import type { Task } from "../tasks/task.ts";
 import { loadProgress, type ScrubProgress, storeProgress } from "./scrub-progress.ts";
 
 /** A pass is paced to take this fraction of the interval, which leaves room for growth and restarts. */
@@ -28,6 +31,7 @@ export interface ScrubLimits {
 }
 
 export interface ScrubberOptions {
+  readonly tasks: Scheduler;
   logs(): Iterable<PartitionLog>;
   limits(): ScrubLimits;
   /** Verifies the files at the top of the data directory, and rewrites damaged ones. */
@@ -52,55 +56,47 @@ export class Scrubber implements Service {
   readonly figures = new ScrubFigures();
   readonly #ports: { clock: Clock; disk: Disk; logger: Logger };
   readonly #options: ScrubberOptions;
+  readonly #task: Task;
+  readonly #limiter: RateLimiter;
   #progress: ScrubProgress | null = null;
   #storedAtMs = 0;
   /** The bytes that the current pass must read, including `SEGMENT_COST_BYTES` for each segment. */
   #passBytes = 0;
-  #owedMs = 0;
-  #pause: { timer: Timer; end: () => void } | null = null;
-  #running: Promise<void> | null = null;
   #isFirstPass = true;
-  #isStopped = false;
 
   constructor(ports: { clock: Clock; disk: Disk; logger: Logger }, options: ScrubberOptions) {
     this.#ports = ports;
     this.#options = options;
+    this.#limiter = new RateLimiter(ports.clock, BYTES_PER_SECOND_MIN);
+    this.#task = options.tasks.add({
+      isDue: () => this.#isEnabled,
+      step: () => this.#run(),
+      onError: (error) => {
+        this.figures.verifiedAtMs = null;
+        if (!(error instanceof Interrupted)) options.onBug(error);
+      },
+    });
   }
 
   onRows({ brokerConfigs }: MetadataRows): void {
-    if (brokerConfigs.length > 0) this.onSession();
+    if (brokerConfigs.length > 0) this.#task.wake();
   }
 
   /** Starts the scrub, or makes it follow a new configuration. */
   onSession(): void {
-    this.#endPause();
-    if (this.#running !== null || !this.#isEnabled) return;
-    this.#running = this.#run()
-      .catch((error: unknown) => {
-        if (!(error instanceof Interrupted)) this.#options.onBug(error);
-      })
-      .finally(() => {
-        this.#running = null;
-        this.figures.verifiedAtMs = null;
-      });
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#endPause();
+    this.#task.wake();
   }
 
   async close(): Promise<void> {
-    this.stop();
-    await this.#running;
+    await this.#task.join();
     if (this.#progress?.pass) await storeProgress(this.#ports.disk, this.#progress);
   }
 
   get #isEnabled(): boolean {
-    return !this.#isStopped && this.#options.limits().intervalMs > 0;
+    return !this.#options.tasks.isStopped && this.#options.limits().intervalMs > 0;
   }
 
-  async #run(): Promise<void> {
+  async #run(): Promise<never> {
     const { clock, disk } = this.#ports;
     this.#progress ??= (await loadProgress(disk)) ?? this.#firstProgress();
     for (;;) {
@@ -179,7 +175,8 @@ export class Scrubber implements Service {
       return await verify();
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
-      if (!this.#isStopped) this.#ports.logger.warn("scrub cannot verify a file", { folder, why: error.message });
+      if (!this.#options.tasks.isStopped)
+        this.#ports.logger.warn("scrub cannot verify a file", { folder, why: error.message });
       return null;
     }
   }
@@ -188,24 +185,15 @@ export class Scrubber implements Service {
     if (!this.#isEnabled) throw new Interrupted();
     const { intervalMs, bytesPerSecondMax } = this.#options.limits();
     const neededPerSecond = (1000 * this.#passBytes) / (intervalMs * INTERVAL_PART);
-    this.#owedMs += (1000 * sizeBytes) / Math.min(bytesPerSecondMax, Math.max(BYTES_PER_SECOND_MIN, neededPerSecond));
-    if (this.#owedMs < PAUSE_MS_MIN) return;
-    const pauseMs = this.#owedMs;
-    this.#owedMs = 0;
-    await this.#sleep(pauseMs);
+    this.#limiter.perSecond = Math.min(bytesPerSecondMax, Math.max(BYTES_PER_SECOND_MIN, neededPerSecond));
+    this.#limiter.charge(sizeBytes);
+    const { debtMs } = this.#limiter;
+    if (debtMs >= PAUSE_MS_MIN) await this.#sleep(debtMs);
   }
 
   async #sleep(pauseMs: number): Promise<void> {
     if (!this.#isEnabled) throw new Interrupted();
-    const { promise, resolve: end } = Promise.withResolvers<void>();
-    this.#pause = { timer: this.#ports.clock.after(pauseMs, end), end };
-    await promise;
+    await this.#task.sleep(pauseMs);
     if (!this.#isEnabled) throw new Interrupted();
-  }
-
-  #endPause(): void {
-    this.#pause?.timer.cancel();
-    this.#pause?.end();
-    this.#pause = null;
   }
 }
