@@ -1,11 +1,9 @@
 import { spawn } from "node:child_process";
-import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
+import { type Jars, mavenJars } from "#testing/maven.ts";
 import { endsWithBench } from "./system.ts";
 
 export const root = path.resolve(import.meta.dirname, "../..");
-const pom = path.join(root, "bench", "kafka", "pom.xml");
 
 export interface Finished {
   readonly status: number | null;
@@ -28,31 +26,11 @@ export function run(program: string, args: readonly string[], options: { cwd?: s
   });
 }
 
-/** Kafka's programs on this machine, or why they cannot be had. */
-export type Jars = { readonly ok: true; readonly folder: string } | { readonly ok: false; readonly reason: string };
-
-/**
- * The jars of Apache Kafka and its tools, from `.cache/`, where Maven puts them once for each content of the pom.
- * Never throws: without Java or Maven the answer says so.
- */
+/** The jars of Apache Kafka and its tools, about 60 MB. Without Java or Maven, the result says so. */
 export async function kafkaJars(): Promise<Jars> {
   const java = await run("java", ["-version"]);
   if (java.status !== 0) return { ok: false, reason: "no Java on this machine" };
-  const key = createHash("sha256").update(readFileSync(pom)).digest("hex").slice(0, 12);
-  const folder = path.join(root, ".cache", `kafka-${key}`);
-  if (existsSync(folder)) return { ok: true, folder };
-  console.log("fetching Apache Kafka and its tools through Maven, once (about 60 MB)");
-  const part = `${folder}.part-${process.pid}`;
-  mkdirSync(part, { recursive: true });
-  const goal = ["-q", "-B", "-f", pom, "dependency:copy-dependencies", `-DoutputDirectory=${part}`];
-  const maven = await run("mvn", goal);
-  if (maven.status !== 0) {
-    rmSync(part, { recursive: true, force: true });
-    return { ok: false, reason: maven.status === null ? "no Maven on this machine" : `Maven failed: ${maven.output}` };
-  }
-  if (existsSync(folder)) rmSync(part, { recursive: true, force: true });
-  else renameSync(part, folder);
-  return { ok: true, folder };
+  return await mavenJars(path.join(root, "bench", "kafka"));
 }
 
 /** Arguments for `java` in front of a class of Kafka's. `heap` as in -Xmx. */

@@ -1,71 +1,34 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import path from "node:path";
-import { freePorts } from "#adapters/free-port.ts";
+import { mkdirSync, rmSync } from "node:fs";
+import { KAFKA_HOST, KafkaServer, type KafkaSettings, tieringSettings } from "#testing/kafka.ts";
 import type { Access } from "../protocol/access.ts";
 import { javaArguments, run } from "./jars.ts";
-import { type KafkaTls, kafkaTls, propertiesOf } from "./kafka-tls.ts";
+import { type KafkaTls, kafkaTls } from "./kafka-tls.ts";
 import { nowMs } from "../measurement/machine.ts";
 import {
   brokerCountOf,
   end,
   type Running,
   type RunningBroker,
-  start,
   type StartOptions,
   type System,
   untilUsable,
 } from "./system.ts";
 
-interface Node {
-  readonly id: number;
-  readonly clientPort: number;
-  readonly controllerPort: number;
-}
-
-/** Settings of one node: what three nodes on one machine need, everything else as Kafka ships it. */
-function settingsOf(
-  node: Node,
-  nodes: readonly Node[],
-  { folder, config, tls }: { folder: string; config: StartOptions["config"]; tls: KafkaTls | undefined },
-): Record<string, unknown> {
-  const protocol = tls === undefined ? "PLAINTEXT" : "SSL";
-  const voters = nodes.map((other) => `${other.id}@127.0.0.1:${other.controllerPort}`).join(",");
+/** What the benchmarks add to Kafka's defaults. */
+function settingsOf(options: StartOptions, tls: KafkaTls | undefined): KafkaSettings {
+  const count = brokerCountOf(options);
   return {
-    "process.roles": "broker,controller",
-    "node.id": node.id,
-    "controller.quorum.voters": voters,
-    "controller.listener.names": "CONTROLLER",
-    listeners: `${protocol}://127.0.0.1:${node.clientPort},CONTROLLER://127.0.0.1:${node.controllerPort}`,
-    "advertised.listeners": `${protocol}://127.0.0.1:${node.clientPort}`,
-    "inter.broker.listener.name": protocol,
-    "listener.security.protocol.map": `CONTROLLER:${protocol},${protocol}:${protocol}`,
-    "log.dirs": path.join(folder, "data"),
-    "default.replication.factor": nodes.length,
-    "min.insync.replicas": Math.min(2, nodes.length),
-    "offsets.topic.replication.factor": nodes.length,
-    "transaction.state.log.replication.factor": nodes.length,
-    "transaction.state.log.min.isr": Math.min(2, nodes.length),
+    "inter.broker.listener.name": listenerOf(tls),
+    "default.replication.factor": count,
+    "min.insync.replicas": Math.min(2, count),
     ...tls?.settings,
-    ...config,
+    ...(options.store === undefined ? {} : { ...tieringSettings(options.store), "log.initial.task.delay.ms": 1000 }),
+    ...options.config,
   };
 }
 
-/** Tiered storage in a directory that all nodes share. */
-const tieringSettings = (directory: string): Record<string, string> => ({
-  "remote.log.storage.system.enable": "true",
-  "remote.log.storage.manager.class.name": "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
-  "remote.log.metadata.manager.listener.name": "PLAINTEXT",
-  "rsm.config.dir": directory,
-  "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
-  "log.initial.task.delay.ms": "1000",
-});
-
-async function format(jars: string, file: string): Promise<void> {
-  const clusterId = "VGlkZW1hcmtCZW5jaE5vMQ";
-  const tool = [...javaArguments(jars, "256m"), "kafka.tools.StorageTool", "format", "-t", clusterId, "-c", file];
-  const result = await run("java", tool);
-  if (result.status !== 0) throw new Error(`Kafka's storage cannot be formatted: ${result.output}`);
-}
+/** Both the name of the only listener and its security protocol. */
+const listenerOf = (tls: KafkaTls | undefined): string => (tls === undefined ? "PLAINTEXT" : "SSL");
 
 /** What kafka-server-start.sh gives a broker: 1 GiB of heap and these settings of the collector. */
 const brokerArguments = (jars: string): string[] => [
@@ -77,11 +40,6 @@ const brokerArguments = (jars: string): string[] => [
   "-XX:InitiatingHeapOccupancyPercent=35",
   "-XX:+ExplicitGCInvokesConcurrent",
 ];
-
-function startNode(jars: string, home: string): number {
-  const args = [...brokerArguments(jars), "kafka.Kafka", path.join(home, "server.properties")];
-  return start("java", args, { folder: home, logFile: path.join(home, "log") });
-}
 
 async function activeController(
   jars: string,
@@ -104,41 +62,39 @@ async function activeController(
 export const kafkaSystem = (jars: string): System => ({
   name: "Apache Kafka",
   async start(folder, startOptions = {}): Promise<Running> {
-    const { hasTls, store } = startOptions;
-    const config = { ...(store === undefined ? {} : tieringSettings(store)), ...startOptions.config };
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
-    const tls = hasTls === true ? kafkaTls(folder) : undefined;
-    const ports = await freePorts("127.0.0.1", 6);
-    const nodes = [1, 2, 3].slice(0, brokerCountOf(startOptions)).map((id) => ({
-      id,
-      clientPort: ports[id - 1] as number,
-      controllerPort: ports[id + 2] as number,
-    }));
-    for (const node of nodes) {
-      mkdirSync(path.join(folder, `${node.id}`));
-      const file = path.join(folder, `${node.id}`, "server.properties");
-      writeFileSync(file, propertiesOf(settingsOf(node, nodes, { folder: path.dirname(file), config, tls })));
-      await format(jars, file);
-    }
-    const startAtMs = nowMs();
-    const brokers = nodes.map((node) => {
-      const pid = startNode(jars, path.join(folder, `${node.id}`));
-      return { id: node.id, host: "127.0.0.1", port: node.clientPort, pid, access: tls?.access };
+    const tls = startOptions.hasTls === true ? kafkaTls(folder) : undefined;
+    const listener = listenerOf(tls);
+    const tool = { file: "java", args: javaArguments(jars, "256m") };
+    const servers = await KafkaServer.format(tool, {
+      directory: folder,
+      servers: brokerCountOf(startOptions),
+      listeners: { [listener]: listener },
+      settings: settingsOf(startOptions, tls),
     });
+    const start = (server: KafkaServer): number => server.start({ file: "java", args: brokerArguments(jars) }).pid!;
+    const startAtMs = nowMs();
+    const brokers = servers.map((server) => ({
+      id: server.id,
+      host: KAFKA_HOST,
+      port: server.ports[listener]!,
+      pid: start(server),
+      access: tls?.access,
+    }));
     const pids = brokers.map((broker) => broker.pid);
     try {
-      await untilUsable(brokers[0] as RunningBroker, pids, nodes.length);
+      await untilUsable(brokers[0] as RunningBroker, pids, servers.length);
     } catch (error) {
       await end(pids, 0);
-      throw new Error(`Kafka did not start: ${readFileSync(path.join(folder, "1", "log"), "utf8")}`, { cause: error });
+      throw new Error(`Kafka did not start: ${servers[0]!.log()}`, { cause: error });
     }
     return {
       brokers,
       pids,
       startMs: nowMs() - startAtMs,
       controllerPid: () => activeController(jars, brokers, tls?.access),
-      revive: async () => (pids[0] = startNode(jars, path.join(folder, "1"))),
+      revive: async () => (pids[0] = start(servers[0]!)),
       stop: async (options = {}) => {
         await end(pids, 10_000);
         if (options.keepsData !== true) rmSync(folder, { recursive: true, force: true });

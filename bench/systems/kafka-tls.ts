@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
+import { propertiesOf } from "#testing/kafka.ts";
 import type { Access } from "../protocol/access.ts";
 import { loopbackCertificate } from "./loopback-certificate.ts";
 
@@ -23,9 +24,3 @@ export function kafkaTls(folder: string): KafkaTls {
     access: { propertiesFile, ca },
   };
 }
-
-/** Settings as Java reads them. */
-export const propertiesOf = (settings: Readonly<Record<string, unknown>>): string =>
-  `${Object.entries(settings)
-    .map(([key, value]) => `${key}=${value}`)
-    .join("\n")}\n`;

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import path from "node:path";
+import { mavenJars } from "#testing/maven.ts";
 import { oneLine } from "./cell.ts";
 import { built, type Installed, sourceOf } from "./install.ts";
 import { type Command, root, run } from "./program.ts";
@@ -55,12 +56,12 @@ export const java = (...main: readonly string[]): Promise<Installed> => ofMaven(
  */
 export async function ofMaven(name: string, main: readonly string[]): Promise<Installed> {
   const sources = readdirSync(sourceOf(name)).filter((file) => file.endsWith(".java"));
-  const done = await built(name, (folder) => [
-    ["mvn", "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=jars"],
-    ["javac", "-cp", path.join(folder, "jars", "*"), "-d", "classes", ...sources],
-  ]);
+  const jars = await mavenJars(sourceOf(name));
+  if (!jars.ok) return { ok: false, reason: oneLine(jars.reason) };
+  const libraries = path.join(jars.folder, "*");
+  const done = await built(name, () => [["javac", "-cp", libraries, "-d", "classes", ...sources]]);
   if (!done.ok) return done;
-  const classes = `${path.join(done.folder, "classes")}:${path.join(done.folder, "jars", "*")}`;
+  const classes = `${path.join(done.folder, "classes")}:${libraries}`;
   const logging = `-Dlog4j2.configurationFile=${path.join(sourceOf("java"), "log4j2.properties")}`;
   const args = [...SMALL_JVM, "-Xmx256m", logging, "-cp", classes, ...main];
   const version = versionIn(name, "pom.xml", /<\w+\.version>(.*?)</);

@@ -1,42 +1,46 @@
-import { writeFileSync } from "node:fs";
-import path from "node:path";
+import type { ChildProcess } from "node:child_process";
 import { type Admin, Kafka, logLevel } from "kafkajs";
-import { freePorts } from "#adapters/free-port.ts";
+import { KafkaServer, type KafkaSettings } from "#testing/kafka.ts";
+import { hasExited } from "#testing/processes.ts";
 import { until } from "#testing/until.ts";
-import { type Command, Program, run } from "./program.ts";
+import type { Command } from "./program.ts";
 
+/** The server is killed after this time, so that a client that hangs fails. */
 const LIMIT_MS = 600_000;
-const CLUSTER_ID = "VGlkZW1hcmtDb25mb3JtLg";
 
-const SCRAM_LOGIN = "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;";
-const CLOSED = [
-  "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-  "super.users=User:ANONYMOUS;User:admin",
-  "sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512",
-  `listener.name.closed.scram-sha-256.${SCRAM_LOGIN}`,
-  `listener.name.closed.scram-sha-512.${SCRAM_LOGIN}`,
-];
+const SETTINGS: KafkaSettings = {
+  "share.coordinator.state.topic.replication.factor": 1,
+  "share.coordinator.state.topic.min.isr": 1,
+  "group.initial.rebalance.delay.ms": 0,
+};
+const SCRAM_LOGIN = "org.apache.kafka.common.security.scram.ScramLoginModule required;";
+const CLOSED: KafkaSettings = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users": "User:ANONYMOUS;User:admin",
+  "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512",
+  "listener.name.closed.scram-sha-256.sasl.jaas.config": SCRAM_LOGIN,
+  "listener.name.closed.scram-sha-512.sasl.jaas.config": SCRAM_LOGIN,
+};
 
 interface NodeOptions {
   readonly isClosed?: boolean;
-  /** Further lines of server.properties. */
-  readonly settings?: readonly string[];
+  readonly settings?: KafkaSettings;
 }
 
 /** A real Apache Kafka of one node, with its own defaults but for the number of copies. */
 export class KafkaNode {
   readonly bootstrap: string;
-  /** Of the listener on which clients log in. */
-  readonly closed: string;
   readonly kafka: Kafka;
   readonly admin: Admin;
-  readonly #program: Program;
+  readonly #server: KafkaServer;
+  readonly #process: ChildProcess;
 
-  private constructor({ bootstrap, closed }: { bootstrap: string; closed: string }, program: Program) {
-    this.bootstrap = bootstrap;
-    this.closed = closed;
-    this.#program = program;
-    this.kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING, retry: { retries: 20 } });
+  private constructor(server: KafkaServer, java: Command) {
+    this.bootstrap = server.address("PLAINTEXT");
+    this.#server = server;
+    this.#process = server.start(java);
+    setTimeout(() => this.#process.kill("SIGKILL"), LIMIT_MS).unref();
+    this.kafka = new Kafka({ brokers: [this.bootstrap], logLevel: logLevel.NOTHING, retry: { retries: 20 } });
     this.admin = this.kafka.admin();
   }
 
@@ -45,39 +49,25 @@ export class KafkaNode {
    * `isClosed` users may do what ACLs allow, and log in at a second listener. Clients of the first may do everything.
    */
   static async start(java: Command, folder: string, options: NodeOptions = {}): Promise<KafkaNode> {
-    const { isClosed = false, settings = [] } = options;
-    const [port, controllerPort, closedPort] = (await freePorts("127.0.0.1", 3)) as [number, number, number];
-    const bootstrap = `127.0.0.1:${port}`;
-    const closed = `127.0.0.1:${closedPort}`;
-    const [clients, protocols] = isClosed ? [`,CLOSED://${closed}`, ",CLOSED:SASL_PLAINTEXT"] : ["", ""];
-    const file = path.join(folder, "server.properties");
-    const lines = [
-      "process.roles=broker,controller",
-      "node.id=1",
-      `controller.quorum.voters=1@127.0.0.1:${controllerPort}`,
-      "controller.listener.names=CONTROLLER",
-      `listeners=PLAINTEXT://${bootstrap},CONTROLLER://127.0.0.1:${controllerPort}${clients}`,
-      `advertised.listeners=PLAINTEXT://${bootstrap}${clients}`,
-      `listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT${protocols}`,
-      `log.dirs=${path.join(folder, "data")}`,
-      "offsets.topic.replication.factor=1",
-      "transaction.state.log.replication.factor=1",
-      "transaction.state.log.min.isr=1",
-      "share.coordinator.state.topic.replication.factor=1",
-      "share.coordinator.state.topic.min.isr=1",
-      "group.initial.rebalance.delay.ms=0",
-      ...(isClosed ? CLOSED : []),
-      ...settings,
-    ];
-    writeFileSync(file, lines.join("\n"));
-    await run(java, ["kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", file], LIMIT_MS);
-    const node = new KafkaNode({ bootstrap, closed }, new Program(java, ["kafka.Kafka", file], LIMIT_MS));
+    const { isClosed = false, settings } = options;
+    const [server] = await KafkaServer.format(java, {
+      directory: folder,
+      servers: 1,
+      listeners: { PLAINTEXT: "PLAINTEXT", ...(isClosed ? { CLOSED: "SASL_PLAINTEXT" } : {}) },
+      settings: { ...SETTINGS, ...(isClosed ? CLOSED : {}), ...settings },
+    });
+    const node = new KafkaNode(server!, java);
     await until("Kafka answers", () => node.#answers());
     return node;
   }
 
+  /** With `isClosed`: the address of the listener on which clients authenticate. */
+  get closed(): string {
+    return this.#server.address("CLOSED");
+  }
+
   async #answers(): Promise<boolean> {
-    if (this.#program.hasEnded) throw new Error(this.#program.complaint());
+    if (hasExited(this.#process)) throw new Error(`Kafka exited: ${this.#server.log()}`);
     try {
       await this.admin.connect();
       return (await this.admin.describeCluster()).brokers.length === 1;
@@ -89,7 +79,11 @@ export class KafkaNode {
 
   async stop(): Promise<void> {
     await this.admin.disconnect();
-    this.#program.kill();
-    await this.#program.end();
+    this.#process.kill("SIGKILL");
+    await until("Kafka exits", () => hasExited(this.#process));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 }

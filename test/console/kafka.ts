@@ -19,7 +19,6 @@ import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { commitOffsets } from "../../client/group-offsets.ts";
 import { directDial } from "../../client/network/dial.ts";
 import { KafkaNode } from "../conformance/kafka-node.ts";
-import { killStarted } from "../conformance/program.ts";
 import { expectText, TestBrowser } from "./browser.ts";
 import { joinGroup } from "./group-members.ts";
 
@@ -307,7 +306,6 @@ async function useConsole(node: KafkaNode): Promise<number> {
 }
 
 process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
-process.once("exit", killStarted);
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
 // The benchmark's Kafka is newer than that of the conformance tests.
 const jars = await kafkaJars();

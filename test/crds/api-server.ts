@@ -5,6 +5,7 @@ import { request } from "node:https";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { freePorts } from "#adapters/free-port.ts";
+import { hasExited } from "#testing/processes.ts";
 import { until } from "#testing/until.ts";
 import type { ApiAccess } from "../../operator/adapters/kubernetes/credentials.ts";
 import { ensureBinaries } from "../e2e/kubernetes/cluster/binaries.ts";
@@ -90,7 +91,7 @@ export class ApiServer {
     const isReady = async (): Promise<boolean> => (await this.call({ method: "GET", path: "/readyz" })).status === 200;
     await until(`the API server is ready (see the logs in ${this.#folder})`, isReady, {
       retriesErrors: true,
-      hasExited: () => this.#processes.some(({ exitCode, signalCode }) => exitCode !== null || signalCode !== null),
+      hasExited: () => this.#processes.some(hasExited),
     });
   }
 

@@ -162,7 +162,7 @@ function compareApi(api: Api, messages: readonly KafkaMessage[], tally: Tally): 
 
 async function main(): Promise<number> {
   const { values } = parseArgs({ options: { from: { type: "string" }, "allow-missing": { type: "boolean" } } });
-  const definitions = kafkaDefinitions(values.from);
+  const definitions = await kafkaDefinitions(values.from);
   if (!definitions.ok) {
     console.error(`Kafka's message definitions cannot be had: ${definitions.reason}`);
     return values["allow-missing"] === true ? 0 : 1;

@@ -1,11 +1,8 @@
-import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";
+import { kafkaJars } from "../../bench/systems/jars.ts";
 import { unzip } from "./zip.ts";
 
-/** The release whose definitions are the measure. */
-const KAFKA_VERSION = "4.4.0";
-const cacheFolder = path.join(import.meta.dirname, "../../.cache/kafka-definitions");
 const inJar = /^common\/message\/.*\.json$/;
 
 /** A field as Kafka's own definitions write it down. */
@@ -36,11 +33,11 @@ export type Definitions =
   | { readonly ok: false; readonly reason: string };
 
 /**
- * Kafka's message definitions: from `given`, a folder of them or a kafka-clients jar, or else from the jar that Maven
- * fetches once into `.cache/`.
+ * Kafka's message definitions: from `given`, a folder of them or a kafka-clients jar, or else from the release that
+ * bench/kafka/pom.xml names.
  */
-export function kafkaDefinitions(given: string | undefined): Definitions {
-  const source = given === undefined ? fetchedJar() : { ok: true as const, file: given };
+export async function kafkaDefinitions(given: string | undefined): Promise<Definitions> {
+  const source = given === undefined ? await fetchedJar() : { ok: true as const, file: given };
   if (!source.ok) return source;
   if (!existsSync(source.file)) return { ok: false, reason: `${source.file} does not exist` };
   const texts = statSync(source.file).isDirectory() ? textsOfFolder(source.file) : textsOfJar(source.file);
@@ -59,21 +56,9 @@ const textsOfFolder = (folder: string): string[] =>
 /** The definitions are JSON with whole lines of comment. */
 const parse = (text: string): KafkaMessage => JSON.parse(text.replaceAll(/^\s*\/\/.*$/gmu, "")) as KafkaMessage;
 
-function fetchedJar(): { ok: true; file: string } | { ok: false; reason: string } {
-  const file = path.join(cacheFolder, `kafka-clients-${KAFKA_VERSION}.jar`);
-  if (existsSync(file)) return { ok: true, file };
-  console.log(`fetching kafka-clients ${KAFKA_VERSION} through Maven, once (about 10 MB)`);
-  mkdirSync(cacheFolder, { recursive: true });
-  const goal = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy";
-  const artifact = `-Dartifact=org.apache.kafka:kafka-clients:${KAFKA_VERSION}`;
-  const maven = spawnSync("mvn", ["-q", "-B", goal, artifact, `-DoutputDirectory=${cacheFolder}`], {
-    encoding: "utf8",
-  });
-  if (maven.error !== undefined) return { ok: false, reason: "no Maven on this machine" };
-  if (maven.status !== 0 || !existsSync(file)) {
-    return { ok: false, reason: `Maven could not fetch kafka-clients ${KAFKA_VERSION}: ${lastLine(maven.stdout)}` };
-  }
-  return { ok: true, file };
+async function fetchedJar(): Promise<{ ok: true; file: string } | { ok: false; reason: string }> {
+  const jars = await kafkaJars();
+  if (!jars.ok) return jars;
+  const name = readdirSync(jars.folder).find((one) => /^kafka-clients-[\d.]+\.jar$/.test(one));
+  return { ok: true, file: path.join(jars.folder, name!) };
 }
-
-const lastLine = (text: string): string => text.trim().split("\n").at(-1) ?? "";

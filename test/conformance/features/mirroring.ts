@@ -154,7 +154,7 @@ async function move(java: Command, folder: string, of: { from: Side; to: Side; t
 
 async function thereAndBack({ cluster, command, topic, logins }: Bench): Promise<void> {
   await withFolder(async (folder) => {
-    const node = await KafkaNode.start(command, folder);
+    await using node = await KafkaNode.start(command, folder);
     const { bootstrap, admin, kafka } = cluster;
     const here: Side = { name: "tidemark", bootstrap, admin, kafka, copies: 3, access: logins?.user };
     const there: Side = { name: "kafka", bootstrap: node.bootstrap, admin: node.admin, kafka: node.kafka, copies: 1 };
@@ -182,7 +182,6 @@ async function thereAndBack({ cluster, command, topic, logins }: Bench): Promise
       "after-tidemark",
       "after-kafka",
     ]);
-    await node.stop();
   });
 }
 

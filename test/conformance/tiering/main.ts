@@ -8,6 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { parseArgs } from "node:util";
+import { tieringSettings } from "#testing/kafka.ts";
 import { BROKERS, Cluster } from "../cluster.ts";
 import { ofMaven } from "../installers.ts";
 import { KafkaNode } from "../kafka-node.ts";
@@ -33,18 +34,14 @@ async function runSteps(java: Command, system: System): Promise<Session> {
 }
 
 async function askKafka(java: Command, directory: string): Promise<Session> {
-  const settings = [
-    ...Object.entries(INTERVALS).map(([key, value]) => `${key}=${value}`),
-    "log.initial.task.delay.ms=500",
-    "remote.log.storage.system.enable=true",
-    "remote.log.storage.manager.class.name=org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
-    "remote.log.metadata.manager.listener.name=PLAINTEXT",
-    `rsm.config.dir=${path.join(directory, "store")}`,
-    "rlmm.config.remote.log.metadata.topic.replication.factor=1",
-    "rlmm.config.remote.log.metadata.topic.min.isr=1",
-    "rlmm.config.remote.log.metadata.topic.num.partitions=1",
-    "log.cleaner.dedupe.buffer.size=2000000",
-  ];
+  const settings = {
+    ...INTERVALS,
+    ...tieringSettings(path.join(directory, "store")),
+    "log.initial.task.delay.ms": 500,
+    "rlmm.config.remote.log.metadata.topic.replication.factor": 1,
+    "rlmm.config.remote.log.metadata.topic.min.isr": 1,
+    "log.cleaner.dedupe.buffer.size": 2_000_000,
+  };
   const node = await KafkaNode.start(java, directory, { settings });
   const session = await runSteps(java, { bootstrap: node.bootstrap, brokerCount: 1, directory });
   await node.stop();

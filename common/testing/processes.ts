@@ -1,0 +1,39 @@
+import { type ChildProcess, execFile } from "node:child_process";
+import { promisify } from "node:util";
+
+/** A program, and the arguments that precede all others. */
+export interface Executable {
+  readonly file: string;
+  readonly args: readonly string[];
+}
+
+/** Only a hang reaches this limit, even if the program has much to download. */
+const RUN_MS_MAX = 1_800_000;
+
+const children = new Set<ChildProcess>();
+
+function killChildren(): void {
+  for (const child of children) child.kill("SIGKILL");
+}
+
+/** The child is killed before other exit handlers run, which may delete its directory. */
+export function killAtExit(child: ChildProcess): void {
+  process.off("exit", killChildren).prependListener("exit", killChildren);
+  children.add(child);
+  child.once("exit", () => children.delete(child));
+}
+
+export const hasExited = ({ exitCode, signalCode }: ChildProcess): boolean => exitCode !== null || signalCode !== null;
+
+/** @throws Error with the program's output, unless it exits with 0. */
+export async function runToSuccess({ file, args: before }: Executable, args: readonly string[]): Promise<void> {
+  const run = promisify(execFile)(file, [...before, ...args], { timeout: RUN_MS_MAX, killSignal: "SIGKILL" });
+  killAtExit(run.child);
+  try {
+    await run;
+  } catch (error) {
+    const { code, stdout, stderr } = error as { code: unknown; stdout: string; stderr: string };
+    const reason = code === "ENOENT" ? "is not installed" : `failed: ${(stdout + stderr).trim()}`;
+    throw new Error(`${file} ${reason}`, { cause: error });
+  }
+}
