@@ -1,10 +1,9 @@
-import { spawn } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
+import { Site } from "../cli/up/testing/site.ts";
 import { type ChartTestOptions, runChartTest } from "./chart-test.ts";
 
 type Objects = Map<string, unknown>;
@@ -57,30 +56,17 @@ async function run(api: Awaited<ReturnType<typeof apiServer>>, options: Partial<
 
 /** A cluster on this machine with the topic that the test would have made in Kubernetes. */
 async function withCluster(use: (bootstrap: string) => Promise<void>): Promise<void> {
-  const folder = mkdtempSync(path.join(tmpdir(), "tidemark-chart-test-"));
+  const site = new Site();
   const kind = (name: string, spec: object): string =>
     JSON.stringify({ apiVersion: "tidemark.dev/v1alpha1", kind: name, metadata: { name: "tidemark-test" }, spec });
   const topic = { clusterRef: { name: "tidemark-test" }, partitions: 1 };
-  const file = path.join(folder, "cluster.yaml");
+  const file = path.join(site.folder, "cluster.yaml");
   writeFileSync(file, `${kind("Cluster", { replicas: 1 })}\n---\n${kind("Topic", topic)}\n`);
-  const program = path.join(import.meta.dirname, "..", "cli", "main.ts");
-  const child = spawn(process.execPath, [program, "up", "-f", file, "--data", folder, "--port", "0"], {
-    stdio: ["ignore", "pipe", "ignore"],
-  });
-  const ended = new Promise((resolve) => child.once("exit", resolve));
   try {
-    const bootstrap = await new Promise<string>((resolve, reject) => {
-      child.stdout.setEncoding("utf8").on("data", (text: string) => {
-        const found = /bootstrap (\S+)/.exec(text)?.[1];
-        if (found !== undefined) resolve(found);
-      });
-      child.once("exit", (code) => reject(new Error(`no cluster: exit ${code}`)));
-    });
-    await use(bootstrap);
+    await site.up("-f", file).ready();
+    await use(site.clusterFile().bootstrap);
   } finally {
-    child.kill("SIGTERM");
-    await ended;
-    rmSync(folder, { recursive: true, force: true });
+    await site.dispose();
   }
 }
 

@@ -3,14 +3,16 @@
  * folder elsewhere; starts a cluster there, sends a record through it, and ends npx, which must leave nothing running.
  * The git URL is installed and run with Node 20, under which the package has to get a supported Node through npm.
  */
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
+import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 
 const root = path.resolve(import.meta.dirname, "..");
+const START_MS_MAX = 60_000;
 
 const OLDEST_NODE = "20.20.2";
 
@@ -46,16 +48,11 @@ async function check(name: string, { source, folder }: { source: string; folder:
   const installed = seconds(installMs);
   const { packages } = JSON.parse(readFileSync(path.join(folder, "node_modules/.package-lock.json"), "utf8"));
   const upMs = performance.now();
-  const up = spawn("npx", ["tidemark", "up", "--port", "0", "--brokers", "1"], {
-    cwd: folder,
-    env,
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  let said = "";
-  up.stdout.setEncoding("utf8").on("data", (words: string) => (said += words));
+  const command = { file: "npx", args: ["tidemark"] };
+  const up = new Run(["up", "--port", "0", "--brokers", "1"], { command, cwd: folder, baseEnv: env });
+  up.process.stderr?.pipe(process.stderr);
   try {
-    await until("a cluster is ready", () => said.includes("\n") || up.exitCode !== null);
-    if (up.exitCode !== null) throw new Error("npx tidemark up exited before it was ready");
+    await up.ready(START_MS_MAX);
     const ready = seconds(upMs);
     run("npx", ["tidemark", "produce", "greetings"], { cwd: folder, input: "hello\n" });
     const got = run("npx", ["tidemark", "consume", "greetings"], { cwd: folder });
@@ -63,7 +60,7 @@ async function check(name: string, { source, folder }: { source: string; folder:
     const { supervisor, controller, brokers } = JSON.parse(
       readFileSync(path.join(folder, "tidemark-data/cluster.json"), "utf8"),
     );
-    up.kill("SIGTERM");
+    up.process.kill("SIGTERM");
     const processes = [supervisor, controller, ...brokers].map(({ pid }: { pid: number }) => pid);
     await until("all cluster processes exit after npx is terminated", () => !processes.some(isAlive));
     const count = Object.keys(packages).length;
@@ -71,7 +68,7 @@ async function check(name: string, { source, folder }: { source: string; folder:
       `${name}: ${count} packages in ${installed}, npx to ready in ${ready}, a record went through\n`,
     );
   } finally {
-    up.kill("SIGTERM");
+    up.process.kill("SIGTERM");
   }
 }
 

@@ -2,11 +2,12 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { connect as connectTls, createSecureContext } from "node:tls";
+import { Run } from "#testing/tidemark.ts";
 import { Connection } from "../protocol/connection.ts";
 import { root } from "./jars.ts";
 import { createTopic, produce, recordBatch } from "../protocol/requests.ts";
 import { ScramUser } from "../protocol/scram-login.ts";
-import { anyOf, end, start, until } from "./system.ts";
+import { anyOf, end, remember, until } from "./system.ts";
 
 let clusters = 0;
 
@@ -77,7 +78,9 @@ export async function withClosedCluster<T>(
   writeFileSync(file, JSON.stringify(cluster));
   const command = path.join(root, "node_modules", ".bin", "tidemark");
   const flags = ["up", "--data", data, "--port", "0", "--file", file];
-  const supervisor = start(command, flags, { folder, logFile: path.join(folder, "log") });
+  const supervisor = new Run(flags, { command: { file: command, args: [] }, cwd: folder, isDetached: true }).process
+    .pid!;
+  remember(supervisor);
   const read = (name: string): string => readFileSync(path.join(data, name), "utf8");
   const processes: number[] = [];
   const tidemark = (...args: string[]): string =>

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { Run } from "#testing/tidemark.ts";
 import type { Access } from "../protocol/access.ts";
 import { root } from "./jars.ts";
 import { nowMs } from "../measurement/machine.ts";
@@ -14,7 +15,6 @@ import {
   type Running,
   type RunningBroker,
   signal,
-  start,
   type StartOptions,
   type System,
   until,
@@ -94,16 +94,18 @@ export const tidemarkOf = (checkout: string): System => ({
     if (startOptions.keepsData !== true) rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
     const data = path.join(folder, "data");
-    const logFile = path.join(folder, "log");
     const count = brokerCountOf(startOptions);
     const isPackaged = startOptions.isAlone === true || startOptions.isPackaged === true;
-    const packaged = isPackaged ? [await packagedCommand(checkout)] : [];
-    const command = packaged.length > 0 ? process.execPath : path.join(checkout, "cli", "tidemark");
-    const flags = [...packaged, ...flagsFor(folder, startOptions)];
+    const command = isPackaged
+      ? { file: process.execPath, args: [await packagedCommand(checkout)] }
+      : { file: path.join(checkout, "cli", "tidemark"), args: [] };
+    const flags = flagsFor(folder, startOptions);
     const startAtMs = nowMs();
     const { heapMebibytes } = startOptions;
     const heap = heapMebibytes === undefined ? {} : { NODE_OPTIONS: `--max-old-space-size=${heapMebibytes}` };
-    const supervisor = start(command, flags, { folder, logFile, env: { ...heap, ...startOptions.env } });
+    const up = new Run(flags, { command, cwd: folder, env: { ...heap, ...startOptions.env }, isDetached: true });
+    const supervisor = up.process.pid!;
+    remember(supervisor);
     let cluster: ClusterFile;
     let access: Access | undefined;
     try {
@@ -120,7 +122,7 @@ export const tidemarkOf = (checkout: string): System => ({
       await untilUsable(brokersOf(cluster, access)[0] as RunningBroker, [supervisor], count);
     } catch (error) {
       await end([supervisor], 0);
-      throw new Error(`Tidemark did not start: ${readFileSync(logFile, "utf8")}`, { cause: error });
+      throw new Error(`Tidemark did not start: ${up.output}`, { cause: error });
     }
     const startMs = nowMs() - startAtMs;
     const brokers = brokersOf(readCluster(data) as ClusterFile, access);

@@ -3,11 +3,12 @@
  * `node charts/dashboards/main.ts`. A panel without a series fails it. Panels and alerts about the operator need
  * Kubernetes: the end-to-end tests there ask the same questions of theirs.
  */
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
+import { Run } from "#testing/tidemark.ts";
 import { readRules } from "../rules/rule-file.ts";
 import { runPrometheus } from "../run-prometheus.ts";
 import { dashboards } from "./all.ts";
@@ -15,7 +16,6 @@ import { type Evaluated, evaluateDashboards, evaluateRules } from "./evaluate.ts
 
 const LIMIT_MS = 180_000;
 const LOOK_MS = 500;
-const root = path.resolve(import.meta.dirname, "..", "..");
 const folder = mkdtempSync(path.join(tmpdir(), "tidemark-panels-"));
 const children: ChildProcess[] = [];
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -27,36 +27,27 @@ const ABSENT =
 const elsewhere = new RegExp(`^(?:tidemark_(?:${ABSENT})_|leader_election_|controller_runtime_|workqueue_)`);
 const beforeOurs = /^[^]*?\b(?=tidemark_(?:authorization|controller|certificate|oauth)_)/;
 
-const tidemark = (...args: readonly string[]): ChildProcess => {
-  const program = path.join(root, "cli", "main.ts");
-  const child = spawn(process.execPath, [program, ...args], { stdio: ["pipe", "pipe", "ignore"] });
-  children.push(child);
-  return child;
+const tidemark = (...args: readonly string[]): Run => {
+  const run = new Run(args);
+  children.push(run.process);
+  return run;
 };
 
 async function startCluster(): Promise<string> {
   const data = path.join(folder, "data");
   const store = ["--store", path.join(folder, "store"), "--backup"];
-  const child = tidemark("up", "--data", data, ...store, "--brokers", "3", "--port", "0", "--http-port", "0");
-  await new Promise<void>((resolve, reject) => {
-    child.stdout?.on("data", (text: Buffer) => void (/^ready/m.test(String(text)) && resolve()));
-    child.once("exit", (code) => reject(new Error(`the cluster exited with ${code}`)));
-  });
+  await tidemark("up", "--data", data, ...store, "--brokers", "3", "--port", "0", "--http-port", "0").ready();
   return data;
 }
 
 /** Writes records, reads them, and asks for what is not there, so that there is an error to count. */
 async function use(data: string): Promise<void> {
   const producer = tidemark("produce", "panels", "--data", data);
-  producer.stdin?.end(Array.from({ length: 500 }, (_, index) => `record ${index}\n`).join(""));
-  await once(producer, "exit");
-  const consumer = tidemark("consume", "panels", "--data", data, "--count", "500");
-  consumer.stdout?.resume();
-  await once(consumer, "exit");
-  const member = tidemark("consume", "panels", "--data", data, "--group", "panels", "--count", "100");
-  member.stdout?.resume();
-  await once(member, "exit");
-  await once(tidemark("consume", "nothing-of-that-name", "--data", data), "exit");
+  producer.process.stdin?.end(Array.from({ length: 500 }, (_, index) => `record ${index}\n`).join(""));
+  await producer.exit();
+  await tidemark("consume", "panels", "--data", data, "--count", "500").exit();
+  await tidemark("consume", "panels", "--data", data, "--group", "panels", "--count", "100").exit();
+  await tidemark("consume", "nothing-of-that-name", "--data", data).exit();
   for (const { api } of clusterOf(data).brokers) {
     const headers = { "content-type": "application/vnd.kafka.json.v2+json" };
     const body = JSON.stringify({ records: [{ value: "over HTTP" }] });
@@ -106,10 +97,10 @@ async function main(): Promise<boolean> {
   const data = await startCluster();
   const prometheus = await startPrometheus(data);
   const tiered = ["--config", "remote.storage.enable=true"];
-  await once(tidemark("topics", "create", "panels", ...tiered, "--data", data), "exit");
+  await tidemark("topics", "create", "panels", ...tiered, "--data", data).exit();
   // Less than `use` writes at once: the producer is told to wait.
   const quota = ["--client-id", "tidemark-produce", "producer_byte_rate=700"];
-  await once(tidemark("quotas", "set", ...quota, "--data", data), "exit");
+  await tidemark("quotas", "set", ...quota, "--data", data).exit();
   const startMs = Date.now();
   let all: readonly Evaluated[] = [];
   let empty: readonly Evaluated[] = [];

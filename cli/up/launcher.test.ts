@@ -1,8 +1,9 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
+import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../local/process-table.ts";
 import { Site } from "./testing/site.ts";
@@ -26,11 +27,12 @@ afterEach(async () => {
 
 /** `up` as people type it, over whatever starts it. */
 async function ready(command: string, ...before: string[]): Promise<ChildProcess> {
-  const args = [...before, "up", "--data", site.folder, "--port", "0", "--brokers", "1"];
+  const args = ["up", "--data", site.folder, "--port", "0", "--brokers", "1"];
   // A shell sets `_` to the command that it runs. If the tests themselves run under nohup, `up` must not inherit that.
-  const env = { ...process.env, _: command, TIDEMARK_PROGRAMS: path.resolve("cli/up/testing") };
-  launched = spawn(command, args, { env, stdio: ["pipe", "pipe", "ignore"] });
-  await once(launched.stdout!, "data");
+  const env = { _: command, TIDEMARK_PROGRAMS: path.resolve("cli/up/testing") };
+  const up = new Run(args, { command: { file: command, args: before }, env });
+  launched = up.process;
+  await up.ready();
   return launched;
 }
 

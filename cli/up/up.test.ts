@@ -26,7 +26,7 @@ afterEach(() => site.dispose());
 describe("tidemark up", () => {
   test("starts three brokers, says so in one line, and stops them on SIGTERM", async () => {
     const run = up();
-    await run.says("ready in ");
+    await run.ready();
     const file = clusterFile();
     expect(run.out).toBe(`${run.out.trimEnd()}\n`);
     expect(run.out).toMatch(/^ready in \d+ ms {2}bootstrap (127\.0\.0\.1:\d+,){2}127\.0\.0\.1:\d+\n$/);
@@ -43,12 +43,12 @@ describe("tidemark up", () => {
 
   test("creates the topics of the file and keeps ports and cluster id over a restart", async () => {
     const first = up("-f", "examples/quickstart.yaml");
-    await first.says("ready in ");
+    await first.ready();
     expect(first.err).toContain("topic cities: created, 24 partitions × 3");
     const before = clusterFile();
     expect(await stop(first)).toBe(0);
     const second = up("-f", "examples/quickstart.yaml");
-    await second.says("ready in ");
+    await second.ready();
     const after = clusterFile();
     expect(after.clusterId).toBe(before.clusterId);
     expect(after.bootstrap).toBe(before.bootstrap);
@@ -57,7 +57,7 @@ describe("tidemark up", () => {
 
   test("has brokers serve HTTP where it is asked to, and says where; not by itself", async () => {
     const served = up("--http-port", "0");
-    await served.says("ready in ");
+    await served.ready();
     const urls = clusterFile().brokers.map(({ api }) => api);
     expect(served.out).toMatch(/ {2}http (http:\/\/127\.0\.0\.1:\d+,){2}http:\/\/127\.0\.0\.1:\d+\n$/);
     expect(served.out).toContain(`  http ${urls.join(",")}\n`);
@@ -66,14 +66,14 @@ describe("tidemark up", () => {
     expect([0, 1, 2].map(told)).toEqual(urls.map((url) => ({ host: "127.0.0.1", port: Number(url?.split(":")[2]) })));
     expect(await stop(served)).toBe(0);
     const silent = up();
-    await silent.says("ready in ");
+    await silent.ready();
     expect(clusterFile().brokers.map(({ api }) => api)).toEqual([undefined, undefined, undefined]);
     expect(told(0)).toBeUndefined();
   });
 
   test("starts a killed broker and a killed controller again, and cluster.json stays true", async () => {
     const run = up();
-    await run.says("ready in ");
+    await run.ready();
     const before = clusterFile();
     const pidsBefore = [before.controller.pid ?? 0, before.brokers[1]?.pid ?? 0];
     for (const pid of pidsBefore) process.kill(pid, "SIGKILL");
@@ -92,7 +92,7 @@ describe("tidemark up", () => {
 
   test("outlives a disk that refuses its own files, and has a broker back that died meanwhile", async () => {
     const run = up();
-    await run.says("ready in ");
+    await run.ready();
     const before = clusterFile();
     const inTheWay = path.join(site.folder, "cluster.json.tmp");
     mkdirSync(inTheWay);
@@ -110,7 +110,7 @@ describe("tidemark up", () => {
 
   test("leaves a killed broker dead with --no-restart until SIGUSR2, but not the controller", async () => {
     const run = up("--no-restart");
-    await run.says("ready in ");
+    await run.ready();
     const before = clusterFile();
     process.kill(before.brokers[2]?.pid ?? 0, "SIGKILL");
     await run.says("was killed by SIGKILL; it stays down");
@@ -126,7 +126,7 @@ describe("tidemark up", () => {
 
   test("after its own death the next one adopts what still runs and starts what does not", async () => {
     const first = up();
-    await first.says("ready in ");
+    await first.ready();
     await until(
       () =>
         clusterFile().brokers.every(({ incarnation }) => incarnation !== null) &&
@@ -137,7 +137,7 @@ describe("tidemark up", () => {
     await first.exit();
     process.kill(before.brokers[0]?.pid ?? 0, "SIGKILL");
     const second = up();
-    await second.says("ready in ");
+    await second.ready();
     const after = clusterFile();
     expect(after.controller.pid).toBe(before.controller.pid);
     expect(after.brokers.slice(1).map(({ pid }) => pid)).toEqual(before.brokers.slice(1).map(({ pid }) => pid));
@@ -150,7 +150,7 @@ describe("tidemark up", () => {
 
   test("a second one on the same folder is refused, and the first runs on", async () => {
     const first = up();
-    await first.says("ready in ");
+    await first.ready();
     const second = up();
     expect(await second.exit()).toBe(1);
     expect(second.err).toBe(
@@ -162,7 +162,7 @@ describe("tidemark up", () => {
 
   test("a folder of another cluster is refused", async () => {
     const first = up("-f", "examples/quickstart.yaml");
-    await first.says("ready in ");
+    await first.ready();
     await stop(first);
     const other = path.join(site.folder, "other.yaml");
     writeFileSync(other, readFileSync("examples/quickstart.yaml", "utf8").replaceAll("quickstart", "other"));
@@ -175,7 +175,7 @@ describe("tidemark up", () => {
 
   test("fewer brokers than the data directory has are rejected without --scale-down", async () => {
     const first = up();
-    await first.says("ready in ");
+    await first.ready();
     await stop(first);
     const second = up("--brokers", "2");
     expect(await second.exit()).toBe(1);
@@ -215,7 +215,7 @@ describe("tidemark up", () => {
     const file = path.join(site.folder, "large.yaml");
     writeFileSync(file, readFileSync("examples/quickstart.yaml", "utf8").replace("size: 1Gi", "size: 900Pi"));
     const run = up("-f", file);
-    await run.says("ready in ");
+    await run.ready();
     expect(run.err).toContain("warning: the Cluster requests 3 × 900Pi (2831155200.0 GiB), but the disk of");
   });
 
@@ -227,7 +227,7 @@ describe("tidemark up", () => {
     const other = deleted(topics[0]).replace("name: cities", "name: towns");
     writeFileSync(file, [`${cluster}${rack}`, deleted(topics[0]), other].join("---"));
     const run = up("-f", file);
-    await run.says("ready in ");
+    await run.ready();
     expect(run.err.split("\n").filter((line) => line.startsWith("warning: "))).toEqual([
       "warning: Cluster spec.rack has no effect here: it applies only on Kubernetes",
       "warning: Topic spec.deletionPolicy: Delete has no effect here: it applies only on Kubernetes",
@@ -246,7 +246,7 @@ describe("tidemark up", () => {
   test("a second signal kills what does not stop", async () => {
     writeFileSync(path.join(site.folder, "stubborn"), "");
     const run = up();
-    await run.says("ready in ");
+    await run.ready();
     const pids = clusterFile().brokers.map(({ pid }) => pid ?? 0);
     run.process.kill("SIGINT");
     await run.says("stopping");

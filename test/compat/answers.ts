@@ -57,7 +57,7 @@ class Asked {
 
   async all(): Promise<Facts> {
     try {
-      await this.#site.up("--brokers", "2", "--http-port", "0").says("ready in ");
+      await this.#site.up("--brokers", "2", "--http-port", "0").ready();
       await this.#topics();
       await this.#groups();
       await this.#moves();
@@ -74,7 +74,7 @@ class Asked {
     try {
       const archive = path.join(import.meta.dirname, "stored", `${name}.tar.gz`);
       execFileSync("tar", ["-xzf", archive, "-C", this.#site.folder]);
-      await this.#site.up().says("ready in ");
+      await this.#site.up().ready();
       for (const command of commands) await this.ask(...command.split(" "));
       return this.facts;
     } finally {

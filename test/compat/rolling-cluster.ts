@@ -20,6 +20,7 @@ const FORMER_PLACES: Readonly<Record<string, string>> = {
   "cli/main.ts": "operator/cli/main.ts",
   "controller/main.ts": "operator/controller-main.ts",
 };
+const START_MS_MAX = 180_000;
 /** Log lines of one of today's processes that has found damage. */
 const DAMAGE = new RegExp(
   "damaged|unreadable|truncated during recovery|partitions are missing|storage error|" +
@@ -46,7 +47,7 @@ export class RollingCluster {
 
   /** The supervisor ends once all are up: it would start again what it had. Its processes go on. */
   async start(config: Readonly<Record<string, string>>, { hasStore = false } = {}): Promise<void> {
-    const args = [this.#releasedProgram("cli/main.ts"), "up", "--data", this.folder, "--port", "0"];
+    const args = ["up", "--data", this.folder, "--port", "0"];
     if (hasStore) args.push("--store", `${this.folder}.store`, "--backup", "--backup-interval", "1s");
     if (Object.keys(config).length > 0) {
       const file = `${this.folder}.yaml`;
@@ -55,18 +56,14 @@ export class RollingCluster {
       args.push("-f", file);
     }
     const node = path.join(this.#released, "node_modules/.bin/node");
-    const up = spawn(node, args, { cwd: this.#released, stdio: ["ignore", "pipe", "pipe"] });
-    this.#supervisor = up;
-    let told = "";
-    for (const stream of [up.stdout, up.stderr]) stream.on("data", (chunk: Buffer) => (told += chunk.toString()));
+    const command = { file: node, args: [this.#releasedProgram("cli/main.ts")] };
+    const up = new Run(args, { command, cwd: this.#released });
+    this.#supervisor = up.process;
     try {
-      await until("the released cluster is ready", () => {
-        if (up.exitCode !== null) throw new Error(`the released command ended: ${told}`);
-        return told.includes("ready in ");
-      });
+      await up.ready(START_MS_MAX);
     } finally {
       this.#started = this.#clusterFile();
-      up.kill("SIGKILL");
+      up.process.kill("SIGKILL");
     }
   }
 
@@ -124,7 +121,7 @@ export class RollingCluster {
     const pidsOf = ({ controller, brokers }: ClusterFile) => [controller, ...brokers].map(({ pid }) => pid);
     const up = new Run(["up", "--data", this.folder]);
     this.#supervisor = up.process;
-    await up.says("ready in ");
+    await up.ready();
     up.process.kill("SIGKILL");
     await up.exit();
     const [before, after] = [pidsOf(this.#file), pidsOf(this.#clusterFile())];

@@ -52,7 +52,7 @@ export class Cluster {
     const file = path.join(this.#site.folder, "conformance.yaml");
     writeFileSync(file, resourcesFor(this.#users, config));
     this.#supervisor = this.#site.up("-f", file, ...flags, ...(this.#users.length === 0 ? [] : ["--secure"]));
-    await this.#supervisor.says("ready in ");
+    await this.#supervisor.ready();
     const brokers = this.bootstrap.split(",");
     const [first] = this.#users;
     const security = first === undefined ? {} : securityOf(loginsIn(this.#site.folder, first).admin);

@@ -99,7 +99,7 @@ test("the console of up keeps its port while that is free, is restarted, and exi
 test("up starts no console without a terminal, and outlives one that cannot start", async () => {
   const site = newSite(FAKE_CLUSTER);
   const plain = site.up("--brokers", "1", "--schema-registry", "http://127.0.0.1:1");
-  await plain.says("ready in ");
+  await plain.ready();
   expect(plain.err).toContain("--schema-registry has no effect without the console");
   await site.stop(plain);
   expect(readdirSync(path.join(site.folder, "logs"))).not.toContain("console.log");

@@ -41,7 +41,7 @@ test("a folder that was moved opens as it is, on other ports, too", async () => 
   expect(await original.stop(first)).toBe(0);
   renameSync(original.folder, `${copy.folder}/moved`);
   const moved = copy.run(["up", "--data", `${copy.folder}/moved`, "--port", "0"]);
-  await moved.says("ready in ");
+  await moved.ready();
   const read = copy.run(["consume", "t", "--data", `${copy.folder}/moved`, "--format", "%k:%v\\n"]);
   expect(await read.exit()).toBe(0);
   expect(byKey(read.out.split("\n").slice(0, -1))).toEqual(byKey(lines));

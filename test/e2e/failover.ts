@@ -101,7 +101,7 @@ async function killEverything(supervisor: Run): Promise<void> {
   for (const pid of pids) process.kill(pid, "SIGKILL");
   await until("all are gone", () => !pids.some((pid) => isAlive(pid)));
   // Without --port: the addresses that the clients know.
-  await site.run(["up", "--data", site.folder]).says("ready in ");
+  await site.run(["up", "--data", site.folder]).ready();
 }
 
 async function main(): Promise<void> {
@@ -110,7 +110,7 @@ async function main(): Promise<void> {
   // Broken off, it leaves no process behind; the supervisor ends its own.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
   process.once("exit", () => supervisor.process.kill("SIGTERM"));
-  await supervisor.says("ready in ");
+  await supervisor.ready();
   const lanes = await startWriting();
   const controllerPid = (): number => site.clusterFile().controller.pid ?? 0;
   await check(lanes, "a leader is killed", async () => void process.kill(pidOf(await leaderOf(0)), "SIGKILL"));

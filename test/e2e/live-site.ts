@@ -25,7 +25,7 @@ export class LiveSite extends Site {
     for (let attempt = 1; ; attempt++) {
       const run = this.up(...args);
       try {
-        await run.says("ready in ");
+        await run.ready();
         return run;
       } catch (error) {
         if (attempt === START_ATTEMPTS || !PORT_TAKEN.test((await run.told()).err)) throw error;

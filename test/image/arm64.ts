@@ -1,10 +1,8 @@
 /* Builds the arm64 image, and runs a broker and the CLI from its files under qemu-user. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { createInterface } from "node:readline";
+import { Run } from "#testing/tidemark.ts";
 import { buildImage } from "../../charts/image/build.ts";
 import { builderFor, thisHost } from "../../charts/image/builders.ts";
 import { inTemporaryDirectory, print, run, runTarget } from "../../charts/image/commands.ts";
@@ -25,11 +23,6 @@ function emulatedNode(files: string): string {
   return script;
 }
 
-async function untilReady(input: NodeJS.ReadableStream): Promise<void> {
-  for await (const line of createInterface({ input })) if (line.startsWith("ready")) return;
-  throw new Error("tidemark up exited before it was ready");
-}
-
 async function check(directory: string): Promise<void> {
   run(QEMU, ["--version"]);
   const files = path.join(directory, "image");
@@ -41,23 +34,21 @@ async function check(directory: string): Promise<void> {
   assert.equal(run(node, ["-p", "process.arch"]), "arm64");
   const cli = path.join(files, "app", "cli", "main.ts");
   const options = { cwd: directory, timeout: TIMEOUT_MS, env: { PATH: process.env["PATH"], TMPDIR: directory } };
-  const up = spawn(node, [cli, "up", "--brokers", "1", "--port", "0"], {
-    ...options,
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  const exited = once(up, "exit");
+  const command = { file: node, args: [cli] };
+  const up = new Run(["up", "--brokers", "1", "--port", "0"], { command, cwd: directory, baseEnv: options.env });
+  up.process.stderr?.pipe(process.stderr);
   try {
-    await untilReady(up.stdout);
+    await up.ready(TIMEOUT_MS);
     run(node, [cli, "topics", "create", "codecs", "--partitions", "1"], options);
     const recordOf = (codec: string): string => codec.repeat(100);
     for (const codec of CODECS)
       run(node, [cli, "produce", "codecs", "--compression", codec], { ...options, input: recordOf(codec) });
     assert.deepEqual(run(node, [cli, "consume", "codecs"], options).split("\n"), CODECS.map(recordOf));
   } finally {
-    up.kill();
-    await exited;
+    up.process.kill();
+    await up.exit();
   }
-  assert.equal(up.exitCode, 0);
+  assert.equal(up.process.exitCode, 0);
   print(`arm64: a broker returned records with the compression types ${CODECS.join(", ")}, and stopped cleanly`);
 }
 

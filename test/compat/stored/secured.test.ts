@@ -33,7 +33,7 @@ async function seenBy(user: string, password: string): Promise<string> {
 test.each(WRITERS)("written by %s: a secured cluster opens with users, passwords, ACLs and quotas", async (writer) => {
   site = new Site();
   execFileSync("tar", ["-xzf", fixtureOf(writer, "secured.tar.gz"), "-C", site.folder]);
-  await site.up("-f", at("secured.yaml")).says("ready in ");
+  await site.up("-f", at("secured.yaml")).ready();
   expect(await accessOf(site)).toEqual(storedBy(writer).access);
   const seen = await seenBy("alice", PASSWORD);
   expect([seen.includes("orders"), seen.includes("wages")]).toEqual([true, false]);

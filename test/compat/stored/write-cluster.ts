@@ -31,7 +31,7 @@ const run = async (args: string[], input?: string): Promise<string> => {
 };
 const start = async (): Promise<Run> => {
   const up = site.up("-f", path.join(HERE, "cluster.yaml"));
-  await up.says("ready in ");
+  await up.ready();
   return up;
 };
 const kafka = (): Kafka => {

@@ -45,7 +45,7 @@ async function readAsShareGroup(bootstrap: string): Promise<void> {
 
 try {
   const up = site.up("--brokers", "1");
-  await up.says("ready in ");
+  await up.ready();
   const { bootstrap } = site.clusterFile();
   await run(["topics", "create", TOPIC, "--partitions", "2"]);
   await run(["produce", TOPIC, "--partition", "0"], "one\ntwo\n");

@@ -30,7 +30,7 @@ async function run(args: string[], input?: string): Promise<void> {
 
 async function start(): Promise<Run> {
   const up = site.up("-f", path.join(HERE, "secured.yaml"));
-  await up.says("ready in ");
+  await up.ready();
   return up;
 }
 

@@ -12,7 +12,7 @@ const HERE = import.meta.dirname;
 const site = new Site();
 try {
   const up = site.up("-f", path.join(HERE, "sharing.yaml"));
-  await up.says("ready in ");
+  await up.ready();
   const at = ["--data", site.folder];
   await site.run(["topics", "create", TOPIC, "--partitions", "1", ...at]).exit();
   const packer = new Packer(site.clusterFile().brokers[0]!.kafka);

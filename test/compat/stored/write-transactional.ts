@@ -19,7 +19,7 @@ const offsetsUpTo = (offset: string) => ({
 try {
   process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const up = site.up("--brokers", "1");
-  await up.says("ready in ");
+  await up.ready();
   await site.run(["topics", "create", TOPIC, "--data", site.folder]).told();
   const kafka = new Kafka({ brokers: site.clusterFile().bootstrap.split(","), logLevel: logLevel.NOTHING });
   const producers = ["done-1", OPEN_ID].map((transactionalId) =>

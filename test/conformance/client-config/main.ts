@@ -64,7 +64,7 @@ async function check(jars: string, site: Site): Promise<boolean> {
   mkdirSync(cwd);
   for (const [name, text] of Object.entries(pemFiles)) writeFileSync(path.join(cwd, name), text);
   for (const { name, bytes } of samples) writeFileSync(path.join(cwd, `${name}.properties`), bytes);
-  await Promise.all([writeWithOpenssl(cwd), up.says("ready in ")]);
+  await Promise.all([writeWithOpenssl(cwd), up.ready()]);
   const program = [path.join(import.meta.dirname, "ReadConfig.java"), path.join(site.folder, "client.properties")];
   const quickStart = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
   const { status, output } = await run("java", [...quickStart, ...javaArguments(jars, "256m"), ...program], { cwd });

@@ -43,7 +43,7 @@ export async function podLogin(classPath: Command): Promise<string | null> {
     const claims = { iss: "kubernetes", aud: ["orders"], sub: "billing", iat: seconds, exp: seconds + 3600 };
     writeFileSync(token, maker.token(claims));
     writeFileSync(config, settingsFor(token));
-    await site.up("-f", cluster).says("ready in ");
+    await site.up("-f", cluster).ready();
     const allowed = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file://${token}`;
     const { file, args, env } = classPath;
     const tool = { file, args: [allowed, ...args, "org.apache.kafka.tools.TopicCommand"], ...(env && { env }) };

@@ -43,7 +43,7 @@ export async function tidemark(): Promise<Closed> {
   const file = path.join(site.folder, "cluster.yaml");
   writeFileSync(file, CLUSTER);
   writeFileSync(path.join(site.folder, "admin-password"), PASSWORD, { mode: 0o600 });
-  await site.up("-f", file).says("ready in ");
+  await site.up("-f", file).ready();
   return { name: "Tidemark", bootstrap: site.clusterFile().bootstrap, stop: () => site.dispose() };
 }
 
