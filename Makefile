@@ -287,7 +287,7 @@ package-check: setup ## Install the package from a tarball and from a git URL, t
 
 .PHONY: bench
 bench: setup ## Measure all details of docs/reference/benchmarks.md, which takes many hours (ARGS=--quick for a short run)
-	@$(NODE) bench/main.ts $(ARGS)
+	@$(NODE) bench/figures/main.ts $(ARGS)
 
 .PHONY: bench-headlines
 bench-headlines: setup ## Measure the headline figures against Apache Kafka within an hour (ARGS=--smoke tests the run)
@@ -303,7 +303,7 @@ bench-limits: setup ## Measure memory and other clients' delay under the largest
 
 .PHONY: bench-against
 bench-against: setup ## Compare broker CPU time with the commit BASE (PAIRS=n; ARGS="tail tls" selects loads)
-	@$(NODE) test/compat/produce-cost.ts "$(BASE)" $(if $(PAIRS),--pairs $(PAIRS)) $(ARGS)
+	@$(NODE) bench/against/produce-cost.ts "$(BASE)" $(if $(PAIRS),--pairs $(PAIRS)) $(ARGS)
 
 .PHONY: bench-counts
 bench-counts: setup ## Count system calls, copies and allocations per request, and check their budgets (ARGS=--help)
@@ -311,7 +311,7 @@ bench-counts: setup ## Count system calls, copies and allocations per request, a
 
 .PHONY: bench-start
 bench-start: setup ## Compare the time of a clean start with 10,000 partitions with the commit BASE
-	@$(NODE) test/compat/start-cost.ts "$(BASE)"
+	@$(NODE) bench/against/start-cost.ts "$(BASE)"
 
 .PHONY: bench-damage
 bench-damage: setup ## Measure consumer delay and repair time for a damaged batch, and produce latency during a scrub

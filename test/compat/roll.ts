@@ -3,7 +3,7 @@ import type { Admin } from "kafkajs";
 import { until } from "#testing/until.ts";
 import { Kafka, logLevel } from "../e2e/kafkajs.ts";
 import { Lane } from "../e2e/lane.ts";
-import { releasedCheckout } from "./checkout.ts";
+import { releasedCheckout } from "#testing/checkout.ts";
 import { churn, CHURN_CONFIG } from "./churn.ts";
 import { commitAsMember } from "./classic-member.ts";
 import { GroupMember } from "./group-member.ts";

@@ -1,6 +1,6 @@
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { releasedCheckout } from "../../compat/checkout.ts";
+import { releasedCheckout } from "#testing/checkout.ts";
 import { OLDEST_RELEASE } from "../../compat/releases.ts";
 import { injectBug } from "../plants/hook.ts";
 import type { StoreRunOptions } from "./run.ts";

@@ -1,18 +1,18 @@
 /*
- * node test/compat/start-cost.ts COMMIT
+ * node bench/against/start-cost.ts COMMIT
  * Compares a clean start of one broker with 10,000 partitions in this checkout and at another commit.
  */
 import { spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import path from "node:path";
-import { untilEachEnds, writeToEach } from "../../bench/protocol/every-partition.ts";
-import { say } from "../../bench/figures/context.ts";
-import { root } from "../../bench/systems/jars.ts";
-import { nowMs } from "../../bench/measurement/machine.ts";
-import { summarise } from "../../bench/measurement/statistics.ts";
-import { end, killStartedAtExit, makeTopic, type Running } from "../../bench/systems/system.ts";
-import { tidemarkOf } from "../../bench/systems/tidemark-system.ts";
-import { releasedCheckout } from "./checkout.ts";
+import { untilEachEnds, writeToEach } from "../protocol/every-partition.ts";
+import { say } from "../figures/context.ts";
+import { root } from "../systems/jars.ts";
+import { nowMs } from "../measurement/machine.ts";
+import { summarise } from "../measurement/statistics.ts";
+import { end, killStartedAtExit, makeTopic, type Running } from "../systems/system.ts";
+import { tidemarkOf } from "../systems/tidemark-system.ts";
+import { releasedCheckout } from "#testing/checkout.ts";
 
 const TOPICS = Array.from({ length: 10 }, (_, index) => `topic-${index}`);
 const PARTITIONS = 1000;

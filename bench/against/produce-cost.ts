@@ -1,5 +1,5 @@
 /*
- * node test/compat/produce-cost.ts COMMIT [LOAD...]
+ * node bench/against/produce-cost.ts COMMIT [LOAD...]
  * Compares the broker CPU time of this checkout with that of another commit.
  * bench/README.md describes the method.
  * Exit code 1 when this checkout is slower.
@@ -8,16 +8,16 @@ import { spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import path from "node:path";
 import { Argument, Command } from "commander";
-import { ClusterPair, type Costs } from "../../bench/cost/cluster-pair.ts";
-import { type LoadName, LOADS } from "../../bench/cost/loads.ts";
-import { say } from "../../bench/figures/context.ts";
-import { keepToOneCpu } from "../../bench/measurement/machine.ts";
-import { holdMemory } from "../../bench/measurement/memory.ts";
-import { meanRatio, summarise } from "../../bench/measurement/statistics.ts";
-import { root } from "../../bench/systems/jars.ts";
-import { killStartedAtExit } from "../../bench/systems/system.ts";
-import { positive } from "../../bench/tiering/run-parts.ts";
-import { releasedCheckout } from "./checkout.ts";
+import { ClusterPair, type Costs } from "../cost/cluster-pair.ts";
+import { type LoadName, LOADS } from "../cost/loads.ts";
+import { say } from "../figures/context.ts";
+import { keepToOneCpu } from "../measurement/machine.ts";
+import { holdMemory } from "../measurement/memory.ts";
+import { meanRatio, summarise } from "../measurement/statistics.ts";
+import { root } from "../systems/jars.ts";
+import { killStartedAtExit } from "../systems/system.ts";
+import { positive } from "../tiering/run-parts.ts";
+import { releasedCheckout } from "#testing/checkout.ts";
 
 const DEFAULT_LOADS: readonly LoadName[] = ["batches", "unbatched", "backlog"];
 /** Without this minimum, one in seven runs of three loads would find a difference between a commit and itself. */

@@ -1,22 +1,22 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { javaClient, nodeClient } from "./workloads/client.ts";
-import { BENCHMARKS_PAGE, detailsOf, regionOf, withRegion } from "./report/document.ts";
-import { allFigures, figureNames, type Measured } from "./figures/all.ts";
-import { type Context, type Extent, messagesOf, say } from "./figures/context.ts";
-import { kafkaJars, root } from "./systems/jars.ts";
-import { kafkaSystem } from "./systems/kafka-system.ts";
-import { describeMachine, nowMs } from "./measurement/machine.ts";
-import { holdMemory } from "./measurement/memory.ts";
-import { plotsOf } from "./report/plots.ts";
-import { renewedDetails } from "./report/renewal.ts";
-import { tableOf } from "./report/report.ts";
-import { killStartedAtExit } from "./systems/system.ts";
-import { tidemarkSystem } from "./systems/tidemark-system.ts";
-import { FULL_WARM_UP, type WarmUp } from "./measurement/warm-up.ts";
+import { javaClient, nodeClient } from "../workloads/client.ts";
+import { BENCHMARKS_PAGE, detailsOf, regionOf, withRegion } from "../report/document.ts";
+import { allFigures, figureNames, type Measured } from "./all.ts";
+import { type Context, type Extent, messagesOf, say } from "./context.ts";
+import { kafkaJars, root } from "../systems/jars.ts";
+import { kafkaSystem } from "../systems/kafka-system.ts";
+import { describeMachine, nowMs } from "../measurement/machine.ts";
+import { holdMemory } from "../measurement/memory.ts";
+import { plotsOf } from "../report/plots.ts";
+import { renewedDetails } from "../report/renewal.ts";
+import { tableOf } from "../report/report.ts";
+import { killStartedAtExit } from "../systems/system.ts";
+import { tidemarkSystem } from "../systems/tidemark-system.ts";
+import { FULL_WARM_UP, type WarmUp } from "../measurement/warm-up.ts";
 
-const help = `Usage: node bench/main.ts [--quick] [--figures LIST] [--system NAME] [--out FILE] [--renew]
+const help = `Usage: node bench/figures/main.ts [--quick] [--figures LIST] [--system NAME] [--out FILE] [--renew]
   --quick          do two short runs, which test the benchmark but give no reliable figures
   --runs N         measure each figure N times (default: 5)
   --seconds N      run each load or latency measurement for N seconds (default: 60)
