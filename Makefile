@@ -287,56 +287,56 @@ package-check: setup ## Install the package from a tarball and from a git URL, t
 
 .PHONY: bench
 bench: setup ## Measure all details of docs/reference/benchmarks.md, which takes many hours (ARGS=--quick for a short run)
-	@$(NODE) bench/figures/main.ts $(ARGS)
+	@$(NODE) bench/main.ts details $(ARGS)
 
 .PHONY: bench-headlines
 bench-headlines: setup ## Measure the headline figures against Apache Kafka within an hour (ARGS=--smoke tests the run)
-	@$(NODE) bench/headlines/main.ts $(ARGS)
+	@$(NODE) bench/main.ts headlines $(ARGS)
 
 .PHONY: bench-aims
 bench-aims: setup ## Measure the headline figures and all performance aims in one run, within two hours (ARGS=--help)
-	@$(NODE) bench/headlines/main.ts --aims $(ARGS)
+	@$(NODE) bench/main.ts headlines --aims $(ARGS)
 
 .PHONY: bench-limits
 bench-limits: setup ## Measure memory and other clients' delay under the largest request of every API and route
-	@$(NODE) bench/limits/main.ts
+	@$(NODE) bench/main.ts limits
 
 .PHONY: bench-against
 bench-against: setup ## Compare broker CPU time with the commit BASE (PAIRS=n; ARGS="tail tls" selects loads)
-	@$(NODE) bench/against/produce-cost.ts "$(BASE)" $(if $(PAIRS),--pairs $(PAIRS)) $(ARGS)
+	@$(NODE) bench/main.ts against "$(BASE)" $(if $(PAIRS),--pairs $(PAIRS)) $(ARGS)
 
 .PHONY: bench-counts
 bench-counts: setup ## Count system calls, copies and allocations per request, and check their budgets (ARGS=--help)
-	@$(NODE) --disable-warning=ExperimentalWarning bench/cost/main.ts $(ARGS)
+	@$(NODE) --disable-warning=ExperimentalWarning bench/main.ts counts $(ARGS)
 
 .PHONY: bench-start
 bench-start: setup ## Compare the time of a clean start with 10,000 partitions with the commit BASE
-	@$(NODE) bench/against/start-cost.ts "$(BASE)"
+	@$(NODE) bench/main.ts start "$(BASE)"
 
 .PHONY: bench-damage
 bench-damage: setup ## Measure consumer delay and repair time for a damaged batch, and produce latency during a scrub
-	@$(NODE) bench/damage/main.ts
+	@$(NODE) bench/main.ts damage
 
 .PHONY: bench-healing
 bench-healing: setup ## Measure produce latency while the replicas of a dead broker are re-created
-	@$(NODE) bench/healing/main.ts $(ARGS)
+	@$(NODE) bench/main.ts healing $(ARGS)
 
 .PHONY: bench-planner
 bench-planner: setup ## Measure the balance and speed of replica plans in a minute (ARGS="scaling speed" selects parts)
-	@$(NODE) bench/planner/main.ts $(ARGS)
+	@$(NODE) bench/main.ts planner $(ARGS)
 
 .PHONY: bench-tiering
 bench-tiering: setup ## Measure tiered storage in half an hour (ARGS="cold memory" selects parts; --help lists sizes)
-	@$(NODE) bench/tiering/main.ts $(ARGS)
+	@$(NODE) bench/main.ts tiering $(ARGS)
 
 .PHONY: bench-backup
 bench-backup: setup ## Measure backup and restore in 20 minutes (ARGS="loss commit" selects parts; --help lists sizes)
-	@$(NODE) bench/backup/main.ts $(ARGS)
+	@$(NODE) bench/main.ts backup $(ARGS)
 
 .PHONY: bench-console
 bench-console: setup ## Measure the web console in four minutes (ARGS="search idle" selects parts; --smoke tests the run)
-	@$(NODE) bench/console/main.ts $(ARGS)
+	@$(NODE) bench/main.ts console $(ARGS)
 
 .PHONY: bench-container
 bench-container: setup ## Measure the container's startup and idle memory beside Kafka (needs root and Podman; ARGS=--help)
-	@$(NODE) bench/container/main.ts $(ARGS)
+	@$(NODE) bench/main.ts container $(ARGS)

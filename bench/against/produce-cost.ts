@@ -1,5 +1,5 @@
 /*
- * node bench/against/produce-cost.ts COMMIT [LOAD...]
+ * node bench/main.ts against COMMIT [LOAD...]
  * Compares the broker CPU time of this checkout with that of another commit.
  * bench/README.md describes the method.
  * Exit code 1 when this checkout is slower.

@@ -1,5 +1,5 @@
 /*
- * node bench/against/start-cost.ts COMMIT
+ * node bench/main.ts start COMMIT
  * Compares a clean start of one broker with 10,000 partitions in this checkout and at another commit.
  */
 import { spawnSync } from "node:child_process";

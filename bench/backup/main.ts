@@ -1,5 +1,5 @@
 /*
- * node bench/backup/main.ts [PART...]
+ * node bench/main.ts backup [PART...]
  * Measures backup and restore. docs/reference/benchmarks.md describes the method.
  */
 import { commandOf, type Parts, positive, requiredJars, runParts } from "../tiering/run-parts.ts";

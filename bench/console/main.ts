@@ -1,5 +1,5 @@
 /*
- * node bench/console/main.ts [--smoke] [PART…]
+ * node bench/main.ts console [--smoke] [PART…]
  * Measures the web console as it is packaged, beside a cluster and Chromium on this machine.
  */
 import { rmSync } from "node:fs";

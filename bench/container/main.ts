@@ -10,7 +10,7 @@ import { kafkaSystem } from "../systems/kafka-system.ts";
 import { untilUsable } from "../systems/system.ts";
 
 const IMAGE = "localhost/tidemark:bench";
-const USAGE = "usage: node bench/container/main.ts [--rounds 3] [--idle-seconds 5]";
+const USAGE = "usage: node bench/main.ts container [--rounds 3] [--idle-seconds 5]";
 const AIMS = { startMs: 1500, timesSooner: 5, memoryMb: 150 };
 
 const FIGURES = {

@@ -1,5 +1,5 @@
 /*
- * node bench/cost/main.ts [LOAD...]
+ * node bench/main.ts counts [LOAD...]
  * Counts what leader and follower do for each request, beside the C baseline.
  * bench/README.md describes the method.
  * Exit code 1 when a count is over its budget.

@@ -1,5 +1,5 @@
 /*
- * node bench/damage/main.ts
+ * node bench/main.ts damage
  * Measures how long a damaged batch delays a consumer, how long its repair takes, and what a scrub costs producers.
  */
 import { rmSync } from "node:fs";

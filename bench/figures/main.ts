@@ -16,7 +16,7 @@ import { killStartedAtExit } from "../systems/system.ts";
 import { tidemarkSystem } from "../systems/tidemark-system.ts";
 import { FULL_WARM_UP, type WarmUp } from "../measurement/warm-up.ts";
 
-const help = `Usage: node bench/figures/main.ts [--quick] [--figures LIST] [--system NAME] [--out FILE] [--renew]
+const help = `Usage: node bench/main.ts details [--quick] [--figures LIST] [--system NAME] [--out FILE] [--renew]
   --quick          do two short runs, which test the benchmark but give no reliable figures
   --runs N         measure each figure N times (default: 5)
   --seconds N      run each load or latency measurement for N seconds (default: 60)

@@ -27,7 +27,7 @@ import { HeadlineRun } from "./run.ts";
 import { type Stage, STAGES } from "./stages.ts";
 
 const namesOf = (stages: readonly Stage[]): string[] => stages.map(({ name }) => name);
-const HELP = `Usage: node bench/headlines/main.ts [--aims] [--smoke] [--stages LIST] | --publish FILE
+const HELP = `Usage: node bench/main.ts headlines [--aims] [--smoke] [--stages LIST] | --publish FILE
 Measure the headline figures of Tidemark and Apache Kafka, in at most an hour.
   --aims           also measure the figures of all performance aims, in at most two hours altogether
   --smoke          test the benchmark with very short rounds; its figures are not results

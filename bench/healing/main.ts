@@ -1,5 +1,5 @@
 /*
- * node bench/healing/main.ts [--rounds 3] [--megabytes 300] [--unpaced] [--port 0]
+ * node bench/main.ts healing [--rounds 3] [--megabytes 300] [--unpaced] [--port 0]
  * Measures produce p99 while the controller re-creates a dead broker's replicas, relative to p99 before the failure.
  */
 import path from "node:path";

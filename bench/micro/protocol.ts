@@ -2,7 +2,7 @@
  * What the protocol costs on one core: decoding and encoding a Metadata response, the produce path from frame to
  * validated batch, and the fetch path from body to chunks.
  *
- *   node bench/micro/protocol.ts
+ *   node bench/main.ts protocol
  */
 import type { BrokerId, LeaderEpoch, Offset, PartitionIndex } from "#base/ids.ts";
 import { fetch } from "#protocol/apis/01-fetch.ts";

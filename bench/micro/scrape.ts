@@ -7,7 +7,7 @@ import { addReplicaMetrics, type MeasuredReplica } from "../../broker/http/repli
 import { TopicTraffic } from "../../broker/replication/topic-traffic.ts";
 
 /*
- * What a scrape of a broker costs: `node bench/micro/scrape.ts [PARTITIONS] [TOPICS]`, all of them led by one broker.
+ * What a scrape of a broker costs: `node bench/main.ts scrape [PARTITIONS] [TOPICS]`, all of them led by one broker.
  * Printed: the time until the last byte, the size, and for how long at most the event loop served nobody else
  * meanwhile; then the same samples put into words by prom-client's registry.
  */

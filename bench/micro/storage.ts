@@ -12,7 +12,7 @@ import { SharedStorage } from "../../broker/storage/shared-storage.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 /*
- * What the storage room costs, alone: `node bench/micro/storage.ts [FOLDER]`. CPU of the whole process (all threads) by
+ * What the storage room costs, alone: `node bench/main.ts storage [FOLDER]`. CPU of the whole process (all threads) by
  * process.cpuUsage, after a warm-up. FOLDER should be on the disk to be measured; it is removed afterwards unless
  * --keep is given, so that Kafka's own tools can look at it.
  */

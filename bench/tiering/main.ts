@@ -1,5 +1,5 @@
 /*
- * node bench/tiering/main.ts [PART...]
+ * node bench/main.ts tiering [PART...]
  * Measures tiered storage. docs/reference/benchmarks.md describes the method.
  */
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";

@@ -1,0 +1,96 @@
+/* The entry point of all benchmarks. README.md describes their methods. */
+import path from "node:path";
+
+interface Benchmark {
+  /** A module that reads `process.argv`, and runs when it is imported. */
+  readonly program: string;
+  readonly summary: string;
+  /** The arguments, unless the program has its own --help. Empty if it accepts none. */
+  readonly usage?: string;
+}
+
+const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
+  headlines: {
+    program: "bench/headlines/main.ts",
+    summary: "Measure the headline figures beside Apache Kafka, in an hour",
+  },
+  details: { program: "bench/figures/main.ts", summary: "Measure the details of the benchmarks page, in many hours" },
+  against: {
+    program: "bench/against/produce-cost.ts",
+    summary: "Compare broker CPU time per request with another commit",
+  },
+  start: {
+    program: "bench/against/start-cost.ts",
+    summary: "Compare a clean start with 10,000 partitions with another commit",
+    usage: "COMMIT",
+  },
+  counts: {
+    program: "bench/cost/main.ts",
+    summary: "Count system calls, copies and allocations, and check their budgets",
+  },
+  limits: {
+    program: "bench/limits/main.ts",
+    summary: "Measure memory and delay under the largest requests",
+    usage: "",
+  },
+  damage: {
+    program: "bench/damage/main.ts",
+    summary: "Measure the repair of a batch, and the cost of a scrub",
+    usage: "",
+  },
+  healing: {
+    program: "bench/healing/main.ts",
+    summary: "Measure produce latency while a dead broker's replicas are re-created",
+    usage: "[--rounds 3] [--megabytes 300] [--unpaced] [--port 0]",
+  },
+  planner: {
+    program: "bench/planner/main.ts",
+    summary: "Measure the balance and speed of replica plans",
+    usage: "[failover] [scaling] [speed]",
+  },
+  tiering: { program: "bench/tiering/main.ts", summary: "Measure tiered storage" },
+  backup: { program: "bench/backup/main.ts", summary: "Measure backup and restore" },
+  console: {
+    program: "bench/console/main.ts",
+    summary: "Measure the web console",
+    usage: "[--smoke] [assets] [paint] [failover] [large] [search] [produce] [idle]",
+  },
+  container: { program: "bench/container/main.ts", summary: "Measure the container's startup and idle memory" },
+  storage: {
+    program: "bench/micro/storage.ts",
+    summary: "Measure the log alone, in a directory that is deleted afterwards",
+    usage: "[DIRECTORY] [--keep]",
+  },
+  protocol: { program: "bench/micro/protocol.ts", summary: "Measure the encoding and decoding of requests", usage: "" },
+  scrape: { program: "bench/micro/scrape.ts", summary: "Measure a scrape of a broker", usage: "[PARTITIONS] [TOPICS]" },
+};
+
+const HELP = `Usage: node bench/main.ts BENCHMARK [ARGUMENT...]
+
+${Object.entries(BENCHMARKS)
+  .map(([name, { summary }]) => `  ${name.padEnd(11)}${summary}`)
+  .join("\n")}
+
+BENCHMARK --help lists the arguments of a benchmark.`;
+
+const isHelp = (word: string): boolean => word === "--help" || word === "-h";
+
+function reject(reason: string): void {
+  console.error(`bench: ${reason}`);
+  process.exitCode = 2;
+}
+
+async function main([name = "--help", ...args]: readonly string[]): Promise<void> {
+  if (isHelp(name)) return console.log(HELP);
+  if (!Object.hasOwn(BENCHMARKS, name)) return reject(`unknown benchmark ${JSON.stringify(name)}; --help lists them`);
+  const { program, summary, usage } = BENCHMARKS[name]!;
+  if (usage !== undefined && args.some(isHelp)) {
+    return console.log(`Usage: node bench/main.ts ${`${name} ${usage}`.trim()}\n${summary}.`);
+  }
+  if (usage === "" && args.length > 0) return reject(`${name} accepts no arguments`);
+  // The container benchmark starts itself again with these arguments, inside its namespaces.
+  process.argv.splice(1, 2, path.join(import.meta.dirname, "..", program));
+  await import(`../${program}`);
+}
+
+await main(process.argv.slice(2));
