@@ -11,6 +11,7 @@ import { Argument, Command } from "commander";
 import { ClusterPair, type Costs } from "../cost/cluster-pair.ts";
 import { type LoadName, LOADS } from "../cost/loads.ts";
 import { say } from "../figures/context.ts";
+import { withStableLeaders } from "../measurement/leader-change.ts";
 import { keepToOneCpu } from "../measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
 import { meanRatio, summarise } from "../measurement/statistics.ts";
@@ -47,17 +48,23 @@ function report(title: string, pairs: readonly Costs[]): boolean {
 /** Two processes of the same code differ too, so every pair has new clusters, and counts as one observation. */
 async function compare(name: LoadName, base: string, { pairs, slices, plant }: Options): Promise<boolean> {
   const [measured, planted]: [Costs[], Costs[]] = [[], []];
-  for (let number = 0; number < pairs; number++) {
+  const measurePair = async (number: number): Promise<void> => {
     const options = { checkouts: { base, here: root }, directory: DIRECTORY, number, maySlowDown: plant !== undefined };
     await using pair = new ClusterPair(options);
     await pair.start(LOADS[name]);
     const costs = await pair.measure(slices);
-    measured.push(costs);
+    measured[number] = costs;
     say(`${name}, pair ${number + 1}: ${costs.base.toFixed(1)} µs there, ${costs.here.toFixed(1)} here`);
-    if (plant === undefined) continue;
+    if (plant === undefined) return;
     await pair.slowDown(plant);
     planted.push(await pair.measure(slices));
     say(`  slowed down: ${planted.at(-1)!.base.toFixed(1)} µs there, ${planted.at(-1)!.here.toFixed(1)} here`);
+  };
+  for (let number = 0; number < pairs; number++) {
+    await withStableLeaders(
+      () => measurePair(number),
+      ({ message }) => say(`${name}, pair ${number + 1}: discarded, because a leader changed: ${message}`),
+    );
   }
   const isSlower = report(LOADS[name].description, measured);
   if (plant !== undefined) report(`with a planted slowdown of ${plant} %`, planted);

@@ -49,7 +49,10 @@ export class ClusterPair implements AsyncDisposable {
     const { directory, number } = this.#options;
     mkdirSync(directory, { recursive: true });
     const sides = number % 2 === 0 ? SIDES : SIDES.toReversed();
-    await Promise.all(sides.map((side) => this.#startSide(side, load)));
+    const starts = sides.map((side) => this.#startSide(side, load));
+    // If one side fails, the other must finish starting before it can be stopped.
+    await Promise.allSettled(starts);
+    await Promise.all(starts);
     await this.#settle();
   }
 

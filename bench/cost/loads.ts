@@ -1,5 +1,6 @@
 /* Loads that consist of slices with a fixed amount of work, so that two clusters can take turns. */
 import { writeBatchHeader } from "#protocol/records/record-batch.ts";
+import { requestError } from "../measurement/leader-change.ts";
 import { fetchRecords, nextOffset, produce, recordBatch } from "../protocol/requests.ts";
 import { makeTopic, produceSurely, type Running, type StartOptions } from "../systems/system.ts";
 import { fill } from "../workloads/backlog.ts";
@@ -75,7 +76,7 @@ export class Producers {
     writeBatchHeader(batch, { ...records, producerId, baseSequence, producerEpoch: 0, attributes: 0 });
     const { connection, partition } = this.#lanes[producerId]!;
     const code = await produce(connection, { topic: this.#topic, partition, batch });
-    if (code !== 0) throw new Error(`a produce failed with error code ${code}`);
+    if (code !== 0) throw requestError(`a produce failed with error code ${code}`, code);
   }
 }
 
@@ -115,7 +116,9 @@ const producing =
 async function consume({ connection, partition }: Lane, from: { topic: string; offset: number }): Promise<number> {
   const { records, errorCode } = await fetchRecords(connection, { ...from, partition, maxBytes: FETCH_BYTES });
   const next = nextOffset(records);
-  if (next <= from.offset) throw new Error(`a fetch at ${from.offset} returned no records, with code ${errorCode}`);
+  if (next <= from.offset) {
+    throw requestError(`a fetch at ${from.offset} returned no records, with code ${errorCode}`, errorCode);
+  }
   return next;
 }
 

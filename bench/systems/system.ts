@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, openSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { untilWith } from "#testing/until.ts";
+import { requestError } from "../measurement/leader-change.ts";
 import { type Access, openConnection, type Place } from "../protocol/access.ts";
 import type { Connection } from "../protocol/connection.ts";
 import { nowMs, sleep } from "../measurement/machine.ts";
@@ -171,7 +172,7 @@ export async function produceSurely(
     `a record in ${to.topic}`,
     async () => {
       const code = await produce(connection, to);
-      if (code !== 0) throw new Error(`a produce failed with error code ${code}`);
+      if (code !== 0) throw requestError(`a produce failed with error code ${code}`, code);
       return true;
     },
     { limitMs: 30_000 },

@@ -1,3 +1,4 @@
+import { recordsIn } from "../protocol/log-ends.ts";
 import type { Latencies, Load, SteadyLoad, Window, WindowTimes } from "./load.ts";
 import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.ts";
 import { percentile } from "../measurement/statistics.ts";
@@ -28,6 +29,12 @@ export async function openLanes(running: Running, topic: string, producers: numb
     return Array.from({ length: producers }, async () => ({ connection: await openConnection(broker), partition }));
   });
   return Promise.all(lanes);
+}
+
+/** One lane for each partition, once every leader serves. Metadata names a new leader before its log is open. */
+async function readyLanes(running: Running, topic: string): Promise<Lane[]> {
+  await recordsIn(running, topic);
+  return await openLanes(running, topic, 1);
 }
 
 export const closeAll = (lanes: readonly Lane[]): void => {
@@ -83,7 +90,7 @@ function percentiles(valuesMs: number[]): Latencies {
 
 /** Sends what is due every 5 ms, as a client that lingers 5 ms does, one batch to each partition in turn. */
 export async function nodeLatency(running: Running, load: SteadyLoad): Promise<Latencies> {
-  const lanes = await openLanes(running, load.topic, 1);
+  const lanes = await readyLanes(running, load.topic);
   const batch = recordBatch({ count: load.rate / 200, valueBytes: load.recordBytes, timestampMs: Date.now() });
   const latencies: number[] = [];
   const startMs = nowMs();
@@ -108,7 +115,7 @@ export async function nodeEndToEnd(
   running: Running,
   load: { topic: string; recordBytes: number; records: number },
 ): Promise<Latencies> {
-  const lanes = await openLanes(running, load.topic, 1);
+  const lanes = await readyLanes(running, load.topic);
   const { connection, partition } = lanes[0] as Lane;
   const batch = recordBatch({ count: 1, valueBytes: load.recordBytes, timestampMs: Date.now() });
   const latencies: number[] = [];
