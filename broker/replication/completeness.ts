@@ -1,4 +1,4 @@
-import { type BrokerId, type LeaderEpoch, leaderEpoch, NO_EPOCH } from "#base/ids.ts";
+import { type BrokerId, type LeaderEpoch, leaderEpoch, NO_EPOCH, type Offset } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 
 /*
@@ -11,14 +11,62 @@ import type { PartitionRow } from "#contract/rows.ts";
 export const isCompleteIn = (epoch: LeaderEpoch, { completeFromEpoch }: { completeFromEpoch: LeaderEpoch }): boolean =>
   completeFromEpoch >= 0 && completeFromEpoch <= epoch;
 
-/** `completeFromEpoch` of broker `me` after its replica got the row `next`. `current` is null before the first row. */
-export function completeFromAfterRow(
-  before: LeaderEpoch,
-  { me, current, next }: { me: BrokerId; current: PartitionRow | null; next: PartitionRow },
-): LeaderEpoch {
-  if (!next.isr.includes(me) && !next.elr.includes(me)) return NO_EPOCH;
-  if (before >= 0 && before <= next.leaderEpoch) return before;
-  // The leader has compared the logs before it proposed this replica.
-  const hasJoined = current?.leaderEpoch === next.leaderEpoch && !current.isr.includes(me) && next.isr.includes(me);
-  return next.leader === me || hasJoined ? next.leaderEpoch : leaderEpoch(next.leaderEpoch + 1);
+/** What a new leader knows about its log end; see Leadership. */
+interface LeaderEnd {
+  readonly isEndConfirmed: boolean;
+  readonly isEndKnown: boolean;
+}
+
+/** What this process knows about the completeness of one replica's log. */
+export class Completeness {
+  #fromEpoch = NO_EPOCH;
+  /** The replica's last role was leader, and it ended before the in-sync followers had compared their logs. */
+  #hasLedUnconfirmed = false;
+  /** The replica has led with an unknown log end, committed no record of its own, and has not followed since. */
+  #hasLedWithUnknownEnd = false;
+
+  get completeFromEpoch(): LeaderEpoch {
+    return this.#fromEpoch;
+  }
+
+  /** For a replica that starts to lead in `epoch`, and whose last record is of `lastEpoch` (−1: it has none). */
+  leaderEnd({ epoch, lastEpoch }: { epoch: LeaderEpoch; lastEpoch: LeaderEpoch }): LeaderEnd {
+    if (epoch === 0) return { isEndConfirmed: true, isEndKnown: true };
+    return {
+      isEndConfirmed: isCompleteIn((epoch - 1) as LeaderEpoch, this) && !this.#hasLedUnconfirmed,
+      // Uncommitted records that this leader appended in its previous epoch may have replaced lost ones.
+      isEndKnown: isCompleteIn(Math.max(0, lastEpoch) as LeaderEpoch, this) && !this.#hasLedWithUnknownEnd,
+    };
+  }
+
+  /** The replica of broker `me` has accepted the row `next`. `current` is null before the first row. */
+  onRow({ me, current, next }: { me: BrokerId; current: PartitionRow | null; next: PartitionRow }): void {
+    if (!next.isr.includes(me) && !next.elr.includes(me)) return this.forget();
+    if (isCompleteIn(next.leaderEpoch, this)) return;
+    // The leader has compared the logs before it proposed this replica.
+    const hasJoined = current?.leaderEpoch === next.leaderEpoch && !current.isr.includes(me) && next.isr.includes(me);
+    this.#fromEpoch = next.leader === me || hasJoined ? next.leaderEpoch : leaderEpoch(next.leaderEpoch + 1);
+  }
+
+  /** The follower has its leader's committed records. If it is eligible and restarted in `epoch`, it lost none. */
+  onCaughtUp(epoch: LeaderEpoch): void {
+    if (this.#fromEpoch > epoch) this.#fromEpoch = epoch;
+  }
+
+  /** The log may lack committed records. */
+  forget(): void {
+    this.#fromEpoch = NO_EPOCH;
+  }
+
+  /** The store check has appended markers. Records of its own epoch must not make the leader trust its log end. */
+  onMarkersRestored(): void {
+    this.#hasLedWithUnknownEnd = true;
+  }
+
+  /** The replica stops leading, following or being offline. */
+  onRoleEnd(role: (LeaderEnd & { readonly epochStart: Offset }) | "follower" | "offline", highWatermark: Offset): void {
+    const hasLed = typeof role === "object";
+    this.#hasLedUnconfirmed = hasLed && !role.isEndConfirmed;
+    if (role !== "offline") this.#hasLedWithUnknownEnd = hasLed && !role.isEndKnown && highWatermark <= role.epochStart;
+  }
 }

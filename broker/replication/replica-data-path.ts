@@ -9,6 +9,7 @@ import type { TopicTiering } from "#contract/tiering.ts";
 import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
+import { Completeness } from "./completeness.ts";
 import { AppendHold } from "./leader/append-hold.ts";
 import { checkProducer } from "./producers/batch-admission.ts";
 import { CommitWaiters } from "./leader/commit-waiters.ts";
@@ -64,8 +65,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   readonly partition: PartitionIndex;
   readonly log: PartitionLog;
   readonly start: ReplicaStart;
-  /** From this leader epoch on, the replica is known to have every committed record; see completeness.ts. */
-  completeFromEpoch = NO_EPOCH;
+  readonly completeness = new Completeness();
   /** See `LogTail.missingEnd`. */
   missingEnd: Offset | undefined;
   /** Bytes appended since the replica was opened: as the leader, and as an in-sync follower. */
@@ -412,7 +412,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     this.#highWatermark = clamp(before, this.log);
     this.start.onTruncation();
     if (this.#highWatermark >= before) return;
-    this.completeFromEpoch = NO_EPOCH;
+    this.completeness.forget();
     await this.checkpoint();
   }
 

@@ -9,7 +9,6 @@ import type { LogListener } from "../storage/log-core.ts";
 import type { RemoteState, RestartPoint } from "../storage/remote/remote-state.ts";
 import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
 import { emptyForCopy, whenToCopyAgain } from "./follower/compacted-copy.ts";
-import { completeFromAfterRow } from "./completeness.ts";
 import { reportOf } from "./damage/damage-reports.ts";
 import { type FollowedPartition, Following } from "./follower/following.ts";
 import { mayBeCommitted, SET_ASIDE_AGAIN_MS } from "./follower/possibly-committed.ts";
@@ -44,10 +43,6 @@ export class Replica
   extends ReplicaDataPath<ReplicaHost<Replica>>
   implements LedPartition, FollowedPartition, LogListener
 {
-  /** The replica's last role was leader, and it ended before the in-sync followers had compared their logs. */
-  hasLedUnconfirmed = false;
-  /** The replica has led with an unknown log end, committed no record of its own, and has not followed since. */
-  hasLedWithUnknownEnd = false;
   readonly #queue = new SerialQueue(this);
   /** See ComparedReplica. */
   alignedEpoch = NO_EPOCH;
@@ -113,7 +108,7 @@ export class Replica
     if (row.lossyEpoch !== undefined && row.lossyEpoch !== current?.lossyEpoch && !isOldLoss) {
       this.#lossyElectionAtMs = this.host.clock.monotonic();
     }
-    this.completeFromEpoch = completeFromAfterRow(this.completeFromEpoch, { me: this.host.me, current, next: row });
+    this.completeness.onRow({ me: this.host.me, current, next: row });
     this.scheduleTick();
     if (current !== null && row.leader === this.host.me) countIsrChange(this.traffic, current.isr, row.isr);
     if (current === null) this.onTopicRow();
@@ -146,10 +141,9 @@ export class Replica
   }
 
   #leaveRole(next: { isStillLeader: boolean }): void {
-    const { leadership } = this;
-    if (this.currentRole.kind !== "opening") this.hasLedUnconfirmed = leadership?.isEndConfirmed === false;
-    if (this.currentRole.kind === "leader" || this.currentRole.kind === "follower") {
-      this.hasLedWithUnknownEnd = leadership?.isEndKnown === false && this.highWatermark <= leadership.epochStart;
+    const role = this.currentRole;
+    if (role.kind !== "opening") {
+      this.completeness.onRoleEnd(role.kind === "leader" ? role.leadership : role.kind, this.highWatermark);
     }
     if (this.currentRole.kind === "follower") {
       this.currentRole.following.end();
@@ -283,8 +277,7 @@ export class Replica
     await this.maintain(async () => {
       if (!this.awaitsStore || this.leaderEpoch !== leaderEpoch || epochBefore(log, log.logEnd) > leaderEpoch) return;
       const nowMs = this.host.clock.now();
-      // Records of its own epoch must not make the leader trust its log end.
-      this.hasLedWithUnknownEnd = true;
+      this.completeness.onMarkersRestored();
       log.forgetEmptyEpochs();
       for (const end of ends) log.appendAsLeader(endMarker(end, nowMs), { leaderEpoch, nowMs });
       await log.flush();

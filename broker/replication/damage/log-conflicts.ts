@@ -20,7 +20,8 @@ export class LogConflicts {
     const leadership = replica?.leadership;
     const progress = leadership?.progressOf(conflict.follower);
     if (replica === undefined || leadership?.epoch !== conflict.leaderEpoch || progress === undefined) return;
-    const { topic, partition, log, highWatermark, completeFromEpoch } = replica;
+    const { topic, partition, log, highWatermark } = replica;
+    const { completeFromEpoch } = replica.completeness;
     const followers = replica.row.replicas.filter((broker) => {
       const other = leadership.progressOf(broker);
       return other !== undefined && hasFollowed(other);

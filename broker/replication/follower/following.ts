@@ -106,9 +106,7 @@ export class Following {
   /** This log is a prefix of the leader's. */
   onAligned(marks: { highWatermark: Offset; logStart: Offset }): void {
     const { partition } = this;
-    // An eligible replica that restarted in this epoch now knows that it lost nothing that was committed in it.
-    const isComplete = partition.completeFromEpoch > this.epoch && partition.log.logEnd >= marks.highWatermark;
-    if (isComplete) partition.completeFromEpoch = this.epoch;
+    if (partition.log.logEnd >= marks.highWatermark) partition.completeness.onCaughtUp(this.epoch);
     partition.onLeaderMarks(marks);
     partition.alignedEpoch = this.epoch;
   }

@@ -14,7 +14,7 @@ import { DAMAGE_FEATURE } from "#contract/features.ts";
 import type { LogConflict } from "#contract/log-conflict.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { ControllerLink } from "../cluster-view.ts";
-import { isCompleteIn } from "../completeness.ts";
+import { type Completeness, isCompleteIn } from "../completeness.ts";
 import type { LeaderClaim } from "../transport/frames.ts";
 import { epochBefore } from "../leader-epochs.ts";
 import { historyStart } from "../log-history.ts";
@@ -38,7 +38,7 @@ export interface GuardedPartition {
   readonly log: PartitionLog;
   readonly start: Pick<ReplicaStart, "advance" | "save">;
   readonly highWatermark: Offset;
-  readonly completeFromEpoch: LeaderEpoch;
+  readonly completeness: Completeness;
 }
 
 /** Keeps a follower from truncating records that may be committed, until the controller allows it (docs/adr/0043). */
@@ -67,7 +67,7 @@ export class TruncationGuard {
    */
   mayTruncate(from: Offset, leader: LeaderClaim | undefined): boolean {
     if (leader === undefined || !this.#ports.controller.hasFeature(DAMAGE_FEATURE)) return true;
-    const { log, highWatermark, start, completeFromEpoch, topicId, partition } = this.#partition;
+    const { log, highWatermark, start, completeness, topicId, partition } = this.#partition;
     const first = higherOffset(from, historyStart(log));
     if (first >= log.logEnd || from === this.#allowedFrom) return true;
     // Nothing readable is removed, and the leader epochs of a damaged end may be wrong.
@@ -80,6 +80,7 @@ export class TruncationGuard {
     if (log.writtenEnd < log.logEnd) return false;
     start.advance(lowerOffset(leader.logStart, from));
     const epochs = { leaderEpoch: this.#leaderEpoch, epochBefore: epochBefore(log, from), firstEpoch, lastEpoch };
+    const { completeFromEpoch } = completeness;
     this.#report({ topicId, partition, from, logStart: log.logStart, isCommitted, completeFromEpoch, ...epochs });
     return false;
   }

@@ -1,10 +1,11 @@
 import type { Clock } from "#base/clock.ts";
-import type { BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
+import type { BrokerId, Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { ClusterView, ControllerLink } from "../cluster-view.ts";
+import type { Completeness } from "../completeness.ts";
 import type { Deadlines } from "../deadlines.ts";
 
 /** The leader's end of one follower's channel. */
@@ -52,10 +53,7 @@ export interface LedPartition {
   readonly start: { readonly confirmed: Offset };
   readonly highWatermark: Offset;
   readonly tiering: TopicTiering | null;
-  readonly completeFromEpoch: LeaderEpoch;
-  readonly hasLedUnconfirmed: boolean;
-  /** See Replica.hasLedWithUnknownEnd. */
-  readonly hasLedWithUnknownEnd: boolean;
+  readonly completeness: Completeness;
   raiseHighWatermark(to: Offset): void;
   /** The leader has accepted a follower's ack. */
   onProgress(): void;

@@ -14,7 +14,6 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import { type Alignment, alignmentOf } from "./alignment.ts";
 import { brokerEpochOf } from "../cluster-view.ts";
-import { isCompleteIn } from "../completeness.ts";
 import { highWatermarkMembers, nextHighWatermark } from "./high-watermark.ts";
 import { IsrProposals } from "./isr-proposals.ts";
 import { type IsrState, maximalIsr } from "./isr-state.ts";
@@ -73,11 +72,10 @@ export class Leadership {
     this.#partition = partition;
     this.epoch = partition.row.leaderEpoch;
     this.epochStart = partition.log.logEnd;
-    const wasInSync = isCompleteIn((this.epoch - 1) as LeaderEpoch, partition);
-    this.#isEndConfirmed = this.epoch === 0 || (wasInSync && !partition.hasLedUnconfirmed);
-    const lastEpoch = Math.max(0, epochBefore(partition.log, this.epochStart)) as LeaderEpoch;
-    // Uncommitted records that this leader appended in its previous epoch may stand in place of lost ones.
-    this.isEndKnown = this.epoch === 0 || (isCompleteIn(lastEpoch, partition) && !partition.hasLedWithUnknownEnd);
+    const lastEpoch = epochBefore(partition.log, this.epochStart);
+    const end = partition.completeness.leaderEnd({ epoch: this.epoch, lastEpoch });
+    this.#isEndConfirmed = end.isEndConfirmed;
+    this.isEndKnown = end.isEndKnown;
     this.#proposals = new IsrProposals(ports, partition, this);
     this.deletion = new RecordDeletion(ports, this, partition.start.confirmed);
     this.#addFollowers();

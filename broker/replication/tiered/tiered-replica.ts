@@ -1,7 +1,8 @@
-import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { RemoteState, RestartPoint } from "../../storage/remote/remote-state.ts";
+import type { Completeness } from "../completeness.ts";
 import { agreedEnd } from "../log-history.ts";
 import type { ReplicaStart } from "../replica-start.ts";
 import { isObsolete, isValidPoint } from "./remote-states.ts";
@@ -19,8 +20,7 @@ export interface TieredReplica {
   readonly start: Pick<ReplicaStart, "advance" | "confirmed" | "whenSaved" | "resetLog">;
   readonly highWatermark: Offset;
   readonly leaderEpoch: LeaderEpoch;
-  /** See completeness.ts. */
-  completeFromEpoch: LeaderEpoch;
+  readonly completeness: Completeness;
   /** From the topic's row; null if the topic has never been tiered. */
   readonly tiering: TopicTiering | null;
   /** See RemoteTier.keptFrom. */
@@ -117,7 +117,7 @@ export async function adoptRemote(
   const logStart = lowerOffset(higherOffset(point.logStart, lowerOffset(start.confirmed, commonEnd)), offset);
   if (offset !== remote.endOffset || !isValidPoint({ ...point, logStart })) return false;
   if (!(await keepFrom(commonEnd))) return false;
-  replica.completeFromEpoch = NO_EPOCH;
+  replica.completeness.forget();
   await restartAtPoint(replica, { ...point, logStart });
   start.advance(logStart);
   await start.whenSaved();

@@ -552,7 +552,8 @@ const diskReadBytesOf = ({ paced }: Channel): number =>
 
 function answerOf(channel: Channel, alignment: Alignment, features: ReadonlySet<string>): OpenedFrame {
   const { handle } = channel.frame;
-  const { highWatermark, start, completeFromEpoch } = channel.replica;
+  const { highWatermark, start } = channel.replica;
+  const { completeFromEpoch } = channel.replica.completeness;
   const claimed = features.has(DAMAGE_FEATURE) ? { claim: { completeFromEpoch, logStart: start.propagated } } : {};
   switch (alignment.kind) {
     case "aligned":
