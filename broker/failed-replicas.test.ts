@@ -25,10 +25,10 @@ async function leading(features: string[] | null = null) {
   await world.register({ ...EMPTY, topics: TOPICS, partitions: [rowOf(0), rowOf(1)] } as unknown as MetadataRows);
   const replica = (index: number) => broker.gateway!.broker.replicas.get(TOPIC, index) as Replica;
   const produce = async (index: number): Promise<number | null> => {
-    const result = replica(index).append(batchOf(["value"]), { acks: -1, nowMs: 0 });
+    const result = replica(index).writes.append(batchOf(["value"]), { acks: -1, nowMs: 0 });
     let errorCode = result.kind === "refused" ? result.errorCode : null;
     if (result.kind === "appended") {
-      replica(index).whenCommitted(result.lastOffset, { timeoutMs: 1000 }, (code) => (errorCode = code));
+      replica(index).writes.whenCommitted(result.lastOffset, { timeoutMs: 1000 }, (code) => (errorCode = code));
     }
     await world.clock.advance(50);
     return errorCode;
@@ -114,7 +114,7 @@ describe("after a failed fsync", () => {
     const { world, replica, reports, failSync } = await leading();
     refuseMarker(world);
     // The next start syncs the log. A rewrite from that recovery point would skip the pages of this batch.
-    replica(0).append(batchOf(["x".repeat(10_000)]), { acks: -1, nowMs: 0 });
+    replica(0).writes.append(batchOf(["x".repeat(10_000)]), { acks: -1, nowMs: 0 });
     await failSync();
     const damaged = [{ broker: 1, ranges: [], failure: reports().at(-1)!.failure }];
     world.disk.crash({ losesPageCache: false });

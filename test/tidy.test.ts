@@ -36,6 +36,7 @@ describe("the repository", () => {
   test("keeps its pure files pure", () => expect(checks.purityBreaks(sources)).toEqual([]));
   test("ships no Kafka client library", () => expect(checks.kafkaLibraryBreaks(sources)).toEqual([]));
   test("compares no secret byte by byte", () => expect(checks.secretBreaks(sources)).toEqual([]));
+  test("derives a replica's state in one place", () => expect(checks.rowFlagBreaks(sources)).toEqual([]));
   test("has nothing unfinished in it", () => expect(checks.unfinishedBreaks(files)).toEqual([]));
   test("has files of one idea and lines that fit", () => expect(checks.sizeBreaks(sources)).toEqual([]));
   test("has no circles of imports", () => expect(circleBreaks(sources)).toEqual([]));
@@ -65,6 +66,11 @@ describe("the checks find injected violations", () => {
     expect(wordingBreaks(file("broker/x.ts", code))).toEqual([
       'broker/x.ts:3 says "under way": write in progress or in flight',
     ]);
+  });
+
+  test("a row flag that the broker reads in place of the replica's state", () => {
+    const found = (name: string) => checks.rowFlagBreaks(file(name, "// awaitsStore\nx = row.awaitsRestore;\n")).length;
+    expect(["broker/x.ts", "broker/replication/replica-state.ts", "controller/x.ts"].map(found)).toEqual([1, 0, 0]);
   });
 
   test("a secret that is compared as any text", () => {

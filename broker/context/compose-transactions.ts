@@ -43,7 +43,7 @@ export function composeTransactions(
     // Transaction version 0 allows a marker with the epoch of the transaction's own batches.
     appendMarker: ({ topic, partition, replica }, end, done) => {
       if (topic === OFFSETS_TOPIC) return groups.endTransaction(partition, end, 0, done);
-      const result = replica.appendEnd(end, { nowMs: clock.now(), transactionVersion: 0 });
+      const result = replica.writes.appendEnd(end, { nowMs: clock.now(), transactionVersion: 0 });
       if (result.kind === "appended") whenCommitted(replica, result.lastOffset, done);
     },
     takeProducerId: () => producerIds.take(),

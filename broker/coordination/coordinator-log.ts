@@ -2,10 +2,11 @@ import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
+import type { HeldTerm } from "../replication/hosted-replica.ts";
 import type { AppendResult, VerificationGuard } from "../replication/replica-answers.ts";
 import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
-import { COMMIT_MS_MAX, type CoordinatorReplica, whenCommitted } from "./coordinator-replica.ts";
+import { COMMIT_MS_MAX, type CoordinatorReplica, termIn, whenCommitted } from "./coordinator-replica.ts";
 
 /** Concurrent writes share a batch up to this size. */
 const BATCH_BYTES_MAX = 512 * 1024;
@@ -63,10 +64,8 @@ interface OpenAppend {
 export class CoordinatorLog {
   readonly #replica: CoordinatorReplica;
   readonly #clock: Clock;
-  /**
-   * Records are appended only in this leader epoch: the coordinator of a later epoch has loaded the log without them.
-   */
-  readonly #epoch: LeaderEpoch;
+  /** Records are appended only in this term: the coordinator of a later term has loaded the log without them. */
+  readonly #term: HeldTerm | null;
   /** Bytes of all keys and values that were appended. */
   appendedBytes = 0;
   #waiting: Write[] = [];
@@ -78,7 +77,7 @@ export class CoordinatorLog {
   constructor(replica: CoordinatorReplica, clock: Clock, epoch: LeaderEpoch) {
     this.#replica = replica;
     this.#clock = clock;
-    this.#epoch = epoch;
+    this.#term = termIn(replica, epoch);
   }
 
   /** Calls `done` with 0 when the records are committed, otherwise with the error code for the coordinator's client. */
@@ -100,7 +99,7 @@ export class CoordinatorLog {
     this.append(records, (errorCode) => {
       if (errorCode !== 0) return done(errorCode);
       const last = plusRecords(this.#replica.highWatermark, -1);
-      this.#replica.whenSynced(last, { timeoutMs: COMMIT_MS_MAX }, (code) => done(clientError(code)));
+      this.#replica.writes.whenSynced(last, { timeoutMs: COMMIT_MS_MAX }, (code) => done(clientError(code)));
     });
   }
 
@@ -110,7 +109,7 @@ export class CoordinatorLog {
    */
   inTurn(act: () => void): void {
     this.#flush();
-    this.#replica.whenReleased(() => {
+    this.#replica.writes.whenReleased(() => {
       act();
       this.#flush();
     });
@@ -130,7 +129,7 @@ export class CoordinatorLog {
           records.map((record) => ({ ...record, timestamp: nowMs })),
           { producer: { id, epoch, baseSequence: -1 }, isTransactional: true },
         );
-        return this.#replica.append(batch, { acks: -1, nowMs, ...(guard === null ? {} : { guard }) });
+        return this.#replica.writes.append(batch, { acks: -1, nowMs, ...(guard === null ? {} : { guard }) });
       },
       {
         ...to,
@@ -145,7 +144,7 @@ export class CoordinatorLog {
 
   /** Appends the marker that ends a transaction. `done` gets the code for the transaction's coordinator. */
   appendEnd(end: TransactionEnd, transactionVersion: number, to: Outcome): void {
-    this.#put(() => this.#replica.appendEnd(end, { nowMs: this.#clock.now(), transactionVersion }), {
+    this.#put(() => this.#replica.writes.appendEnd(end, { nowMs: this.#clock.now(), transactionVersion }), {
       ...to,
       onAppended: (place) => {
         this.appendedBytes += MARKER_BYTES;
@@ -183,7 +182,7 @@ export class CoordinatorLog {
     const append = (): AppendResult => {
       const nowMs = this.#clock.now();
       const records = writes.flatMap((write) => write.records).map((record) => ({ ...record, timestamp: nowMs }));
-      return this.#replica.append(buildBatch(records), { acks: -1, nowMs });
+      return this.#replica.writes.append(buildBatch(records), { acks: -1, nowMs });
     };
     this.#put(append, {
       onAppended: (place) => {
@@ -203,9 +202,9 @@ export class CoordinatorLog {
   }
 
   #put(append: () => AppendResult, outcome: Outcome): void {
-    if (this.#replica.leaderEpoch !== this.#epoch) return outcome.done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    if (this.#term?.may("write") !== true) return outcome.done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
     const result = append();
-    if (result.kind === "held") return this.#replica.whenReleased(() => this.#put(append, outcome));
+    if (result.kind === "held") return this.#replica.writes.whenReleased(() => this.#put(append, outcome));
     if (result.kind === "refused") return outcome.done(result.errorCode);
     if (result.kind === "unverified") {
       assert(outcome.onUnverified !== undefined, "only transactional appends are verified");

@@ -1,28 +1,22 @@
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
-import type { Replica } from "../replication/replica.ts";
+import type { HeldTerm, HostedReplica } from "../replication/hosted-replica.ts";
 
 /** The part of a replica that a coordinator uses. */
 export type CoordinatorReplica = Pick<
-  Replica,
-  | "role"
-  | "leaderEpoch"
-  | "isReadyAsLeader"
+  HostedReplica,
+  | "term"
+  | "writes"
   | "mayBeShort"
   | "isUnderMinIsr"
   | "awaitsStartCheck"
   | "highWatermark"
-  | "append"
-  | "appendEnd"
-  | "whenReleased"
-  | "whenCommitted"
-  | "whenSynced"
   | "lossyElectionAgeMs"
   | "checkLeader"
   | "read"
   | "deleteRecords"
-> & { readonly log: Pick<Replica["log"], "logStart" | "logEnd"> };
+> & { readonly log: Pick<HostedReplica["log"], "logStart" | "logEnd"> };
 
 /** Kafka's offsets.commit.timeout.ms. */
 export const COMMIT_MS_MAX = 5000;
@@ -30,19 +24,23 @@ const READ_BYTES = 1024 * 1024;
 /** Followers answer in less than a millisecond. A coordinator that was replaced soon sends its clients to the next. */
 const CHECK_MS_MAX = 1000;
 
+/** The replica's term, if it is of `epoch`. A coordinator starts with the row, which may reach the replica later. */
+export const termIn = ({ term }: CoordinatorReplica, epoch: LeaderEpoch): HeldTerm | null =>
+  term?.epoch === epoch ? term : null;
+
 /**
  * Whether the coordinator of leader epoch `epoch` can read everything that earlier coordinators acknowledged: this
  * broker leads in that epoch, and has committed everything that was in the log when the epoch began.
  */
 export const isReadyToRead = (replica: CoordinatorReplica, epoch: LeaderEpoch): boolean =>
-  replica.role === "leader" && replica.leaderEpoch === epoch && replica.isReadyAsLeader;
+  termIn(replica, epoch)?.isReady === true;
 
 /** Calls `done` with 0 once all in-sync replicas have the records up to `lastOffset`, otherwise with an error. */
 export const whenCommitted = (
   replica: CoordinatorReplica,
   lastOffset: Offset,
   done: (errorCode: number) => void,
-): void => replica.whenCommitted(lastOffset, { timeoutMs: COMMIT_MS_MAX }, done);
+): void => replica.writes.whenCommitted(lastOffset, { timeoutMs: COMMIT_MS_MAX }, done);
 
 /**
  * For answers that come from memory, without a record that followers take: calls `done` with 0 when no other broker was
@@ -53,7 +51,7 @@ export function whenNotReplaced(
   epoch: LeaderEpoch,
   done: (errorCode: number) => void,
 ): void {
-  if (replica?.leaderEpoch !== epoch) return done(kafkaErrors.NOT_COORDINATOR);
+  if (replica === undefined || termIn(replica, epoch) === null) return done(kafkaErrors.NOT_COORDINATOR);
   replica.checkLeader({ timeoutMs: CHECK_MS_MAX }, (errorCode) =>
     done(errorCode === 0 ? 0 : kafkaErrors.NOT_COORDINATOR),
   );

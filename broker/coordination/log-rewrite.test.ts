@@ -5,17 +5,21 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
 import { LogRewrite } from "./log-rewrite.ts";
 
+const term = { epoch: 0, may: () => true };
+
 test("a log that takes no records says once that it is not rewritten, and is tried again each time", async () => {
   const clock = new FakeClock();
   const warnings: string[] = [];
   let attempts = 0;
   const replica = {
-    leaderEpoch: 0,
+    term,
     log: { logStart: 0, logEnd: 100 },
-    whenReleased: (act: () => void) => act(),
-    append() {
-      attempts++;
-      return { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
+    writes: {
+      whenReleased: (act: () => void) => act(),
+      append() {
+        attempts++;
+        return { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
+      },
     },
   } as never;
   const ports = {
@@ -35,7 +39,7 @@ test("a log that takes no records says once that it is not rewritten, and is tri
 test("a log whose first records were restored after the load is not rewritten", () => {
   const clock = new FakeClock();
   const log = { logStart: 50, logEnd: 100 };
-  const replica = { leaderEpoch: 0, log, whenReleased: () => {} } as never;
+  const replica = { term, log, writes: { whenReleased: () => {} } } as never;
   const ports = { clock, logger: silent, bytesMin: () => 1, standing: jest.fn(() => []) };
   const rewrite = new LogRewrite(ports, new CoordinatorLog(replica, clock, 0 as never), { replica, loadedBytes: 1000 });
   log.logStart = 0;

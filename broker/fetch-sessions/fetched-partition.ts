@@ -1,6 +1,6 @@
 import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { Chunk } from "#base/file-range.ts";
-import type { ReplicaListener } from "../replication/replica-data-path.ts";
+import type { ReplicaListener } from "../replication/replica.ts";
 import type { AbortedTransaction } from "../replication/replica-answers.ts";
 import type { FetchRequest } from "#protocol/apis/01-fetch.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";

@@ -1,5 +1,6 @@
 import type { Labels, Metrics, Sample } from "#base/metrics.ts";
-import type { Replica, ReplicaRole } from "../replication/replica.ts";
+import type { Replica } from "../replication/replica.ts";
+import type { ReplicaRole } from "../replication/replica-state.ts";
 import type { TopicTraffic } from "../replication/topic-traffic.ts";
 
 /** What the metrics use of a partition. */

@@ -40,7 +40,7 @@ class Brokers {
       cluster.separate(1, without);
       await cluster.commit({ isr: cluster.row.isr.filter((id) => id !== without) });
     }
-    for (const value of VALUES) cluster.replica(1).append(batchOf([value]), { acks: -1, nowMs: 0 });
+    for (const value of VALUES) cluster.replica(1).writes.append(batchOf([value]), { acks: -1, nowMs: 0 });
     await cluster.clock.advance(200);
     for (const id of [1, 2, 3]) brokers.#startService(id);
     await cluster.clock.advance(0);
@@ -65,7 +65,7 @@ class Brokers {
     const { cluster } = this;
     await cluster.elect(1, [1, 2, 3]);
     cluster.replica(1).log.repair.core.roll();
-    cluster.replica(1).append(batchOf(["e"]), { acks: -1, nowMs: 0 });
+    cluster.replica(1).writes.append(batchOf(["e"]), { acks: -1, nowMs: 0 });
     await cluster.clock.advance(1000);
     await cluster.kill(1);
     await this.disk(1).remove(`orders-0/${logName(offset(0))}`);

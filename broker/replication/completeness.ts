@@ -1,5 +1,5 @@
-import { type BrokerId, type LeaderEpoch, leaderEpoch, NO_EPOCH, type Offset } from "#base/ids.ts";
-import type { PartitionRow } from "#contract/rows.ts";
+import { type LeaderEpoch, leaderEpoch, NO_EPOCH, type Offset } from "#base/ids.ts";
+import type { RowChange } from "./replica-state.ts";
 
 /*
  * A replica in the ISR or ELR has every committed record, unless its files lost some while the broker was down. An open
@@ -39,8 +39,7 @@ export class Completeness {
     };
   }
 
-  /** The replica of broker `me` has accepted the row `next`. `current` is null before the first row. */
-  onRow({ me, current, next }: { me: BrokerId; current: PartitionRow | null; next: PartitionRow }): void {
+  onRow({ me, current, next }: RowChange): void {
     if (!next.isr.includes(me) && !next.elr.includes(me)) return this.forget();
     if (isCompleteIn(next.leaderEpoch, this)) return;
     // The leader has compared the logs before it proposed this replica.

@@ -19,11 +19,11 @@ type Outcome = { errorCode: number | null; baseOffset: number; kind: string };
 /** Produces one batch with acks=all, as an idempotent producer when it has a sequence. */
 function produce(id: number, text: string, sequence?: number): Outcome {
   const producer = sequence === undefined ? {} : { producer: { id: 9, epoch: 0, baseSequence: sequence } };
-  const result = cluster.replica(id).append(batchOf([text], producer), { acks: -1, nowMs: cluster.clock.now() });
+  const result = cluster.replica(id).writes.append(batchOf([text], producer), { acks: -1, nowMs: cluster.clock.now() });
   if (result.kind === "held" || result.kind === "unverified") throw new Error("nothing is held here");
   if (result.kind === "refused") return { errorCode: result.errorCode, baseOffset: -1, kind: result.kind };
   const outcome: Outcome = { errorCode: null, baseOffset: result.baseOffset, kind: result.kind };
-  cluster.replica(id).whenCommitted(result.lastOffset, { timeoutMs: 30_000 }, (code) => {
+  cluster.replica(id).writes.whenCommitted(result.lastOffset, { timeoutMs: 30_000 }, (code) => {
     outcome.errorCode = code;
   });
   return outcome;

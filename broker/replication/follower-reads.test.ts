@@ -58,7 +58,7 @@ describe("a consumer that reads from a follower", () => {
   });
 
   test("is not given such memory behind what compaction has emptied either", async () => {
-    cluster.replica(1).append(emptyBatch({ ...first, lastOffset: 4 as Offset }), { acks: 1, nowMs: 0 });
+    cluster.replica(1).writes.append(emptyBatch({ ...first, lastOffset: 4 as Offset }), { acks: 1, nowMs: 0 });
     cluster.produce(1, "d");
     await cluster.clock.advance(50);
     const bounds = { endOffset: cluster.log(2).logEnd, maxBytes: 10_000 };
@@ -132,7 +132,7 @@ test("what a follower has not written yet is read from its memory, and the rest 
   const options = { maxBytes: 1, upTo: "highWatermark", ofFollower: true } as const;
   let count = 0;
   for (; cluster.replica(2).highWatermark < 20; count++) {
-    cluster.replica(1).append(recordsOf([`${count}`]), { acks: 1, nowMs: 0 });
+    cluster.replica(1).writes.append(recordsOf([`${count}`]), { acks: 1, nowMs: 0 });
     await cluster.clock.advance(1);
     const last = (cluster.replica(2).highWatermark - 1) as Offset;
     if (last < 0) continue;

@@ -1,6 +1,8 @@
 import type { TopicId } from "#base/ids.ts";
+import type { Term } from "./leader/term.ts";
 import type { SearchedReplica } from "./offset-lookup.ts";
 import type { Replica } from "./replica.ts";
+import type { Writes } from "./replica-writes.ts";
 
 /** The part of a partition's log that handlers use. */
 export type ReplicaLog = Pick<
@@ -16,6 +18,9 @@ export type ReplicaLog = Pick<
   | "offsetOfMaxTimestamp"
 > & { readonly producers: Pick<Replica["log"]["producers"], "describe"> };
 
+/** The part of a term that coordinators use. */
+export type HeldTerm = Pick<Term, "epoch" | "isReady" | "may">;
+
 /** The part of a replica that handlers use. */
 export type HostedReplica = Pick<
   Replica,
@@ -30,20 +35,19 @@ export type HostedReplica = Pick<
   | "awaitsStartCheck"
   | "mustAwaitStart"
   | "errorForEpoch"
-  | "append"
-  | "appendEnd"
-  | "whenReleased"
-  | "whenCommitted"
-  | "whenSynced"
   | "lossyElectionAgeMs"
-  | "whenWritten"
   | "checkLeader"
   | "read"
   | "followersAt"
   | "deleteRecords"
   | "listen"
   | "unlisten"
-> & { readonly log: ReplicaLog; readonly remoteTier: SearchedReplica["remoteTier"] };
+> & {
+  readonly log: ReplicaLog;
+  readonly writes: Writes;
+  readonly term: HeldTerm | null;
+  readonly remoteTier: SearchedReplica["remoteTier"];
+};
 
 /** This broker's replicas. */
 export interface Replicas {

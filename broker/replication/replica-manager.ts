@@ -222,11 +222,11 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     if (this.#isStopped) return;
     switch (message.type) {
       case "isrRefused":
-        return this.get(message.topicId, message.partition)?.onRefused(message);
+        return this.get(message.topicId, message.partition)?.leadership?.onRefused(message);
       case "handOver":
-        return this.get(message.topicId, message.partition)?.onHandOver(message);
+        return this.get(message.topicId, message.partition)?.writes.onHandOver(message);
       case "handOverVoid":
-        return this.get(message.topicId, message.partition)?.onHandOverVoid(message);
+        return this.get(message.topicId, message.partition)?.writes.handOver?.onVoid(message);
       case "checkConflict":
         return this.#conflicts.check(this.get(message.conflict.topicId, message.conflict.partition), message);
       case "truncateLog":
@@ -348,7 +348,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     for (const link of this.#linksToLeaders.values()) link.stop();
     for (const link of [...this.#linksToFollowers]) link.close();
     const replicas = [...this.#table.all()];
-    for (const replica of replicas) replica.retire();
+    for (const replica of replicas) replica.lifecycle.apply("close");
     await this.#failed.stop();
     await Promise.all(replicas.map((replica) => this.#folderTurns.pass(() => replica.close())));
     // A log that is being removed was not synced: its directory must be gone before the shutdown is marked clean.
@@ -589,6 +589,6 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
 
   #onBrokers(): void {
     for (const link of this.#linksToLeaders.values()) link.onBrokers();
-    for (const replica of this.#table.all()) replica.onBrokers();
+    for (const replica of this.#table.all()) replica.leadership?.onBrokers();
   }
 }

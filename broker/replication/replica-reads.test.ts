@@ -14,6 +14,7 @@ test("a read skips the CRC of a recent batch only on request, and damage is KAFK
   const replica = {
     log,
     ...marks,
+    permits: { read: true },
     isLeading: true,
     remoteTier: null,
     mustAwaitStart: () => false,

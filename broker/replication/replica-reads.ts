@@ -19,6 +19,7 @@ interface ReadReplica {
   readonly remoteTier: { read(replica: ReadReplica, from: Offset, limits: Bounds): RemoteRead } | null;
   readonly highWatermark: Offset;
   readonly lastStableOffset: Offset;
+  readonly permits: { readonly read: boolean };
   readonly isLeading: boolean;
   readonly leadership: { readonly mayBeShort: boolean } | null;
   mustAwaitStart(): boolean;
@@ -80,8 +81,8 @@ export class ReplicaReads {
    * and pending until they have been downloaded, and KAFKA_STORAGE_ERROR if that failed.
    */
   read(from: Offset, options: ReadOptions): ReadResult | Promise<ReadResult> {
-    const { log, highWatermark, isLeading } = this.#replica;
-    if (!isLeading && !(options.ofFollower === true && this.#hasMetLeader))
+    const { log, highWatermark, permits, isLeading } = this.#replica;
+    if (!permits.read || !(isLeading || (options.ofFollower === true && this.#hasMetLeader)))
       return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
     if (from < log.logStart) return this.#refused(errorBelowStart(this.#replica));
     if (from > log.logEnd) {

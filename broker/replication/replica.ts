@@ -1,233 +1,317 @@
+import { assert } from "#base/assert.ts";
 import { DONE, NO_ITEMS } from "#base/empty.ts";
-import { type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset } from "#base/ids.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { TidemarkError } from "#base/errors.ts";
+import { type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset, type PartitionIndex, type TopicId } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
+import type { TopicRestore } from "#contract/backup.ts";
 import type { ReplicaDamage } from "#contract/damage.ts";
-import type { IsrRefused } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import type { TopicTiering } from "#contract/tiering.ts";
 import { type LogConfig, mustSync } from "../storage/log-config.ts";
 import type { LogListener } from "../storage/log-core.ts";
-import type { RemoteState, RestartPoint } from "../storage/remote/remote-state.ts";
-import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
-import { emptyForCopy, whenToCopyAgain } from "./follower/compacted-copy.ts";
+import type { PartitionLog } from "../storage/partition-log.ts";
+import type { RemoteState } from "../storage/remote/remote-state.ts";
+import { Completeness } from "./completeness.ts";
 import { reportOf } from "./damage/damage-reports.ts";
-import { type FollowedPartition, Following } from "./follower/following.ts";
-import { mayBeCommitted, SET_ASIDE_AGAIN_MS } from "./follower/possibly-committed.ts";
-import { epochBefore } from "./leader-epochs.ts";
-import type { LedPartition } from "./leader/leader-ports.ts";
-import { Leadership } from "./leader/leadership.ts";
-import type { RemoteTier } from "./remote-tier.ts";
-import { ReplicaDataPath, type ReplicaOptions } from "./replica-data-path.ts";
-import type { ReplicaHost } from "./replica-host.ts";
-import { acceptsRow, type Role } from "./replica-role.ts";
-import { SerialQueue } from "./serial-queue.ts";
+import type { Following } from "./follower/following.ts";
+import { leaderEpochStanding } from "./leader-epochs.ts";
+import type { FollowerEnd } from "./leader/leader-ports.ts";
+import type { Leadership } from "./leader/leadership.ts";
+import type { DeletionDone } from "./leader/record-deletion.ts";
 import { SyncedReport } from "./leader/synced-report.ts";
+import type { Term } from "./leader/term.ts";
+import type { StoredPartition } from "./log-store.ts";
+import type { ProducerGate } from "./producers/producer-limit.ts";
+import type { RemoteTier } from "./remote-tier.ts";
+import type { ReadOptions, ReadResult } from "./replica-answers.ts";
+import type { ReplicaHost } from "./replica-host.ts";
+import { ReplicaLifecycle } from "./replica-lifecycle.ts";
+import { ReplicaReads } from "./replica-reads.ts";
+import { ReplicaStart } from "./replica-start.ts";
 import {
-  adoptRemote,
-  applyLocalRetention,
-  forgetRemote,
-  mustForgetRemote,
-  storeRemote,
-} from "./tiered/tiered-replica.ts";
-import { countIsrChange } from "./topic-traffic.ts";
+  acceptsRow,
+  isFinal,
+  isRestoring,
+  type Permits,
+  type ReplicaRole,
+  type ReplicaState,
+} from "./replica-state.ts";
+import { ReplicaWrites } from "./replica-writes.ts";
+import { SerialQueue } from "./serial-queue.ts";
+import { applyLocalRetention, forgetRemote, mustForgetRemote, storeRemote } from "./tiered/tiered-replica.ts";
+import { countIsrChange, type TopicTraffic } from "./topic-traffic.ts";
 
-/** Bytes of written records that a leader keeps in memory for followers and consumers. A follower keeps none. */
-const LEADER_TAIL_BYTES = 8 * 1024 * 1024;
+/** Consumers wait at most this long for the check of an inferred log start, because the other replicas may be down. */
+const START_CHECK_MS_MAX = 5000;
 
-export type ReplicaRole = Role["kind"];
+/** A fetch that waits for a change of the replica. */
+export interface ReplicaListener {
+  /** The high watermark, the log start or the role changed. */
+  onReplicaChange(): void;
+}
 
 /**
- * One partition on this broker. This class has the replica's life cycle: the roles that rows assign, ticks,
- * maintenance, damage and closing. Its appends and reads are in `ReplicaDataPath`.
+ * One partition on this broker: its log, its row and its high watermark. `lifecycle` changes its state, `writes` and
+ * `reads` serve clients as far as that state permits, and `start` moves its log start offset.
  */
-export class Replica
-  extends ReplicaDataPath<ReplicaHost<Replica>>
-  implements LedPartition, FollowedPartition, LogListener
-{
-  readonly #queue = new SerialQueue(this);
+export class Replica implements LogListener {
+  readonly topic: string;
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+  readonly log: PartitionLog;
+  readonly lifecycle: ReplicaLifecycle;
+  readonly writes: ReplicaWrites;
+  readonly reads: ReplicaReads;
+  readonly start: ReplicaStart;
+  readonly syncedReport: SyncedReport;
+  readonly completeness = new Completeness();
   /** See ComparedReplica. */
   alignedEpoch = NO_EPOCH;
-  readonly #syncedReport: SyncedReport;
-  /** The leader epoch in which this replica has loaded its restore point. */
-  #loadedEpoch = NO_EPOCH;
+  /** See `LogTail.missingEnd`. */
+  missingEnd: Offset | undefined;
+  /** Bytes appended since the replica was opened: as the leader, and as an in-sync follower. */
+  producedBytes = 0;
+  replicatedBytes = 0;
+  readonly #host: ReplicaHost<Replica>;
+  readonly #traffic: TopicTraffic;
+  readonly #queue = new SerialQueue(this);
+  #row: PartitionRow | null = null;
+  #config: LogConfig;
+  #highWatermark: Offset;
+  /** Created on first use. */
+  #listeners: Set<ReplicaListener> | null = null;
+  #startAwaitedAtMs: number | null = null;
   #lossyElectionAtMs: number | null = null;
   #isTicking = false;
-  #isClosed = false;
   #unavailable: OffsetRanges = NO_ITEMS;
   #failure: string | null = null;
 
-  constructor(host: ReplicaHost<Replica>, options: ReplicaOptions) {
-    super(host, options);
-    this.#syncedReport = new SyncedReport(host.controller);
+  constructor(host: ReplicaHost<Replica>, options: StoredPartition & { config: LogConfig; traffic: TopicTraffic }) {
+    this.#host = host;
+    this.topic = options.topic;
+    this.topicId = options.topicId;
+    this.partition = options.partition;
+    this.log = options.log;
+    this.#traffic = options.traffic;
+    this.#config = options.config;
+    this.#highWatermark = clamp(options.highWatermark, options.log);
+    this.missingEnd = options.missingEnd;
+    this.lifecycle = new ReplicaLifecycle(this, host, this.#queue);
+    this.writes = new ReplicaWrites(this, host, options.traffic);
+    this.reads = new ReplicaReads(this, options.traffic);
+    this.start = new ReplicaStart(this, { isConfirmed: options.isStartConfirmed ?? true });
+    this.syncedReport = new SyncedReport(host.controller);
     this.log.listen(this);
   }
 
-  get isClosed(): boolean {
-    return this.#isClosed;
+  get state(): ReplicaState {
+    return this.lifecycle.current.state;
   }
 
-  /** The time since this process learned of a possibly lossy election; infinite if it has learned of none. */
-  get lossyElectionAgeMs(): number {
-    return this.host.clock.monotonic() - (this.#lossyElectionAtMs ?? Number.NEGATIVE_INFINITY);
+  get permits(): Permits {
+    return this.lifecycle.current.permits;
+  }
+
+  /** Null unless this broker is the elected leader. */
+  get term(): Term | null {
+    return this.lifecycle.current.term;
+  }
+
+  /** Null unless the replica replicates as the leader. */
+  get leadership(): Leadership | null {
+    return this.lifecycle.current.leadership;
+  }
+
+  get following(): Following | null {
+    return this.lifecycle.current.following;
+  }
+
+  get isLeading(): boolean {
+    return this.leadership !== null;
+  }
+
+  get isClosed(): boolean {
+    return isFinal(this.state);
+  }
+
+  /** No replica is reported as offline while its partition is being restored. */
+  get role(): ReplicaRole {
+    return this.isRestoring ? "opening" : this.permits.role;
+  }
+
+  get isRestoring(): boolean {
+    return isRestoring(this.#row);
+  }
+
+  /** The newest accepted row; null before the first. */
+  get rowOrNull(): PartitionRow | null {
+    return this.#row;
+  }
+
+  get row(): PartitionRow {
+    assert(this.#row !== null, "a replica in use has a row");
+    return this.#row;
+  }
+
+  /** −1 before the first row. */
+  get leaderEpoch(): LeaderEpoch {
+    return this.#row?.leaderEpoch ?? NO_EPOCH;
+  }
+
+  get highWatermark(): Offset {
+    return this.#highWatermark;
+  }
+
+  /** Every record below this offset is committed and in no open transaction. It moves only with the high watermark. */
+  get lastStableOffset(): Offset {
+    return this.log.lastStableOffset(this.#highWatermark);
+  }
+
+  /** Bytes sent to consumers since the replica was opened. */
+  get consumedBytes(): number {
+    return this.reads.consumedBytes;
+  }
+
+  get producerLimit(): ProducerGate {
+    return this.#host.producerLimit;
+  }
+
+  /** From the topic's row; null if the topic has never been tiered. */
+  get tiering(): TopicTiering | null {
+    return this.#host.cluster.topic(this.topicId)?.tiering ?? null;
+  }
+
+  /** From the topic's row; null unless the topic depends on a restore point. */
+  get restore(): TopicRestore | null {
+    return this.#host.cluster.topic(this.topicId)?.restore ?? null;
+  }
+
+  get config(): LogConfig {
+    return this.#config;
   }
 
   /** Null if the broker has no object store. */
   get remoteTier(): RemoteTier<Replica> | null {
-    return this.host.remoteTier;
+    return this.#host.remoteTier;
   }
 
   get keptFrom(): Offset | null {
-    return this.host.remoteTier?.keptFrom?.(this) ?? null;
+    return this.#host.remoteTier?.keptFrom?.(this) ?? null;
   }
 
-  /** This broker is the elected leader, and serves no client until its log has been compared with the manifest. */
-  get awaitsStore(): boolean {
-    return !this.#isClosed && this.acceptedRow?.leader === this.host.me && this.acceptedRow.awaitsStore === true;
+  /** The time since this process learned of a possibly lossy election; infinite if it has learned of none. */
+  get lossyElectionAgeMs(): number {
+    return this.#host.clock.monotonic() - (this.#lossyElectionAtMs ?? Number.NEGATIVE_INFINITY);
   }
 
-  /** This broker is the elected leader, and leads only after it has loaded the restore point into its log. */
-  get mustLoad(): boolean {
-    const isElected = !this.#isClosed && this.acceptedRow?.leader === this.host.me;
-    return isElected && this.awaitsRestore && this.#loadedEpoch !== this.leaderEpoch;
+  /**
+   * Every record that was in the log when this broker became the leader is committed. Until then, a request for the
+   * latest offset gets OFFSET_NOT_AVAILABLE.
+   */
+  get isReadyAsLeader(): boolean {
+    return this.leadership?.isReady === true && this.permits.write;
   }
 
-  /** The log has the whole restore point: the replica starts to lead, so that its followers can copy the log. */
-  finishLoad(leaderEpoch: LeaderEpoch): void {
-    if (!this.mustLoad || this.leaderEpoch !== leaderEpoch) return;
-    this.#loadedEpoch = leaderEpoch;
-    this.#queue.run(() => this.#enterRole());
+  /** This broker leads, but another replica may have committed records beyond its log end; see Leadership. */
+  get mayBeShort(): boolean {
+    return this.leadership?.mayBeShort ?? false;
+  }
+
+  get isUnderMinIsr(): boolean {
+    return this.row.isr.length < this.row.minIsr;
+  }
+
+  /** The log may have lost its first segments, and the other replicas have not answered that yet. */
+  get awaitsStartCheck(): boolean {
+    return !this.start.isChecked && this.start.isInferred;
+  }
+
+  /** Whether a consumer must retry instead of skipping to the log start. The first such call starts the wait. */
+  mustAwaitStart(): boolean {
+    if (!this.awaitsStartCheck) return false;
+    const nowMs = this.#host.clock.monotonic();
+    this.#startAwaitedAtMs ??= nowMs;
+    return nowMs - this.#startAwaitedAtMs < START_CHECK_MS_MAX;
+  }
+
+  /** Kafka's error code for a request with this leader epoch, or 0. An epoch of −1 is not checked. */
+  errorForEpoch(named: LeaderEpoch): number {
+    if (named < 0) return 0;
+    const standing = leaderEpochStanding({ named, current: this.leaderEpoch });
+    if (standing === "current") return 0;
+    return standing === "stale" ? kafkaErrors.FENCED_LEADER_EPOCH : kafkaErrors.UNKNOWN_LEADER_EPOCH;
+  }
+
+  /** Calls `done` with 0 once followers confirm that this broker still led at the call; see `LeaderCheck.wait`. */
+  checkLeader(options: { timeoutMs: number }, done: (errorCode: number) => void): void {
+    const { leadership } = this;
+    if (leadership === null) done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    else leadership.check.wait(options, done);
+  }
+
+  /** Reads whole batches, starting with the batch that contains `from`; see ReplicaReads. */
+  read(from: Offset, options: ReadOptions): ReadResult | Promise<ReadResult> {
+    return this.reads.read(from, options);
+  }
+
+  /** The in-sync followers that can serve a consumer at `from`, with their log ends. Empty except on the leader. */
+  followersAt(from: Offset): readonly FollowerEnd[] {
+    return this.leadership?.followersAt(from) ?? [];
+  }
+
+  /**
+   * Hides everything below `before` from consumers (−1: everything below the high watermark). Retention removes the
+   * files later. Calls `done` once no in-sync replica shows these records, with the lowest log start among them.
+   * Errors: OFFSET_OUT_OF_RANGE for records that are not committed, NOT_LEADER_OR_FOLLOWER, and REQUEST_TIMED_OUT after
+   * `timeoutMs`, in which case the deletion continues.
+   */
+  deleteRecords(before: Offset, options: { timeoutMs: number }, done: DeletionDone): void {
+    this.start.deleteRecords(before, options, done);
+  }
+
+  listen(listener: ReplicaListener): void {
+    this.#listeners ??= new Set();
+    this.#listeners.add(listener);
+  }
+
+  unlisten(listener: ReplicaListener): void {
+    this.#listeners?.delete(listener);
+  }
+
+  notify(): void {
+    if (this.#listeners === null || this.#listeners.size === 0) return;
+    for (const listener of [...this.#listeners]) listener.onReplicaChange();
   }
 
   /** The controller sent a row of this partition. A late or repeated row changes nothing. */
   applyRow(row: PartitionRow): void {
-    const current = this.acceptedRow;
-    if (this.#isClosed || !acceptsRow({ current, next: row })) return;
-    this.acceptedRow = row;
-    if (row.lossyEpoch !== undefined) this.host.keeper?.pending.noteRow(row);
+    const current = this.#row;
+    const change = { me: this.#host.me, current, next: row };
+    if (this.isClosed || !acceptsRow(change)) return;
+    this.#row = row;
+    if (row.lossyEpoch !== undefined) this.#host.keeper?.pending.noteRow(row);
     // A partition with one replica keeps its `lossyEpoch`, so a restart alone must not count as a new loss.
     const isOldLoss = current === null && row.replicas.length === 1 && row.lossyEpoch !== row.leaderEpoch;
     if (row.lossyEpoch !== undefined && row.lossyEpoch !== current?.lossyEpoch && !isOldLoss) {
-      this.#lossyElectionAtMs = this.host.clock.monotonic();
+      this.#lossyElectionAtMs = this.#host.clock.monotonic();
     }
-    this.completeness.onRow({ me: this.host.me, current, next: row });
+    this.completeness.onRow(change);
     this.scheduleTick();
-    if (current !== null && row.leader === this.host.me) countIsrChange(this.traffic, current.isr, row.isr);
+    if (current !== null && row.leader === this.#host.me) countIsrChange(this.#traffic, current.isr, row.isr);
     if (current === null) this.onTopicRow();
-    if (current !== null && this.#keepsRole(current, row)) {
-      this.leadership?.onRow(row);
-    } else {
-      this.#leaveRole({ isStillLeader: current?.leader === this.host.me && row.leader === this.host.me });
-      this.#queue.run(() => this.#enterRole());
-    }
-    if (row.isr.length < row.minIsr) this.failWaitersBelowMinIsr();
-    this.#syncedReport.forget();
-    this.reportIfSynced();
+    this.lifecycle.onRow(change);
+    if (row.isr.length < row.minIsr) this.writes.failWaitersBelowMinIsr();
+    this.syncedReport.forget();
+    this.#reportIfSynced();
     this.notify();
-  }
-
-  #keepsRole(current: PartitionRow, next: PartitionRow): boolean {
-    const { me } = this.host;
-    if (current.leaderEpoch !== next.leaderEpoch || current.leader !== next.leader) return false;
-    if (current.replicas.includes(me) !== next.replicas.includes(me)) return false;
-    if (next.leader === me && current.awaitsStore !== next.awaitsStore) return false;
-    return this.currentRole.kind !== "offline" || whenToCopyAgain(this, me) !== "now";
-  }
-
-  /** A leader that resigns stays offline until the next leader epoch, or until this is called again. */
-  restartRole({ isResigned }: { isResigned: boolean }): void {
-    this.#leaveRole({ isStillLeader: false });
-    if (isResigned) this.currentRole = { kind: "offline" };
-    else this.#queue.run(() => this.#enterRole());
-    this.notify();
-  }
-
-  #leaveRole(next: { isStillLeader: boolean }): void {
-    const role = this.currentRole;
-    if (role.kind !== "opening") {
-      this.completeness.onRoleEnd(role.kind === "leader" ? role.leadership : role.kind, this.highWatermark);
-    }
-    if (this.currentRole.kind === "follower") {
-      this.currentRole.following.end();
-      this.host.unfollow(this.currentRole.following);
-    } else if (this.currentRole.kind === "leader") this.currentRole.leadership.end();
-    this.currentRole = { kind: "opening" };
-    this.endRoleWork();
-    if (!next.isStillLeader) this.failWaiters();
-  }
-
-  /** Enters the role that the newest row assigns. Rows that were replaced while this task was queued are skipped. */
-  #enterRole(): void | Promise<void> {
-    if (this.#isClosed || this.currentRole.kind !== "opening") return;
-    if (!this.row.replicas.includes(this.host.me)) {
-      // The replica was removed, and only keeps its files (`PartitionRow.awaitsSync`).
-      this.currentRole = { kind: "offline" };
-      return;
-    }
-    const copy = whenToCopyAgain(this, this.host.me);
-    if (copy === "now") return this.#copyAgain();
-    this.scheduleTick();
-    const { row } = this;
-    if (this.awaitsStore || this.mustLoad) return this.failWaiters();
-    if (row.leader === this.host.me && this.#mayLead(row)) return this.#lead(row);
-    this.failWaiters();
-    if (row.leader < 0 || row.leader === this.host.me || copy === "later") this.currentRole = { kind: "offline" };
-    else this.#follow(row);
-  }
-
-  async #copyAgain(): Promise<void> {
-    const role = this.currentRole;
-    const isWanted = (): boolean => this.currentRole === role;
-    if (await emptyForCopy(this, this.host, isWanted)) return await this.#enterRole();
-    this.host.clock.after(SET_ASIDE_AGAIN_MS, () => isWanted() && this.#queue.run(() => this.#enterRole()));
-  }
-
-  /**
-   * False if the log has records of a newer leader epoch than the row: the controller does not know of their leader.
-   * Records of the older epoch must not follow them. The partition waits for a row with a newer epoch.
-   */
-  #mayLead(row: PartitionRow): boolean {
-    const { topic, partition, log } = this;
-    const lastEpoch = epochBefore(log, log.logEnd);
-    if (lastEpoch <= row.leaderEpoch) return true;
-    const fields = { topic, partition, leaderEpoch: row.leaderEpoch, lastEpoch };
-    this.host.logger.error("cannot lead a partition: its log has records of a newer leader epoch", fields);
-    return false;
-  }
-
-  #lead(row: PartitionRow): void {
-    this.log.forgetEmptyEpochs();
-    this.log.startEpoch(row.leaderEpoch);
-    this.alignedEpoch = row.leaderEpoch;
-    this.lowerMissingEnd(this.highWatermark);
-    this.log.setTailBytesMax(LEADER_TAIL_BYTES);
-    this.#syncedReport.forget();
-    const leadership = new Leadership(this.host, this);
-    this.currentRole = { kind: "leader", leadership };
-    leadership.advance();
-    if (row.missedDeletion?.leaderEpoch === row.leaderEpoch) this.#repeatDeletion(row.missedDeletion.logStart);
-    if (row.replicas.length === 1) this.start.corroborate(this.log.logStart);
-    this.notify();
-  }
-
-  #repeatDeletion(logStart: Offset): void {
-    const offset = lowerOffset(logStart, this.log.logEnd);
-    // Only committed records are deleted.
-    if (offset > this.highWatermark) this.raiseHighWatermark(offset);
-    this.start.confirm(offset);
-  }
-
-  #follow(row: PartitionRow): void {
-    const following = new Following(this, row, this.host);
-    this.currentRole = { kind: "follower", following };
-    this.log.forgetEmptyEpochs();
-    this.log.setTailBytesMax(0);
-    this.host.follow(following);
   }
 
   configure(config: LogConfig): void {
-    this.currentConfig = config;
+    this.#config = config;
     this.log.configure(config);
     this.scheduleTick();
-    this.reportIfSynced();
+    this.#reportIfSynced();
   }
 
   /** The topic's row may have changed. */
@@ -241,49 +325,90 @@ export class Replica
     });
   }
 
+  /** The broker has a new session with a controller. */
+  onSession(): void {
+    this.syncedReport.forget();
+    this.leadership?.onSession();
+    this.writes.handOver?.onSession();
+    this.#reportIfSynced();
+  }
+
+  raiseHighWatermark(to: Offset): void {
+    assert(to > this.#highWatermark, "the high watermark never decreases");
+    assert(to <= this.log.logEnd, "the high watermark does not exceed the log end offset");
+    this.#highWatermark = to;
+    this.log.producers.committed(to);
+    this.writes.onCommitted(to);
+    this.leadership?.pushMark();
+    this.notify();
+  }
+
+  onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void {
+    const { log } = this;
+    let hasChanged = this.reads.metLeader();
+    this.lowerMissingEnd(marks.highWatermark);
+    const highWatermark = marks.highWatermark < log.logEnd ? marks.highWatermark : log.logEnd;
+    if (highWatermark > this.#highWatermark) {
+      this.#highWatermark = highWatermark;
+      log.producers.committed(highWatermark);
+      hasChanged = true;
+    }
+    const logStart = marks.logStart < this.#highWatermark ? marks.logStart : this.#highWatermark;
+    if (this.start.follow(logStart) || hasChanged) this.notify();
+  }
+
+  /**
+   * Called after a truncation. The checkpoint is written before new records reuse offsets below the old high watermark:
+   * after a crash, the old checkpoint would mark those records as committed.
+   */
+  async lowerHighWatermark(): Promise<void> {
+    const before = this.#highWatermark;
+    this.#highWatermark = clamp(before, this.log);
+    this.start.onTruncation();
+    if (this.#highWatermark >= before) return;
+    this.completeness.forget();
+    await this.checkpoint();
+  }
+
+  /** A lossy election may have discarded the missing records. After a crash, no election should wait for them again. */
+  lowerMissingEnd(end: Offset): void {
+    if (this.missingEnd === undefined || this.missingEnd <= end) return;
+    this.missingEnd = end;
+    // The periodic checkpoint retries a failed write, and reports it.
+    this.checkpoint().catch(() => undefined);
+  }
+
+  checkpoint(): Promise<void> {
+    return this.#host.checkpoint(this);
+  }
+
+  onProgress(): void {
+    this.writes.handOver?.check();
+    this.#reportIfSynced();
+  }
+
+  onAckable(): void {
+    this.writes.onAckable();
+    if (this.following !== null) this.#host.ackLogEnd(this.following);
+    this.#reportIfSynced();
+  }
+
+  /** Tells the controller if the row's `synced` flag is out of date. */
+  #reportIfSynced(): void {
+    if (this.leadership !== null) this.syncedReport.update(this.leadership, this);
+  }
+
   /**
    * On the leader: stores the summary of a confirmed manifest, applies local retention, and sends the summary to the
    * followers. False if it was not stored: this broker does not lead, the tiering epoch has ended, the remote
    * segments are no prefix of the log, or they lack records that the log has dropped.
    */
   async publishRemote(state: RemoteState): Promise<boolean> {
-    if ((!this.isLeading && !this.awaitsStore) || !(await storeRemote(this, state))) return false;
+    if (!this.permits.tier || !(await storeRemote(this, state))) return false;
     this.leadership?.pushRemote();
     this.notify();
     void this.applyLocalRetention();
     return true;
-  }
-
-  /**
-   * While `awaitsStore`: makes the log continue the confirmed manifest that ends at `point.offset`. A log that lacks
-   * the manifest's last record is replaced with an empty local log. False if the log does not continue the manifest.
-   */
-  async adoptRemote(point: RestartPoint): Promise<boolean> {
-    const { leaderEpoch } = this;
-    const isWanted = (): boolean => this.awaitsStore && this.leaderEpoch === leaderEpoch;
-    const keepFrom = async (from: Offset): Promise<boolean> =>
-      !mayBeCommitted(this, this.row, from) || (await this.host.keeper?.keep(this, { from, isWanted })) !== false;
-    let isAdopted = false;
-    await this.maintain(async () => {
-      if (isWanted()) isAdopted = await adoptRemote(this, point, keepFrom);
-    });
-    return isAdopted;
-  }
-
-  /** While `awaitsStore`: appends transaction markers, and syncs them. False if the replica no longer waits. */
-  async restoreMarkers(ends: readonly TransactionEnd[]): Promise<boolean> {
-    const { leaderEpoch, log } = this;
-    let isRestored = false;
-    await this.maintain(async () => {
-      if (!this.awaitsStore || this.leaderEpoch !== leaderEpoch || epochBefore(log, log.logEnd) > leaderEpoch) return;
-      const nowMs = this.host.clock.now();
-      this.completeness.onMarkersRestored();
-      log.forgetEmptyEpochs();
-      for (const end of ends) log.appendAsLeader(endMarker(end, nowMs), { leaderEpoch, nowMs });
-      await log.flush();
-      isRestored = true;
-    });
-    return isRestored;
   }
 
   /**
@@ -301,44 +426,32 @@ export class Replica
   }
 
   applyLocalRetention(): Promise<void> {
-    return this.#isClosed || this.acceptedRow === null ? DONE : applyLocalRetention(this, this.host);
+    return this.isClosed || this.#row === null ? DONE : applyLocalRetention(this, this.#host);
   }
 
-  /** The rows of brokers changed. */
-  onBrokers(): void {
-    this.leadership?.onBrokers();
+  onRetention(): void {
+    if (this.following !== null) this.#host.reportLogStart(this.following);
+    this.notify();
   }
 
-  onRefused(refused: IsrRefused): void {
-    this.leadership?.onRefused(refused);
-  }
-
-  /** The broker has a new session with a controller. */
-  onSession(): void {
-    this.#syncedReport.forget();
-    this.leadership?.onSession();
-    this.handOver?.onSession();
-    this.reportIfSynced();
-  }
-
-  override scheduleTick(): void {
+  scheduleTick(): void {
     if (this.#isTicking) return;
     this.#isTicking = true;
     this.leadership?.noteCaughtUp();
-    this.host.keepTicking(this);
+    this.#host.keepTicking(this);
   }
 
   /** Detects lagging followers, and a sync that moved no log end. "settled": no tick is due until `scheduleTick`. */
   tick(): "settled" | "active" {
-    const role = this.currentRole;
+    const { leadership, following } = this;
     let isSettled = true;
-    if (role.kind === "leader") {
-      role.leadership.tick();
-      this.reportIfSynced();
-      isSettled = role.leadership.isSettled && this.row.synced === mustSync(this.currentConfig);
-    } else if (role.kind === "follower") {
-      if (role.following.hasOtherSync) this.host.ackLogEnd(role.following);
-      isSettled = role.following.isSettled;
+    if (leadership !== null) {
+      leadership.tick();
+      this.#reportIfSynced();
+      isSettled = leadership.isSettled && this.row.synced === mustSync(this.#config);
+    } else if (following !== null) {
+      if (following.hasOtherSync) this.#host.ackLogEnd(following);
+      isSettled = following.isSettled;
     }
     this.#isTicking = !isSettled;
     return isSettled ? "settled" : "active";
@@ -348,15 +461,10 @@ export class Replica
   maintain(work: () => Promise<unknown>): Promise<void> {
     return new Promise((resolve) => {
       this.#queue.run(async () => {
-        if (!this.#isClosed && this.acceptedRow !== null) await work();
+        if (!this.isClosed && this.#row !== null) await work();
       });
       this.#queue.run(resolve);
     });
-  }
-
-  onRetention(): void {
-    if (this.currentRole.kind === "follower") this.host.reportLogStart(this.currentRole.following);
-    this.notify();
   }
 
   cutLog(work: () => Promise<void>, done: () => void): void {
@@ -366,18 +474,9 @@ export class Replica
     this.#queue.run(done);
   }
 
-  /** Leaves the current role permanently. */
-  retire(): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
-    this.#leaveRole({ isStillLeader: false });
-    this.currentRole = { kind: "offline" };
-    this.notify();
-  }
-
   /** Leaves the current role and closes the log (see `PartitionLog.close`). Resolves when no work is in progress. */
   close(options: { isDoomed?: boolean } = {}): Promise<void> {
-    this.retire();
+    this.lifecycle.apply("close");
     return new Promise((resolve) => {
       this.#queue.run(() => this.log.close(options));
       this.#queue.run(resolve);
@@ -388,6 +487,7 @@ export class Replica
   fail({ id, error }: { id: string; error: unknown }): Promise<void> {
     this.#failure = id;
     this.log.fail(error);
+    this.lifecycle.apply("fail");
     const closed = this.close({ isDoomed: true });
     this.onDamageChange();
     return closed;
@@ -401,19 +501,26 @@ export class Replica
   /** The damaged offsets that no other replica supplied in the last repair attempt. */
   setUnavailable(ranges: OffsetRanges): void {
     this.#unavailable = ranges;
-    this.host.reportDamage(this);
+    this.#host.reportDamage(this);
   }
 
   onDamageChange(): void {
     if (this.log.damage.ranges.length === 0) this.#unavailable = NO_ITEMS;
-    this.host.onDamage(this);
+    this.#host.onDamage(this);
   }
 
-  override onLogFailure(error: unknown): void {
-    if (this.#failure === null) this.host.onReplicaFailure(this, error);
+  onLogFailure(error: unknown): void {
+    if (this.#failure === null) this.#host.onReplicaFailure(this, error);
   }
 
-  protected override reportIfSynced(): void {
-    if (this.currentRole.kind === "leader") this.#syncedReport.update(this.currentRole.leadership, this);
+  reportUnreadable(error: TidemarkError): void {
+    const { topic, partition } = this;
+    this.#host.logger.error("cannot read a log segment", { topic, partition, code: error.code, why: error.message });
   }
+}
+
+/** The records below the local log start are deleted or in the object store, so they are committed. */
+function clamp(highWatermark: Offset, log: { localStart: Offset; logEnd: Offset }): Offset {
+  if (highWatermark > log.logEnd) return log.logEnd;
+  return highWatermark < log.localStart ? log.localStart : highWatermark;
 }

@@ -295,7 +295,7 @@ describe("a planned leadership transfer", () => {
     await settle();
     expect(ready()).toEqual([true]);
     let again = "";
-    cluster.replica(1).whenReleased(() => {
+    cluster.replica(1).writes.whenReleased(() => {
       again = cluster.append(1, "b", 1).kind;
     });
     expect(again).toBe("");
@@ -309,7 +309,7 @@ describe("a planned leadership transfer", () => {
     cluster.log(2).isStalled = true;
     cluster.append(1, "a", 1);
     cluster.manager(1).onDirective(handOver());
-    for (const text of ["b", "c"]) cluster.replica(1).whenReleased(() => void cluster.append(1, text, 1));
+    for (const text of ["b", "c"]) cluster.replica(1).writes.whenReleased(() => void cluster.append(1, text, 1));
     await cluster.clock.advance(400);
     expect(cluster.log(1).content).toEqual(["0:a@1"]);
     await cluster.clock.advance(200);
@@ -330,7 +330,7 @@ describe("a planned leadership transfer without a response after it was ready", 
     let code: number | null = null;
     const appended = cluster.append(1, "b", 1);
     if (appended.kind !== "appended") throw new Error(`"b" was not appended: ${appended.kind}`);
-    cluster.replica(1).whenWritten(appended.lastOffset, { timeoutMs: 30_000 }, (errorCode) => {
+    cluster.replica(1).writes.whenWritten(appended.lastOffset, { timeoutMs: 30_000 }, (errorCode) => {
       code = errorCode;
     });
     await settle();
@@ -358,7 +358,7 @@ describe("a planned leadership transfer without a response after it was ready", 
     const appended = cluster.append(1, "c", 1);
     if (appended.kind !== "appended") throw new Error(`"c" was not appended: ${appended.kind}`);
     let code: number | null = null;
-    cluster.replica(1).whenWritten(appended.lastOffset, { timeoutMs: 30_000 }, (errorCode) => {
+    cluster.replica(1).writes.whenWritten(appended.lastOffset, { timeoutMs: 30_000 }, (errorCode) => {
       code = errorCode;
     });
     await settle();
@@ -371,7 +371,7 @@ describe("a planned leadership transfer without a response after it was ready", 
     const held = cluster.append(1, "c", 1);
     if (held.kind !== "appended") throw new Error(`"c" was not appended: ${held.kind}`);
     let code: number | null = null;
-    cluster.replica(1).whenWritten(held.lastOffset, { timeoutMs: 30_000 }, (later) => {
+    cluster.replica(1).writes.whenWritten(held.lastOffset, { timeoutMs: 30_000 }, (later) => {
       code = later;
     });
     await settle();
@@ -388,7 +388,7 @@ describe("a leader whose disk is slow", () => {
     while (cluster.append(1, text, 0).kind === "appended") appended++;
     expect(appended).toBe(32);
     const went: number[] = [];
-    for (const at of [1, 2]) cluster.replica(1).whenReleased(() => went.push(at));
+    for (const at of [1, 2]) cluster.replica(1).writes.whenReleased(() => went.push(at));
     expect(went).toEqual([]);
     cluster.log(1).write();
     await settle();

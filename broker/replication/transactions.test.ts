@@ -30,7 +30,7 @@ interface Sent {
 /** Appends one record of a producer at the leader, `at` its sequence. */
 function append(value: string, { id = 7, epoch = 0, at, guard, isTransactional = true }: Sent): AppendResult {
   const batch = batchOf([value], { producer: { id, epoch, baseSequence: at }, isTransactional });
-  return cluster.replica(cluster.row.leader).append(batch, { acks: -1, nowMs: 0, guard });
+  return cluster.replica(cluster.row.leader).writes.append(batch, { acks: -1, nowMs: 0, guard });
 }
 
 function guardOf(result: AppendResult): VerificationGuard {
@@ -48,7 +48,7 @@ function write(value: string, sent: Sent): void {
 function end(change: Partial<TransactionEnd> & { version?: number } = {}): AppendResult {
   const { version = 1, ...given } = change;
   const marker = { producerId: 7, producerEpoch: 0, coordinatorEpoch: 3, isCommit: true, ...given };
-  return cluster.replica(cluster.row.leader).appendEnd(marker, { nowMs: 0, transactionVersion: version });
+  return cluster.replica(cluster.row.leader).writes.appendEnd(marker, { nowMs: 0, transactionVersion: version });
 }
 
 const refused = (errorCode: number): AppendResult => ({ kind: "refused", errorCode });
@@ -105,8 +105,8 @@ describe("the first batch of a transaction", () => {
     await started();
     const batch = batchOf(["a"], { producer: { id: 7, epoch: 0, baseSequence: 4 }, isTransactional: true });
     const of = (transactionVersion: number) => ({ acks: -1, nowMs: 0, transactionVersion }) as const;
-    expect(cluster.replica(1).append(batch, of(2))).toEqual(refused(45));
-    expect(cluster.replica(1).append(batch, of(1)).kind).toBe("unverified");
+    expect(cluster.replica(1).writes.append(batch, of(2))).toEqual(refused(45));
+    expect(cluster.replica(1).writes.append(batch, of(1)).kind).toBe("unverified");
   });
 });
 
@@ -136,7 +136,7 @@ describe("the end of a transaction", () => {
     await cluster.commit({ isr: [1] as never, minIsr: 2 });
     expect(end()).toEqual(refused(19));
     const marker = { producerId: 7, producerEpoch: 0, coordinatorEpoch: 3, isCommit: true };
-    expect(cluster.replica(2).appendEnd(marker, { nowMs: 0, transactionVersion: 1 })).toEqual(refused(6));
+    expect(cluster.replica(2).writes.appendEnd(marker, { nowMs: 0, transactionVersion: 1 })).toEqual(refused(6));
   });
 });
 

@@ -57,7 +57,7 @@ async function diverge(values: readonly string[] = ["b", "c"]): Promise<void> {
   await cluster.start();
   await pass(50);
   for (const value of ["a", ...values]) {
-    cluster.replica(1).append(batchOf([value]), { acks: 1, nowMs: 0 });
+    cluster.replica(1).writes.append(batchOf([value]), { acks: 1, nowMs: 0 });
     await pass(50);
     cluster.separate(1, 2);
   }

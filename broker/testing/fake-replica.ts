@@ -1,9 +1,9 @@
 import type { BrokerId, LeaderEpoch, Offset, TimestampMs } from "#base/ids.ts";
-import type { FoundOffset, HostedReplica } from "../replication/hosted-replica.ts";
+import type { FoundOffset, HeldTerm, HostedReplica } from "../replication/hosted-replica.ts";
 import { CommitWaiters } from "../replication/leader/commit-waiters.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
-import type { ReplicaRole } from "../replication/replica.ts";
-import type { ReplicaListener } from "../replication/replica-data-path.ts";
+import type { ReplicaRole } from "../replication/replica-state.ts";
+import type { ReplicaListener } from "../replication/replica.ts";
 import type {
   AppendOptions,
   AppendResult,
@@ -83,6 +83,7 @@ class FakeLog {
 
 /** A partition in memory whose every answer the test decides: who leads, what is committed, what is held. */
 export class FakeReplica implements HostedReplica {
+  readonly writes = this;
   readonly tiering = null;
   readonly remoteTier = null;
   role: ReplicaRole = "leader";
@@ -119,6 +120,12 @@ export class FakeReplica implements HostedReplica {
 
   constructor(deadlines: Deadlines) {
     this.#waiters = new CommitWaiters(deadlines);
+  }
+
+  get term(): HeldTerm | null {
+    const { leaderEpoch: epoch, isReadyAsLeader: isReady } = this;
+    const may = (): boolean => this.role === "leader" && this.leaderEpoch === epoch;
+    return may() ? { epoch, isReady, may } : null;
   }
 
   get listenerCount(): number {

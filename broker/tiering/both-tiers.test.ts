@@ -56,8 +56,8 @@ const replicaOf = (partition = 0): Replica => alone.manager.get(idOf(1), partiti
 async function append(batch: Uint8Array, partition = 0): Promise<void> {
   const replica = replicaOf(partition);
   const options = { acks: -1, nowMs: 0 } as const;
-  const first = replica.append(batch, options);
-  if (first.kind === "unverified") replica.append(batch, { ...options, guard: first.guard });
+  const first = replica.writes.append(batch, options);
+  if (first.kind === "unverified") replica.writes.append(batch, { ...options, guard: first.guard });
   await committed(replica);
 }
 
@@ -184,7 +184,7 @@ describe("a transaction that was aborted across the seam", () => {
     await append(batchOf(["first"], producer(0)));
     await append(batchOf(["second"], producer(1)));
     const end = { producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, isCommit: false };
-    replicaOf().appendEnd(end, { nowMs: 0, transactionVersion: 0 });
+    replicaOf().writes.appendEnd(end, { nowMs: 0, transactionVersion: 0 });
     await committed(replicaOf());
   });
 

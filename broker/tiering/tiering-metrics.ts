@@ -4,7 +4,7 @@ import type { Gauge, Metrics } from "#base/metrics.ts";
 export interface MeasuredPartition {
   readonly topic: string;
   readonly localBytes: number;
-  readonly awaitsStore: boolean;
+  readonly isCheckingStore: boolean;
   /** Undefined unless this broker leads the partition. */
   readonly leader:
     | { readonly remoteBytes: number; readonly lagBytes: number; readonly lagMs: number; readonly badSegments: number }
@@ -69,7 +69,7 @@ export function addTieringMetrics(metrics: Metrics, measured: MeasuredTiering): 
   metrics.gauge(
     "tidemark_tiering_partitions_awaiting_store",
     "Partitions that are offline until this broker, their leader, has compared its log with the object store.",
-    total(({ awaitsStore }) => Number(awaitsStore)),
+    total(({ isCheckingStore }) => Number(isCheckingStore)),
   );
   metrics.gauge(
     "tidemark_tiering_bad_segments",

@@ -116,7 +116,7 @@ export class TieringService implements Service {
   *#measurePartitions(): Generator<MeasuredPartition> {
     for (const replica of this.#context.replicas()) {
       if (replica.tiering?.isEnabled !== true) continue;
-      const { topic, log, awaitsStore } = replica;
+      const { topic, log, state } = replica;
       const uploader = this.uploaderOf(replica);
       const leader = uploader && {
         remoteBytes: log.remote?.sizeBytes ?? 0,
@@ -124,7 +124,7 @@ export class TieringService implements Service {
         lagMs: uploader.schedule.lagMs,
         badSegments: uploader.repair.count,
       };
-      yield { topic, localBytes: log.sizeBytes, awaitsStore, leader };
+      yield { topic, localBytes: log.sizeBytes, isCheckingStore: state === "checkingStore", leader };
     }
   }
 

@@ -95,7 +95,7 @@ export class HangingTransactions {
 
   #end(candidate: Candidate, { isCommit }: { isCommit: boolean }): void {
     const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = candidate;
-    candidate.replica.whenReleased(() => {
+    candidate.replica.writes.whenReleased(() => {
       if (!openIn(candidate).some(({ key }) => key === candidate.key)) return;
       this.#ports.appendMarker(candidate, { producerId, producerEpoch, coordinatorEpoch, isCommit }, (errorCode) => {
         const fields = { topic, partition, producerId, producerEpoch, outcome: isCommit ? "commit" : "abort" };

@@ -106,7 +106,7 @@ function addStoreMetrics(metrics: Metrics): void {
   const leader = { remoteBytes: 0, lagBytes: 0, lagMs: 0, badSegments: 0 };
   addTieringMetrics(metrics, {
     isAvailable: () => true,
-    partitions: () => [{ topic: "orders", localBytes: 0, awaitsStore: false, leader }],
+    partitions: () => [{ topic: "orders", localBytes: 0, isCheckingStore: false, leader }],
     figures: () => ({ badObjects: 0, repairedObjects: 0, cachedBytes: 0 }),
   });
   const window = { fromMs: 0 as TimestampMs, toMs: 0 as TimestampMs };

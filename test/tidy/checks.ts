@@ -121,6 +121,27 @@ export const secretBreaks = (files: readonly SourceFile[]): Breaks =>
       ),
     );
 
+/** The state function, and code that handles the rows of partitions whose replicas it does not have. */
+const ROW_FLAG_READERS = new Set([
+  "broker/replication/replica-state.ts",
+  "broker/control/metadata-image.ts",
+  "broker/handlers/shared/leaders.ts",
+  "broker/handlers/cluster/32003-describe-topic-details.ts",
+  "broker/backup/points/point-entries.ts",
+  "broker/backup/restore/restore-loader.ts",
+]);
+
+/** A replica's state is derived in one place (docs/adr/0063). */
+export const rowFlagBreaks = (files: readonly SourceFile[]): Breaks =>
+  files
+    .filter(({ path: name }) => name.startsWith("broker/") && SHIPPED.test(name) && !ROW_FLAG_READERS.has(name))
+    .flatMap((file) => {
+      const code = stripped(file.text);
+      return [...code.matchAll(/\bawaits(?:Store|Restore)\b/g)].map(
+        (match) => `${file.path}:${lineAt(code, match.index)} reads ${match[0]}: use the replica's state or its term`,
+      );
+    });
+
 // In pieces, so that this file does not break its own rule.
 const unfinished = new RegExp(`\\bFIX${"ME"}\\b|\\bTO${"DO"}\\b(?!\\(#\\d+\\))`, "g");
 

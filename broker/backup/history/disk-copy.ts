@@ -38,14 +38,14 @@ export class DiskCopy implements PartitionCopy {
   }
 
   get isDue(): boolean {
-    const { log, row } = this.#replica;
-    return this.isCurrent && row.awaitsRestore !== true && log.remote?.isTemporary === true && this.#lacksHistory;
+    const { log, isRestoring } = this.#replica;
+    return this.isCurrent && !isRestoring && log.remote?.isTemporary === true && this.#lacksHistory;
   }
 
   /** A replica outside the ISR may have yet to learn that there is history. A lost remote state looks like damage. */
   get isDone(): boolean {
-    const { log, row } = this.#replica;
-    if (row.awaitsRestore === true || !row.isr.includes(this.#host.me) || this.#lacksHistory) return false;
+    const { log, row, isRestoring } = this.#replica;
+    if (isRestoring || !row.isr.includes(this.#host.me) || this.#lacksHistory) return false;
     return log.remote !== null || log.damage.ranges.length === 0;
   }
 

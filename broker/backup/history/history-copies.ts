@@ -87,7 +87,7 @@ export class HistoryCopies {
     this.#isLoading = false;
     for (const replica of this.#host.replicas()) {
       if (replica.restore === null || replica.rowOrNull === null) continue;
-      this.#isLoading ||= replica.row.awaitsRestore === true && clock.monotonic() < this.#loadingUntilMs;
+      this.#isLoading ||= replica.isRestoring && clock.monotonic() < this.#loadingUntilMs;
       const copy = this.#jobs.has(replica) ? null : this.#copyOf(replica);
       if (copy?.isCurrent === true) this.#jobs.set(replica, this.#jobOf(replica, copy));
     }

@@ -127,7 +127,7 @@ export class RunningBackup {
     await depart();
     const led = replicas().filter(({ isLeading }) => isLeading);
     if (led.length === 0 || (wasCovered && committed() === before)) return;
-    for (const replica of led) if (!isInternalTopic(replica.topic)) replica.pauseAppends();
+    for (const replica of led) if (!isInternalTopic(replica.topic)) replica.writes.pauseAppends();
     await within(this.#host.clock, FLUSH_MS_MAX, this.#flushUntilCovered());
   }
 

@@ -22,7 +22,7 @@ export class TransactionPause {
 
   constructor(clock: Clock, replicas: readonly Replica[], pauseMs: number) {
     this.#paused = replicas.map((replica) => ({ replica, leadership: replica.leadership, logEnd: replica.log.logEnd }));
-    for (const replica of replicas) replica.pauseAppends();
+    for (const replica of replicas) replica.writes.pauseAppends();
     this.#timer = replicas.length === 0 ? null : clock.after(Math.min(pauseMs, PAUSE_MS_MAX), () => this.end());
   }
 
@@ -40,7 +40,7 @@ export class TransactionPause {
     if (this.#timer === null) return;
     this.#timer.cancel();
     this.#timer = null;
-    for (const { replica } of this.#paused) replica.resumeAppends();
+    for (const { replica } of this.#paused) replica.writes.resumeAppends();
   }
 }
 

@@ -1,9 +1,10 @@
-import { higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import { assert } from "#base/assert.ts";
+import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import type { Term } from "../../replication/leader/term.ts";
 import { historyStart } from "../../replication/log-history.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { isValidPoint } from "../../replication/tiered/remote-states.ts";
-import { restartAtPoint } from "../../replication/tiered/tiered-replica.ts";
 import type { RestartPoint } from "../../storage/remote/remote-state.ts";
 import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import { hasHoleInHistory, type IntactEntry, intactPartOf } from "../format/intact-entry.ts";
@@ -28,15 +29,16 @@ export class ReplicaLoad {
   readonly entry: IntactEntry;
   /** The history stays in the object store. Otherwise its batches are appended like the tail. */
   readonly isTiered: boolean;
-  readonly #leaderEpoch: LeaderEpoch;
+  readonly #term: Term;
   #hasStart: boolean;
 
   constructor(replica: Replica, topic: TopicRow, stored: PartitionBackup) {
+    assert(replica.term !== null, "only an elected replica loads a restore point");
     const entry = intactPartOf(stored, topic.restore!.lost?.filter((one) => one.partition === stored.partition) ?? []);
     this.replica = replica;
     this.topic = topic;
     this.entry = entry;
-    this.#leaderEpoch = replica.leaderEpoch;
+    this.#term = replica.term;
     this.isTiered =
       topic.tiering?.isEnabled === true && (entry.history?.endOffset ?? 0) > entry.logStart && !hasHoleInHistory(entry);
     this.#hasStart = this.#canContinueLog();
@@ -50,7 +52,7 @@ export class ReplicaLoad {
   }
 
   get isWanted(): boolean {
-    return this.replica.mustLoad && this.replica.leaderEpoch === this.#leaderEpoch;
+    return this.#term.may("prepare");
   }
 
   /** The log is a prefix of the entry's records. Otherwise the first step replaces it. */
@@ -78,12 +80,9 @@ export class ReplicaLoad {
 
   /** Rejects with LoadError. */
   async restartAt(point: RestartPoint): Promise<void> {
-    const { replica } = this;
     if (point.logStart > this.entry.logStart || !isValidPoint(point)) throw this.errorOf("its history is incomplete");
-    await this.#step(async () => {
-      await restartAtPoint(replica, point);
-      replica.start.advance(replica.log.logStart);
-      await replica.start.whenSaved();
+    await this.#term.prepare(async (preparation) => {
+      await preparation.restartAt(point);
       this.#hasStart = true;
     });
   }
@@ -105,17 +104,13 @@ export class ReplicaLoad {
   }
 
   async #append(batches: Uint8Array): Promise<void> {
-    const { log, producerLimit } = this.replica;
-    let fault: string | null = null;
-    await this.#step(async () => {
-      if (!this.#hasStart) await this.#resetTo(lowerOffset(baseOffsetOf(batches, 0), this.entry.logStart));
-      log.forgetEmptyEpochs();
-      const producers = log.producers.size;
-      const result = log.appendAsFollower(batches);
-      producerLimit.count(log.producers.size - producers);
-      if (result.kind !== "appended") fault = result.kind === "gap" ? "records are missing" : result.reason;
+    const result = await this.#term.prepare(async (preparation) => {
+      if (!this.#hasStart) await preparation.resetTo(lowerOffset(baseOffsetOf(batches, 0), this.entry.logStart));
+      this.#hasStart = true;
+      return preparation.appendStored(batches);
     });
-    if (fault !== null) throw this.errorOf(fault);
+    if (result?.kind === "gap") throw this.errorOf("records are missing");
+    if (result?.kind === "corrupt") throw this.errorOf(result.reason);
   }
 
   errorOf(fault: string): LoadError {
@@ -126,37 +121,11 @@ export class ReplicaLoad {
 
   /** Appends the result of `closingBatches` in the leader's own epoch, syncs the log, and lets the replica lead. */
   async finish(closingBatches: () => Promise<readonly Uint8Array[]>, nowMs: number): Promise<boolean> {
-    const { replica } = this;
-    const { log, producerLimit } = replica;
-    const leaderEpoch = this.#leaderEpoch;
-    let isFinished = false;
-    await this.#step(async () => {
-      if (!this.#hasStart) await this.#resetTo(this.entry.endOffset);
-      const batches = await closingBatches();
-      const producers = log.producers.size;
-      log.forgetEmptyEpochs();
-      for (const batch of batches) log.appendAsLeader(batch, { leaderEpoch, nowMs });
-      producerLimit.count(log.producers.size - producers);
-      await log.flush();
-      isFinished = this.isWanted;
-      replica.finishLoad(leaderEpoch);
+    const isFinished = await this.#term.prepare(async (preparation) => {
+      if (!this.#hasStart) await preparation.resetTo(this.entry.endOffset);
+      this.#hasStart = true;
+      return await preparation.finishLoad(await closingBatches(), nowMs);
     });
-    return isFinished;
-  }
-
-  async #resetTo(offset: Offset): Promise<void> {
-    const { log, start } = this.replica;
-    if (log.logEnd !== offset || historyStart(log) !== offset || log.remote !== null) {
-      await start.resetLog(offset);
-      await this.replica.lowerHighWatermark();
-    }
-    this.#hasStart = true;
-  }
-
-  /** A disk error takes the replica offline. */
-  #step(work: () => Promise<void>): Promise<void> {
-    return this.replica.maintain(async () => {
-      if (this.isWanted) await work();
-    });
+    return isFinished === true;
   }
 }

@@ -239,6 +239,9 @@ describe("with open transactions", () => {
     await scene.restart(3);
     expect([1, 2, 3].map((id) => scene.cluster.replica(id).log.producers.size)).toEqual([0, 0, 0]);
     const again = batchOf(["new"], { producer: { id: 1, epoch: 0, baseSequence: 0 } });
-    expect(scene.leader.append(again, { acks: -1, nowMs: 0 })).toMatchObject({ kind: "appended", baseOffset: 5 });
+    expect(scene.leader.writes.append(again, { acks: -1, nowMs: 0 })).toMatchObject({
+      kind: "appended",
+      baseOffset: 5,
+    });
   });
 });

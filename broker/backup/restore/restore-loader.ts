@@ -103,7 +103,7 @@ export class RestoreLoader {
   #onTick(): void {
     this.#tick = null;
     const awaited = this.#awaited();
-    const unloaded = awaited.filter(({ replica }) => replica === undefined || replica.mustLoad);
+    const unloaded = awaited.filter(({ replica }) => replica === undefined || replica.state === "loading");
     const byJob = Map.groupBy(unloaded, ({ topic }) => jobKeyOf(topic));
     for (const [key, job] of this.#jobs) if (!byJob.has(key) && !job.isRunning) this.#jobs.delete(key);
     for (const [key, partitions] of byJob) this.#runIfDue(this.#jobOf(key), partitions);
@@ -155,7 +155,7 @@ export class RestoreLoader {
       const restore = awaited[0]!.topic.restore!;
       job.load ??= await this.#open(restore);
       // Elections may have ended leader epochs meanwhile.
-      return await job.load.run(awaited.filter(({ replica }) => replica.mustLoad));
+      return await job.load.run(awaited.filter(({ replica }) => replica.state === "loading"));
     } catch (error) {
       return [error];
     }

@@ -1,21 +1,25 @@
+import { assert } from "#base/assert.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import { type Term, TermEndedError } from "../../replication/leader/term.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
 import { objectNameOf } from "../../remote/format/object-keys.ts";
-import { TermEndedError } from "../../tiering/upload/leader-term.ts";
 import type { BackupContext } from "./upload-context.ts";
 
-/** This broker's leadership of one partition within one leader epoch, as backup sees it. */
+/** The part of a replica's term that backup uploads without a truncation of the log. */
 export class BackupTerm {
   readonly context: BackupContext;
   readonly replica: Replica;
   readonly leaderEpoch: LeaderEpoch;
   /** The log end at the election. */
   readonly epochStart: Offset;
+  readonly #term: Term;
   readonly #cuts: number;
   #isEnded = false;
 
   constructor(context: BackupContext, replica: Replica) {
+    assert(replica.term !== null, "only an elected replica is backed up");
+    this.#term = replica.term;
     this.context = context;
     this.replica = replica;
     this.leaderEpoch = replica.leaderEpoch;
@@ -24,9 +28,7 @@ export class BackupTerm {
   }
 
   get isCurrent(): boolean {
-    const { replica } = this;
-    const isSameLog = !replica.isClosed && replica.log.compaction.cuts === this.#cuts;
-    return !this.#isEnded && isSameLog && replica.isLeading && replica.leaderEpoch === this.leaderEpoch;
+    return !this.#isEnded && this.#term.may("backUp") && this.replica.log.compaction.cuts === this.#cuts;
   }
 
   /** False if tiered storage uploads the partition's remote segments. */
@@ -65,5 +67,3 @@ export function currentRemote({ log: { remote }, tiering }: Replica): RemoteStat
   const { generation } = remote.manifest;
   return generation === tiering.generation || tiering.inherits.includes(generation) ? remote : null;
 }
-
-export const isTermEnded = (error: unknown): boolean => Error.isError(error) && error.name === "TermEndedError";

@@ -5,6 +5,7 @@ import { LimitedLogger } from "#base/limited-logger.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { BackupId } from "#contract/backup.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
+import { isTermEnded } from "../../replication/leader/term.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
 import { newWriter, type PartitionRef } from "../../remote/format/object-keys.ts";
@@ -13,7 +14,7 @@ import { StoredBackup } from "../catalog/stored-backup.ts";
 import { BackupKeys } from "../format/backup-keys.ts";
 import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
 import type { BackupLimits } from "./backup-limits.ts";
-import { type BackupTerm, isTermEnded } from "./backup-term.ts";
+import type { BackupTerm } from "./backup-term.ts";
 import { renewOldTails, type Target, withoutBacklogs } from "./bundle-plan.ts";
 import { BundleWriter } from "./bundle-writer.ts";
 import { ErasureReview } from "./erasure-review.ts";
@@ -181,7 +182,7 @@ export class BackupUploads {
   }
 
   #isEligible(position: Position): boolean {
-    return !this.#isStopped && isLeading(position) && !this.#isRestoring(position);
+    return !this.#isStopped && position.term.isReady && !this.#isRestoring(position);
   }
 
   #isRestoring({ topicId }: Position): boolean {
@@ -220,7 +221,7 @@ export class BackupUploads {
     const damaged = replica.log.damage.firstFrom(this.#partitions.get(replica)?.end ?? position.logStart);
     let reason: CoverFailure["reason"] = damaged !== undefined && damaged.from < endOffset ? "Damaged" : "CatchingUp";
     if (this.#isRestoring(position)) reason = "Restoring";
-    else if (!isLeading(position) || this.#partitions.get(replica) === undefined) reason = "LeaderChanged";
+    else if (!position.term.isReady || this.#partitions.get(replica) === undefined) reason = "LeaderChanged";
     return { topicId, partition, reason, message: `partition ${replica.topic}-${partition} ${FAILURES[reason]}` };
   }
 
@@ -261,9 +262,6 @@ export class BackupUploads {
     }
   }
 }
-
-const isLeading = ({ replica, leaderEpoch }: Position): boolean =>
-  !replica.isClosed && replica.isReadyAsLeader && replica.leaderEpoch === leaderEpoch;
 
 /** A lost leadership or an unreadable log leaves one partition without an entry. Other errors concern all. */
 function unlessOfOnePartition(error: unknown): void {

@@ -4,7 +4,7 @@ import type { RemoteSegment } from "../../remote/format/manifest.ts";
 import { bytesBetween } from "../../remote/upload/backlog.ts";
 import type { BatchSource } from "../../remote/upload/batch-source.ts";
 import { type Draft, emptyDraft, withLogStart, withSegments } from "../../remote/upload/draft-state.ts";
-import { TermEndedError } from "../../tiering/upload/leader-term.ts";
+import { TermEndedError } from "../../replication/leader/term.ts";
 import { readManifest } from "../../remote/read/read-manifest.ts";
 import { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
 import { type BackupTerm, currentRemote } from "./backup-term.ts";

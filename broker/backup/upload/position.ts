@@ -1,4 +1,5 @@
 import { type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import type { Term } from "../../replication/leader/term.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { RemoteState } from "../../storage/remote/remote-state.ts";
 import type { PartitionRef } from "../../remote/format/object-keys.ts";
@@ -13,6 +14,7 @@ export interface Position extends PartitionRef {
   /** The high watermark. */
   readonly endOffset: Offset;
   readonly replica: Replica;
+  readonly term: Term;
   readonly remote: RemoteState | null;
   readonly historyWriter: HistoryWriter | null;
   readonly writtenHistory: KnownHistory | null;
@@ -22,8 +24,8 @@ export interface Position extends PartitionRef {
 
 /** Null unless the replica leads, and knows which of its records are committed. */
 export function positionOf(replica: Replica, historyWriter: HistoryWriter | null, serial: number): Position | null {
-  if (replica.isClosed || !replica.isReadyAsLeader) return null;
-  const { topicId, partition, leaderEpoch, highWatermark: endOffset } = replica;
+  const { topicId, partition, leaderEpoch, highWatermark: endOffset, term } = replica;
+  if (term?.isReady !== true) return null;
   return {
     topicId,
     partition,
@@ -31,6 +33,7 @@ export function positionOf(replica: Replica, historyWriter: HistoryWriter | null
     logStart: lowerOffset(replica.log.logStart, endOffset),
     endOffset,
     replica,
+    term,
     remote: currentRemote(replica),
     historyWriter,
     writtenHistory: historyWriter?.newest ?? null,

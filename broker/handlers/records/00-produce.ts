@@ -417,7 +417,7 @@ class ProduceOperation {
     const { replica, batch, answer } = incoming;
     const acks = this.#request.acks as Acks;
     const transactionVersion = this.#transactional?.transaction.version;
-    const result = replica.append(batch, { acks, nowMs: this.#nowMs, guard, transactionVersion });
+    const result = replica.writes.append(batch, { acks, nowMs: this.#nowMs, guard, transactionVersion });
     switch (result.kind) {
       case "held":
         return this.#hold({ ...incoming, batch: retained(batch) }, guard);
@@ -437,8 +437,8 @@ class ProduceOperation {
         if (acks === 0) return this.#end(answer, 0);
         const options = { timeoutMs: Math.max(0, this.#request.timeoutMs) };
         const done = (errorCode: number): void => this.#end(answer, errorCode);
-        if (acks === 1) replica.whenWritten(result.lastOffset, options, done);
-        else replica.whenCommitted(result.lastOffset, options, done);
+        if (acks === 1) replica.writes.whenWritten(result.lastOffset, options, done);
+        else replica.writes.whenCommitted(result.lastOffset, options, done);
       }
     }
   }
@@ -449,11 +449,11 @@ class ProduceOperation {
       if (this.#isWanted()) this.#append(incoming, guard);
     };
     const { replica } = incoming;
-    if (this.#transactional === null) return replica.whenReleased(retry);
+    if (this.#transactional === null) return replica.writes.whenReleased(retry);
     // The batch may need verification then, and the producer's next batch must not overtake it.
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#transactional.held.push(promise);
-    replica.whenReleased(() => {
+    replica.writes.whenReleased(() => {
       retry();
       resolve();
     });

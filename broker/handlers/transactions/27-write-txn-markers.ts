@@ -93,7 +93,7 @@ function writeOne(
     if (errorCode !== 0 || !txnMarker.mustSync) return resolve(errorCode);
     const replica = broker.replicas.getByName(topic, partitionIndex);
     if (replica === undefined) resolve(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
-    else replica.whenSynced(plusRecords(replica.highWatermark, -1), { timeoutMs: SYNC_MS_MAX }, resolve);
+    else replica.writes.whenSynced(plusRecords(replica.highWatermark, -1), { timeoutMs: SYNC_MS_MAX }, resolve);
   };
   if (topic === OFFSETS_TOPIC) {
     broker.groups.endTransaction(partitionIndex, txnMarker.end, txnMarker.transactionVersion, done);
@@ -112,15 +112,15 @@ function append(
 ): void {
   const { txnMarker, done } = to;
   const { transactionVersion } = txnMarker;
-  const result = replica.appendEnd(txnMarker.end, { nowMs: clock.now(), transactionVersion });
+  const result = replica.writes.appendEnd(txnMarker.end, { nowMs: clock.now(), transactionVersion });
   assert(result.kind !== "unverified", "a transaction marker never begins a transaction");
   switch (result.kind) {
     case "held":
-      return replica.whenReleased(() => append(replica, clock, to));
+      return replica.writes.whenReleased(() => append(replica, clock, to));
     case "refused":
       return done(result.errorCode);
     default:
-      return replica.whenCommitted(result.lastOffset, { timeoutMs: COMMIT_MS_MAX }, done);
+      return replica.writes.whenCommitted(result.lastOffset, { timeoutMs: COMMIT_MS_MAX }, done);
   }
 }
 

@@ -39,7 +39,7 @@ async function respond(
     replicas.flatMap((replica) => [
       // A leader that was replaced may lack the transaction's records.
       new Promise<number>((resolve) => replica.checkLeader(WAIT, resolve)),
-      new Promise<number>((resolve) => replica.whenSynced(plusRecords(replica.log.logEnd, -1), WAIT, resolve)),
+      new Promise<number>((resolve) => replica.writes.whenSynced(plusRecords(replica.log.logEnd, -1), WAIT, resolve)),
     ]),
   );
   call.answer({ errorCode: codes.find((code) => code !== 0) ?? 0, mayLackRecords });

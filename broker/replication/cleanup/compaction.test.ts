@@ -27,7 +27,7 @@ async function produce(id: number, count: number): Promise<void> {
   for (let index = 0; index < count; index++) {
     const at = replica.log.logEnd;
     const batch = buildBatch([{ key: `key-${at % 3}`, value: `value-${at}`, timestamp: 1000 }]);
-    expect(replica.append(batch, { acks: -1, nowMs: 0 }).kind).toBe("appended");
+    expect(replica.writes.append(batch, { acks: -1, nowMs: 0 }).kind).toBe("appended");
   }
   await cluster.clock.advance(100);
 }
@@ -62,14 +62,14 @@ async function compact(id: number, nowMs = 2000): Promise<void> {
 function transact(id: number, value: string, baseSequence: number): void {
   const producer = { id: 7, epoch: 0, baseSequence };
   const batch = buildBatch([{ key: value, value, timestamp: 1000 }], { producer, isTransactional: true });
-  const asked = cluster.replica(id).append(batch, { acks: -1, nowMs: 0 });
+  const asked = cluster.replica(id).writes.append(batch, { acks: -1, nowMs: 0 });
   const guard = asked.kind === "unverified" ? asked.guard : undefined;
-  expect(cluster.replica(id).append(batch, { acks: -1, nowMs: 0, guard }).kind).toBe("appended");
+  expect(cluster.replica(id).writes.append(batch, { acks: -1, nowMs: 0, guard }).kind).toBe("appended");
 }
 
 function end(id: number, isCommit: boolean): void {
   const marker = { producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, isCommit };
-  expect(cluster.replica(id).appendEnd(marker, { nowMs: 0, transactionVersion: 1 }).kind).toBe("appended");
+  expect(cluster.replica(id).writes.appendEnd(marker, { nowMs: 0, transactionVersion: 1 }).kind).toBe("appended");
 }
 
 /** Every record by its offset; every offset has its place. */

@@ -10,7 +10,7 @@ async function leader() {
   while (cluster.replica(1) === undefined) await cluster.clock.advance(1);
   const { log } = cluster.replica(1);
   const append = async (value: string): Promise<void> => {
-    cluster.replica(1).append(batchOf([value], { timestamp: cluster.clock.now() }), { acks: 1, nowMs: 0 });
+    cluster.replica(1).writes.append(batchOf([value], { timestamp: cluster.clock.now() }), { acks: 1, nowMs: 0 });
     while (log.writtenEnd < log.logEnd) await cluster.clock.advance(1);
   };
   const all = () => ({ endOffset: log.logEnd, maxBytes: 10_000 });

@@ -122,7 +122,7 @@ describe("a leader that has lost committed records", () => {
     const batch = buildBatch([{ key: null, value: "d", timestamp: 0 }], {
       producer: { id: 1, epoch: 0, baseSequence: 3 },
     });
-    const result = cluster.replica(1).append(batch, { acks: -1, nowMs: 0 });
+    const result = cluster.replica(1).writes.append(batch, { acks: -1, nowMs: 0 });
     expect(result).toMatchObject({ errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER });
   });
 
@@ -245,7 +245,9 @@ describe("a restarted leader", () => {
     const outcome: { errorCode: number | null } = { errorCode: null };
     const appended = cluster.append(1, "new");
     if (appended.kind !== "appended") throw new Error("the leader rejected the record");
-    cluster.replica(1).whenWritten(appended.lastOffset, { timeoutMs: 30_000 }, (code) => (outcome.errorCode = code));
+    cluster
+      .replica(1)
+      .writes.whenWritten(appended.lastOffset, { timeoutMs: 30_000 }, (code) => (outcome.errorCode = code));
     return outcome;
   }
 

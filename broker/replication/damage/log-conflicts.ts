@@ -41,7 +41,7 @@ export class LogConflicts {
         follower,
         from,
       });
-      replica.restartRole({ isResigned: true });
+      replica.lifecycle.apply("resign");
       this.#forgetDecided();
       this.#resigned.set(replica, answer);
     }
@@ -57,13 +57,11 @@ export class LogConflicts {
       return;
     }
     // An older controller would never end the leader epoch.
-    for (const replica of this.#resigned.keys()) replica.restartRole({ isResigned: false });
+    for (const replica of this.#resigned.keys()) replica.lifecycle.apply("resume");
     this.#resigned.clear();
   }
 
   #forgetDecided(): void {
-    for (const [replica, { conflict }] of this.#resigned) {
-      if (replica.isClosed || replica.leaderEpoch !== conflict.leaderEpoch) this.#resigned.delete(replica);
-    }
+    for (const replica of this.#resigned.keys()) if (replica.state !== "resigned") this.#resigned.delete(replica);
   }
 }

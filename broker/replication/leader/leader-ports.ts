@@ -53,6 +53,7 @@ export interface LedPartition {
   readonly start: { readonly confirmed: Offset };
   readonly highWatermark: Offset;
   readonly tiering: TopicTiering | null;
+  readonly isRestoring: boolean;
   readonly completeness: Completeness;
   raiseHighWatermark(to: Offset): void;
   /** The leader has accepted a follower's ack. */

@@ -275,9 +275,9 @@ export class Leadership {
       : alignmentOf(view, open);
     const isAligned = alignment.kind === "aligned";
     const { brokerEpoch, logEnd } = open;
-    const { row, highWatermark } = this.#partition;
+    const { row, highWatermark, isRestoring } = this.#partition;
     // The followers of a partition that is being restored start in the ISR, with empty logs.
-    const lacksCommitted = logEnd < highWatermark && row.isr.includes(broker) && row.awaitsRestore !== true;
+    const lacksCommitted = logEnd < highWatermark && row.isr.includes(broker) && !isRestoring;
     const after = afterOpen(follower.progress, { brokerEpoch, logEnd, isAligned, lacksCommitted });
     follower.progress = after.progress;
     follower.earlyAck = null;

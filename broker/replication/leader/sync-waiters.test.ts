@@ -16,7 +16,7 @@ async function waiting({ slow, features = FEATURES }: { slow: number; features?:
   const finishSync = cluster.log(slow).stallSync();
   const codes: number[] = [];
   cluster.append(1, "a");
-  cluster.replica(1).whenSynced(offset(0), { timeoutMs: 5000 }, (code) => codes.push(code));
+  cluster.replica(1).writes.whenSynced(offset(0), { timeoutMs: 5000 }, (code) => codes.push(code));
   await cluster.clock.advance(50);
   return { cluster, codes, finishSync };
 }

@@ -8,7 +8,7 @@ import type { Verification } from "./verification-state.ts";
 /** Producers retry after this error. */
 const TOO_MANY_PRODUCERS: AppendResult = { kind: "refused", errorCode: kafkaErrors.THROTTLING_QUOTA_EXCEEDED };
 
-interface AppendingPartition {
+export interface AppendingPartition {
   readonly log: PartitionLog;
   readonly config: LogConfig;
   readonly producerLimit: ProducerGate;

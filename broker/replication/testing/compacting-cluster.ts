@@ -75,10 +75,10 @@ export class CompactingCluster {
         value: `value-${this.#count++}`,
         timestamp: 1000,
       }));
-      const result = leader.append(buildBatch(records), { acks: -1, nowMs: 0 });
+      const result = leader.writes.append(buildBatch(records), { acks: -1, nowMs: 0 });
       if (result.kind !== "appended") continue;
       const { baseOffset, lastOffset } = result;
-      leader.whenCommitted(lastOffset, { timeoutMs: 30_000 }, (errorCode) => {
+      leader.writes.whenCommitted(lastOffset, { timeoutMs: 30_000 }, (errorCode) => {
         if (errorCode !== 0) return;
         for (const [index, { key, value }] of records.entries()) this.#acked.set(baseOffset + index, { key, value });
       });

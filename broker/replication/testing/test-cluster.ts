@@ -200,7 +200,7 @@ export class TestCluster {
 
   /** Appends at `id`; answers what `append` answered. */
   append(id: number, text: string, acks: -1 | 0 | 1 = -1) {
-    return this.replica(id).append(batchOf(text), { acks, nowMs: 0 });
+    return this.replica(id).writes.append(batchOf(text), { acks, nowMs: 0 });
   }
 
   /** Produces with acks=all; the error code, or null while it waits. */
@@ -209,7 +209,7 @@ export class TestCluster {
     const result = this.append(id, text);
     if (result.kind === "refused") outcome.errorCode = result.errorCode;
     else if (result.kind === "appended" || result.kind === "duplicate") {
-      this.replica(id).whenCommitted(result.lastOffset, { timeoutMs: 30_000 }, (code) => {
+      this.replica(id).writes.whenCommitted(result.lastOffset, { timeoutMs: 30_000 }, (code) => {
         outcome.errorCode = code;
       });
     }

@@ -78,7 +78,7 @@ export class TieredCluster {
     for (let index = 0; index < count; index++) {
       const value = `${options.tag ?? "v"}${this.leader.log.logEnd}`.padEnd(RECORD_BYTES - 68);
       const batch = batchOf([value], { timestamp: this.cluster.clock.now(), ...options });
-      const result = this.leader.append(batch, { acks: -1, nowMs: this.cluster.clock.now() });
+      const result = this.leader.writes.append(batch, { acks: -1, nowMs: this.cluster.clock.now() });
       assert(result.kind === "appended", "the leader appends the record");
     }
     await this.wait();

@@ -138,14 +138,14 @@ export class TransactingCluster {
     const { id, epoch, sequence: baseSequence } = producer;
     const options = { producer: { id, epoch, baseSequence }, isTransactional: true };
     const batch = buildBatch([{ key, value, timestamp: 1000 }], options);
-    const asked = this.#leader.append(batch, { acks: -1, nowMs: 0 });
+    const asked = this.#leader.writes.append(batch, { acks: -1, nowMs: 0 });
     const guard = asked.kind === "unverified" ? asked.guard : undefined;
-    const result = guard === undefined ? asked : this.#leader.append(batch, { acks: -1, nowMs: 0, guard });
+    const result = guard === undefined ? asked : this.#leader.writes.append(batch, { acks: -1, nowMs: 0, guard });
     if (result.kind === "appended") {
       producer.sequence++;
       const sent: Sent = { key, value, offset: result.baseOffset, isAcked: false };
       producer.sent.push(sent);
-      this.#leader.whenCommitted(result.lastOffset, { timeoutMs: 30_000 }, (errorCode) => {
+      this.#leader.writes.whenCommitted(result.lastOffset, { timeoutMs: 30_000 }, (errorCode) => {
         sent.isAcked = errorCode === 0;
       });
     }
@@ -159,9 +159,9 @@ export class TransactingCluster {
     producer.end ??= sent.every(({ isAcked }) => isAcked) ? requested : "abort";
     const isCommit = producer.end === "commit";
     const marker = { producerId: id, producerEpoch: epoch + 1, coordinatorEpoch: 0, isCommit };
-    const result = this.#leader.appendEnd(marker, { nowMs: 0, transactionVersion: 2 });
+    const result = this.#leader.writes.appendEnd(marker, { nowMs: 0, transactionVersion: 2 });
     if (result.kind === "appended") {
-      this.#leader.whenCommitted(result.lastOffset, { timeoutMs: 30_000 }, (errorCode) => {
+      this.#leader.writes.whenCommitted(result.lastOffset, { timeoutMs: 30_000 }, (errorCode) => {
         if (errorCode === 0 && producer.epoch === epoch) this.#ended(producer);
       });
     }

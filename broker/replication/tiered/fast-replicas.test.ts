@@ -41,7 +41,7 @@ describe("a follower", () => {
     await world.restart(3, { isEmpty: true });
     await world.cluster.elect(3, [1, 2, 3]);
     await world.wait();
-    const again = world.leader.append(batchOf(["again"], { producer }), { acks: -1, nowMs: 0 });
+    const again = world.leader.writes.append(batchOf(["again"], { producer }), { acks: -1, nowMs: 0 });
     expect(again).toMatchObject({ kind: "duplicate", baseOffset: 0 });
     expect(world.leader.log.endOffsetFor(1 as never)).toEqual({ epoch: 1, endOffset: 10 });
     expect([world.bounds(1), world.leader.isReadyAsLeader]).toEqual([[0, 0, 20, 22], true]);
@@ -61,11 +61,15 @@ describe("a follower", () => {
     await world.stop(3);
     await world.produce(3);
     const batch = (): Uint8Array => batchOf(["a"], { producer, isTransactional: true });
-    const first = world.leader.append(batch(), { acks: -1, nowMs: 0 });
-    world.leader.append(batch(), { acks: -1, nowMs: 0, guard: first.kind === "unverified" ? first.guard : undefined });
+    const first = world.leader.writes.append(batch(), { acks: -1, nowMs: 0 });
+    world.leader.writes.append(batch(), {
+      acks: -1,
+      nowMs: 0,
+      guard: first.kind === "unverified" ? first.guard : undefined,
+    });
     const { remote } = world.writeManifest();
     const marker = { producerId: producer.id, producerEpoch: 0, coordinatorEpoch: 0, isCommit: false };
-    world.leader.appendEnd(marker, { nowMs: 0, transactionVersion: 1 });
+    world.leader.writes.appendEnd(marker, { nowMs: 0, transactionVersion: 1 });
     await world.wait();
     await world.settled(world.leader.publishRemote(remote));
     await world.restart(3, { isEmpty: true });

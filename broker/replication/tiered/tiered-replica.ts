@@ -1,11 +1,10 @@
-import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, lowerOffset, type Offset } from "#base/ids.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { RemoteState, RestartPoint } from "../../storage/remote/remote-state.ts";
 import type { Completeness } from "../completeness.ts";
-import { agreedEnd } from "../log-history.ts";
 import type { ReplicaStart } from "../replica-start.ts";
-import { isObsolete, isValidPoint } from "./remote-states.ts";
+import { isObsolete } from "./remote-states.ts";
 
 /*
  * The changes of a replica's remote state and local log start (docs/adr/0048). Storing a state and dropping segments
@@ -19,7 +18,6 @@ export interface TieredReplica {
   readonly log: PartitionLog;
   readonly start: Pick<ReplicaStart, "advance" | "confirmed" | "whenSaved" | "resetLog">;
   readonly highWatermark: Offset;
-  readonly leaderEpoch: LeaderEpoch;
   readonly completeness: Completeness;
   /** From the topic's row; null if the topic has never been tiered. */
   readonly tiering: TopicTiering | null;
@@ -29,7 +27,6 @@ export interface TieredReplica {
   onRetention(): void;
   /** Moves the high watermark into the bounds of the log after a truncation or a restart. */
   lowerHighWatermark(): Promise<void>;
-  raiseHighWatermark(to: Offset): void;
   onTopicRow(): void;
   onLogFailure(error: unknown): void;
 }
@@ -94,32 +91,4 @@ export function truncateBothTiers({ log, start }: TieredReplica, offset: Offset)
 export async function restartAtPoint(replica: TieredReplica, point: RestartPoint): Promise<void> {
   await replica.log.restartAt(point);
   await replica.lowerHighWatermark();
-}
-
-/** See Replica.adoptRemote. `keepFrom` sets diverging records aside, and resolves to false if they must stay. */
-export async function adoptRemote(
-  replica: TieredReplica,
-  point: RestartPoint,
-  keepFrom: (offset: Offset) => Promise<boolean>,
-): Promise<boolean> {
-  const { log, start } = replica;
-  const { remote, offset } = point;
-  const isFromThePast = remote.epochs.every(({ epoch }) => epoch < replica.leaderEpoch);
-  if (!isFromThePast || remote.tieringEpoch !== replica.tiering?.epoch) return false;
-  const commonEnd = agreedEnd(log, remote);
-  if (commonEnd >= remote.endOffset) {
-    // The records in the object store are committed.
-    if (replica.highWatermark < commonEnd) replica.raiseHighWatermark(commonEnd);
-    start.advance(lowerOffset(point.logStart, commonEnd));
-    return await storeRemote(replica, remote);
-  }
-  // DeleteRecords may be newer than the manifest.
-  const logStart = lowerOffset(higherOffset(point.logStart, lowerOffset(start.confirmed, commonEnd)), offset);
-  if (offset !== remote.endOffset || !isValidPoint({ ...point, logStart })) return false;
-  if (!(await keepFrom(commonEnd))) return false;
-  replica.completeness.forget();
-  await restartAtPoint(replica, { ...point, logStart });
-  start.advance(logStart);
-  await start.whenSaved();
-  return true;
 }

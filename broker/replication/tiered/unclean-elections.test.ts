@@ -20,7 +20,8 @@ async function electStale(localRetentionBytes: number): Promise<void> {
   await world.electUnclean(3);
 }
 
-const adopt = (point = world.point!): Promise<boolean> => world.settled(world.leader.adoptRemote(point));
+const adopt = async (point = world.point!): Promise<boolean> =>
+  (await world.settled(world.leader.term!.prepare((log) => log.adoptRemote(point)))) === true;
 const verdicts = (): string[] =>
   world.cluster.said.flatMap(({ message }) => (message.type === "conflictChecked" ? [message.verdict] : []));
 
@@ -29,11 +30,11 @@ describe("a leader that awaits the store", () => {
     await electStale(0);
     await world.restart(1, { isEmpty: true });
     const refused = { kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
-    expect(world.leader.append(batchOf(["a"]), { acks: 1, nowMs: 0 })).toEqual(refused);
+    expect(world.leader.writes.append(batchOf(["a"]), { acks: 1, nowMs: 0 })).toEqual(refused);
     expect(await world.leader.read(offset(0), { maxBytes: 1000, upTo: "logEnd" })).toMatchObject(refused);
-    expect([world.leader.awaitsStore, world.bounds(1)]).toEqual([true, [0, 0, -1, 0]]);
+    expect([world.leader.state, world.bounds(1)]).toEqual(["checkingStore", [0, 0, -1, 0]]);
     await world.clearMark();
-    expect([world.leader.awaitsStore, world.leader.isLeading]).toEqual([false, true]);
+    expect(world.leader.state).toBe("serving");
   });
 
   test("restarts at the end of the manifest, and the old replicas follow it", async () => {

@@ -3,7 +3,7 @@ import type { Compactor } from "#ports/compactor.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { type CleanerFigures, randomHashKey } from "../../replication/cleanup/log-cleaner.ts";
 import type { LogConfig } from "../../storage/log-config.ts";
-import { TermEndedError } from "../upload/leader-term.ts";
+import { TermEndedError } from "../../replication/leader/term.ts";
 import type { LedPartition } from "../upload/led-partition.ts";
 import type { UploadContext } from "../upload/upload-context.ts";
 import type { Uploads } from "../upload/uploads.ts";
@@ -186,7 +186,7 @@ function mayRewrite({ term, isFenced }: LedPartition): boolean {
   if (remote === null || remote.endOffset === remote.startOffset) return false;
   // The copy of a restored topic's history replaces the same remote segments.
   if (replica.restore !== null) return false;
-  return term.isActive && !isFenced && !replica.awaitsStore && replica.config.tiering?.isCopyDisabled === false;
+  return term.isActive && !isFenced && !term.isCheckingStore && replica.config.tiering?.isCopyDisabled === false;
 }
 
 /** Whether `config` allows everything that a compaction under `planned` removes. */

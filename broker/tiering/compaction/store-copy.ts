@@ -6,7 +6,8 @@ import type { RemoteSegment } from "../../remote/format/manifest.ts";
 import { isSameManifest } from "../../remote/format/object-keys.ts";
 import { isSameSegment } from "../../remote/upload/draft-state.ts";
 import { isFencedError } from "../upload/fencing.ts";
-import { type LeaderTerm, TermEndedError } from "../upload/leader-term.ts";
+import { TermEndedError } from "../../replication/leader/term.ts";
+import type { LeaderTerm } from "../upload/leader-term.ts";
 import type { LedPartition } from "../upload/led-partition.ts";
 import type { Replacement, SegmentRewrite } from "../upload/segment-rewrite.ts";
 import { bytesOf, type PartitionCopy, scratchOf } from "../../remote/partition-copy.ts";
@@ -56,7 +57,7 @@ export class StoreCopy implements PartitionCopy {
 
   get #mayWrite(): boolean {
     const { isActive, replica } = this.#term;
-    return this.isCurrent && isActive && !this.#led.isFenced && !replica.awaitsStore;
+    return this.isCurrent && isActive && !this.#led.isFenced && replica.state === "serving";
   }
 
   async step(slot: number): Promise<boolean> {

@@ -71,15 +71,15 @@ export class TieredScene extends PlayedCluster {
     for (let index = 0; index < count; index++) {
       const value = `<${tag}${replica.log.logEnd}>`.padEnd(200, ".");
       const batch = buildBatch([{ value, timestamp: timestampMs ?? nowMs }], options);
-      let result = replica.append(batch, { acks: 1, nowMs });
-      if (result.kind === "unverified") result = replica.append(batch, { acks: 1, nowMs, guard: result.guard });
+      let result = replica.writes.append(batch, { acks: 1, nowMs });
+      if (result.kind === "unverified") result = replica.writes.append(batch, { acks: 1, nowMs, guard: result.guard });
       assert(result.kind === "appended", `the leader appends, instead of ${result.kind}`);
     }
   }
 
   endTransaction(producerId: number, { isCommit }: { isCommit: boolean }): void {
     const end = { producerId, producerEpoch: 0, coordinatorEpoch: 0, isCommit };
-    const result = this.replica().appendEnd(end, { nowMs: this.clock.now(), transactionVersion: 0 });
+    const result = this.replica().writes.appendEnd(end, { nowMs: this.clock.now(), transactionVersion: 0 });
     assert(result.kind === "appended", `the leader appends the marker, instead of ${result.kind}`);
   }
 

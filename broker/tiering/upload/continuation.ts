@@ -70,7 +70,7 @@ async function bestInherited(term: LeaderTerm, highest: Manifest): Promise<Manif
     (highest.segments[0]?.baseOffset ?? highest.endOffset) <= logStart &&
     highest.cleanedEnd <= remote.endOffset &&
     highest.segments.some(({ endOffset }) => endOffset === remote.endOffset);
-  if (isComplete && !replica.awaitsStore) return highest;
+  if (isComplete && replica.state !== "checkingStore") return highest;
   const own = await readManifest(term, remote.manifest);
   return typeof own === "string" ? highest : own;
 }

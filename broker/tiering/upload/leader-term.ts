@@ -1,20 +1,18 @@
+import { assert } from "#base/assert.ts";
 import type { LeaderEpoch } from "#base/ids.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
+import { type Term, TermEndedError } from "../../replication/leader/term.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import { objectNameOf } from "../../remote/format/object-keys.ts";
 import { isSourceGeneration } from "../../remote/store/overlay-store.ts";
 import type { UploadContext } from "./upload-context.ts";
 
-/** Ends the work of a leader that has been replaced. It is no failure. */
-export class TermEndedError extends Error {
-  override readonly name = "TermEndedError";
-}
-
-/** This broker's leadership of one tiered partition, within one leader epoch and one generation. */
+/** The part of a replica's term in which its partition is tiered with one generation. */
 export class LeaderTerm {
   readonly context: UploadContext;
   readonly replica: Replica;
+  readonly replicaTerm: Term;
   readonly tiering: TopicTiering;
   readonly leaderEpoch: LeaderEpoch;
   /** The leader was elected in a way that may have lost records, so its log need not continue the manifest. */
@@ -22,25 +20,30 @@ export class LeaderTerm {
   #isEnded = false;
 
   constructor(context: UploadContext, replica: Replica, tiering: TopicTiering) {
+    assert(replica.term !== null, "only an elected replica is tiered");
     this.context = context;
     this.replica = replica;
+    this.replicaTerm = replica.term;
     this.tiering = tiering;
     this.leaderEpoch = replica.leaderEpoch;
-    this.isLossy = replica.row.awaitsStore === true || replica.row.lossyEpoch !== undefined;
+    this.isLossy = this.isCheckingStore || replica.row.lossyEpoch !== undefined;
   }
 
   get isCurrent(): boolean {
-    const { replica } = this;
-    const isLeader = !replica.isClosed && replica.leaderEpoch === this.leaderEpoch;
-    const isTiered = replica.tiering?.isEnabled === true && replica.tiering.generation === this.tiering.generation;
-    return !this.#isEnded && isLeader && replica.row.leader === this.context.me && isTiered;
+    const { tiering } = this.replica;
+    const isTiered = tiering?.isEnabled === true && tiering.generation === this.tiering.generation;
+    return !this.#isEnded && this.replicaTerm.isCurrent && isTiered;
+  }
+
+  get isCheckingStore(): boolean {
+    return this.replica.state === "checkingStore";
   }
 
   /** False while the replica changes its role, after it has resigned, and while it may still have to resign. */
   get isActive(): boolean {
     const { replica } = this;
     const isOutdated = (replica.log.remote?.tieringEpoch ?? this.tiering.epoch) !== this.tiering.epoch;
-    return this.isCurrent && !isOutdated && (replica.awaitsStore || replica.leadership?.mayResign === false);
+    return this.isCurrent && !isOutdated && this.replicaTerm.may("tier") && replica.leadership?.mayResign !== true;
   }
 
   /** The fields of log lines. */

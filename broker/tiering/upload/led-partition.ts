@@ -3,6 +3,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { partitionKey } from "#base/ids.ts";
 import type { Semaphore } from "#base/semaphore.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
+import { isTermEnded } from "../../replication/leader/term.ts";
 import { BackgroundTask } from "../background-task.ts";
 import { type FencedError, isFencedError, retireGeneration } from "./fencing.ts";
 import type { LeaderTerm } from "./leader-term.ts";
@@ -34,7 +35,7 @@ export class LedPartition {
       limits,
       isDue,
       run: async () => {
-        const turns = term.replica.awaitsStore ? slots.checks : slots.uploads;
+        const turns = term.isCheckingStore ? slots.checks : slots.uploads;
         const hasProgress = await turns.pass(async () => !isDue() || (await this.uploader.step()));
         this.#report();
         return hasProgress;
@@ -78,7 +79,7 @@ export class LedPartition {
 
   onError(error: unknown): void {
     const { context, names } = this.term;
-    if (!this.term.isCurrent || (Error.isError(error) && error.name === "TermEndedError")) return;
+    if (!this.term.isCurrent || isTermEnded(error)) return;
     const why = Error.isError(error) ? error.message : String(error);
     if (isFencedError(error)) {
       this.#conflict = error;
@@ -100,7 +101,7 @@ export class LedPartition {
       const { claimedEpoch } = this.#conflict;
       const { generation } = tiering;
       context.session.sendTiering({ type: "storeConflict", topicId, partition, generation, leaderEpoch, claimedEpoch });
-    } else if (replica.awaitsStore && this.uploader.isChecked) {
+    } else if (this.term.isCheckingStore && this.uploader.isChecked) {
       context.session.sendTiering({ type: "storeChecked", topicId, partition, leaderEpoch });
     }
   }

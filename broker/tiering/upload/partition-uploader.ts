@@ -52,7 +52,7 @@ export class PartitionUploader {
 
   get isDue(): boolean {
     if (!this.term.isActive) return false;
-    if (this.term.replica.awaitsStore) return !this.#isChecked;
+    if (this.term.isCheckingStore) return !this.#isChecked;
     return this.#isRetentionDue || this.#isSweepDue || this.#isWriteDue;
   }
 
@@ -71,7 +71,7 @@ export class PartitionUploader {
   step(): Promise<boolean> {
     return this.#turns.pass(async () => {
       this.term.check();
-      if (this.term.replica.awaitsStore) {
+      if (this.term.isCheckingStore) {
         const parts = { session: this.#session, segments: this.#segments, repair: this.repair };
         this.#isChecked ||= await checkStore(this.term, parts);
         this.#isSweepDue = true;

@@ -162,7 +162,7 @@ export class SegmentRepair {
   get #mayAsk(): boolean {
     const { context, replica } = this.#term;
     // The partition is unavailable during the store check, which must not wait for other replicas.
-    return !replica.awaitsStore && context.clock.monotonic() >= this.#askAtMs && this.count > 0;
+    return replica.state !== "checkingStore" && context.clock.monotonic() >= this.#askAtMs && this.count > 0;
   }
 
   #needed(): RemoteSegment[] {

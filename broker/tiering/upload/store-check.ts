@@ -60,7 +60,8 @@ async function endTransactions(term: LeaderTerm, { session, segments }: CheckPar
   const ends = await lostMarkers(term, { manifest, segments });
   if (ends.length === 0) return true;
   term.check();
-  if (!(await term.replica.restoreMarkers(ends))) return false;
+  const isRestored = await term.replicaTerm.prepare((log) => log.restoreMarkers(ends, term.context.clock.now()));
+  if (isRestored !== true) return false;
   const aborted = ends.filter(({ isCommit }) => !isCommit).length;
   const fields = { ...term.names, committed: ends.length - aborted, aborted };
   term.context.logger.warn("ended transactions whose markers were lost in an election", fields);
@@ -69,7 +70,6 @@ async function endTransactions(term: LeaderTerm, { session, segments }: CheckPar
 
 /** Restarts the log at the manifest's end. */
 async function adopt(term: LeaderTerm, { session, segments }: CheckParts, found: Manifest): Promise<boolean> {
-  const { replica } = term;
   const last = found.segments.at(-1);
   const producerSnapshot = (await segments.producersAfter(last)) ?? encodeSnapshot(new ProducerStates());
   // The replica relies only on remote segments that this leader has confirmed. A manifest without any is not copied:
@@ -81,7 +81,8 @@ async function adopt(term: LeaderTerm, { session, segments }: CheckParts, found:
   term.check();
   const remote = remoteStateOf(manifest);
   const logStart = higherOffset(manifest.logStart, remote.startOffset);
-  return await replica.adoptRemote({ offset: manifest.endOffset, logStart, remote, producerSnapshot });
+  const point = { offset: manifest.endOffset, logStart, remote, producerSnapshot };
+  return (await term.replicaTerm.prepare((log) => log.adoptRemote(point))) === true;
 }
 
 /**

@@ -121,7 +121,7 @@ describe("a leader uploads", () => {
     await scene.produce(6);
     expect(uploadedEnd(scene)).toBe(0);
     const end = { producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, isCommit: false };
-    scene.replica().appendEnd(end, { nowMs: scene.clock.now(), transactionVersion: 0 });
+    scene.replica().writes.appendEnd(end, { nowMs: scene.clock.now(), transactionVersion: 0 });
     await scene.run(3 * ROUND_MS);
     const segment = scene.manifest().segments[0]!;
     const { index } = await readFooter(scene.bucket, { key: KEYS.segment(scene.rows[0]!, segment), segment });

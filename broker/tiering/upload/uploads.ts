@@ -76,10 +76,10 @@ export class Uploads {
     const retirement = this.#led.get(replica)?.end() ?? null;
     if (retirement !== null) this.#retirements.push(retirement);
     this.#led.delete(replica);
-    const { tiering, rowOrNull } = replica;
-    if (this.#isStopped || replica.isClosed || rowOrNull?.leader !== this.#context.me) return undefined;
+    const { tiering, term } = replica;
+    if (this.#isStopped || term === null) return undefined;
     if (tiering?.isEnabled !== true || tiering.location !== this.#context.store.location) return undefined;
-    if (rowOrNull.awaitsRestore === true || replica.restore?.history === "disks") return undefined;
+    if (replica.isRestoring || replica.restore?.history === "disks") return undefined;
     const led = new LedPartition(new LeaderTerm(this.#context, replica, tiering), this.#slots);
     this.#led.set(replica, led);
     return led;

@@ -3,4 +3,4 @@ import type { isReadyToRead as original } from "../../../broker/coordination/coo
 export * from "../../../broker/coordination/coordinator-replica.ts";
 
 export const isReadyToRead: typeof original = (replica, epoch) =>
-  replica.role === "leader" && replica.leaderEpoch === epoch;
+  replica.term?.epoch === epoch && replica.term.may("write");

@@ -113,10 +113,10 @@ export class PointsScene extends TieredScene {
     const nowMs = this.clock.now();
     return new Promise((resolve) => {
       const append = (): void => {
-        const result = replica.append(buildBatch([{ value: "record", timestamp: nowMs }]), { acks: -1, nowMs });
-        if (result.kind === "held") return replica.whenReleased(append);
+        const result = replica.writes.append(buildBatch([{ value: "record", timestamp: nowMs }]), { acks: -1, nowMs });
+        if (result.kind === "held") return replica.writes.whenReleased(append);
         assert(result.kind === "appended", `the leader appends, instead of ${result.kind}`);
-        replica.whenCommitted(result.lastOffset, { timeoutMs: 60_000 }, () => resolve());
+        replica.writes.whenCommitted(result.lastOffset, { timeoutMs: 60_000 }, () => resolve());
       };
       append();
     });

@@ -6,7 +6,7 @@ import { isObjectStoreError } from "#ports/object-store.ts";
 import { stringBytes } from "../../../client-state/state-kinds.ts";
 import type { Deadline, Deadlines } from "../../../replication/deadlines.ts";
 import type { Replica } from "../../../replication/replica.ts";
-import type { ReplicaListener } from "../../../replication/replica-data-path.ts";
+import type { ReplicaListener } from "../../../replication/replica.ts";
 import type { ReadResult } from "../../../replication/replica-answers.ts";
 import { batchesOf, ReadBatches } from "./read-batches.ts";
 import { findBeginning, type ReadyReplica } from "./share-beginning.ts";

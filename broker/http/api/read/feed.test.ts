@@ -17,12 +17,12 @@ test("readers get the records of committed transactions, and none of aborted tra
   const begin = (value: string, id: number): void => {
     const producer = { id, epoch: 0, baseSequence: 0 };
     const batch = buildBatch([{ value, timestamp: 1 }], { producer, isTransactional: true });
-    const result = replica.append(batch, NOW);
-    if (result.kind === "unverified") replica.append(batch, { ...NOW, guard: result.guard });
+    const result = replica.writes.append(batch, NOW);
+    if (result.kind === "unverified") replica.writes.append(batch, { ...NOW, guard: result.guard });
   };
   const end = (producerId: number, isCommit: boolean): void => {
     const ended: TransactionEnd = { producerId, producerEpoch: 0, coordinatorEpoch: 0, isCommit };
-    replica.appendEnd(ended, { nowMs: 1, transactionVersion: 1 });
+    replica.writes.appendEnd(ended, { nowMs: 1, transactionVersion: 1 });
   };
   const peers = {
     ask: async (_: unknown, { api, version, body }: Parameters<Peers["ask"]>[1]) => ({

@@ -46,8 +46,8 @@ export class CompactedScene extends TieredScene {
       });
       const options = producer && { producer: { ...producer, baseSequence: producer.sequence }, isTransactional: true };
       const batch = buildBatch(records, options);
-      let result = replica.append(batch, { acks: 1, nowMs });
-      if (result.kind === "unverified") result = replica.append(batch, { acks: 1, nowMs, guard: result.guard });
+      let result = replica.writes.append(batch, { acks: 1, nowMs });
+      if (result.kind === "unverified") result = replica.writes.append(batch, { acks: 1, nowMs, guard: result.guard });
       assert(result.kind === "appended", `the leader appends, instead of ${JSON.stringify(result)}`);
       if (producer !== undefined) producer.sequence += records.length;
     }
@@ -59,7 +59,7 @@ export class CompactedScene extends TieredScene {
     producer.sequence = 0;
     const marker = { producerId: producer.id, producerEpoch: producer.epoch, coordinatorEpoch: 0 };
     const options = { nowMs: this.clock.now(), transactionVersion: 2 };
-    const result = this.replica().appendEnd({ ...marker, isCommit: outcome === "commit" }, options);
+    const result = this.replica().writes.appendEnd({ ...marker, isCommit: outcome === "commit" }, options);
     assert(result.kind === "appended", "the leader appends the marker");
   }
 

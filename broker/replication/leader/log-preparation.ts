@@ -1,0 +1,121 @@
+import { assert } from "#base/assert.ts";
+import { higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
+import type { PartitionLog } from "../../storage/partition-log.ts";
+import type { RestartPoint } from "../../storage/remote/remote-state.ts";
+import type { FollowedPartition } from "../follower/following.ts";
+import { mayBeCommitted, type RecordKeeper } from "../follower/possibly-committed.ts";
+import { epochBefore } from "../leader-epochs.ts";
+import { agreedEnd, historyStart } from "../log-history.ts";
+import { isValidPoint } from "../tiered/remote-states.ts";
+import { restartAtPoint, storeRemote } from "../tiered/tiered-replica.ts";
+
+export interface PreparedReplica extends FollowedPartition {
+  readonly leaderEpoch: LeaderEpoch;
+  readonly isLeading: boolean;
+  readonly lifecycle: { onLoaded(): void };
+  raiseHighWatermark(to: Offset): void;
+}
+
+interface PreparationPorts {
+  readonly keeper: RecordKeeper | undefined;
+  /** False once the term may no longer prepare the log. */
+  readonly isWanted: () => boolean;
+}
+
+/** The changes that an elected replica makes to its log before it leads. Only `Term.prepare` offers them. */
+export class LogPreparation {
+  readonly #replica: PreparedReplica;
+  readonly #ports: PreparationPorts;
+  readonly #leaderEpoch: LeaderEpoch;
+
+  constructor(replica: PreparedReplica, ports: PreparationPorts) {
+    this.#replica = replica;
+    this.#ports = ports;
+    this.#leaderEpoch = replica.leaderEpoch;
+  }
+
+  /**
+   * Makes the log continue the confirmed manifest that ends at `point.offset`. A log that lacks the manifest's last
+   * record is replaced with an empty local log. False if the log does not continue the manifest.
+   */
+  async adoptRemote(point: RestartPoint): Promise<boolean> {
+    const replica = this.#replica;
+    const { log, start } = replica;
+    const { remote, offset } = point;
+    const isFromThePast = remote.epochs.every(({ epoch }) => epoch < this.#leaderEpoch);
+    if (!isFromThePast || remote.tieringEpoch !== replica.tiering?.epoch) return false;
+    const commonEnd = agreedEnd(log, remote);
+    if (commonEnd >= remote.endOffset) {
+      // The records in the object store are committed.
+      if (replica.highWatermark < commonEnd) replica.raiseHighWatermark(commonEnd);
+      start.advance(lowerOffset(point.logStart, commonEnd));
+      return await storeRemote(replica, remote);
+    }
+    // DeleteRecords may be newer than the manifest.
+    const logStart = lowerOffset(higherOffset(point.logStart, lowerOffset(start.confirmed, commonEnd)), offset);
+    if (offset !== remote.endOffset || !isValidPoint({ ...point, logStart })) return false;
+    const { keeper, isWanted } = this.#ports;
+    const mustKeep = mayBeCommitted(replica, replica.row, commonEnd);
+    if (mustKeep && (await keeper?.keep(replica, { from: commonEnd, isWanted })) === false) return false;
+    replica.completeness.forget();
+    await this.restartAt({ ...point, logStart });
+    return true;
+  }
+
+  /** Appends the markers that an election has lost, and syncs them. False if the log has a newer leader epoch. */
+  async restoreMarkers(ends: readonly TransactionEnd[], nowMs: number): Promise<boolean> {
+    const { log, completeness } = this.#replica;
+    if (epochBefore(log, log.logEnd) > this.#leaderEpoch) return false;
+    completeness.onMarkersRestored();
+    const markers = ends.map((end) => endMarker(end, nowMs));
+    await this.#appendSynced(markers, nowMs);
+    return true;
+  }
+
+  /** Replaces the log with an empty local log that continues the remote segments, and stores its log start. */
+  async restartAt(point: RestartPoint): Promise<void> {
+    const { log, start, isLeading } = this.#replica;
+    assert(!isLeading, "a leader never restarts its log");
+    await restartAtPoint(this.#replica, point);
+    start.advance(log.logStart);
+    await start.whenSaved();
+  }
+
+  /** Empties the log in both tiers; its next record gets `offset`. */
+  async resetTo(offset: Offset): Promise<void> {
+    const { log, start, isLeading } = this.#replica;
+    assert(!isLeading, "a leader never empties its log");
+    if (log.logEnd === offset && historyStart(log) === offset && log.remote === null) return;
+    await start.resetLog(offset);
+    await this.#replica.lowerHighWatermark();
+  }
+
+  /** Appends batches of a restore point, which keep their offsets and leader epochs. */
+  appendStored(batches: Uint8Array): ReturnType<PartitionLog["appendAsFollower"]> {
+    return this.#append((log) => log.appendAsFollower(batches));
+  }
+
+  /** Appends the last batches of a load, syncs the log, and lets the replica lead. False if the term has ended. */
+  async finishLoad(batches: readonly Uint8Array[], nowMs: number): Promise<boolean> {
+    await this.#appendSynced(batches, nowMs);
+    if (!this.#ports.isWanted()) return false;
+    this.#replica.lifecycle.onLoaded();
+    return true;
+  }
+
+  #appendSynced(batches: readonly Uint8Array[], nowMs: number): Promise<void> {
+    this.#append((log) => batches.map((batch) => log.appendAsLeader(batch, { leaderEpoch: this.#leaderEpoch, nowMs })));
+    return this.#replica.log.flush();
+  }
+
+  #append<Result>(append: (log: PartitionLog) => Result): Result {
+    const { log, producerLimit, isLeading } = this.#replica;
+    assert(!isLeading, "a log is prepared before its replica leads");
+    log.forgetEmptyEpochs();
+    const producers = log.producers.size;
+    const result = append(log);
+    producerLimit.count(log.producers.size - producers);
+    return result;
+  }
+}

@@ -1,0 +1,193 @@
+import { assert } from "#base/assert.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { Offset } from "#base/ids.ts";
+import type { HandOver } from "#contract/control.ts";
+import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
+import { AppendHold } from "./leader/append-hold.ts";
+import { CommitWaiters } from "./leader/commit-waiters.ts";
+import { HandOverWatch } from "./leader/hand-over.ts";
+import type { LeaderPorts } from "./leader/leader-ports.ts";
+import type { Leadership } from "./leader/leadership.ts";
+import { type AppendingPartition, checkProducer } from "./producers/batch-admission.ts";
+import type { AppendOptions, AppendResult } from "./replica-answers.ts";
+import type { Permits } from "./replica-state.ts";
+import type { TopicTraffic } from "./topic-traffic.ts";
+
+const NOT_LEADER: AppendResult = { kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
+const NOT_ENOUGH_REPLICAS: AppendResult = { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
+/** Appends are held while more bytes than this wait for the disk, until half of them are written. */
+const UNWRITTEN_BYTES_MAX = 32 * 1024 * 1024;
+
+interface WrittenReplica extends AppendingPartition {
+  readonly permits: Permits;
+  readonly leadership: Leadership | null;
+  readonly highWatermark: Offset;
+  readonly isUnderMinIsr: boolean;
+  producedBytes: number;
+  scheduleTick(): void;
+}
+
+/** The part of ReplicaWrites that handlers and coordinators use. */
+export type Writes = Pick<
+  ReplicaWrites,
+  "append" | "appendEnd" | "whenReleased" | "whenCommitted" | "whenSynced" | "whenWritten"
+>;
+
+/** The appends of producers and coordinators to one replica, and the requests that wait for them. */
+export class ReplicaWrites {
+  readonly #replica: WrittenReplica;
+  readonly #ports: LeaderPorts;
+  readonly #traffic: TopicTraffic;
+  readonly #hold = new AppendHold();
+  // These three are created on first use: most of a broker's partitions need few of them.
+  handOver: HandOverWatch | null = null;
+  #commitWaiters: CommitWaiters | null = null;
+  #writeWaiters: CommitWaiters | null = null;
+
+  constructor(replica: WrittenReplica, ports: LeaderPorts, traffic: TopicTraffic) {
+    this.#replica = replica;
+    this.#ports = ports;
+    this.#traffic = traffic;
+  }
+
+  /**
+   * Appends one validated batch, which then belongs to the log. Records get their offsets in the order of the calls.
+   * With acks=all the batch is rejected with NOT_ENOUGH_REPLICAS while the ISR is below minIsr.
+   */
+  append(batch: Uint8Array, options: AppendOptions): AppendResult {
+    const { permits, leadership } = this.#replica;
+    if (!permits.write) return NOT_LEADER;
+    assert(leadership !== null, "only a leader accepts writes");
+    const obstacle = this.#obstacle(options.acks);
+    if (obstacle !== null) return obstacle;
+    const result = checkProducer(this.#replica, batch, options);
+    // A restarted leader may have lost its log's tail, with the producer's previous batch. Until the in-sync followers
+    // have compared their logs with this one, the producer gets a retriable error.
+    const isGap = result?.kind === "refused" && result.errorCode === kafkaErrors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    if (isGap && !leadership.isEndConfirmed) return NOT_LEADER;
+    return result ?? this.#append(leadership, batch, options.nowMs);
+  }
+
+  /**
+   * Appends a transaction marker. A repeated marker succeeds again. A marker is rejected like a batch with acks=all,
+   * and with TRANSACTION_COORDINATOR_FENCED or INVALID_PRODUCER_EPOCH if a newer coordinator or producer is known.
+   */
+  appendEnd(end: TransactionEnd, options: { nowMs: number; transactionVersion: number }): AppendResult {
+    const { permits, leadership } = this.#replica;
+    if (!permits.write) return NOT_LEADER;
+    assert(leadership !== null, "only a leader accepts writes");
+    const obstacle = this.#obstacle(-1);
+    if (obstacle !== null) return obstacle;
+    const errorCode = this.#replica.log.producers.checkEnd(end, options.transactionVersion);
+    if (errorCode !== 0) return { kind: "refused", errorCode };
+    leadership.verification.ended(end, options.transactionVersion);
+    return this.#append(leadership, endMarker(end, options.nowMs), options.nowMs);
+  }
+
+  /** The result for an append that the leader must hold or reject; null if the leader may append. */
+  #obstacle(acks: AppendOptions["acks"]): AppendResult | null {
+    if (this.#hold.isClosed) return { kind: "held" };
+    return acks === -1 && this.#replica.isUnderMinIsr ? NOT_ENOUGH_REPLICAS : null;
+  }
+
+  #append(leadership: Leadership, batch: Uint8Array, nowMs: number): AppendResult {
+    const { log } = this.#replica;
+    this.#replica.scheduleTick();
+    const producers = log.producers.size;
+    const appended = log.appendAsLeader(batch, { leaderEpoch: leadership.epoch, nowMs });
+    this.#replica.producerLimit.count(log.producers.size - producers);
+    leadership.pushRecords();
+    if (log.unwrittenBytes > UNWRITTEN_BYTES_MAX) this.#hold.close("unwritten");
+    const { baseOffset, lastOffset, logAppendTimeMs } = appended;
+    this.#replica.producedBytes += batch.length;
+    this.#traffic.bytesIn += batch.length;
+    this.#traffic.recordsIn += lastOffset - baseOffset + 1;
+    return { kind: "appended", baseOffset, lastOffset, logAppendTimeMs, logStart: log.logStart };
+  }
+
+  /** Holds appends until `resumeAppends`, or until the role ends, while backup takes end offsets. */
+  pauseAppends(): void {
+    this.#hold.close("backup");
+  }
+
+  resumeAppends(): void {
+    this.#hold.open("backup");
+  }
+
+  /** Calls `retry` once appends are no longer held. Callers are resumed in the order of their calls. */
+  whenReleased(retry: () => void): void {
+    if (this.#hold.isClosed) this.#hold.park(retry);
+    else retry();
+  }
+
+  /**
+   * For acks=all. Calls `done`, possibly synchronously, with one of these codes:
+   * - 0: everything up to `lastOffset` is committed
+   * - REQUEST_TIMED_OUT: `timeoutMs` has passed
+   * - NOT_ENOUGH_REPLICAS_AFTER_APPEND: an ISR below minIsr was committed
+   * - NOT_LEADER_OR_FOLLOWER: this broker does not lead the partition
+   */
+  whenCommitted(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
+    if (this.#replica.leadership === null) done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    else if (this.#replica.highWatermark > lastOffset) done(0);
+    else (this.#commitWaiters ??= new CommitWaiters(this.#ports.deadlines)).add(lastOffset, options, done);
+  }
+
+  /** Like `whenCommitted`, and then waits up to `timeoutMs` more until all in-sync replicas have synced the records. */
+  whenSynced(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
+    this.whenCommitted(lastOffset, options, (errorCode) => {
+      const { leadership } = this.#replica;
+      if (errorCode === 0 && leadership !== null) leadership.syncs.add(lastOffset, options, done);
+      else done(errorCode || kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    });
+  }
+
+  /**
+   * For acks=1. Calls `done` with 0 once the leader has written everything up to `lastOffset` (synced, with
+   * `flush.messages=1`); errors are as for `whenCommitted`. It waits for the commit instead while the record could be
+   * lost with this log: when a leadership transfer has an unknown outcome, or a follower may still report a longer log,
+   * which makes this leader resign.
+   */
+  whenWritten(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
+    const { log, leadership } = this.#replica;
+    if (this.handOver?.isUndecided || leadership?.mayResign) this.whenCommitted(lastOffset, options, done);
+    else if (log.ackableEnd > lastOffset) done(0);
+    else if (leadership === null) done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    else (this.#writeWaiters ??= new CommitWaiters(this.#ports.deadlines)).add(lastOffset, options, done);
+  }
+
+  onHandOver(message: HandOver): void {
+    const { leadership } = this.#replica;
+    if (leadership?.epoch !== message.leaderEpoch) return;
+    this.handOver ??= new HandOverWatch(this.#ports, this.#hold);
+    this.handOver.start(message, leadership, this.#replica.log);
+  }
+
+  onCommitted(highWatermark: Offset): void {
+    this.#commitWaiters?.passed(highWatermark);
+  }
+
+  /** The log has written or synced more records, which may also commit them. */
+  onAckable(): void {
+    const { log } = this.#replica;
+    this.#writeWaiters?.passed(log.ackableEnd);
+    this.#replica.leadership?.advance();
+    if (log.unwrittenBytes < UNWRITTEN_BYTES_MAX / 2) this.#hold.open("unwritten");
+  }
+
+  /** Ends the hand-over and releases the held appends. */
+  onRoleEnd(): void {
+    this.handOver?.end();
+    this.#hold.open("unwritten");
+    this.#hold.open("backup");
+  }
+
+  failWaitersBelowMinIsr(): void {
+    this.#commitWaiters?.fail(kafkaErrors.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
+  }
+
+  failWaiters(): void {
+    this.#commitWaiters?.fail(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    this.#writeWaiters?.fail(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+  }
+}
