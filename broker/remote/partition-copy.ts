@@ -1,7 +1,5 @@
-import type { Offset } from "#base/ids.ts";
 import type { Problem } from "#contract/backup.ts";
 import type { Disk } from "#ports/disk.ts";
-import type { RemoteSegment } from "./format/manifest.ts";
 import { ScratchDirectory } from "./scratch-directory.ts";
 
 /** Copies the history of one restored partition on this broker. */
@@ -29,13 +27,3 @@ export interface PartitionCopy {
 /** The name ends with a letter, because that of a partition's directory ends with a number. */
 export const scratchOf = (disk: Disk, slot: number): ScratchDirectory =>
   new ScratchDirectory(disk, `history-copy-${(10 + slot).toString(36)}`);
-
-export const bytesOf = (segments: readonly RemoteSegment[]): number =>
-  segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-
-/** The remote segments with offsets in `[from, to)`. */
-export const segmentsBetween = (
-  segments: readonly RemoteSegment[],
-  { from, to }: { readonly from: Offset; readonly to: Offset },
-): RemoteSegment[] =>
-  from >= to ? [] : segments.filter(({ baseOffset, endOffset }) => endOffset > from && baseOffset < to);

@@ -2,12 +2,10 @@ import type { BackupId, PointRef, RestoreTarget } from "#contract/backup.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { BackupHost } from "../backup-host.ts";
 import { type BackupSummary, backupsOf } from "../catalog/backups.ts";
-import { type ResolvedPoint, resolveIn } from "../catalog/resolve.ts";
+import { qualifiedId, type ResolvedPoint, resolveIn } from "../catalog/resolve.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import { invalid, notFound } from "./rejection.ts";
-
-const FIRST_BYTE = { position: 0, sizeBytes: 1 };
 
 export type AdminHost = Pick<BackupHost, "clock" | "random" | "cluster"> & {
   readonly store: ObjectStore;
@@ -62,7 +60,7 @@ export class OwnBackups {
     const has = async (id: BackupId): Promise<boolean> => {
       const backup = new StoredBackup(store, id);
       if (name === undefined) return (await backup.newestPoint({ timeMs, allowPartial: true })) !== null;
-      if (parsePointId(name) !== null && (await store.get(backup.keys.point(name), FIRST_BYTE)) !== null) return true;
+      if (parsePointId(name) !== null && (await backup.has(backup.keys.point(name)))) return true;
       return (await backup.pins()).some((pin) => pin.name === name || pin.id === name);
     };
     const current = this.#current();
@@ -130,5 +128,3 @@ export class OwnBackups {
     return [...new Set([...ancestors.toReversed(), this.#host.session.clusterId])];
   }
 }
-
-export const qualifiedId = ({ clusterId, generation }: BackupId): string => `${clusterId}/${generation}`;

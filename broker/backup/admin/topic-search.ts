@@ -3,8 +3,8 @@ import { instantText } from "#base/instant.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { BackedUpTopic, BackupMetadata } from "#contract/backup-metadata.ts";
 import type { TopicRow } from "#contract/rows.ts";
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
-import { listed } from "../catalog/listed.ts";
+import { unlessBad } from "../../remote/format/bad-object.ts";
+import { listed } from "../../remote/store/list-all.ts";
 import { openPoint, type ResolvedPoint } from "../catalog/resolve.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import { notFound } from "./rejection.ts";
@@ -157,13 +157,9 @@ class TopicSearch {
   }
 
   /** Damage in an earlier restore point must not prevent the restore of an intact one. */
-  async #intact<Value>(read: Promise<Value>): Promise<Value | null> {
-    try {
-      return await read;
-    } catch (error) {
-      if (!isBadObjectError(error)) throw error;
-      this.omissions.add(`the search for deleted topics has skipped a restore point: ${error.message}`);
-      return null;
-    }
+  #intact<Value>(read: Promise<Value>): Promise<Value | null> {
+    return unlessBad(read, ({ message }) =>
+      this.omissions.add(`the search for deleted topics has skipped a restore point: ${message}`),
+    );
   }
 }

@@ -2,9 +2,9 @@ import { type Clock, sleep } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { VerificationReport } from "#contract/backup-reports.ts";
-import type { ResolvedPoint } from "../catalog/resolve.ts";
+import { qualifiedId, type ResolvedPoint } from "../catalog/resolve.ts";
 import { type Verification, verifyPoint } from "../catalog/verify.ts";
-import { type OwnBackups, qualifiedId } from "./own-backups.ts";
+import type { OwnBackups } from "./own-backups.ts";
 import { Rejection } from "./rejection.ts";
 import { verificationReportOf } from "./reports.ts";
 

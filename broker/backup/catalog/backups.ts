@@ -3,10 +3,10 @@ import type { BackupId, BackupWindow, ClusterDescription } from "#contract/backu
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { unlessBad } from "../../remote/format/bad-object.ts";
+import { listedDirectories } from "../../remote/store/list-all.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 import { BackupError } from "./backup-error.ts";
-import { listedDirectories } from "./listed.ts";
 import { type ListedPoint, type Pin, StoredBackup } from "./stored-backup.ts";
 
 /** Each takes two requests, and the prefix may be one that holds something else. */
@@ -47,12 +47,17 @@ export async function listBackups(store: ObjectStore): Promise<BackupSummary[]> 
   return backups;
 }
 
+/** Also those without a restore point, which an interrupted removal leaves. */
+export async function backupGenerations(store: ObjectStore, clusterId: string): Promise<string[]> {
+  const names = await Array.fromAsync(listedDirectories(store, `${clusterId}/backup/`));
+  return names.filter((name) => /^[0-9a-f]+$/.test(name));
+}
+
 /** From oldest to newest. A cluster has several after a recovery of its metadata, or if it was copied. */
 export async function backupsOf(store: ObjectStore, clusterId: string): Promise<BackupSummary[]> {
   if (!/^[\w-]+$/.test(clusterId)) return [];
   const backups: BackupSummary[] = [];
-  for await (const generation of listedDirectories(store, `${clusterId}/backup/`)) {
-    if (!/^[0-9a-f]+$/.test(generation)) continue;
+  for (const generation of await backupGenerations(store, clusterId)) {
     const summary = await summaryOf(new StoredBackup(store, { clusterId, generation }));
     if (summary !== null) backups.push(summary);
   }
@@ -68,23 +73,18 @@ export async function summaryOf(backup: StoredBackup): Promise<BackupSummary | n
   ]);
   const newest = point ?? pins.toSorted((one, other) => other.timeMs - one.timeMs)[0];
   if (newest === undefined) return null;
-  return { ...backup.id, cluster: null, ...(await descriptionOf(backup, newest)), window, newest, pins };
+  return { ...backup.id, cluster: null, ...(await unlessBad(descriptionOf(backup, newest))), window, newest, pins };
 }
 
 async function descriptionOf(
   backup: StoredBackup,
   newest: ListedPoint,
 ): Promise<Pick<BackupSummary, "cluster" | "contents"> | null> {
-  try {
-    const point = await backup.readListed(newest);
-    if (point === null) return null;
-    const metadata = await backup.readMetadata(point);
-    const { name, namespace, ancestors } = metadata;
-    return { cluster: { name, namespace, ancestors }, contents: contentsOf(point, metadata) };
-  } catch (error) {
-    if (isBadObjectError(error)) return null;
-    throw error;
-  }
+  const point = await backup.readListed(newest);
+  if (point === null) return null;
+  const metadata = await backup.readMetadata(point);
+  const { name, namespace, ancestors } = metadata;
+  return { cluster: { name, namespace, ancestors }, contents: contentsOf(point, metadata) };
 }
 
 function contentsOf({ partitions }: RestorePoint, { topics }: BackupMetadata): BackupContents {

@@ -1,9 +1,10 @@
 import { crc32c } from "#base/crc32c.ts";
 import type { ListedObject } from "#ports/object-store.ts";
+import { recordBytesOf } from "../../remote/format/versioned-record.ts";
+import { listed } from "../../remote/store/list-all.ts";
 import type { BundleName } from "../format/backup-keys.ts";
-import { decodeTable, type StoredChunk, tableBytesOf } from "../format/bundle-codec.ts";
+import { decodeTable, type StoredChunk } from "../format/bundle-codec.ts";
 import type { BundleRun } from "../format/restore-point.ts";
-import { listed } from "./listed.ts";
 import type { StoredBackup } from "./stored-backup.ts";
 
 /** The table of several thousand chunks fits, and so does the whole bundle of a quiet broker. */
@@ -27,7 +28,7 @@ export async function listBundles({ store, keys }: StoredBackup, runs: readonly 
     const last = own.reduce((max, run) => Math.max(max, run.lastSequence), 0);
     const after = first === 0 ? undefined : keys.bundle({ writer, sequence: first - 1 });
     const bundles: ListedBundle[] = [];
-    for await (const object of listed(store, `${keys.bundlesPrefix}${writer}/`, after)) {
+    for await (const object of listed(store, `${keys.bundlesPrefix}${writer}/`, { after })) {
       const name = keys.parseBundle(object.key);
       if (name === null) continue;
       if (own.some((run) => spans(run, name))) bundles.push({ ...object, ...name });
@@ -50,7 +51,7 @@ export async function readChunks(
     return (sizeBytes > 0 ? await store.get(bundle.key, { position, sizeBytes }) : null) ?? new Uint8Array();
   };
   let bytes = await read(0, HEAD_BYTES);
-  if (tableBytesOf(bytes) > bytes.length) bytes = await read(0, tableBytesOf(bytes));
+  if (recordBytesOf(bytes) > bytes.length) bytes = await read(0, recordBytesOf(bytes));
   const chunks = decodeTable(bytes, bundle)?.filter(isWanted);
   if (chunks === undefined) return null;
   if (chunks.length === 0) return [];

@@ -1,7 +1,7 @@
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { unlessBad } from "../../remote/format/bad-object.ts";
 import { isSameManifest } from "../../remote/format/object-keys.ts";
+import { listAll, manifestsAmong } from "../../remote/store/list-all.ts";
 import type { History, PartitionBackup } from "../format/restore-point.ts";
-import { listed } from "./listed.ts";
 import type { StoredBackup } from "./stored-backup.ts";
 
 /**
@@ -10,21 +10,16 @@ import type { StoredBackup } from "./stored-backup.ts";
  */
 export async function earlierHistory(backup: StoredBackup, entry: PartitionBackup): Promise<History | null> {
   const history = entry.history!;
-  const { store, historyKeys } = backup;
-  const sequences: number[] = [];
-  for await (const { key } of listed(store, historyKeys.manifestsPrefix(entry, history.manifest.generation))) {
-    const found = historyKeys.parse(key);
-    if (found?.kind !== "manifest" || found.sequence >= history.manifest.sequence) continue;
-    if (isSameManifest(found, { ...history.manifest, sequence: found.sequence })) sequences.push(found.sequence);
-  }
-  for (const sequence of sequences.reverse()) {
-    try {
-      const { id, segments, endOffset } = await backup.readManifest(entry, { ...history.manifest, sequence });
-      const hasLogStart = (segments[0]?.baseOffset ?? endOffset) <= entry.logStart && entry.logStart < endOffset;
-      if (hasLogStart && endOffset <= history.endOffset) return { ...history, manifest: id, endOffset };
-    } catch (error) {
-      if (!isBadObjectError(error)) throw error;
-    }
+  const { store, historyKeys: keys } = backup;
+  const found = await listAll({ store, keys }, { prefix: keys.manifestsPrefix(entry, history.manifest.generation) });
+  for (const one of manifestsAmong(found).reverse()) {
+    const { sequence } = one;
+    if (sequence >= history.manifest.sequence || !isSameManifest(one, { ...history.manifest, sequence })) continue;
+    const manifest = await unlessBad(backup.readManifest(entry, one));
+    if (manifest === null) continue;
+    const { id, segments, endOffset } = manifest;
+    const hasLogStart = (segments[0]?.baseOffset ?? endOffset) <= entry.logStart && entry.logStart < endOffset;
+    if (hasLogStart && endOffset <= history.endOffset) return { ...history, manifest: id, endOffset };
   }
   return null;
 }

@@ -1,12 +1,10 @@
 import { BadObjectError } from "../../remote/format/bad-object.ts";
 import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
 import type { PartitionRef } from "../../remote/format/object-keys.ts";
-import { blockAt, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
+import { blockAt, RANGE_BYTES, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
 import { readFooter } from "../../remote/read/read-footer.ts";
 import type { History, PartitionBackup } from "../format/restore-point.ts";
 import type { StoredBackup } from "./stored-backup.ts";
-
-const RANGE_BYTES = 4 * 1024 * 1024;
 
 /** The manifest of an entry's history. Rejects with BadObjectError unless it covers the offsets below the tail. */
 export async function readHistory(backup: StoredBackup, entry: PartitionBackup, history: History): Promise<Manifest> {

@@ -2,7 +2,7 @@ import type { TopicId } from "#base/ids.ts";
 import { instantText } from "#base/instant.ts";
 import type { ClusterDescription } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { unlessBad } from "../../remote/format/bad-object.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import { gapsOf } from "../format/coverage.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
@@ -51,7 +51,7 @@ export async function intactPointAdvice(
   for (const isEarlier of [true, false]) {
     for (const all of others) {
       const candidates = all.filter((point) => (isEarlier ? point.timeMs <= timeMs : point.timeMs > timeMs));
-      const found = await firstIntact(candidates, (point) => isIntact(backup, point, damage));
+      const found = await firstIntact(candidates, (point) => unlessBad(isIntact(backup, point, damage)));
       if (found === undefined) continue;
       const which = isEarlier ? "the newest intact restore point before it" : "a later restore point that is intact";
       return `choose ${which}, ${found.id} of ${instantText(found.timeMs)}`;
@@ -63,7 +63,7 @@ export async function intactPointAdvice(
 /** The restore points that name one object are consecutive, so a long run of damaged ones can be bisected. */
 async function firstIntact(
   points: readonly ListedPoint[],
-  check: (point: ListedPoint) => Promise<boolean>,
+  check: (point: ListedPoint) => Promise<boolean | null>,
 ): Promise<ListedPoint | undefined> {
   let [damaged, intact] = [-1, points.length];
   while (intact - damaged > 1) {
@@ -77,16 +77,11 @@ async function firstIntact(
 
 /** Its objects exist, and those with the offsets of the known losses have intact content. */
 async function isIntact(backup: StoredBackup, listed: ListedPoint, { losses, topicId }: Damage): Promise<boolean> {
-  try {
-    const point = await backup.readListed(listed);
-    if (point === null) return false;
-    const entries = point.partitions.filter((entry) => topicId === undefined || entry.topicId === topicId);
-    // A restore point from before the first topic is no remedy.
-    if (entries.length === 0 || (await lossesAgain(backup, entries, losses)).length > 0) return false;
-    if (gapsOf(point, await backup.readMetadata(point)).length > 0) return false;
-    return (await findLosses(backup, entries)).length === 0;
-  } catch (error) {
-    if (isBadObjectError(error)) return false;
-    throw error;
-  }
+  const point = await backup.readListed(listed);
+  if (point === null) return false;
+  const entries = point.partitions.filter((entry) => topicId === undefined || entry.topicId === topicId);
+  // A restore point from before the first topic is no remedy.
+  if (entries.length === 0 || (await lossesAgain(backup, entries, losses)).length > 0) return false;
+  if (gapsOf(point, await backup.readMetadata(point)).length > 0) return false;
+  return (await findLosses(backup, entries)).length === 0;
 }

@@ -1,6 +1,6 @@
 import { partitionKey } from "#base/ids.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import { type BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
+import { type BadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
 import type { RemoteSegment } from "../../remote/format/manifest.ts";
 import { compareNames, type ParsedKey, type PartitionRef } from "../../remote/format/object-keys.ts";
 import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
@@ -48,13 +48,8 @@ export class NamedObjects {
     const segments = new Map<string, RemoteSegment>();
     const unreadable = new Map<ManifestId, BadObjectError>();
     for (const id of manifests.values()) {
-      try {
-        const manifest = await this.#backup.readManifest(partition, id);
-        for (const one of manifest.segments) segments.set(this.#backup.historyKeys.segment(partition, one), one);
-      } catch (error) {
-        if (!isBadObjectError(error)) throw error;
-        unreadable.set(id, error);
-      }
+      const manifest = await unlessBad(this.#backup.readManifest(partition, id), (error) => unreadable.set(id, error));
+      for (const one of manifest?.segments ?? []) segments.set(this.#backup.historyKeys.segment(partition, one), one);
     }
     return {
       segments,

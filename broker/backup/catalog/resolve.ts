@@ -1,6 +1,6 @@
 import { partitionKey } from "#base/ids.ts";
 import { instantText } from "#base/instant.ts";
-import type { PointRef, RestoreTarget } from "#contract/backup.ts";
+import type { BackupId, PointRef, RestoreTarget } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
@@ -154,7 +154,7 @@ function chosenCluster(store: ObjectStore, all: readonly BackupSummary[], target
   throw new BackupError("NoBackup", `${lacks}; choose one of ${listOf(clusters)}`);
 }
 
-export const qualifiedId = ({ clusterId, generation }: BackupSummary): string => `${clusterId}/${generation}`;
+export const qualifiedId = ({ clusterId, generation }: BackupId): string => `${clusterId}/${generation}`;
 
 export const startOf = ({ window, newest }: BackupSummary): number => window?.fromMs ?? newest.timeMs;
 

@@ -1,8 +1,9 @@
 import type { BackupId, BackupWindow, PointRef } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import type { ListedObject, ObjectStore } from "#ports/object-store.ts";
+import { listed } from "../../remote/store/list-all.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import { BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
+import { BadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
 import type { Manifest } from "../../remote/format/manifest.ts";
 import { decodeManifest } from "../../remote/format/manifest-codec.ts";
 import { bodyOf } from "../../remote/format/object-body.ts";
@@ -12,7 +13,6 @@ import { decodeMetadata, encodeMetadata } from "../format/metadata-codec.ts";
 import { decodePoint, encodePoint } from "../format/point-codec.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 import { BackupError } from "./backup-error.ts";
-import { listed } from "./listed.ts";
 
 /** A download may be damaged. A coordinator that skips intact restore points names objects that they have dropped. */
 const POINT_ATTEMPTS = 3;
@@ -58,7 +58,7 @@ export class StoredBackup {
 
   /** The restore points of the window at or before `timeMs`, newest first. */
   async *points(timeMs = Infinity): AsyncGenerator<ListedPoint> {
-    for await (const object of listed(this.store, this.keys.pointsPrefix, this.keys.pointsAt(timeMs))) {
+    for await (const object of listed(this.store, this.keys.pointsPrefix, { after: this.keys.pointsAt(timeMs) })) {
       yield* this.#asPoints([object]);
     }
   }
@@ -96,11 +96,7 @@ export class StoredBackup {
     if (parsePointId(id) === null) return null;
     let damage: unknown = null;
     const read = (key: string): Promise<RestorePoint | null> =>
-      this.readListed({ id, key }).catch((error: unknown) => {
-        if (!isBadObjectError(error)) throw error;
-        damage = error;
-        return null;
-      });
+      unlessBad(this.readListed({ id, key }), (error) => (damage = error));
     const point = await read(this.keys.point(id));
     if (point !== null) return point;
     for (const pin of await this.pins()) {
@@ -120,6 +116,18 @@ export class StoredBackup {
       if (point?.id === id) return point;
     }
     throw new BadObjectError(key, "is damaged");
+  }
+
+  /** A restore point of the window that must exist. */
+  async requirePoint(id: string): Promise<RestorePoint> {
+    const key = this.keys.point(id);
+    const point = await this.readListed({ id, key });
+    if (point === null) throw new BadObjectError(key, "is missing");
+    return point;
+  }
+
+  async has(key: string): Promise<boolean> {
+    return (await this.store.get(key, { position: 0, sizeBytes: 1 })) !== null;
   }
 
   readMetadata(point: Pick<RestorePoint, "metadata">): Promise<BackupMetadata> {
@@ -159,7 +167,7 @@ export class StoredBackup {
     await this.store.put(key, bodyOf(encodePoint(point)));
     // Expiry deletes restore points, then lists the pins, and then deletes objects. So it has seen this pin unless the
     // restore point is gone by now.
-    if ((await this.store.get(this.keys.point(point.id), { position: 0, sizeBytes: 1 })) !== null) return;
+    if (await this.has(this.keys.point(point.id))) return;
     if ((await this.pins()).some((pin) => pin.id === point.id && pin.name !== name)) return;
     await this.store.delete([key]);
     throw new BackupError("PointNotFound", `restore point ${point.id} has just expired; choose a later one`);

@@ -1,20 +1,14 @@
+import type { VerificationReport } from "#contract/backup-reports.ts";
 import { nextSteps } from "./intact-point.ts";
 import { findLosses } from "./losses.ts";
 import type { ResolvedPoint } from "./resolve.ts";
-
-export interface PartitionProblem {
-  readonly topic: string;
-  readonly partition: number;
-  /** One line that names the object. */
-  readonly message: string;
-}
 
 export interface Verification {
   readonly partitionCount: number;
   /** Of the batches whose checksums were verified. */
   readonly verifiedBytes: number;
   /** Empty if the restore point can be restored. */
-  readonly problems: readonly PartitionProblem[];
+  readonly problems: VerificationReport["problems"];
   /** What to do about the problems, in one line. */
   readonly remedy?: string;
 }

@@ -3,9 +3,9 @@ import { instantText } from "#base/instant.ts";
 import type { BackupWindow, Problem } from "#contract/backup.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
 import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
+import { backupGenerations } from "../catalog/backups.ts";
 import { listOf } from "../catalog/resolve.ts";
 import type { Pin, StoredBackup } from "../catalog/stored-backup.ts";
-import { backupGenerations } from "./removal.ts";
 
 /** Commands and other clusters remove pins and generations without telling the coordinator. */
 const REFRESH_MS = 60_000;

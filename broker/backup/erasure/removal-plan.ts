@@ -1,10 +1,9 @@
 import type { ListedObject, ObjectStore } from "#ports/object-store.ts";
 import type { MetadataImage } from "../../control/metadata-image.ts";
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { unlessBad } from "../../remote/format/bad-object.ts";
 import { ObjectKeys } from "../../remote/format/object-keys.ts";
-import type { FoundObject } from "../../remote/store/list-all.ts";
+import { type FoundObject, listed, listGroups } from "../../remote/store/list-all.ts";
 import { BackupError } from "../catalog/backup-error.ts";
-import { listed } from "../catalog/listed.ts";
 import { NamedObjects } from "../catalog/named-objects.ts";
 import { type ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
@@ -122,17 +121,14 @@ async function inheritedSegments(
   for (const [generation, ids] of Map.groupBy(manifests, (one) => one.generation)) {
     if (isSelected(generation) && !isLive(cluster, ids[0]!, manifests)) continue;
     const reader = new StoredBackup(store, { clusterId, generation });
-    try {
-      for (const id of new Set([ids[0]!, ids.at(-1)!])) {
-        const named = (await reader.readManifest(id, id)).segments.map((one) => reader.historyKeys.segment(id, one));
-        const isCurrent = id === ids.at(-1) && cluster?.topic(id.topicId)?.tiering?.generation === generation;
-        // As in expiry: an object that no manifest names may be the last copy of a missing remote segment's records.
-        if (isCurrent && named.some((key) => !stored.has(key))) return null;
-        for (const key of named) keys.add(key);
-      }
-    } catch (error) {
-      if (isBadObjectError(error)) return null;
-      throw error;
+    for (const id of new Set([ids[0]!, ids.at(-1)!])) {
+      const manifest = await unlessBad(reader.readManifest(id, id));
+      if (manifest === null) return null;
+      const named = manifest.segments.map((one) => reader.historyKeys.segment(id, one));
+      const isCurrent = id === ids.at(-1) && cluster?.topic(id.topicId)?.tiering?.generation === generation;
+      // As in expiry: an object that no manifest names may be the last copy of a missing remote segment's records.
+      if (isCurrent && named.some((key) => !stored.has(key))) return null;
+      for (const key of named) keys.add(key);
     }
   }
   return keys;
@@ -140,14 +136,7 @@ async function inheritedSegments(
 
 /** The objects of each partition, in all generations. */
 async function* partitionListings({ store, clusterId }: PlanOptions): AsyncGenerator<FoundObject[]> {
-  const keys = new ObjectKeys(clusterId);
-  const ofTopic: FoundObject[] = [];
-  const take = (): Iterable<FoundObject[]> => Map.groupBy(ofTopic.splice(0), ({ partition }) => partition).values();
-  for await (const object of listed(store, keys.topicsPrefix)) {
-    const parsed = keys.parse(object.key);
-    if (parsed === null) continue;
-    if (parsed.topicId !== ofTopic[0]?.topicId) yield* take();
-    ofTopic.push({ ...object, ...parsed });
+  for await (const ofTopic of listGroups({ store, keys: new ObjectKeys(clusterId) }, ({ topicId }) => topicId)) {
+    yield* Map.groupBy(ofTopic, ({ partition }) => partition).values();
   }
-  yield* take();
 }

@@ -2,7 +2,7 @@ import type { RemovalReport, RemovalRequest } from "#contract/backup-reports.ts"
 import { restorePinName } from "#contract/restore.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { invalid } from "../admin/rejection.ts";
-import { listedDirectories } from "../catalog/listed.ts";
+import { backupGenerations } from "../catalog/backups.ts";
 import { type Pin, StoredBackup } from "../catalog/stored-backup.ts";
 import { Deleter } from "../expiry/deleter.ts";
 import { type LiveCluster, type PlannedGeneration, planRemoval } from "./removal-plan.ts";
@@ -19,12 +19,6 @@ export interface RemovalScope {
 }
 
 type FoundPin = Pin & { readonly generation: string };
-
-/** Also those without a restore point, which an interrupted removal leaves. */
-export async function backupGenerations(store: ObjectStore, clusterId: string): Promise<string[]> {
-  const names = await Array.fromAsync(listedDirectories(store, `${clusterId}/backup/`));
-  return names.filter((name) => /^[0-9a-f]+$/.test(name));
-}
 
 /**
  * Removes pins and generations of one cluster (docs/adr/0059). It may be repeated after a failure. Rejects with an

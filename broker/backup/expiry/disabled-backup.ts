@@ -1,5 +1,5 @@
 import { partitionKey } from "#base/ids.ts";
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { unlessBad } from "../../remote/format/bad-object.ts";
 import type { Released } from "../../remote/format/manifest.ts";
 import { mayPrecede, NamedObjects } from "../catalog/named-objects.ts";
 import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
@@ -50,10 +50,7 @@ export class DisabledBackup {
     const points: RestorePoint[] = [];
     let untilMs = newest?.modifiedMs ?? -Infinity;
     for (const one of listed) {
-      const point = await backup.readListed(one).catch((error: unknown) => {
-        if (!isBadObjectError(error)) throw error;
-        return null;
-      });
+      const point = await unlessBad(backup.readListed(one));
       if (point === null) untilMs = Math.max(untilMs, one.modifiedMs);
       else points.push(point);
     }

@@ -3,10 +3,9 @@ import type { TimestampMs } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { BrokerConfig } from "#contract/config-values.ts";
 import type { MetadataImage } from "../../control/metadata-image.ts";
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
-import type { FoundObject } from "../../remote/store/list-all.ts";
+import { isBadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
+import { type FoundObject, listed, listGroups } from "../../remote/store/list-all.ts";
 import { spans } from "../catalog/bundle-reader.ts";
-import { listed } from "../catalog/listed.ts";
 import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
@@ -71,13 +70,10 @@ export class Expiry {
       const untilMs = oldest.id === current.pointId ? Math.min(current.confirmedMs, cutoffMs) : oldest.timeMs;
       const settleMs = Math.min(windowMs(), SETTLE_MAX_MS);
       const settledMs = Math.min(oldest.timeMs, oldest.modifiedMs) + (untilMs - oldest.timeMs) - settleMs;
-      try {
-        await this.#deleteBefore(oldest, { current, settledMs });
-      } catch (error) {
-        if (!isBadObjectError(error)) throw error;
+      await unlessBad(this.#deleteBefore(oldest, { current, settledMs }), (error) => {
         this.obstacle = error.message;
         logger.warn("no objects expire while a restore point or pin that needs them is damaged", { key: error.key });
-      }
+      });
       this.#isExhausted = settledMs > oldest.modifiedMs && this.#context.current()?.pointId === oldest.id;
     }
     this.#passMs = nowMs;
@@ -154,10 +150,11 @@ export class Expiry {
     const { backup, logger } = this.#context;
     const garbage = new HistoryGarbage(backup, retained);
     this.skipped.clear();
-    for await (const objects of partitionListings(backup)) {
+    const { store, historyKeys: keys } = backup;
+    for await (const objects of listGroups({ store, keys }, (one) => keys.partitionPrefix(one, one.generation))) {
       const use = this.#useOf(objects[0]!);
       const { topicId, generation } = objects[0]!;
-      if (use === null) this.skipped.set(generation, backup.historyKeys.generationPrefix(topicId, generation));
+      if (use === null) this.skipped.set(generation, keys.generationPrefix(topicId, generation));
       try {
         for (const key of use === null ? [] : await garbage.among(objects, use)) await deleter.add(key);
         const [unreadable] = garbage.unreadable.splice(0);
@@ -180,21 +177,4 @@ export class Expiry {
     const purges = tiering?.purges ?? Iterator.from(cluster.deletions()).find((row) => row.topicId === topicId)?.purges;
     return purges?.includes(generation) === true ? "purged" : null;
   }
-}
-
-/** The objects of each partition and generation. */
-async function* partitionListings({ store, historyKeys }: StoredBackup): AsyncGenerator<FoundObject[]> {
-  let group: FoundObject[] = [];
-  let prefix = "";
-  for await (const object of listed(store, historyKeys.topicsPrefix)) {
-    const parsed = historyKeys.parse(object.key);
-    if (parsed === null) continue;
-    if (group.length > 0 && !object.key.startsWith(prefix)) {
-      yield group;
-      group = [];
-    }
-    prefix = historyKeys.partitionPrefix(parsed, parsed.generation);
-    group.push({ ...object, ...parsed });
-  }
-  if (group.length > 0) yield group;
 }

@@ -1,6 +1,6 @@
 import { partitionKey } from "#base/ids.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import { BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
+import { BadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
 import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
 import { compareNames, isSameManifest } from "../../remote/format/object-keys.ts";
 import type { FoundObject } from "../../remote/store/list-all.ts";
@@ -126,13 +126,8 @@ export class HistoryGarbage {
     return segments.filter(({ key }) => !open.has(key));
   }
 
-  async #readIfIntact(id: FoundObject): Promise<Manifest | null> {
-    try {
-      return await this.#backup.readManifest(id, id);
-    } catch (error) {
-      if (isBadObjectError(error)) return null;
-      throw error;
-    }
+  #readIfIntact(id: FoundObject): Promise<Manifest | null> {
+    return unlessBad(this.#backup.readManifest(id, id));
   }
 }
 

@@ -1,4 +1,4 @@
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { unlessBad } from "../../remote/format/bad-object.ts";
 import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
@@ -39,7 +39,7 @@ export async function oldestKept(
       if (point.id === current.pointId) return point;
       newer ??= await firstAfter(backup, { cutoffMs, current });
       // A deposed coordinator's late restore point is valid, but no leader has continued from it.
-      if (newer !== null && (await previousOf(backup, newer)) === point.id) return point;
+      if (newer !== null && (await unlessBad(backup.readListed(newer)))?.previous === point.id) return point;
     }
     newer = point;
   }
@@ -59,14 +59,5 @@ async function firstAfter(
       first = point;
     }
     if (first !== null || cutoffMs + spanMs >= newestMs) return first;
-  }
-}
-
-async function previousOf(backup: StoredBackup, point: ListedPoint): Promise<string | null> {
-  try {
-    return (await backup.readListed(point))?.previous ?? null;
-  } catch (error) {
-    if (isBadObjectError(error)) return null;
-    throw error;
   }
 }

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { encodeRecord, HEADER_BYTES } from "#base/checked-record.ts";
+import { encodeRecord } from "#base/checked-record.ts";
 import { crc32c } from "#base/crc32c.ts";
 import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { ObjectBody } from "#ports/object-store.ts";
@@ -54,10 +54,6 @@ export function encodeBundle({ writer, sequence }: BundleName, chunks: readonly 
   for (const piece of pieces) md5.update(piece);
   return { sizeBytes: pieces.reduce((sum, piece) => sum + piece.length, 0), md5: md5.digest(), chunks: () => pieces };
 }
-
-/** The size of the table of a bundle that starts with `head`, if its header is intact. */
-export const tableBytesOf = (head: Uint8Array): number =>
-  HEADER_BYTES + (head.length < HEADER_BYTES ? 0 : new DataView(head.buffer, head.byteOffset).getUint32(0, true));
 
 /** Null if the table is damaged, or is that of another bundle. Throws ObjectStoreError if a newer release wrote it. */
 export function decodeTable(head: Uint8Array, name: BundleName): StoredChunk[] | null {

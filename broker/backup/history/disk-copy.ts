@@ -4,13 +4,12 @@ import { remoteBytesBetween } from "../../replication/tiered/remote-states.ts";
 import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
 import { BadObjectError } from "../../remote/format/bad-object.ts";
 import { abortedBetween, type Footer, type SegmentIndex } from "../../remote/format/footer-codec.ts";
-import type { RemoteSegment } from "../../remote/format/manifest.ts";
-import { blockAt, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
+import { bytesOf, type RemoteSegment, segmentsBetween } from "../../remote/format/manifest.ts";
+import { blockAt, RANGE_BYTES, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
 import { readFooter } from "../../remote/read/read-footer.ts";
 import type { BackupHost } from "../backup-host.ts";
-import { bytesOf, type PartitionCopy, segmentsBetween } from "../../remote/partition-copy.ts";
+import type { PartitionCopy } from "../../remote/partition-copy.ts";
 
-const RANGE_BYTES = 4 * 1024 * 1024;
 /** After this many remote segments, other partitions take their turn. */
 const SEGMENTS_IN_ONE_STEP = 8;
 

@@ -13,15 +13,13 @@ export type EndOffsets =
   | { readonly kind: "taken"; readonly partitionCount: number }
   | { readonly kind: "failed"; readonly problem: Problem };
 
-type Host = Pick<BackupHost, "clock" | "cluster">;
-
 /**
  * Has the brokers take end offsets that are consistent with each other (docs/adr/0049). Each step ends on all brokers
  * before the next begins. On success this broker's metadata is at least as new as every other broker's was, so it names
  * every leader that any of them knew.
  */
 export async function takeEndOffsets(
-  host: Host,
+  host: BackupHost,
   peers: RoundPeers,
   { brokers, attempt, pauseMs }: { brokers: readonly BrokerId[]; attempt: string; pauseMs: number },
 ): Promise<EndOffsets> {
@@ -44,7 +42,7 @@ export async function takeEndOffsets(
   return { kind: "taken", partitionCount: responses.reduce((sum, { partitionCount }) => sum + partitionCount, 0) };
 }
 
-async function catchUp({ clock, cluster }: Host, versions: readonly MetadataVersion[]): Promise<boolean> {
+async function catchUp({ clock, cluster }: BackupHost, versions: readonly MetadataVersion[]): Promise<boolean> {
   const untilMs = clock.monotonic() + CATCH_UP_MS_MAX;
   while (versions.some((version) => isNewer(version, cluster.version))) {
     if (clock.monotonic() >= untilMs) return false;

@@ -7,17 +7,15 @@ import { newerBackupOf } from "../catalog/lineage.ts";
 
 const RECHECK_MS = 300_000;
 
-type Host = Pick<BackupHost, "clock" | "logger" | "session" | "onBug">;
-
 /** Looks for a backup that the cluster should have been restored from: once, and then for as long as one exists. */
 export class NewerBackupCheck {
   found: NewerBackup | undefined;
-  readonly #host: Host;
+  readonly #host: BackupHost;
   readonly #store: ObjectStore;
   /** On the monotonic clock. */
   #dueMs = Number.NEGATIVE_INFINITY;
 
-  constructor(host: Host, store: ObjectStore) {
+  constructor(host: BackupHost, store: ObjectStore) {
     this.#host = host;
     this.#store = store;
   }

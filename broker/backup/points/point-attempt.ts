@@ -22,9 +22,7 @@ import type { Covered, ResponseOf } from "./round-messages.ts";
 import type { RoundPeers } from "./round-peers.ts";
 
 export interface AttemptContext {
-  readonly host: Pick<BackupHost, "clock" | "cluster" | "isSecured" | "staticConfig"> & {
-    readonly session: { isRegistered: boolean };
-  };
+  readonly host: BackupHost;
   readonly peers: RoundPeers;
   readonly chain: PointChain;
   isStopped(): boolean;

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { TimestampMs } from "#base/ids.ts";
 import type { BackupWindow, Problem } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { unlessBad } from "../../remote/format/bad-object.ts";
 import type { BackupHost } from "../backup-host.ts";
 import { BackupError } from "../catalog/backup-error.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
@@ -149,7 +149,7 @@ export class PointChain {
     }
     const metadata = this.#newest?.metadata;
     // The next restore point then writes the metadata again.
-    if (metadata !== undefined && !(await this.#exists(this.#stored.keys.metadata(metadata))))
+    if (metadata !== undefined && !(await this.#stored.has(this.#stored.keys.metadata(metadata))))
       this.#metadataJson = null;
     for await (const listed of this.#stored.points()) {
       if (listed.timeMs <= this.#checkedMs) break;
@@ -167,24 +167,15 @@ export class PointChain {
 
   /** Leaders would keep naming the deleted objects, in restore points that look complete. */
   async #wasDeleted(): Promise<boolean> {
-    if (this.#checkedId === null || (await this.#exists(this.#stored.keys.point(this.#checkedId)))) return false;
+    if (this.#checkedId === null || (await this.#stored.has(this.#stored.keys.point(this.#checkedId)))) return false;
     // If expiry has deleted the restore point, it has kept a later one from before the window.
     const timeMs = this.#host.clock.now() - this.#windowMs();
     return (await this.#stored.newestPoint({ timeMs, allowPartial: false })) === null;
   }
 
-  async #exists(key: string): Promise<boolean> {
-    return (await this.#stored.store.get(key, { position: 0, sizeBytes: 1 })) !== null;
-  }
-
-  async #intact<Value>(read: Promise<Value>): Promise<Value | null> {
-    try {
-      return await read;
-    } catch (error) {
-      if (!isBadObjectError(error)) throw error;
-      this.#host.logger.warn("backup ignores an object that is missing or damaged", { key: error.key });
-      return null;
-    }
+  #intact<Value>(read: Promise<Value>): Promise<Value | null> {
+    const { logger } = this.#host;
+    return unlessBad(read, ({ key }) => logger.warn("backup ignores an object that is missing or damaged", { key }));
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Problem } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
-import { BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
+import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
 import type { BackupHost } from "../backup-host.ts";
 import { confirmedLosses, costOf, findLosses, type Loss } from "../catalog/losses.ts";
@@ -85,8 +85,7 @@ export class PointVerifier {
 
   async #metadataOf(point: RestorePoint): Promise<BackupMetadata> {
     const { stored } = this.#parts;
-    const key = stored.keys.point(point.id);
-    if ((await stored.readListed({ id: point.id, key })) === null) throw new BadObjectError(key, "is missing");
+    await stored.requirePoint(point.id);
     return await stored.readMetadata(point);
   }
 

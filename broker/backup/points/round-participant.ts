@@ -1,7 +1,6 @@
 import { within } from "#base/clock.ts";
 import { isInternalTopic, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { Replica } from "../../replication/replica.ts";
-import { BadObjectError } from "../../remote/format/bad-object.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
@@ -13,15 +12,10 @@ import { COVER_POLL_MS, type RequestOf, type ResponseOf, type RoundRequest } fro
 import { TransactionPause } from "./transaction-pause.ts";
 
 export interface ParticipantParts {
-  readonly uploads: Pick<
-    BackupUploads,
-    "position" | "cover" | "writer" | "lastSequence" | "hasNewHistory" | "onDamaged"
-  >;
-  readonly stored: Pick<StoredBackup, "readListed" | "keys">;
+  readonly uploads: BackupUploads;
+  readonly stored: StoredBackup;
   readonly age: BackupAge;
 }
-
-type Host = Pick<BackupHost, "clock" | "cluster" | "replicas" | "onBug">;
 
 interface Attempt {
   readonly id: string;
@@ -40,7 +34,7 @@ const hasGroupOffsets = ({ topic }: Replica): boolean => isInternalTopic(topic) 
 
 /** One broker's side of the rounds that the backup coordinator runs (docs/adr/0049). */
 export class RoundParticipant {
-  readonly #host: Host;
+  readonly #host: BackupHost;
   readonly #parts: ParticipantParts;
   #attempt: Attempt | null = null;
   /** The latest attempt whose end offsets are in a stored restore point. */
@@ -50,7 +44,7 @@ export class RoundParticipant {
   /** The upload for any attempt; null if none runs. */
   #running: Promise<unknown> | null = null;
 
-  constructor(host: Host, parts: ParticipantParts) {
+  constructor(host: BackupHost, parts: ParticipantParts) {
     this.#host = host;
     this.#parts = parts;
     this.#unchangedAtMs = host.clock.monotonic();
@@ -173,21 +167,13 @@ export class RoundParticipant {
     const { uploads } = this.#parts;
     let download: Promise<RestorePoint> | undefined;
     const readPrevious = async (): Promise<RestorePoint | null> =>
-      previous === null ? null : (download ??= this.#download(previous));
+      previous === null ? null : (download ??= this.#parts.stored.requirePoint(previous));
     try {
       const { entries, failures } = await uploads.cover([...ends.values()], readPrevious);
       return { kind: "covered", writer: uploads.writer, lastSequence, entries, failures };
     } catch (error) {
       return { kind: "failed", problem: problemOf(error, this.#host) };
     }
-  }
-
-  async #download(id: string): Promise<RestorePoint> {
-    const { stored } = this.#parts;
-    const key = stored.keys.point(id);
-    const point = await stored.readListed({ id, key });
-    if (point === null) throw new BadObjectError(key, "is missing");
-    return point;
   }
 }
 

@@ -1,7 +1,6 @@
 import { FIRST_OFFSET, lowerOffset, type Offset } from "#base/ids.ts";
 import { withSegments } from "../../remote/upload/draft-state.ts";
 import { commonEnd } from "../../remote/upload/log-agreement.ts";
-import { readManifest } from "../../remote/read/read-manifest.ts";
 import type { BundleRun, History, PartitionBackup } from "../format/restore-point.ts";
 import type { BackupTerm } from "./backup-term.ts";
 import { type CompactionGuard, compactedEnd, EXPIRED_GUARD, guardSince } from "./compaction-guard.ts";
@@ -71,7 +70,7 @@ async function settledEnd(term: BackupTerm, agreedEnd: Offset): Promise<Offset> 
 async function shortened(term: BackupTerm, history: History, endMax: Offset): Promise<KnownHistory | null> {
   // Tiered storage shortens its own manifests.
   if (history.manifest.generation !== term.context.generation) return null;
-  const manifest = await readManifest(term, history.manifest);
+  const manifest = await term.context.manifests.read(term.replica, history.manifest);
   if (typeof manifest === "string") return null;
   const end = lowerOffset(endMax, commonEnd(term.replica.log, manifest));
   const segments = manifest.segments.filter(({ endOffset }) => endOffset <= end);

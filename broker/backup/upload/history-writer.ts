@@ -5,7 +5,6 @@ import { bytesBetween } from "../../remote/upload/backlog.ts";
 import type { BatchSource } from "../../remote/upload/batch-source.ts";
 import { type Draft, emptyDraft, withLogStart, withSegments } from "../../remote/upload/draft-state.ts";
 import { TermEndedError } from "../../replication/leader/term.ts";
-import { readManifest } from "../../remote/read/read-manifest.ts";
 import { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
 import { type BackupTerm, currentRemote } from "./backup-term.ts";
 import {
@@ -233,7 +232,7 @@ export class HistoryWriter {
     const { replica } = this.#term;
     const base = this.#isRebuilding ? currentRemote(replica) : this.#newest;
     if (base === null || base.endOffset <= replica.log.logStart) return emptyDraft(replica.log.logStart);
-    const manifest = await readManifest(this.#term, base.manifest);
+    const manifest = await this.#term.context.manifests.read(replica, base.manifest);
     if (typeof manifest === "string") {
       this.#onLost();
       throw new TidemarkError("REFUSED", `the manifest is ${manifest}`);

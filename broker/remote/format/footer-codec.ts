@@ -1,9 +1,9 @@
-import { encodeRecord, HEADER_BYTES } from "#base/checked-record.ts";
+import { encodeRecord } from "#base/checked-record.ts";
 import { crc32c } from "#base/crc32c.ts";
 import type { Offset } from "#base/ids.ts";
 import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
 import type { RemoteSegment } from "./manifest.ts";
-import { isIntegerList, readVersioned } from "./versioned-record.ts";
+import { isIntegerList, readVersioned, recordBytesOf } from "./versioned-record.ts";
 
 /*
  * A footer is a checksummed JSON record, the index, followed by the producer state in the format of a `.snapshot` file.
@@ -48,12 +48,6 @@ export function encodeFooter({ index, producerSnapshot }: Footer): Uint8Array {
   return Buffer.concat([encodeRecord(VERSION, stored), producerSnapshot]);
 }
 
-/** The length of the index according to the first bytes of a footer. It is not verified. */
-export const indexBytesOf = (head: Uint8Array): number =>
-  head.length < HEADER_BYTES
-    ? HEADER_BYTES
-    : HEADER_BYTES + new DataView(head.buffer, head.byteOffset).getUint32(0, true);
-
 /**
  * Decodes the start of a footer. Null if it is damaged, or describes another remote segment. Throws ObjectStoreError if
  * a newer release wrote it.
@@ -74,7 +68,7 @@ export function decodeIndex(bytes: Uint8Array, segment: SegmentBounds): StoredIn
 /** Like `decodeIndex`, for a whole footer. */
 export function decodeFooter(bytes: Uint8Array, segment: SegmentBounds): Footer | null {
   const index = decodeIndex(bytes, segment);
-  const producerSnapshot = bytes.subarray(indexBytesOf(bytes));
+  const producerSnapshot = bytes.subarray(recordBytesOf(bytes));
   return index?.snapshotChecksum === crc32c(producerSnapshot) ? { index, producerSnapshot } : null;
 }
 

@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { encodeRecord } from "#base/checked-record.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
-import type { Manifest, RemoteSegment } from "./manifest.ts";
+import { bytesOf, type Manifest, type RemoteSegment } from "./manifest.ts";
 import { objectNameOf, parseObjectName } from "./object-keys.ts";
 import { isIntegerList, readVersioned } from "./versioned-record.ts";
 
@@ -123,7 +123,7 @@ export function remoteStateOf(manifest: Manifest): RemoteState {
   const { id, tieringEpoch, endOffset, cleanedEnd, epochs, segments } = manifest;
   return {
     ...{ tieringEpoch, manifest: id, startOffset: segments[0]?.baseOffset ?? endOffset, endOffset, cleanedEnd, epochs },
-    sizeBytes: segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+    sizeBytes: bytesOf(segments),
     maxTimestampMs: segments.reduce((max, { maxTimestampMs }) => Math.max(max, maxTimestampMs), -1),
   };
 }

@@ -1,4 +1,4 @@
-import type { Offset } from "#base/ids.ts";
+import { type LeaderEpoch, NO_EPOCH, type Offset } from "#base/ids.ts";
 import type { EpochStart, ManifestId } from "../../storage/remote/remote-state.ts";
 
 /** A manifest's entry for one remote segment: an object with record batches, followed by a footer. */
@@ -41,3 +41,20 @@ export interface Released {
   /** No confirmed manifest has ever named it, so no restore point does. Expiry cannot tell it from a pending upload. */
   readonly isAbandoned?: boolean;
 }
+
+export const epochAt = (epochs: readonly EpochStart[], offset: number): LeaderEpoch =>
+  epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? NO_EPOCH;
+
+/** The time from which retention counts the age of a remote segment. */
+export const retentionTimeOf = ({ maxTimestampMs, uploadedMs }: RemoteSegment): number =>
+  maxTimestampMs < 0 ? uploadedMs : maxTimestampMs;
+
+export const bytesOf = (segments: readonly RemoteSegment[]): number =>
+  segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+
+/** The remote segments with offsets in `[from, to)`. */
+export const segmentsBetween = (
+  segments: readonly RemoteSegment[],
+  { from, to }: { readonly from: Offset; readonly to: Offset },
+): RemoteSegment[] =>
+  from >= to ? [] : segments.filter(({ baseOffset, endOffset }) => endOffset > from && baseOffset < to);

@@ -1,4 +1,4 @@
-import { readRecord } from "#base/checked-record.ts";
+import { HEADER_BYTES, readRecord } from "#base/checked-record.ts";
 import { ObjectStoreError } from "#ports/object-store.ts";
 
 /**
@@ -21,3 +21,7 @@ export function readVersioned(
 
 export const isIntegerList = (value: unknown, multipleOf = 1): value is number[] =>
   Array.isArray(value) && value.length % multipleOf === 0 && value.every(Number.isSafeInteger);
+
+/** The size of the record that starts with `head`, according to its header. It is not verified. */
+export const recordBytesOf = (head: Uint8Array): number =>
+  HEADER_BYTES + (head.length < HEADER_BYTES ? 0 : new DataView(head.buffer, head.byteOffset).getUint32(0, true));

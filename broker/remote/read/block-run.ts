@@ -6,6 +6,8 @@ import { BadObjectError } from "../format/bad-object.ts";
 import type { SegmentIndex } from "../format/footer-codec.ts";
 import { readRange } from "./read-footer.ts";
 
+/** The size of one request in the download of a whole remote segment. */
+export const RANGE_BYTES = 4 * 1024 * 1024;
 /** Smaller buffers are left to the garbage collector. They may be part of Node's shared pool. */
 const FREED_BYTES_MIN = 128 * 1024;
 

@@ -1,10 +1,11 @@
-import { type LeaderEpoch, NO_EPOCH, type Offset, partitionKey } from "#base/ids.ts";
+import { NO_EPOCH, type Offset, partitionKey } from "#base/ids.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
-import type { EpochStart, ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
-import { BadObjectError } from "../format/bad-object.ts";
-import type { Manifest } from "../format/manifest.ts";
+import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
+import { BadObjectError, DOWNLOAD_ATTEMPTS } from "../format/bad-object.ts";
+import { epochAt, type Manifest } from "../format/manifest.ts";
 import { decodeManifest } from "../format/manifest-codec.ts";
 import { compareNames, isSameManifest, type ObjectKeys, type PartitionRef } from "../format/object-keys.ts";
+import { listAll, manifestsAmong } from "../store/list-all.ts";
 
 /** An entry takes about 200 bytes. */
 const ENTRIES_MAX = 32_768;
@@ -102,18 +103,13 @@ export class ManifestCache {
     return manifest !== null && isSameManifest(manifest.id, id) ? manifest : "damaged";
   }
 
-  /** The ids of the generation's manifests, without claims, oldest first. Rejects with ObjectStoreError. */
-  async #list(partition: PartitionRef, generation: string): Promise<ManifestId[]> {
-    const { store, keys } = this.#options;
-    const ids: ManifestId[] = [];
-    for (let after: string | undefined; ; ) {
-      const { objects, isTruncated } = await store.list(keys.manifestsPrefix(partition, generation), { after });
-      for (const { key } of objects) {
-        const parsed = keys.parse(key);
-        if (parsed?.kind === "manifest") ids.push(parsed);
-      }
-      after = objects.at(-1)?.key;
-      if (!isTruncated || after === undefined) return ids.sort(compareNames);
+  /** Like `get`, but from the cache if possible, and with retries: a leader loses the entries of a bad manifest. */
+  async read(partition: PartitionRef, id: ManifestId): Promise<Manifest | "missing" | "damaged"> {
+    const cached = this.peek(partition);
+    if (cached !== null && isSameManifest(cached.id, id)) return cached;
+    for (let attempt = 1; ; attempt++) {
+      const manifest = await this.get(partition, id);
+      if (manifest !== "damaged" || attempt === DOWNLOAD_ATTEMPTS) return manifest;
     }
   }
 
@@ -127,7 +123,8 @@ export class ManifestCache {
 
   /** A follower may not have heard of the manifest that replaced the one it knows. */
   async #substitute(partition: PartitionRef, remote: RemoteState): Promise<Manifest | null> {
-    const listed = await this.#list(partition, remote.manifest.generation);
+    const prefix = this.#options.keys.manifestsPrefix(partition, remote.manifest.generation);
+    const listed = manifestsAmong(await listAll(this.#options, { prefix }));
     const others = listed.filter((id) => !isSameManifest(id, remote.manifest));
     for (const id of others.slice(-SUBSTITUTES_MAX).reverse()) {
       const manifest = await this.get(partition, id);
@@ -163,9 +160,6 @@ export class ManifestCache {
     this.#entries -= entriesOf(cached.manifest);
   }
 }
-
-const epochAt = (epochs: readonly EpochStart[], offset: number): LeaderEpoch =>
-  epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? NO_EPOCH;
 
 /** Whether the manifest may serve the offsets that it shares with `remote`, although `remote` names another one. */
 export function agreesWith(manifest: ManifestHistory, remote: RemoteState): boolean {

@@ -1,7 +1,8 @@
 import type { ObjectStore } from "#ports/object-store.ts";
 import { BadObjectError } from "../format/bad-object.ts";
-import { decodeFooter, decodeIndex, type Footer, indexBytesOf, type SegmentIndex } from "../format/footer-codec.ts";
+import { decodeFooter, decodeIndex, type Footer, type SegmentIndex } from "../format/footer-codec.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
+import { recordBytesOf } from "../format/versioned-record.ts";
 
 /** Nearly every index is smaller. The producer state that follows it may be far larger. */
 const INDEX_GUESS_BYTES = 256 * 1024;
@@ -35,7 +36,7 @@ export async function readFooter(store: ObjectStore, { key, segment }: StoredSeg
 export async function readIndex(store: ObjectStore, { key, segment }: StoredSegment): Promise<SegmentIndex> {
   const { sizeBytes: position, footerBytes } = segment;
   let bytes = await readRange(store, key, { position, sizeBytes: Math.min(footerBytes, INDEX_GUESS_BYTES) });
-  const sizeBytes = Math.min(footerBytes, indexBytesOf(bytes));
+  const sizeBytes = Math.min(footerBytes, recordBytesOf(bytes));
   if (sizeBytes > bytes.length) bytes = await readRange(store, key, { position, sizeBytes });
   const index = decodeIndex(bytes, segment);
   if (index === null) throw new BadObjectError(key, "has a damaged footer");

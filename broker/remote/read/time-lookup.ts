@@ -12,7 +12,7 @@ import {
   sizeBytesOf,
 } from "#protocol/records/record-batch.ts";
 import { findByTimestamp } from "#protocol/records/record-search.ts";
-import type { RemoteSegment } from "../format/manifest.ts";
+import { type RemoteSegment, segmentsBetween } from "../format/manifest.ts";
 import { blockAt, readBlocks, spanFrom } from "./block-run.ts";
 import type { ReadReplica, SegmentCatalog, SegmentList } from "./segment-catalog.ts";
 
@@ -45,12 +45,9 @@ export class TimeLookup<Replica extends ReadReplica> {
     this.#replica = replica;
     this.#from = logStart;
     this.#to = localStart;
-    const isEmpty = logStart >= localStart;
-    if (!isEmpty)
+    if (logStart < localStart)
       for (const offset of [logStart, localStart - 1]) ports.catalog.segmentAt(replica, list, offset as Offset);
-    this.#segments = isEmpty
-      ? []
-      : list.manifest.segments.filter(({ baseOffset, endOffset }) => endOffset > logStart && baseOffset < localStart);
+    this.#segments = segmentsBetween(list.manifest.segments, { from: logStart, to: localStart });
   }
 
   /** The first record whose timestamp is at least `target`. */

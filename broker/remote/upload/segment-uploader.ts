@@ -8,7 +8,7 @@ import type { Replica } from "../../replication/replica.ts";
 import type { EpochStart } from "../../storage/remote/remote-state.ts";
 import { READ_BLOCK_BYTES } from "../../storage/shared-storage.ts";
 import { baseOffsetOf } from "#protocol/records/record-batch.ts";
-import { isBadObjectError } from "../format/bad-object.ts";
+import { DOWNLOAD_ATTEMPTS, unlessBad } from "../format/bad-object.ts";
 import type { Footer } from "../format/footer-codec.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
 import { type BuiltSegment, SegmentBuilder } from "../format/segment-builder.ts";
@@ -20,8 +20,6 @@ import { isSameSegment } from "./draft-state.ts";
 
 /** A larger producer state is kept in memory only for a busy partition. The others read it from the footer again. */
 const IDLE_SNAPSHOT_BYTES_MAX = 1024;
-/** A download may be damaged while the object is intact. */
-const FOOTER_ATTEMPTS = 3;
 
 export interface UploadedSegment {
   readonly segment: RemoteSegment;
@@ -124,12 +122,9 @@ export class SegmentUploader {
   async footerOf(segment: RemoteSegment): Promise<Footer | null> {
     const { context, replica } = this.#term;
     const key = context.keys.segment(replica, segment);
-    for (let attempt = 0; attempt < FOOTER_ATTEMPTS; attempt++) {
-      try {
-        return await readFooter(context.store, { key, segment });
-      } catch (error) {
-        if (!isBadObjectError(error)) throw error;
-      }
+    for (let attempt = 0; attempt < DOWNLOAD_ATTEMPTS; attempt++) {
+      const footer = await unlessBad(readFooter(context.store, { key, segment }));
+      if (footer !== null) return footer;
     }
     this.#hooks.onBadSegment(segment);
     return null;

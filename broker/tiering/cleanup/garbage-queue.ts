@@ -1,7 +1,7 @@
-import type { Clock } from "#base/clock.ts";
 import type { TopicId } from "#base/ids.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { Released } from "../../remote/format/manifest.ts";
+import type { RemoteHost } from "../../remote/remote-host.ts";
 
 const DELETE_KEYS_MAX = 1000;
 /** A deletion waits for this further fraction of the delay, so that one request deletes many objects. */
@@ -12,13 +12,8 @@ export interface Owner {
   readonly generation: string;
 }
 
-export interface GarbageQueueOptions {
-  readonly clock: Clock;
+export interface GarbageQueueOptions extends RemoteHost {
   readonly store: ObjectStore;
-  /** `remote.log.delete.delay.ms`. */
-  delayMs(): number;
-  /** False once the topic has left the generation, whose objects are then inherited or purged. */
-  isOwned(owner: Owner): boolean;
   unneeded(objects: readonly Released[]): Promise<string[]>;
 }
 
@@ -53,14 +48,17 @@ export class GarbageQueue {
 
   get isDue(): boolean {
     const { value: oldest } = this.#queued.values().next();
-    const waitMs = this.#options.delayMs() * (1 + GATHER_FRACTION);
+    const waitMs = this.#options.config().remoteDeleteDelayMs * (1 + GATHER_FRACTION);
     return oldest !== undefined && this.#options.clock.monotonic() - oldest.sinceMs >= waitMs;
   }
 
   /** Deletes one batch of the objects whose delay has passed. Rejects with ObjectStoreError. */
   async deleteDue(): Promise<void> {
-    const { clock, store, delayMs, isOwned, unneeded } = this.#options;
-    const dueSinceMs = clock.monotonic() - delayMs();
+    const { clock, store, cluster, config, unneeded } = this.#options;
+    // Once the topic has left the generation, its objects are inherited or purged.
+    const isOwned = ({ topicId, generation }: Owner): boolean =>
+      cluster.topic(topicId)?.tiering?.generation === generation;
+    const dueSinceMs = clock.monotonic() - config().remoteDeleteDelayMs;
     const due: Released[] = [];
     for (const [key, { owner, sinceMs, isAbandoned }] of this.#queued) {
       if (sinceMs > dueSinceMs || due.length === DELETE_KEYS_MAX) break;

@@ -1,6 +1,6 @@
 import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { bytesOf, type RemoteSegment, retentionTimeOf } from "../../remote/format/manifest.ts";
 import { isSameManifest } from "../../remote/format/object-keys.ts";
 import type { LeaderTerm } from "../upload/leader-term.ts";
 
@@ -63,7 +63,7 @@ export class RemoteRetention {
     if (manifest === null || remote === null) return;
     const { logStart } = replica.log;
     const kept = manifest.segments.filter(({ endOffset }) => endOffset > logStart && endOffset <= remote.endOffset);
-    let sizeBytes = kept.reduce((sum, segment) => sum + segment.sizeBytes, 0);
+    let sizeBytes = bytesOf(kept);
     const localBytes = this.#localOnlyBytes;
     let count = 0;
     while (count < kept.length && this.#isExpired(kept[count]!, sizeBytes + localBytes)) {
@@ -118,10 +118,10 @@ export class RemoteRetention {
   }
 
   /** `totalBytes` includes the segment. Source: Kafka's retention.ms and retention.bytes. */
-  #isExpired({ maxTimestampMs, uploadedMs, sizeBytes }: RemoteSegment, totalBytes: number): boolean {
+  #isExpired(segment: RemoteSegment, totalBytes: number): boolean {
     const { deletesOld, retentionMs, retentionBytes } = this.#term.replica.config;
-    const ageMs = this.#term.context.clock.now() - (maxTimestampMs < 0 ? uploadedMs : maxTimestampMs);
+    const ageMs = this.#term.context.clock.now() - retentionTimeOf(segment);
     const isTooOld = retentionMs >= 0 && ageMs > retentionMs;
-    return deletesOld && (isTooOld || (retentionBytes >= 0 && totalBytes - sizeBytes >= retentionBytes));
+    return deletesOld && (isTooOld || (retentionBytes >= 0 && totalBytes - segment.sizeBytes >= retentionBytes));
   }
 }

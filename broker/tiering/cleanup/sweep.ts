@@ -4,7 +4,6 @@ import { type FoundObject, listAll } from "../../remote/store/list-all.ts";
 import { rejectRivals } from "../upload/fencing.ts";
 import type { LeaderTerm } from "../upload/leader-term.ts";
 import { isPrefixOf } from "../../remote/upload/log-agreement.ts";
-import { readManifest } from "../../remote/read/read-manifest.ts";
 
 export interface Findings {
   /** The keys that nothing needs, if the manifest is one that this leader has confirmed. */
@@ -72,7 +71,7 @@ async function sparedBy(
   const lastOfWriters = new Map(earlier.map((one) => [`${one.leaderEpoch}-${one.writer}`, one]));
   for (const last of lastOfWriters.values()) {
     if (context.garbage.has(last.key)) continue;
-    const found = await readManifest(term, last);
+    const found = await context.manifests.read(replica, last);
     term.check();
     if (found === "missing") continue;
     if (found === "damaged") {

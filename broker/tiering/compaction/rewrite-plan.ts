@@ -1,7 +1,7 @@
 import type { Offset } from "#base/ids.ts";
 import { cleanableCount, groupSegments } from "../../storage/compaction/compaction-plan.ts";
 import type { LogConfig } from "../../storage/log-config.ts";
-import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
+import { type Manifest, type RemoteSegment, retentionTimeOf } from "../../remote/format/manifest.ts";
 
 /** Retention deletes whole remote segments, so a merged one spans at most this fraction of either retention limit. */
 const RETENTION_FRACTION = 1 / 8;
@@ -13,10 +13,6 @@ export interface PlanLimits {
   /** `remote.log.segment.bytes`. */
   readonly segmentBytes: number;
 }
-
-/** The time from which retention counts the age of a remote segment. */
-export const retentionTimeOf = ({ maxTimestampMs, uploadedMs }: RemoteSegment): number =>
-  maxTimestampMs < 0 ? uploadedMs : maxTimestampMs;
 
 /** The remote segments, oldest first, that `min.compaction.lag.ms` allows to compact. */
 export function cleanableSegments(

@@ -4,7 +4,7 @@ import type { SipKey } from "#base/sip-hash.ts";
 import type { Compactor, SourceSegment } from "#ports/compactor.ts";
 import { packAborted } from "../../storage/compaction/run-transactions.ts";
 import { CLEANED_SUFFIX } from "../../storage/files/file-names.ts";
-import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { bytesOf, type RemoteSegment } from "../../remote/format/manifest.ts";
 import type { Draft } from "../../remote/upload/draft-state.ts";
 import type { LeaderTerm } from "../upload/leader-term.ts";
 import type { Replacement } from "../upload/segment-rewrite.ts";
@@ -164,9 +164,6 @@ export const planLimitsOf = ({ context, replica }: LeaderTerm): PlanLimits & { r
   segmentBytes: context.config().remoteSegmentBytes,
   countMin: context.limits.mergeSegmentsMin,
 });
-
-const bytesOf = (segments: readonly RemoteSegment[]): number =>
-  segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 
 function sourcesOf(segments: readonly RemoteSegment[], draft: Draft): SourceSegment[] {
   const epochs = draft.epochs.map(({ epoch, startOffset }) => [epoch, startOffset] as const);

@@ -1,29 +1,25 @@
 import { sleep } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
-import { NO_EPOCH, type Offset } from "#base/ids.ts";
+import type { Offset } from "#base/ids.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { logName } from "../../storage/files/file-names.ts";
 import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
 import { baseOffsetOf, batchPositions, lastOffsetOf } from "#protocol/records/record-batch.ts";
-import { BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
+import { BadObjectError, DOWNLOAD_ATTEMPTS, isBadObjectError } from "../../remote/format/bad-object.ts";
 import { abortedBetween, type SegmentIndex } from "../../remote/format/footer-codec.ts";
-import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { epochAt, type RemoteSegment, retentionTimeOf } from "../../remote/format/manifest.ts";
 import { SegmentBuilder } from "../../remote/format/segment-builder.ts";
-import { type BlockSpan, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
+import { type BlockSpan, RANGE_BYTES, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
 import { readFooter } from "../../remote/read/read-footer.ts";
 import { backoffMs } from "../../remote/remote-limits.ts";
 import type { Draft } from "../../remote/upload/draft-state.ts";
 import type { SegmentRewrite } from "../upload/segment-rewrite.ts";
 import type { UploadContext } from "../upload/upload-context.ts";
-import { retentionTimeOf } from "./rewrite-plan.ts";
 import type { ScratchDirectory, ScratchFile } from "../../remote/scratch-directory.ts";
 
-const RANGE_BYTES = 4 * 1024 * 1024;
 const RANGES_AT_ONCE = 2;
 /** A run may have worked for hours, so it outlasts a short outage of the store. */
 const ATTEMPTS = 8;
-/** A download may be damaged while the object is intact. */
-const BAD_OBJECT_ATTEMPTS = 3;
 
 export interface TransferParts {
   readonly rewrite: SegmentRewrite;
@@ -102,7 +98,7 @@ export class SegmentTransfers {
     const builder = new SegmentBuilder({
       baseOffset: segments[0]!.baseOffset,
       producerSnapshot: null,
-      epochAt: (offset) => epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? NO_EPOCH,
+      epochAt: (offset) => epochAt(epochs, offset),
     });
     for await (const chunk of scratch.read(files)) builder.add(chunk);
     const { endOffset } = segments.at(-1)!;
@@ -146,7 +142,7 @@ export class SegmentTransfers {
       try {
         return await request();
       } catch (error) {
-        if (!isObjectStoreError(error) || attempt >= (isBadObjectError(error) ? BAD_OBJECT_ATTEMPTS : ATTEMPTS)) {
+        if (!isObjectStoreError(error) || attempt >= (isBadObjectError(error) ? DOWNLOAD_ATTEMPTS : ATTEMPTS)) {
           throw error;
         }
       }

@@ -1,8 +1,8 @@
 import type { Problem } from "#contract/backup.ts";
 import { ScratchDirectory } from "../../remote/scratch-directory.ts";
 import { SegmentTransfers } from "./segment-transfers.ts";
-import { type BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
-import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { type BadObjectError, isBadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
+import { bytesOf, type RemoteSegment } from "../../remote/format/manifest.ts";
 import { isSameManifest } from "../../remote/format/object-keys.ts";
 import { isSameSegment } from "../../remote/upload/draft-state.ts";
 import { isFencedError } from "../upload/fencing.ts";
@@ -10,7 +10,7 @@ import { TermEndedError } from "../../replication/leader/term.ts";
 import type { LeaderTerm } from "../upload/leader-term.ts";
 import type { LedPartition } from "../upload/led-partition.ts";
 import type { Replacement, SegmentRewrite } from "../upload/segment-rewrite.ts";
-import { bytesOf, type PartitionCopy, scratchOf } from "../../remote/partition-copy.ts";
+import { type PartitionCopy, scratchOf } from "../../remote/partition-copy.ts";
 
 /** Every step writes the whole manifest. An election repeats at most one step. */
 const STEP_BYTES = 256 * 1024 * 1024;
@@ -86,10 +86,7 @@ export class StoreCopy implements PartitionCopy {
     // A lost remote state looks like damage.
     if (remote === null) return damage.ranges.length === 0;
     if (term.isOfSource(remote.manifest)) return false;
-    const manifest = await term.context.manifests.load(term.replica).catch((error: unknown) => {
-      if (isBadObjectError(error)) return null;
-      throw error;
-    });
+    const manifest = await unlessBad(term.context.manifests.load(term.replica));
     if (manifest === null || !isSameManifest(manifest.id, remote.manifest)) return false;
     return !manifest.segments.some((segment) => term.isOfSource(segment));
   }

@@ -1,14 +1,13 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import { BadObjectError } from "../../remote/format/bad-object.ts";
 import type { Manifest } from "../../remote/format/manifest.ts";
-import { compareNames, isSameManifest } from "../../remote/format/object-keys.ts";
-import { type FoundObject, listAll } from "../../remote/store/list-all.ts";
+import { isSameManifest } from "../../remote/format/object-keys.ts";
+import { type FoundObject, listAll, manifestsAmong } from "../../remote/store/list-all.ts";
 import { type Draft, emptyDraft, withSegments } from "../../remote/upload/draft-state.ts";
 import { FencedError } from "./fencing.ts";
 import { type FilledDraft, fillGaps } from "./gap-filling.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import { commonEnd } from "../../remote/upload/log-agreement.ts";
-import { readManifest } from "../../remote/read/read-manifest.ts";
 
 /** The manifest that a leader finds after its claim. */
 export interface Predecessor {
@@ -28,12 +27,12 @@ export async function findPredecessor(term: LeaderTerm, listed: readonly FoundOb
   if (own.manifest !== null) return own;
   for (const generation of tiering.inherits) {
     const found = await listAll(context, { prefix: context.keys.manifestsPrefix(replica, generation) });
-    const { manifest } = await highestOf(term, found.filter(({ kind }) => kind === "manifest").sort(compareNames));
+    const { manifest } = await highestOf(term, manifestsAmong(found));
     if (manifest !== null) return { ...own, manifest: await bestInherited(term, manifest) };
   }
   const { remote } = replica.log;
   if (remote === null || !term.isOfSource(remote.manifest)) return own;
-  const restored = await readManifest(term, remote.manifest);
+  const restored = await context.manifests.read(replica, remote.manifest);
   // A manifest with holes in its place would hide that the restore is incomplete.
   if (typeof restored === "string") {
     throw new BadObjectError(context.keys.manifest(replica, remote.manifest), `is ${restored}`);
@@ -45,7 +44,7 @@ async function highestOf(term: LeaderTerm, listed: readonly FoundObject[]): Prom
   const { context, tiering } = term;
   let damagedKey: string | null = null;
   for (const id of listed.toReversed()) {
-    const manifest = await readManifest(term, id);
+    const manifest = await context.manifests.read(term.replica, id);
     // A later leader has deleted it, or the owner of an inherited generation has.
     if (manifest === "missing") continue;
     if (manifest === "damaged") {
@@ -71,7 +70,7 @@ async function bestInherited(term: LeaderTerm, highest: Manifest): Promise<Manif
     highest.cleanedEnd <= remote.endOffset &&
     highest.segments.some(({ endOffset }) => endOffset === remote.endOffset);
   if (isComplete && replica.state !== "checkingStore") return highest;
-  const own = await readManifest(term, remote.manifest);
+  const own = await term.context.manifests.read(replica, remote.manifest);
   return typeof own === "string" ? highest : own;
 }
 

@@ -4,8 +4,7 @@ import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import type { Manifest } from "../../remote/format/manifest.ts";
 import { encodeManifest } from "../../remote/format/manifest-codec.ts";
 import { bodyOf } from "../../remote/format/object-body.ts";
-import { compareNames } from "../../remote/format/object-keys.ts";
-import { type FoundObject, listAll } from "../../remote/store/list-all.ts";
+import { type FoundObject, listAll, manifestsAmong } from "../../remote/store/list-all.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 
 /*
@@ -47,7 +46,7 @@ export async function claim(term: LeaderTerm): Promise<FoundObject[]> {
   await context.store.put(context.keys.manifest(replica, term.idOf(0)), bodyOf(CLAIM));
   const listed = await listAll(context, { prefix });
   rejectRivals(term, listed);
-  return listed.filter(({ kind }) => kind === "manifest").sort(compareNames);
+  return manifestsAmong(listed);
 }
 
 /**

@@ -9,7 +9,6 @@ import { type Draft, droppedSegments } from "../../remote/upload/draft-state.ts"
 import { claim, putAndConfirm } from "./fencing.ts";
 import { type FilledDraft, fillGaps } from "./gap-filling.ts";
 import type { LeaderTerm } from "./leader-term.ts";
-import { readManifest } from "../../remote/read/read-manifest.ts";
 
 /**
  * The manifests of one leader term. Changes collect in a draft, which only moves forward: a manifest whose put failed
@@ -58,20 +57,16 @@ export class ManifestSession {
   /** Starts the draft from the result of `claim`. */
   async open(predecessor: Manifest | null): Promise<Draft> {
     this.#term.check();
-    return this.#accept(await continueFrom(this.#term, predecessor));
+    return this.recover(await continueFrom(this.#term, predecessor));
   }
 
   /** The log lacks records above the draft's end. */
   async fillGaps(draft: Draft): Promise<void> {
-    this.#accept(await fillGaps(this.#term, draft));
+    this.recover(await fillGaps(this.#term, draft));
   }
 
-  /** Like `edit`, for a draft that names objects which have returned to the store. */
-  recover(filled: FilledDraft): void {
-    this.#accept(filled);
-  }
-
-  #accept({ draft, holes }: FilledDraft): Draft {
+  /** Like `edit`, for a draft that may name objects which have returned to the store. */
+  recover({ draft, holes }: FilledDraft): Draft {
     const { context, replica } = this.#term;
     // A draft that replaces a lost manifest may name objects that were released.
     const keys = new Set(draft.segments.map((segment) => context.keys.segment(replica, segment)));
@@ -91,7 +86,7 @@ export class ManifestSession {
   /** The manifest that this leader confirmed last. Null if there is none, or if it is lost. */
   async confirmed(): Promise<Manifest | null> {
     if (this.#confirmed === null) return null;
-    const manifest = await readManifest(this.#term, this.#confirmed);
+    const manifest = await this.#term.context.manifests.read(this.#term.replica, this.#confirmed);
     if (typeof manifest !== "string") return manifest;
     this.close();
     return null;

@@ -1,9 +1,8 @@
 import { higherOffset, type Offset } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
+import { unlessBad } from "../../remote/format/bad-object.ts";
 import { RemoteRetention } from "../cleanup/remote-retention.ts";
 import { sweep } from "../cleanup/sweep.ts";
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
-import type { Manifest } from "../../remote/format/manifest.ts";
 import { isSameManifest } from "../../remote/format/object-keys.ts";
 import { withLogStart, withSegments } from "../../remote/upload/draft-state.ts";
 import type { LeaderTerm } from "./leader-term.ts";
@@ -77,7 +76,7 @@ export class PartitionUploader {
         this.#isSweepDue = true;
         return this.#isChecked;
       }
-      if (this.#isRetentionDue) await this.#unlessManifestIsLost(() => this.#retention.apply());
+      if (this.#isRetentionDue) await this.#unlessManifestIsLost(this.#retention.apply());
       this.#isRetentionDue = false;
       const hasProgress = !this.#isWriteDue || (await this.#write());
       if (this.#isSweepDue && !this.#session.isDirty) await this.#sweep();
@@ -154,10 +153,7 @@ export class PartitionUploader {
   async #sweep(): Promise<void> {
     const { context, replica, tiering } = this.term;
     const confirmed = await this.#session.confirmed();
-    let manifest: Manifest | null = confirmed;
-    if (confirmed === null) {
-      await this.#unlessManifestIsLost(async () => void (manifest = await context.manifests.load(replica)));
-    }
+    const manifest = confirmed ?? (await this.#unlessManifestIsLost(context.manifests.load(replica)));
     if (this.#needsManifest) return;
     // The cache returns a substitute for a manifest that is lost.
     const { remote } = replica.log;
@@ -171,13 +167,10 @@ export class PartitionUploader {
     else context.garbage.add({ topicId: replica.topicId, generation: tiering.generation }, garbage);
   }
 
-  async #unlessManifestIsLost(read: () => Promise<void>): Promise<void> {
-    try {
-      await read();
-    } catch (error) {
-      if (!isBadObjectError(error)) throw error;
+  #unlessManifestIsLost<Value>(read: Promise<Value>): Promise<Value | null> {
+    return unlessBad(read, () => {
       this.term.context.logger.warn("manifest is missing or damaged; writing a new one", this.term.names);
       this.#needsManifest = true;
-    }
+    });
   }
 }

@@ -1,7 +1,7 @@
 import { HEADER_BYTES, readRecord } from "#base/checked-record.ts";
 import type { Offset } from "#base/ids.ts";
 import { batchPositions, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { DOWNLOAD_ATTEMPTS, unlessBad } from "../../remote/format/bad-object.ts";
 import { decodeFooter, type SegmentIndex } from "../../remote/format/footer-codec.ts";
 import type { RemoteSegment } from "../../remote/format/manifest.ts";
 import { compareNames } from "../../remote/format/object-keys.ts";
@@ -11,8 +11,6 @@ import type { LeaderTerm } from "./leader-term.ts";
 
 /** How much of an object's end is searched for its footer, first and at most. */
 const TAIL_BYTES = [64 * 1024, 16 * 1024 * 1024];
-/** A download may be damaged while the object is intact. */
-const ATTEMPTS = 3;
 const INDEX_START = '{"baseOffset":';
 
 /**
@@ -30,10 +28,10 @@ export async function recoverSegments(
   const isReleased = ({ key }: FoundObject): number => Number(context.garbage.has(key));
   listed.sort((one, other) => isReleased(one) - isReleased(other) || compareNames(other, one));
   for (const object of listed.filter(({ name }) => !names.has(name))) {
-    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    for (let attempt = 0; attempt < DOWNLOAD_ATTEMPTS; attempt++) {
       term.check();
       const found = await describe(term, object);
-      if (found === null || !(await agrees(term, object.key, found.index))) continue;
+      if (found === null || !(await unlessBad(agrees(term, object.key, found.index)))) continue;
       recovered.push(found.segment);
       break;
     }
@@ -82,13 +80,8 @@ function findIndex(tail: Buffer, position: number): SegmentIndex | null {
 
 /** Compares the leader epoch of the last batch: an object from before an unclean election has other records. */
 async function agrees({ context, replica }: LeaderTerm, key: string, index: SegmentIndex): Promise<boolean> {
-  try {
-    const span = spanFrom(index, { first: index.endOffsets.length - 1 });
-    const { bytes } = await readBlocks(context.store, { key, index }, span);
-    const last = [...batchPositions(bytes)].at(-1)!;
-    return leaderEpochOf(bytes, last) === replica.log.epochAt(lastOffsetOf(bytes, last));
-  } catch (error) {
-    if (!isBadObjectError(error)) throw error;
-    return false;
-  }
+  const span = spanFrom(index, { first: index.endOffsets.length - 1 });
+  const { bytes } = await readBlocks(context.store, { key, index }, span);
+  const last = [...batchPositions(bytes)].at(-1)!;
+  return leaderEpochOf(bytes, last) === replica.log.epochAt(lastOffsetOf(bytes, last));
 }

@@ -1,7 +1,8 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import { DOWNLOAD_ATTEMPTS } from "../../remote/format/bad-object.ts";
 import type { Source } from "../../storage/repair/supply.ts";
-import type { RemoteSegment } from "../../remote/format/manifest.ts";
+import { bytesOf, type RemoteSegment } from "../../remote/format/manifest.ts";
 import { type BatchSource, SuppliedLog } from "../../remote/upload/batch-source.ts";
 import { type Draft, isSameSegment, withReplaced } from "../../remote/upload/draft-state.ts";
 import { isHole } from "./gap-filling.ts";
@@ -14,8 +15,6 @@ import type { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
 const SEGMENTS_MAX = 1000;
 /** The other replicas are asked, and the store is searched, at least this often. */
 const ASK_BACKOFF_MS_MAX = 60_000;
-/** A download may be damaged while the object is intact, so unchanged objects are read this often. */
-const SEARCHES_MAX = 3;
 
 interface RepairParts {
   readonly session: ManifestSession;
@@ -127,7 +126,7 @@ export class SegmentRepair {
     const listing = await returned.listingOf(draft, source);
     const last = this.#searches.get(bad);
     const count = last?.listing === listing ? last.count : 0;
-    if (count === SEARCHES_MAX) return false;
+    if (count === DOWNLOAD_ATTEMPTS) return false;
     const outputs = isHole(source) ? await returned.fill(draft, source) : null;
     if (outputs !== null) {
       session.recover({ draft: withReplaced(draft, { sources: [source], outputs })!, holes: outputs.filter(isHole) });
@@ -152,8 +151,7 @@ export class SegmentRepair {
       if (log.isDown) peers.delete(peer);
       if (outputs === null) continue;
       // The first uploader may have compacted its log. Another copy would bring back values without their tombstones.
-      const sizeBytes = outputs.reduce((sum, output) => sum + output.sizeBytes, 0);
-      if (!replica.config.isCompacted || sizeBytes === source.sizeBytes) return outputs;
+      if (!replica.config.isCompacted || bytesOf(outputs) === source.sizeBytes) return outputs;
       for (const output of outputs) parts.session.release(output);
     }
     return null;

@@ -36,19 +36,15 @@ export interface UploadContext extends TieringHost, Pick<RemoteLayer, Shared> {
 }
 
 export function newUploadContext(host: TieringHost, remote: RemoteLayer, backupNeeds: BackupNeeds): UploadContext {
-  const { clock, cluster, config } = host;
+  const { cluster } = host;
   const { store, health, keys, manifests, reader, throttle, limits } = remote;
   const unneeded = (objects: readonly Released[]): Promise<string[]> =>
-    unneededAmong({ cluster, keys, location: store.location, backupNeeds }, objects);
+    unneededAmong({ cluster, keys, store }, backupNeeds, objects);
   let sequence = 0;
   return {
     ...{ ...host, store, health, keys, manifests, reader, throttle, limits, unneeded },
     logger: new LimitedLogger(host),
-    garbage: new GarbageQueue({
-      ...{ clock, store, unneeded },
-      delayMs: () => config().remoteDeleteDelayMs,
-      isOwned: ({ topicId, generation }) => cluster.topic(topicId)?.tiering?.generation === generation,
-    }),
+    garbage: new GarbageQueue({ ...host, store, unneeded }),
     writer: "",
     figures: { badObjects: 0, repairedObjects: 0 },
     nextSequence: () => ++sequence,
