@@ -1,5 +1,12 @@
+import { setFlagsFromString } from "node:v8";
 import { runInContext } from "node:vm";
 import { TestEnvironment } from "jest-environment-node";
+
+/**
+ * V8's compilation cache would keep the sandbox of every finished test file alive: a gigabyte in each worker, which
+ * every full garbage collection then traverses. Without it the heap is small, and may grow further between collections.
+ */
+const V8_FLAGS = "--no-compilation-cache --heap-growing-percent=300";
 
 /** Globals that loops use and that no test replaces. */
 const HOT_GLOBALS =
@@ -12,6 +19,7 @@ const HOT_GLOBALS =
  */
 export default class Environment extends TestEnvironment {
   override async setup(): Promise<void> {
+    setFlagsFromString(V8_FLAGS);
     await super.setup();
     if (this.context !== null) runInContext(`const { ${HOT_GLOBALS} } = globalThis;`, this.context);
   }
