@@ -1,5 +1,6 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Clock } from "#base/clock.ts";
-import { backoffMs, type TieringLimits } from "../remote/remote-limits.ts";
+import type { TieringLimits } from "../remote/remote-limits.ts";
 
 export interface BackgroundTaskOptions {
   readonly limits: TieringLimits;
@@ -38,7 +39,8 @@ export class BackgroundTask {
 
   #onEnd(hasProgress: boolean): void {
     this.#failures = hasProgress ? 0 : this.#failures + 1;
-    if (!hasProgress) this.#retryAtMs = this.#clock.monotonic() + backoffMs(this.#failures, this.#options.limits);
+    if (!hasProgress)
+      this.#retryAtMs = this.#clock.monotonic() + backoffMs(this.#failures, this.#options.limits.backoff);
     // Through a timer, so that steps which need no I/O cannot starve the event loop.
     this.#clock.after(1, () => {
       this.#isRunning = false;

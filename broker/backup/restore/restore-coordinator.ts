@@ -1,10 +1,11 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { PointRef, Problem } from "#contract/backup.ts";
 import { type AutoRestore, isPending, restorePinName } from "#contract/restore.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { RestoreSource } from "../../remote/remote-host.ts";
-import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
+import { STORE_BACKOFF } from "../../remote/remote-limits.ts";
 import { findOwnBackup, quietMsOf } from "../catalog/auto-restore.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { resolveTarget } from "../catalog/resolve.ts";
@@ -13,7 +14,7 @@ import { missingStoreError, type RestoreHost } from "./restore-host.ts";
 import { isAccessDenied, prepareOffer } from "./restore-offer.ts";
 
 /** A rejection lasts until an administrator acts, and every offer takes requests to the source for each partition. */
-const AFTER_REJECTION = { ...DEFAULT_TIERING_LIMITS, backoffMsMin: 2000, backoffMsMax: 30_000 };
+const AFTER_REJECTION = { minMs: 2000, maxMs: 30_000 };
 /** A source that was seen writing may only be idle for a moment. */
 const QUIET_AFTER_WRITES_MS = 300_000;
 
@@ -77,7 +78,7 @@ export class RestoreCoordinator {
       .finally(() => {
         this.#isRunning = false;
         if (this.#isStopped) return;
-        const limits = this.#isRejected ? AFTER_REJECTION : DEFAULT_TIERING_LIMITS;
+        const limits = this.#isRejected ? AFTER_REJECTION : STORE_BACKOFF;
         this.#timer = clock.after(backoffMs(++this.#attempts, limits), () => {
           this.#timer = null;
           this.#runIfDue();

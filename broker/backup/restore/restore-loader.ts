@@ -1,3 +1,4 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Timer } from "#base/clock.ts";
 import type { Offset } from "#base/ids.ts";
 import type { TopicRestore, Problem } from "#contract/backup.ts";
@@ -5,7 +6,7 @@ import type { PartitionInEpoch } from "#contract/backup-control.ts";
 import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { isBadObjectError } from "../../remote/format/bad-object.ts";
-import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
+import { STORE_BACKOFF } from "../../remote/remote-limits.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { openPoint } from "../catalog/resolve.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
@@ -145,7 +146,7 @@ export class RestoreLoader {
         logger.warn("cannot load a restore point; retrying", { ...failure });
       job.failure = failure;
       job.failures = failure === null ? 0 : job.failures + 1;
-      if (failure !== null) job.retryAtMs = clock.monotonic() + backoffMs(job.failures, DEFAULT_TIERING_LIMITS);
+      if (failure !== null) job.retryAtMs = clock.monotonic() + backoffMs(job.failures, STORE_BACKOFF);
       this.#tickWithin(0);
     });
   }

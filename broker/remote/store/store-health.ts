@@ -1,8 +1,9 @@
+import { backoffMs } from "#base/backoff.ts";
 import type { Timer } from "#base/clock.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import type { RemoteHost } from "../remote-host.ts";
-import { backoffMs, type TieringLimits } from "../remote-limits.ts";
+import type { TieringLimits } from "../remote-limits.ts";
 import type { MarkedStore } from "./marked-store.ts";
 
 export interface StoreHealthOptions {
@@ -100,7 +101,7 @@ export class StoreHealth {
     this.#isOnlyPutFailing = isPutFailing;
     const { limits } = this.#options;
     const { location } = this.#options.store!;
-    this.#probeAfter(backoffMs(++this.#failures, limits));
+    this.#probeAfter(backoffMs(++this.#failures, limits.backoff));
     if (!isObjectStoreError(error)) this.#host.onBug(error);
     const reason = isObjectStoreError(error) ? error.reason : "Unavailable";
     const message = Error.isError(error) ? error.message : String(error);

@@ -1,3 +1,4 @@
+import { backoffMs } from "#base/backoff.ts";
 import { sleep } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { Offset } from "#base/ids.ts";
@@ -11,7 +12,6 @@ import { epochAt, type RemoteSegment, retentionTimeOf } from "../../remote/forma
 import { SegmentBuilder } from "../../remote/format/segment-builder.ts";
 import { type BlockSpan, RANGE_BYTES, readBlocks, spanFrom } from "../../remote/read/block-run.ts";
 import { readFooter } from "../../remote/read/read-footer.ts";
-import { backoffMs } from "../../remote/remote-limits.ts";
 import type { Draft } from "../../remote/upload/draft-state.ts";
 import type { SegmentRewrite } from "../upload/segment-rewrite.ts";
 import type { UploadContext } from "../upload/upload-context.ts";
@@ -146,7 +146,7 @@ export class SegmentTransfers {
           throw error;
         }
       }
-      await sleep(clock, backoffMs(attempt, limits));
+      await sleep(clock, backoffMs(attempt, limits.backoff));
     }
   }
 }

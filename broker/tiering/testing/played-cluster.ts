@@ -82,7 +82,7 @@ export class PlayedCluster {
     const log = (message: string): void => void this.lines.push(message);
     const logger: Logger = { debug: () => {}, info: log, warn: log, error: log };
     const newServices = (host: RemoteServicesHost): RemoteServices => {
-      const services = newRemoteServices(host, { backoffMsMin: 50, backoffMsMax: 200, failureMs: 1000 });
+      const services = newRemoteServices(host, { backoff: { minMs: 50, maxMs: 200 }, failureMs: 1000 });
       this.processes.set(id, { ...services, broker, host, store });
       return services;
     };

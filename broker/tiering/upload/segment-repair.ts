@@ -1,3 +1,4 @@
+import { backoffMs } from "#base/backoff.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import { DOWNLOAD_ATTEMPTS } from "../../remote/format/bad-object.ts";
@@ -34,7 +35,7 @@ export class SegmentRepair {
   #replaced: RemoteSegment[] = [];
   readonly #searches = new WeakMap<RemoteSegment, { readonly listing: string; readonly count: number }>();
   #askAtMs = 0;
-  #askBackoffMs = 0;
+  #failedAsks = 0;
 
   constructor(term: LeaderTerm) {
     this.#term = term;
@@ -90,9 +91,9 @@ export class SegmentRepair {
       }
     } finally {
       if (isAsking) {
-        const backoffMs = Math.max(context.limits.backoffMsMin, 2 * this.#askBackoffMs);
-        this.#askBackoffMs = this.count === 0 ? 0 : Math.min(ASK_BACKOFF_MS_MAX, backoffMs);
-        this.#askAtMs = context.clock.monotonic() + this.#askBackoffMs;
+        const limits = { minMs: context.limits.backoff.minMs, maxMs: ASK_BACKOFF_MS_MAX };
+        if (this.count === 0) this.#failedAsks = 0;
+        else this.#askAtMs = context.clock.monotonic() + backoffMs(++this.#failedAsks, limits);
       }
     }
   }

@@ -22,7 +22,7 @@ export const BACKUP_ID = { clusterId: "c", generation: "b1" };
 const CONFIG = { "remote.log.segment.bytes": "4096", "log.cleaner.backoff.ms": String(ROUND_MS) };
 const LIMITS: BackupLimits = {
   ...DEFAULT_BACKUP_LIMITS,
-  ...{ tickMs: 50, backoffMsMin: 50, backoffMsMax: 200 },
+  ...{ tickMs: 50, backoff: { minMs: 50, maxMs: 200 } },
   ...{ bundleBytes: 2048, backlogBytesMin: 8192, smallTailBytes: 1024 },
 };
 
