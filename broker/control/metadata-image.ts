@@ -75,6 +75,11 @@ export class MetadataImage {
     return [...this.#brokers.values()].sort((a, b) => a.id - b.id);
   }
 
+  /** The unfenced broker with the lowest id. It purges objects, and coordinates backup and restore. */
+  get lowestUnfencedBroker(): BrokerId | undefined {
+    return this.brokers().find(({ isFenced }) => !isFenced)?.id;
+  }
+
   broker(id: BrokerId): BrokerRow | undefined {
     return this.#brokers.get(id);
   }

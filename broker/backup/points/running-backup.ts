@@ -77,7 +77,7 @@ export class RunningBackup {
     const { cluster, me } = this.#host;
     if (row.intervalMs !== this.#row.intervalMs) void this.#coordinator?.flush();
     this.#row = row;
-    this.#coordinatorId = cluster.brokers().find(({ isFenced }) => !isFenced)?.id;
+    this.#coordinatorId = cluster.lowestUnfencedBroker;
     if (this.#coordinatorId === me) this.#coordinator ??= this.#newCoordinator();
     else this.#stopCoordinator();
   }

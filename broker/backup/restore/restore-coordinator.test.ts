@@ -5,7 +5,6 @@ import { silent } from "#base/logging.ts";
 import type { BackupRow } from "#contract/backup.ts";
 import type { BackupReport, OfferRestore } from "#contract/backup-control.ts";
 import type { RestoreRow } from "#contract/restore.ts";
-import type { BrokerRow } from "#contract/rows.ts";
 import { batchOf } from "../../storage/testing/log-fixture.ts";
 import { chunkOf, entryOf, runOf, TOPIC_ID, WINDOW_MS, WrittenBackup } from "../catalog/testing/written-backup.ts";
 import { RestoreCoordinator } from "./restore-coordinator.ts";
@@ -17,7 +16,7 @@ class Scene {
   readonly cluster = {
     restore: { phase: "resolving" } as RestoreRow | null,
     backup: null as BackupRow | null,
-    brokers: () => [{ id: 0, isFenced: true }, { id: 1 }, { id: 2 }] as BrokerRow[],
+    lowestUnfencedBroker: 1 as BrokerId,
     ...{ topics: () => [], partitions: () => [] },
   };
   errorCode = 0;

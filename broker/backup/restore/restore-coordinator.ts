@@ -61,7 +61,7 @@ export class RestoreCoordinator {
     const isResolving = cluster.restore?.phase === "resolving";
     const pins = this.#obsoletePins();
     const hasWork = (isResolving || pins.length > 0) && session.isRegistered;
-    if (!hasWork || cluster.brokers().some(({ id, isFenced }) => id < me && !isFenced)) {
+    if (!hasWork || (cluster.lowestUnfencedBroker ?? me) < me) {
       this.#timer?.cancel();
       this.#timer = null;
       this.#attempts = 0;

@@ -124,7 +124,7 @@ export class RestoringCluster {
       replica: (topicId, partition) => cluster.managers.get(id)?.get(topicId, partition),
       onBug: (error) => cluster.failures.push(error),
       cluster: {
-        ...{ brokers: () => [], backup: null, restore: null },
+        ...{ lowestUnfencedBroker: undefined, backup: null, restore: null },
         ...{ topics: () => [this.#topic!], partitions: () => [cluster.row] },
       },
       session: {
