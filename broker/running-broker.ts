@@ -338,6 +338,7 @@ export class RunningBroker {
       ...{ clock, random, logger, metrics, disk, objectStore, session, onBug },
       me: setup.brokerId,
       restore: ports.restore ?? null,
+      tasks: this.#tasks,
       staticConfig: setup.config,
       cluster: image,
       ask: (broker, question) => this.peers.ask(broker, question),

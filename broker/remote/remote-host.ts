@@ -11,6 +11,7 @@ import type { ObjectStore } from "#ports/object-store.ts";
 import type { ControlSession } from "../control/control-session.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
 import type { Replica } from "../replication/replica.ts";
+import type { Scheduler } from "../tasks/scheduler.ts";
 
 /** The brokers' option `restore`. */
 export interface RestoreSource {
@@ -22,6 +23,8 @@ export interface RestoreSource {
 export interface RemoteHost {
   readonly me: BrokerId;
   readonly clock: Clock;
+  /** The broker stops it before it stops these services. */
+  readonly tasks: Scheduler;
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Metrics;

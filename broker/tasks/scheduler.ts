@@ -1,5 +1,12 @@
+import type { BackoffLimits } from "#base/backoff.ts";
 import type { Clock } from "#base/clock.ts";
 import { Task, type TaskOptions } from "./task.ts";
+
+export interface PolledTaskOptions extends Pick<TaskOptions, "owner" | "pool" | "priority" | "onError"> {
+  isDue(): boolean;
+  /** Resolves to false if it made no progress, which counts as a failure. */
+  step(slot: number): Promise<boolean | void>;
+}
 
 /** Runs a broker's background tasks (docs/adr/0065). A component that may stop before the broker has a child. */
 export class Scheduler {
@@ -26,6 +33,16 @@ export class Scheduler {
   /** The task does nothing until it is woken. */
   add(options: TaskOptions): Task {
     return new Task(this, options);
+  }
+
+  /** A task that a tick wakes, and that then takes steps for as long as it is due. */
+  addPolled(backoff: BackoffLimits, options: PolledTaskOptions): Task {
+    return this.add({
+      ...options,
+      isPolled: true,
+      backoff: () => backoff,
+      step: async (slot) => ((await options.step(slot)) === false ? "retry" : "continue"),
+    });
   }
 
   /** Calls `tick` every `periodMs` until the scheduler stops. */

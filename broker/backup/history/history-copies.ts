@@ -1,25 +1,24 @@
-import { every, type Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
-import { Semaphore } from "#base/semaphore.ts";
 import type { Problem } from "#contract/backup.ts";
 import type { BackupReport, PartitionInEpoch } from "#contract/backup-control.ts";
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import type { Replica } from "../../replication/replica.ts";
-import { BackgroundTask } from "../../tiering/background-task.ts";
 import { type BadObjectError, isBadObjectError } from "../../remote/format/bad-object.ts";
 import { sourceObjectOf } from "../../remote/store/overlay-store.ts";
-import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
+import { STORE_BACKOFF } from "../../remote/remote-limits.ts";
 import type { BackupHost } from "../backup-host.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { DiskCopy } from "./disk-copy.ts";
 import { checkRoom } from "./disk-room.ts";
 import { type PartitionCopy, scratchOf } from "../../remote/partition-copy.ts";
+import { Pool } from "../../tasks/pool.ts";
+import { RepeatedReports } from "../../tasks/repeated-reports.ts";
+import type { Task } from "../../tasks/task.ts";
 
 const TICK_MS = 500;
-/** Reports that have not changed are repeated after this many ticks. */
-const TICKS_BETWEEN_REPORTS = 10;
+const REPORT_AGAIN_MS = 5000;
 /** A step has at most 8 MiB of records in memory. */
 const STEPS_AT_ONCE = 4;
 /** Loading goes first, because a partition serves only after it. A partition that cannot be loaded delays no longer. */
@@ -27,7 +26,7 @@ const LOADING_MS_MAX = 30_000;
 
 interface Job {
   readonly copy: PartitionCopy;
-  readonly task: BackgroundTask;
+  readonly task: Task;
   /** Of the last step. */
   failure: Problem | null;
 }
@@ -39,23 +38,30 @@ export class HistoryCopies {
   readonly #host: BackupHost;
   readonly #logger: Logger;
   readonly #jobs = new Map<Replica, Job>();
-  readonly #turns = new Semaphore(STEPS_AT_ONCE);
-  readonly #freeSlots = Array.from({ length: STEPS_AT_ONCE }, (_, slot) => slot);
-  readonly #reported = new Map<BackupReport["type"], string>();
-  /** Null while no topic has history to copy. */
-  #timer: Timer | null = null;
-  #ticks = 0;
+  readonly #pool: Pool;
+  readonly #ticker: Task;
+  readonly #reports: RepeatedReports<BackupReport["type"], BackupReport>;
+  /** Of the last tick. Between ticks, a job may belong to an earlier leader epoch. */
+  #latest: readonly BackupReport[] = [];
+  /** False while no topic has history to copy. */
+  #isActive = false;
   #loadingUntilMs = 0;
   #isLoading = false;
-  #isStopped = false;
 
   constructor(host: BackupHost) {
     this.#host = host;
     this.#logger = new LimitedLogger(host);
+    this.#pool = new Pool(host.clock, STEPS_AT_ONCE);
+    this.#ticker = host.tasks.add({ intervalMs: () => TICK_MS, isDue: () => this.#isActive, step: () => this.#tick() });
+    this.#reports = new RepeatedReports(host.tasks, {
+      repeatMs: REPORT_AGAIN_MS,
+      reportOf: (type) => this.#latest.find((report) => report.type === type) ?? null,
+      send: (reports) => reports.forEach((report) => host.session.sendBackup(report)),
+    });
   }
 
   onSession(): void {
-    this.#reported.clear();
+    this.#setReports([]);
     if (this.#host.cluster.topics().some(hasHistory)) this.#start();
   }
 
@@ -63,21 +69,16 @@ export class HistoryCopies {
     if (topics.some(hasHistory)) this.#start();
   }
 
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
-  }
-
   #start(): void {
-    const { clock } = this.#host;
-    if (this.#timer !== null || this.#isStopped) return;
+    const { clock, tasks, disk, onBug } = this.#host;
+    if (this.#isActive) return;
+    this.#isActive = true;
     this.#loadingUntilMs = clock.monotonic() + LOADING_MS_MAX;
-    this.#timer = every(clock, TICK_MS, () => this.#tick());
+    this.#ticker.wakeWithin(TICK_MS);
     // An earlier process may have left scratch files.
+    const onError = (error: unknown): void => (isTidemarkError(error) ? undefined : onBug(error));
     for (let count = 0; count < STEPS_AT_ONCE; count++) {
-      this.#inSlot((slot) => scratchOf(this.#host.disk, slot).clear()).catch((error: unknown) => {
-        if (!isTidemarkError(error)) this.#host.onBug(error);
-      });
+      tasks.add({ pool: () => this.#pool, step: (slot) => scratchOf(disk, slot).clear(), onError }).wake();
     }
   }
 
@@ -91,11 +92,11 @@ export class HistoryCopies {
       const copy = this.#jobs.has(replica) ? null : this.#copyOf(replica);
       if (copy?.isCurrent === true) this.#jobs.set(replica, this.#jobOf(replica, copy));
     }
-    for (const { task } of this.#jobs.values()) task.poke();
+    for (const { task } of this.#jobs.values()) task.wake();
     this.#report();
     if (cluster.topics().some(hasHistory)) return;
-    this.#timer?.cancel();
-    this.#timer = null;
+    this.#isActive = false;
+    this.#setReports([]);
   }
 
   #copyOf(replica: Replica): PartitionCopy | null {
@@ -107,32 +108,21 @@ export class HistoryCopies {
   }
 
   #jobOf(replica: Replica, copy: PartitionCopy): Job {
-    const isDue = (): boolean => !this.#isStopped && !this.#isLoading && copy.isDue;
-    const task = new BackgroundTask(this.#host.clock, {
-      limits: DEFAULT_TIERING_LIMITS,
-      isDue,
-      run: async () => {
-        const hasProgress = await this.#inSlot(async (slot) => !isDue() || (await copy.step(slot)));
+    const task = this.#host.tasks.addPolled(STORE_BACKOFF, {
+      owner: copy,
+      pool: () => this.#pool,
+      isDue: () => !this.#isLoading && copy.isDue,
+      step: async (slot) => {
+        const hasProgress = await copy.step(slot);
         job.failure = null;
         return hasProgress;
       },
       onError: (error) => {
-        if (!this.#isStopped && copy.isCurrent) job.failure = this.#problemOf(replica, error);
+        if (!this.#host.tasks.isStopped && copy.isCurrent) job.failure = this.#problemOf(replica, error);
       },
     });
     const job: Job = { copy, task, failure: null };
     return job;
-  }
-
-  #inSlot<Result>(work: (slot: number) => Promise<Result>): Promise<Result> {
-    return this.#turns.pass(async () => {
-      const slot = this.#freeSlots.shift()!;
-      try {
-        return await work(slot);
-      } finally {
-        this.#freeSlots.push(slot);
-      }
-    });
   }
 
   #problemOf({ topic, partition }: Replica, error: unknown): Problem | null {
@@ -171,15 +161,14 @@ export class HistoryCopies {
     }
     const totalBytes = this.#sum("totalBytes");
     const copiedBytes = Math.max(0, totalBytes - this.#sum("remainingBytes"));
-    if (++this.#ticks % TICKS_BETWEEN_REPORTS === 0) this.#reported.clear();
-    this.#sendIfChanged({ type: "restoreProgress", stage: "copy", copiedBytes, totalBytes, failure });
-    this.#sendIfChanged({ type: "historyCopied", partitions });
+    this.#setReports([
+      { type: "restoreProgress", stage: "copy", copiedBytes, totalBytes, failure },
+      { type: "historyCopied", partitions },
+    ]);
   }
 
-  #sendIfChanged(report: BackupReport): void {
-    const text = JSON.stringify(report);
-    if (this.#reported.get(report.type) === text) return;
-    this.#reported.set(report.type, text);
-    this.#host.session.sendBackup(report);
+  #setReports(reports: readonly BackupReport[]): void {
+    this.#latest = reports;
+    this.#reports.update(["restoreProgress", "historyCopied"]);
   }
 }

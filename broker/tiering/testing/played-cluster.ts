@@ -118,8 +118,9 @@ export class PlayedCluster {
 
   /** Kills the process. Its disk keeps what was written. */
   kill(id: number): void {
-    const { remote, tiering, backup } = this.processes.get(id)!;
+    const { host, remote, tiering, backup } = this.processes.get(id)!;
     this.processes.delete(id);
+    host.tasks.stop();
     backup.stop();
     tiering?.stop();
     remote.stop();
