@@ -6,6 +6,7 @@ import type { BackupRow } from "#contract/backup.ts";
 import type { BackupReport, OfferRestore } from "#contract/backup-control.ts";
 import type { RestoreRow } from "#contract/restore.ts";
 import { batchOf } from "../../storage/testing/log-fixture.ts";
+import { Scheduler } from "../../tasks/scheduler.ts";
 import { chunkOf, entryOf, runOf, TOPIC_ID, WINDOW_MS, WrittenBackup } from "../catalog/testing/written-backup.ts";
 import { RestoreCoordinator } from "./restore-coordinator.ts";
 
@@ -23,8 +24,9 @@ class Scene {
 
   async start(me = 1): Promise<RestoreCoordinator> {
     const { store, clock } = this.source;
+    const tasks = new Scheduler(clock);
     const coordinator = new RestoreCoordinator({
-      ...{ me: me as BrokerId, clock, logger: silent, store, restore: { store, target: {} } },
+      ...{ me: me as BrokerId, clock, tasks, logger: silent, store, restore: { store, target: {} } },
       ...{ cluster: this.cluster, replica: () => undefined },
       onBug: (error) => expect(error).toBeUndefined(),
       session: {

@@ -5,7 +5,7 @@ import { BackupError } from "../catalog/backup-error.ts";
 
 /** What a restore needs of its broker. */
 export interface RestoreHost
-  extends Pick<BackupHost, "me" | "clock" | "logger" | "store" | "restore" | "replica" | "onBug"> {
+  extends Pick<BackupHost, "me" | "clock" | "tasks" | "logger" | "store" | "restore" | "replica" | "onBug"> {
   readonly cluster: Pick<MetadataImage, "lowestUnfencedBroker" | "topics" | "partitions" | "backup" | "restore">;
   readonly session: Pick<ControlSession, "clusterId" | "isRegistered" | "admin" | "sendBackup">;
 }

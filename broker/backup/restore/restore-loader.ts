@@ -1,5 +1,3 @@
-import { backoffMs } from "#base/backoff.ts";
-import type { Timer } from "#base/clock.ts";
 import type { Offset } from "#base/ids.ts";
 import type { TopicRestore, Problem } from "#contract/backup.ts";
 import type { PartitionInEpoch } from "#contract/backup-control.ts";
@@ -7,6 +5,8 @@ import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { isBadObjectError } from "../../remote/format/bad-object.ts";
 import { STORE_BACKOFF } from "../../remote/remote-limits.ts";
+import { RepeatedReports } from "../../tasks/repeated-reports.ts";
+import type { StepResult, Task } from "../../tasks/task.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { openPoint } from "../catalog/resolve.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
@@ -14,21 +14,21 @@ import { LoadCommit } from "./load-commit.ts";
 import { type AwaitedReplica, PointLoad } from "./point-load.ts";
 import { isLoadError } from "./replica-load.ts";
 import { missingStoreError, type RestoreHost } from "./restore-host.ts";
+import { REPORT_AGAIN_MS, StageFailure } from "./stage-failure.ts";
 
 /** While partitions are being loaded or replicated. */
 const TICK_MS = 25;
-const REPORT_AGAIN_MS = 1000;
 /** Partitions that are loaded together read each bundle once, so a load waits this long for the next log to open. */
 const OPEN_WAIT_MS = 2000;
 
 /** The partitions of one restore point that this broker leads and has not loaded. */
 interface Job {
+  readonly task: Task;
   /** How many of them have no open log, and since when. */
   unopened: { readonly count: number; readonly sinceMs: number } | null;
   load: PointLoad | null;
-  isRunning: boolean;
-  failures: number;
-  retryAtMs: number;
+  /** The partitions of the next attempt. */
+  opened: readonly AwaitedReplica[];
   failure: Problem | null;
 }
 
@@ -41,7 +41,6 @@ interface Awaited {
 interface Loaded {
   readonly logStart: Offset;
   commit: LoadCommit | null;
-  reportedAtMs: number;
 }
 
 const jobKeyOf = ({ restore }: TopicRow): string =>
@@ -52,29 +51,31 @@ export class RestoreLoader {
   readonly #host: RestoreHost;
   readonly #jobs = new Map<string, Job>();
   readonly #loaded = new WeakMap<Replica, Loaded>();
+  readonly #ticker: Task;
+  readonly #reports: RepeatedReports<Replica, PartitionInEpoch>;
+  readonly #failure: StageFailure;
   /** The topics with `restore`; null after a change of topics. */
   #topics: readonly TopicRow[] | null = null;
-  #tick: { readonly timer: Timer; readonly atMs: number } | null = null;
-  #reported: { readonly failure: Problem; readonly atMs: number } | null = null;
-  #isStopped = false;
 
   constructor(host: RestoreHost) {
     this.#host = host;
+    this.#ticker = host.tasks.add({ step: () => this.#onTick() });
+    this.#failure = new StageFailure(host, "load");
+    this.#reports = new RepeatedReports(host.tasks, {
+      repeatMs: REPORT_AGAIN_MS,
+      reportOf: (replica) => this.#reportOf(replica),
+      send: (partitions) => host.session.sendBackup({ type: "restoreLoaded", partitions }),
+    });
   }
 
   onSession(): void {
     this.#topics = null;
-    if (this.#awaited().length > 0) this.#tickWithin(0);
+    if (this.#awaited().length > 0) this.#ticker.wakeWithin(0);
   }
 
   onRows({ topics, deletions, partitions }: MetadataRows): void {
     if (topics.length + deletions.length > 0) this.#topics = null;
-    if (partitions.some((row) => this.#isAwaited(row))) this.#tickWithin(TICK_MS);
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#tick?.timer.cancel();
+    if (partitions.some((row) => this.#isAwaited(row))) this.#ticker.wakeWithin(TICK_MS);
   }
 
   #isAwaited({ awaitsRestore, leader }: PartitionRow): boolean {
@@ -93,62 +94,49 @@ export class RestoreLoader {
     return awaited;
   }
 
-  #tickWithin(delayMs: number): void {
-    const { clock } = this.#host;
-    const atMs = clock.monotonic() + delayMs;
-    if (this.#isStopped || (this.#tick !== null && this.#tick.atMs <= atMs)) return;
-    this.#tick?.timer.cancel();
-    this.#tick = { atMs, timer: clock.after(delayMs, () => this.#onTick()) };
-  }
-
   #onTick(): void {
-    this.#tick = null;
     const awaited = this.#awaited();
     const unloaded = awaited.filter(({ replica }) => replica === undefined || replica.state === "loading");
     const byJob = Map.groupBy(unloaded, ({ topic }) => jobKeyOf(topic));
-    for (const [key, job] of this.#jobs) if (!byJob.has(key) && !job.isRunning) this.#jobs.delete(key);
-    for (const [key, partitions] of byJob) this.#runIfDue(this.#jobOf(key), partitions);
-    this.#reportLoaded(awaited);
-    const failure = this.#reportFailure(awaited);
+    for (const [key, job] of this.#jobs) if (!byJob.has(key) && !job.task.isRunning) this.#jobs.delete(key);
+    for (const [key, partitions] of byJob) this.#runIfDue(this.#jobs.get(key) ?? this.#addJob(key), partitions);
+    this.#reports.update(awaited.flatMap(({ replica }) => replica ?? []).filter((one) => !this.#reports.has(one)));
+    const failure = this.#jobs.values().find((job) => job.failure !== null)?.failure ?? this.#diskFailureOf(awaited);
+    this.#failure.set(failure);
     if (awaited.length === 0 && this.#jobs.size === 0) return;
-    this.#tickWithin(failure !== null && unloaded.length === awaited.length ? REPORT_AGAIN_MS / 4 : TICK_MS);
+    this.#ticker.wakeWithin(failure !== null && unloaded.length === awaited.length ? REPORT_AGAIN_MS / 4 : TICK_MS);
   }
 
-  #jobOf(key: string): Job {
-    const job = this.#jobs.get(key) ?? {
-      unopened: null,
-      load: null,
-      isRunning: false,
-      failures: 0,
-      retryAtMs: 0,
-      failure: null,
-    };
+  #addJob(key: string): Job {
+    const task = this.#host.tasks.add({ isPolled: true, backoff: () => STORE_BACKOFF, step: () => this.#attempt(job) });
+    const job: Job = { task, unopened: null, load: null, opened: [], failure: null };
     this.#jobs.set(key, job);
     return job;
   }
 
   #runIfDue(job: Job, partitions: readonly Awaited[]): void {
-    const { clock, session, logger } = this.#host;
+    const { clock, session } = this.#host;
     const nowMs = clock.monotonic();
     const opened = partitions.flatMap(({ replica, topic }) => (replica === undefined ? [] : [{ replica, topic }]));
     const count = partitions.length - opened.length;
     if (job.unopened?.count !== count) job.unopened = { count, sinceMs: nowMs };
     const waitsForOthers = count > 0 && nowMs - job.unopened.sinceMs < OPEN_WAIT_MS;
-    if (job.isRunning || nowMs < job.retryAtMs || opened.length === 0 || waitsForOthers || !session.isRegistered)
-      return;
-    job.isRunning = true;
-    void this.#run(job, opened).then((errors) => {
-      job.isRunning = false;
-      if (this.#isStopped) return;
-      const [failure = null] = errors.map((error) => this.#problemOf(error));
-      if (failure === null) logger.info("loaded partitions from a restore point", { partitions: opened.length });
-      else if (failure.message !== job.failure?.message)
-        logger.warn("cannot load a restore point; retrying", { ...failure });
-      job.failure = failure;
-      job.failures = failure === null ? 0 : job.failures + 1;
-      if (failure !== null) job.retryAtMs = clock.monotonic() + backoffMs(job.failures, STORE_BACKOFF);
-      this.#tickWithin(0);
-    });
+    if (job.task.isRunning || opened.length === 0 || waitsForOthers || !session.isRegistered) return;
+    job.opened = opened;
+    job.task.wake();
+  }
+
+  async #attempt(job: Job): Promise<StepResult> {
+    const { logger, tasks } = this.#host;
+    const errors = await this.#run(job, job.opened);
+    if (tasks.isStopped) return undefined;
+    const [failure = null] = errors.map((error) => this.#problemOf(error));
+    if (failure === null) logger.info("loaded partitions from a restore point", { partitions: job.opened.length });
+    else if (failure.message !== job.failure?.message)
+      logger.warn("cannot load a restore point; retrying", { ...failure });
+    job.failure = failure;
+    this.#ticker.wakeWithin(0);
+    return failure === null ? undefined : "retry";
   }
 
   async #run(job: Job, awaited: readonly AwaitedReplica[]): Promise<readonly unknown[]> {
@@ -167,8 +155,8 @@ export class RestoreLoader {
     const store = isInOwnStore ? own : (restore?.store ?? null);
     if (store === null) throw missingStoreError(this.#host);
     const onLoaded = (replica: Replica, { logStart }: { readonly logStart: Offset }): void => {
-      this.#loaded.set(replica, { logStart, commit: null, reportedAtMs: Number.NEGATIVE_INFINITY });
-      this.#tickWithin(TICK_MS);
+      this.#loaded.set(replica, { logStart, commit: null });
+      this.#ticker.wakeWithin(TICK_MS);
     };
     return new PointLoad({ clock, logger, onLoaded }, await openPoint(new StoredBackup(store, point), point.pointId));
   }
@@ -185,19 +173,13 @@ export class RestoreLoader {
     return problem ?? { reason: "BackupDamaged", message: `cannot load the restore point: ${String(error)}` };
   }
 
-  #reportLoaded(awaited: readonly Awaited[]): void {
-    const nowMs = this.#host.clock.monotonic();
-    const partitions: PartitionInEpoch[] = [];
-    for (const { replica, row } of awaited) {
-      const loaded = replica === undefined ? undefined : this.#loaded.get(replica);
-      const leadership = replica?.leadership ?? null;
-      if (loaded === undefined || leadership === null || nowMs - loaded.reportedAtMs < REPORT_AGAIN_MS) continue;
-      if (loaded.commit?.leadership !== leadership) loaded.commit = new LoadCommit(replica!, { ...loaded, leadership });
-      if (!loaded.commit.check()) continue;
-      loaded.reportedAtMs = nowMs;
-      partitions.push({ topicId: row.topicId, partition: row.partition, leaderEpoch: leadership.epoch });
-    }
-    if (partitions.length > 0) this.#host.session.sendBackup({ type: "restoreLoaded", partitions });
+  /** Null until the loaded log is replicated, and again once the row shows the report. */
+  #reportOf(replica: Replica): PartitionInEpoch | null {
+    const { topicId, partition, leadership } = replica;
+    const loaded = this.#loaded.get(replica);
+    if (loaded === undefined || leadership === null || !this.#isAwaited(replica.row)) return null;
+    if (loaded.commit?.leadership !== leadership) loaded.commit = new LoadCommit(replica, { ...loaded, leadership });
+    return loaded.commit.check() ? { topicId, partition, leaderEpoch: leadership.epoch } : null;
   }
 
   #diskFailureOf(awaited: readonly Awaited[]): Problem | null {
@@ -206,18 +188,5 @@ export class RestoreLoader {
     const { topic, row } = failed;
     const cause = `cannot load ${topic.name}-${row.partition}: its log on broker ${this.#host.me} has failed`;
     return { reason: "CopyFailed", message: `${cause}; check that the disk works and has free space` };
-  }
-
-  #reportFailure(awaited: readonly Awaited[]): Problem | null {
-    const failure = this.#jobs.values().find((job) => job.failure !== null)?.failure ?? this.#diskFailureOf(awaited);
-    const atMs = this.#host.clock.monotonic();
-    const last = this.#reported;
-    if (
-      failure === null ? last === null : failure.message === last?.failure.message && atMs - last.atMs < REPORT_AGAIN_MS
-    )
-      return failure;
-    this.#reported = failure === null ? null : { failure, atMs };
-    this.#host.session.sendBackup({ type: "restoreProgress", stage: "load", failure: failure ?? undefined });
-    return failure;
   }
 }

@@ -10,6 +10,8 @@ import { TestCluster, TOPIC } from "../../../replication/testing/test-cluster.ts
 import { TIERING } from "../../../replication/testing/tiered-cluster.ts";
 import { shownOf } from "../../../storage/testing/committed-reader.ts";
 import { endOf } from "../../../storage/testing/log-fixture.ts";
+import { Scheduler } from "../../../tasks/scheduler.ts";
+import { Services } from "../../../tasks/services.ts";
 import { openPoint } from "../../catalog/resolve.ts";
 import { checkRestorable } from "../../catalog/restorable.ts";
 import { TOPIC_ID, WrittenBackup } from "../../catalog/testing/written-backup.ts";
@@ -26,7 +28,7 @@ export class RestoringCluster {
   readonly source = new WrittenBackup();
   readonly cluster = new TestCluster(BROKERS, { minIsr: 2, newStore: (clock) => new DiskStore(clock) });
   readonly reports: BackupReport[] = [];
-  readonly #loaders = new Map<number, RestoreLoader>();
+  readonly #loaders = new Map<number, Services>();
   #topic: TopicRow | null = null;
 
   /** The leader epochs in which a leader has reported the partition as loaded. */
@@ -118,8 +120,9 @@ export class RestoringCluster {
 
   #startLoader(id: number): void {
     const { cluster, source } = this;
+    const tasks = new Scheduler(cluster.clock);
     const loader = new RestoreLoader({
-      ...{ me: id as BrokerId, clock: cluster.clock, logger: silent },
+      ...{ me: id as BrokerId, clock: cluster.clock, tasks, logger: silent },
       ...{ store: source.store, restore: { store: source.store, target: {} } },
       replica: (topicId, partition) => cluster.managers.get(id)?.get(topicId, partition),
       onBug: (error) => cluster.failures.push(error),
@@ -133,7 +136,7 @@ export class RestoringCluster {
         sendBackup: (report) => this.reports.push(report),
       },
     });
-    this.#loaders.set(id, loader);
+    this.#loaders.set(id, new Services([loader, tasks]));
     loader.onSession();
   }
 }
