@@ -75,7 +75,6 @@ export class BackupService implements Service {
     this.#isActive = false;
     this.admin?.stop();
     this.#endGeneration();
-    this.#restore.stop();
   }
 
   /** Starts or stops this broker's part in the cluster's backup, as the metadata says. */

@@ -22,7 +22,7 @@ class Scene {
   };
   errorCode = 0;
 
-  async start(me = 1): Promise<RestoreCoordinator> {
+  async start(me = 1): Promise<Scheduler> {
     const { store, clock } = this.source;
     const tasks = new Scheduler(clock);
     const coordinator = new RestoreCoordinator({
@@ -40,7 +40,7 @@ class Scene {
     });
     coordinator.onSession();
     await clock.advance(10);
-    return coordinator;
+    return tasks;
   }
 
   async pins(): Promise<string[]> {

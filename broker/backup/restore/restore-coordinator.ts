@@ -1,17 +1,17 @@
-import { backoffMs } from "#base/backoff.ts";
-import type { Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { PointRef, Problem } from "#contract/backup.ts";
+import type { PointRef } from "#contract/backup.ts";
 import { type AutoRestore, isPending, restorePinName } from "#contract/restore.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { RestoreSource } from "../../remote/remote-host.ts";
 import { STORE_BACKOFF } from "../../remote/remote-limits.ts";
+import type { StepResult, Task } from "../../tasks/task.ts";
 import { findOwnBackup, quietMsOf } from "../catalog/auto-restore.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { resolveTarget } from "../catalog/resolve.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
 import { missingStoreError, type RestoreHost } from "./restore-host.ts";
 import { isAccessDenied, prepareOffer } from "./restore-offer.ts";
+import { StageFailure } from "./stage-failure.ts";
 
 /** A rejection lasts until an administrator acts, and every offer takes requests to the source for each partition. */
 const AFTER_REJECTION = { minMs: 2000, maxMs: 30_000 };
@@ -31,59 +31,41 @@ interface ObsoletePin {
  */
 export class RestoreCoordinator {
   readonly #host: RestoreHost;
-  #isRunning = false;
-  #timer: Timer | null = null;
-  #attempts = 0;
+  readonly #task: Task;
+  readonly #failure: StageFailure;
   #isRejected = false;
-  #failure: Problem | null = null;
-  #isStopped = false;
 
   constructor(host: RestoreHost) {
     this.#host = host;
+    this.#failure = new StageFailure(host, "resolve");
+    this.#task = host.tasks.add({
+      backoff: () => (this.#isRejected ? AFTER_REJECTION : STORE_BACKOFF),
+      step: () => this.#step(),
+      onError: (error) => this.#onError(error),
+    });
   }
 
   onSession(): void {
-    this.#runIfDue();
+    this.onRows();
   }
 
   onRows(): void {
-    this.#runIfDue();
+    if (this.#hasWork) this.#task.wake();
+    // A step without work clears the failure and the backoff.
+    else if (this.#task.failures > 0) this.#task.retryNow();
   }
 
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+  get #hasWork(): boolean {
+    const { cluster, session, me } = this.#host;
+    const isNeeded = cluster.restore?.phase === "resolving" || this.#obsoletePins().length > 0;
+    return isNeeded && session.isRegistered && me <= (cluster.lowestUnfencedBroker ?? me);
   }
 
-  #runIfDue(): void {
-    const { cluster, session, me, clock } = this.#host;
-    if (this.#isStopped || this.#isRunning) return;
-    const isResolving = cluster.restore?.phase === "resolving";
-    const pins = this.#obsoletePins();
-    const hasWork = (isResolving || pins.length > 0) && session.isRegistered;
-    if (!hasWork || (cluster.lowestUnfencedBroker ?? me) < me) {
-      this.#timer?.cancel();
-      this.#timer = null;
-      this.#attempts = 0;
-      this.#setFailure(null);
-      return;
-    }
-    if (this.#timer !== null) return;
-    this.#isRunning = true;
-    void (isResolving ? this.#offer() : this.#unpin(pins))
-      .then(
-        () => this.#setFailure(null),
-        (error: unknown) => this.#onError(error),
-      )
-      .finally(() => {
-        this.#isRunning = false;
-        if (this.#isStopped) return;
-        const limits = this.#isRejected ? AFTER_REJECTION : STORE_BACKOFF;
-        this.#timer = clock.after(backoffMs(++this.#attempts, limits), () => {
-          this.#timer = null;
-          this.#runIfDue();
-        });
-      });
+  async #step(): Promise<StepResult> {
+    if (!this.#hasWork) return this.#failure.set(null);
+    await (this.#host.cluster.restore?.phase === "resolving" ? this.#offer() : this.#unpin(this.#obsoletePins()));
+    this.#failure.set(null);
+    return "retry";
   }
 
   #obsoletePins(): ObsoletePin[] {
@@ -99,7 +81,7 @@ export class RestoreCoordinator {
   async #ownBackup(automatic: AutoRestore): Promise<RestoreSource | null> {
     const { store, restore, clock, logger } = this.#host;
     if (store === null) throw missingStoreError(this.#host);
-    const leastMs = this.#failure?.reason === "SourceStillWriting" ? QUIET_AFTER_WRITES_MS : 0;
+    const leastMs = this.#failure.current?.reason === "SourceStillWriting" ? QUIET_AFTER_WRITES_MS : 0;
     const quietMs = Math.max(leastMs, quietMsOf(automatic.intervalMs));
     const requested =
       restore === null
@@ -115,7 +97,7 @@ export class RestoreCoordinator {
     const row = cluster.restore;
     const automatic = isPending(row) ? row.automatic : undefined;
     const own = automatic === undefined ? null : await this.#ownBackup(automatic);
-    if (this.#isStopped || cluster.restore !== row) return;
+    if (this.#host.tasks.isStopped || cluster.restore !== row) return;
     const restore = own ?? this.#host.restore;
     if (restore === null) {
       if (automatic === undefined || store === null) throw missingStoreError(this.#host);
@@ -128,8 +110,8 @@ export class RestoreCoordinator {
       pinName,
       nowMs: clock.now(),
     });
-    if (this.#isStopped) return;
-    this.#setFailure(null);
+    if (this.#host.tasks.isStopped) return;
+    this.#failure.set(null);
     const response = await session.admin(own === null ? offer : { ...offer, isInOwnStore: true });
     if (response.kind !== "offerRestore" && response.kind !== "failed") return;
     if (response.errorCode === 0) {
@@ -148,7 +130,7 @@ export class RestoreCoordinator {
     for (const { name, point, store } of pins) {
       if (store === null) this.#warnOfPin(name, "the broker no longer has the object store");
       else await this.#deletePin(new StoredBackup(store, point), name);
-      if (!this.#isStopped) this.#host.session.sendBackup({ type: "restoreUnpinned", name });
+      if (!this.#host.tasks.isStopped) this.#host.session.sendBackup({ type: "restoreUnpinned", name });
     }
   }
 
@@ -166,16 +148,11 @@ export class RestoreCoordinator {
   }
 
   #onError(error: unknown): void {
-    if (this.#isStopped) return;
+    if (this.#host.tasks.isStopped) return;
     const failure = failureOf(error);
     if (failure === null) return this.#host.onBug(error);
-    if (failure.message !== this.#failure?.message) this.#host.logger.warn("restore failed; retrying", { ...failure });
-    this.#setFailure(failure);
-  }
-
-  #setFailure(failure: Problem | null): void {
-    if (this.#isStopped || (failure === null && this.#failure === null)) return;
-    this.#failure = failure;
-    this.#host.session.sendBackup({ type: "restoreProgress", stage: "resolve", failure: failure ?? undefined });
+    if (failure.message !== this.#failure.current?.message)
+      this.#host.logger.warn("restore failed; retrying", { ...failure });
+    this.#failure.set(failure);
   }
 }
