@@ -1,4 +1,3 @@
-import { every, type Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { partitionKey } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
@@ -7,9 +6,9 @@ import type { BackupId } from "#contract/backup.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { isTermEnded } from "../../replication/leader/term.ts";
 import type { Replica } from "../../replication/replica.ts";
-import { BackgroundTask } from "../../tiering/background-task.ts";
 import { newWriter, type PartitionRef } from "../../remote/format/object-keys.ts";
 import { ManifestCache } from "../../remote/read/manifest-cache.ts";
+import type { Task } from "../../tasks/task.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
 import { BackupKeys } from "../format/backup-keys.ts";
 import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
@@ -54,39 +53,35 @@ export class BackupUploads {
   readonly #erasure: ErasureReview;
   /** Only one piece of work changes tails at a time. */
   readonly #turns = new Semaphore(1);
-  readonly #earlyBundles: BackgroundTask;
+  readonly #earlyBundles: Task;
   readonly #check: ObjectCheck;
-  readonly #checking: BackgroundTask;
-  readonly #timer: Timer;
+  readonly #checking: Task;
   /** Null unless the last look at the partitions found no work. */
   #idle: { readonly progress: number; ticks: number } | null = null;
   #serial = 0;
   /** Of the newest position that `cover` has had. An older one could name objects that were dropped since. */
   #coveredSerial = 0;
   #coveredSequence = 0;
-  #isStopped = false;
 
   constructor(host: UploadHost, options: { backupId: BackupId; limits: BackupLimits }) {
     const context = contextOf(host, options.backupId, options.limits);
-    const { clock, limits, health } = context;
+    const { tasks, limits, health } = context;
     this.#context = context;
     this.#partitions = new LedPartitions(context, (error, term) => this.#onError(error, term));
     this.#bundles = new BundleWriter(context, new BackupKeys(options.backupId));
     this.#erasure = new ErasureReview(context, this.#partitions);
-    this.#earlyBundles = new BackgroundTask(clock, {
-      limits,
+    this.#earlyBundles = tasks.addPolled(limits.backoff, {
       isDue: () => health.isUsable && this.#earlyTargets().length > 0,
-      run: () => this.#turns.pass(() => this.#writeEarlyBundle()),
+      step: () => this.#turns.pass(() => this.#writeEarlyBundle()),
       onError: (error) => this.#onError(error),
     });
     this.#check = new ObjectCheck(context, new StoredBackup(host.store, options.backupId));
-    this.#checking = new BackgroundTask(clock, {
-      limits,
-      isDue: () => !this.#isStopped && health.isUsable && this.#check.isDue,
-      run: () => this.#check.run().then(() => true),
+    this.#checking = tasks.addPolled(limits.backoff, {
+      isDue: () => health.isUsable && this.#check.isDue,
+      step: () => this.#check.run(),
       onError: (error) => this.#onError(error),
     });
-    this.#timer = every(clock, limits.tickMs, () => this.#tick());
+    tasks.every(limits.tickMs, () => this.#tick());
   }
 
   /** Names this process in bundles, remote segments and manifests. */
@@ -143,18 +138,17 @@ export class BackupUploads {
 
   /** Does not wait: a request in progress may still take effect, as after a crash. */
   stop(): void {
-    this.#isStopped = true;
-    this.#timer.cancel();
+    this.#context.tasks.stop();
     this.#partitions.stop();
   }
 
   #tick(): void {
     const { progress } = this.#partitions;
-    this.#checking.poke();
+    this.#checking.wake();
     if (this.#idle?.progress === progress && ++this.#idle.ticks < IDLE_TICKS) return;
     const hasHistoryWork = this.#partitions.tick() || this.#context.throttle.isExhausted;
     const hasBundleWork = this.#earlyTargets().length > 0;
-    if (hasBundleWork) this.#earlyBundles.poke();
+    if (hasBundleWork) this.#earlyBundles.wake();
     this.#idle = hasHistoryWork || hasBundleWork ? null : { progress, ticks: 0 };
   }
 
@@ -182,7 +176,7 @@ export class BackupUploads {
   }
 
   #isEligible(position: Position): boolean {
-    return !this.#isStopped && position.term.isReady && !this.#isRestoring(position);
+    return !this.#context.tasks.isStopped && position.term.isReady && !this.#isRestoring(position);
   }
 
   #isRestoring({ topicId }: Position): boolean {
@@ -252,7 +246,7 @@ export class BackupUploads {
 
   #onError(error: unknown, term?: BackupTerm): void {
     const { logger } = this.#context;
-    if (this.#isStopped || term?.isCurrent === false || isTermEnded(error)) return;
+    if (this.#context.tasks.isStopped || term?.isCurrent === false || isTermEnded(error)) return;
     const fields = { ...term?.names, why: Error.isError(error) ? error.message : String(error) };
     if (isObjectStoreError(error) || isTidemarkError(error)) {
       logger.warn("cannot upload records for the backup; retrying", fields);
@@ -272,6 +266,7 @@ function contextOf(host: UploadHost, { generation }: BackupId, limits: BackupLim
   const { health, keys, throttle } = host.remote;
   return {
     ...{ ...host, health, keys, throttle, generation, limits },
+    tasks: host.tasks.child(),
     logger: new LimitedLogger(host),
     manifests: new ManifestCache({ store: host.store, keys }),
     writer: newWriter(host.random),

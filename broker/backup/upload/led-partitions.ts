@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { partitionKey } from "#base/ids.ts";
-import { Semaphore } from "#base/semaphore.ts";
 import type { Replica } from "../../replication/replica.ts";
-import { BackgroundTask } from "../../tiering/background-task.ts";
+import { Pool } from "../../tasks/pool.ts";
+import type { Task } from "../../tasks/task.ts";
 import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
 import { BackupTerm } from "./backup-term.ts";
 import { hurryLargest } from "./bundle-plan.ts";
@@ -15,7 +15,7 @@ const UPLOADS_AT_ONCE = 8;
 
 interface Led {
   readonly coverage: PartitionCoverage;
-  readonly history: BackgroundTask;
+  readonly history: Task;
   /** The entry that the leader continues, until a restore point has one of its own. */
   base: PartitionBackup | null | "superseded";
 }
@@ -37,11 +37,12 @@ export class LedPartitions {
   readonly #context: BackupContext;
   readonly #onError: (error: unknown, term: BackupTerm) => void;
   readonly #led = new Map<Replica, Led>();
-  readonly #uploads = new Semaphore(UPLOADS_AT_ONCE);
+  readonly #uploads: Pool;
   #termCount = 0;
 
   constructor(context: BackupContext, onError: (error: unknown, term: BackupTerm) => void) {
     this.#context = context;
+    this.#uploads = new Pool(context.clock, UPLOADS_AT_ONCE);
     this.#onError = onError;
   }
 
@@ -99,7 +100,7 @@ export class LedPartitions {
       else this.#led.delete(replica);
     }
     hurryLargest(this.#context, this.all);
-    for (const { history } of this.#led.values()) history.poke();
+    for (const { history } of this.#led.values()) history.wake();
     return this.#led.values().some(({ coverage }) => coverage.writer.isDue);
   }
 
@@ -113,13 +114,13 @@ export class LedPartitions {
     return led?.coverage.term.isCurrent === true ? led : undefined;
   }
 
-  #historyTask(coverage: PartitionCoverage): BackgroundTask {
-    const { clock, limits, health } = this.#context;
-    const isDue = (): boolean => coverage.writer.isDue && health.isUsable;
-    return new BackgroundTask(clock, {
-      limits,
-      isDue,
-      run: () => this.#uploads.pass(async () => !isDue() || (await coverage.writer.step())),
+  #historyTask(coverage: PartitionCoverage): Task {
+    const { tasks, limits, health } = this.#context;
+    return tasks.addPolled(limits.backoff, {
+      owner: coverage.term,
+      pool: () => this.#uploads,
+      isDue: () => coverage.writer.isDue && health.isUsable,
+      step: () => coverage.writer.step(),
       onError: (error) => this.#onError(error, coverage.term),
     });
   }
