@@ -1,8 +1,9 @@
 import type { Clock } from "#base/clock.ts";
 import { instantText } from "#base/instant.ts";
 import type { BackupWindow, Problem } from "#contract/backup.ts";
-import { BackgroundTask } from "../../tiering/background-task.ts";
-import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
+import { STORE_BACKOFF } from "../../remote/remote-limits.ts";
+import type { Scheduler } from "../../tasks/scheduler.ts";
+import type { Task } from "../../tasks/task.ts";
 import { backupGenerations } from "../catalog/backups.ts";
 import { listOf } from "../catalog/resolve.ts";
 import type { Pin, StoredBackup } from "../catalog/stored-backup.ts";
@@ -13,6 +14,7 @@ const NAMES_MAX = 10;
 
 export interface DelaySources {
   readonly clock: Clock;
+  readonly tasks: Scheduler;
   readonly backup: StoredBackup;
   windowMs(): number;
   mayRun(): boolean;
@@ -30,8 +32,8 @@ export interface BackupHealth {
 
 /** Names what keeps deleted data in the bucket beyond its deadline, for the backup coordinator's reports. */
 export class ErasureDelays {
+  readonly task: Task;
   readonly #sources: DelaySources;
-  readonly #task: BackgroundTask;
   #pins: readonly Pin[] = [];
   #generations: readonly string[] = [];
   #prefixes: ReadonlyMap<string, string> = new Map();
@@ -39,16 +41,11 @@ export class ErasureDelays {
 
   constructor(sources: DelaySources) {
     this.#sources = sources;
-    this.#task = new BackgroundTask(sources.clock, {
-      limits: DEFAULT_TIERING_LIMITS,
+    this.task = sources.tasks.addPolled(STORE_BACKOFF, {
       isDue: () => sources.mayRun() && sources.clock.monotonic() >= this.#dueAtMs,
-      run: () => this.#refresh().then(() => true),
+      step: () => this.#refresh(),
       onError: sources.onError,
     });
-  }
-
-  poke(): void {
-    this.#task.poke();
   }
 
   /** After a pass of expiry, with a prefix of each generation that it has skipped. */

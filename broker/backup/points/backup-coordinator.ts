@@ -1,9 +1,8 @@
-import type { Timer } from "#base/clock.ts";
 import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { BackupProgress, BackupRow, BackupWindow, Problem } from "#contract/backup.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
-import { BackgroundTask } from "../../tiering/background-task.ts";
-import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
+import { STORE_BACKOFF } from "../../remote/remote-limits.ts";
+import type { Task } from "../../tasks/task.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { BackupFailures, BackupFigures } from "../backup-metrics.ts";
 import type { Loss } from "../catalog/losses.ts";
@@ -68,8 +67,9 @@ export class BackupCoordinator {
   readonly #chain: PointChain;
   readonly #newerBackup: NewerBackupCheck;
   readonly #schedule: RoundSchedule;
+  readonly #rounds: Task;
   readonly #expiry: Expiry;
-  readonly #expiryTask: BackgroundTask;
+  readonly #expiryTask: Task;
   readonly #verifier: PointVerifier;
   /** For the next probe. */
   #damaged: readonly DamagedPart[] | undefined;
@@ -78,20 +78,17 @@ export class BackupCoordinator {
   /** The problem that has lasted long enough to be reported. */
   #failure: Problem | null = null;
   #expiryFailure: Problem | undefined;
-  #failedExpiries = 0;
   /** Monotonic times. */
   #unchangedAtMs: number;
   #checkedAtMs = Number.NEGATIVE_INFINITY;
-  /** Null during a round. */
-  #timer: Timer | null = null;
   /** Null unless a flush waits for the next round. */
   #nextRound: PromiseWithResolvers<boolean> | null = null;
   /** All unfenced brokers have responded to the last probe of this session, so their writers are known. */
   #knowsAllWriters = false;
-  #isStopped = false;
 
-  constructor(host: BackupHost, parts: CoordinatorParts) {
-    const { clock } = host;
+  constructor(parent: BackupHost, parts: CoordinatorParts) {
+    const host = { ...parent, tasks: parent.tasks.child() };
+    const { clock, tasks } = host;
     this.#host = host;
     this.#parts = parts;
     this.#peers = new RoundPeers(host, parts.stored.id.generation);
@@ -111,27 +108,28 @@ export class BackupCoordinator {
       },
     });
     this.#delays = new ErasureDelays({
-      ...{ clock, backup: parts.stored, windowMs: () => parts.row().windowMs },
+      ...{ clock, tasks, backup: parts.stored, windowMs: () => parts.row().windowMs },
       mayRun: () => this.#mayDelete,
       onError: (error) => void problemOf(error, host),
       onUnpinned: () => this.#expiry.onPoint(),
     });
-    this.#expiryTask = new BackgroundTask(clock, {
-      limits: DEFAULT_TIERING_LIMITS,
+    this.#expiryTask = tasks.addPolled(STORE_BACKOFF, {
       isDue: () => this.#mayDelete && this.#expiry.isDue,
-      run: () => this.#expire(),
+      step: () => this.#expire(),
       onError: (error) => {
         const { message } = problemOf(error, host);
-        if (++this.#failedExpiries >= FAILED_ATTEMPTS_MIN) this.#expiryFailure = expiryFailed(message);
-        if (!this.#isStopped) host.logger.warn("cannot delete expired backup objects; retrying", { why: message });
+        if (this.#expiryTask.failures >= FAILED_ATTEMPTS_MIN) this.#expiryFailure = expiryFailed(message);
+        if (!this.#host.tasks.isStopped)
+          host.logger.warn("cannot delete expired backup objects; retrying", { why: message });
       },
     });
     this.#verifier = new PointVerifier(host, {
       stored: parts.stored,
-      newest: () => (this.#isStopped || this.#chain.conflict !== null ? null : this.#chain.newest),
+      newest: () => (this.#host.tasks.isStopped || this.#chain.conflict !== null ? null : this.#chain.newest),
       onDamage: (losses) => this.#repair(losses),
     });
-    this.#runAfter(0);
+    this.#rounds = tasks.add({ step: () => this.#run() });
+    this.#rounds.wakeWithin(0);
   }
 
   get window(): BackupWindow | null {
@@ -160,33 +158,32 @@ export class BackupCoordinator {
   /** Starts the next round without delay. Resolves when it has ended, to true if a restore point covers everything. */
   flush(): Promise<boolean> {
     this.#nextRound ??= Promise.withResolvers();
-    if (this.#timer !== null) this.#runAfter(0);
+    this.#rounds.wakeWithin(0);
     return this.#nextRound.promise;
   }
 
   /** Keeps the controller's age current during a slow round, and between rounds more than `periodMs` apart. */
   async updateAge(periodMs: number): Promise<void> {
-    this.#verifier.poke();
-    const isInRound = this.#timer === null;
+    this.#verifier.task.wake();
+    const isInRound = this.#rounds.isRunning;
     if (!isInRound && this.#parts.row().intervalMs <= periodMs) return;
     if (!isInRound) await this.#observe();
-    if (!this.#isStopped) this.#report();
+    if (!this.#host.tasks.isStopped) this.#report();
   }
 
   stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#host.tasks.stop();
     this.#nextRound?.resolve(false);
-  }
-
-  #runAfter(delayMs: number): void {
-    this.#timer?.cancel();
-    this.#timer = this.#host.clock.after(delayMs, () => void this.#run());
   }
 
   get #mayDelete(): boolean {
     const { isRegistered } = this.#host.session;
-    return !this.#isStopped && this.#chain.conflict === null && isRegistered && this.#host.remote.health.isReadable;
+    return (
+      !this.#host.tasks.isStopped &&
+      this.#chain.conflict === null &&
+      isRegistered &&
+      this.#host.remote.health.isReadable
+    );
   }
 
   async #run(): Promise<void> {
@@ -194,19 +191,18 @@ export class BackupCoordinator {
     const startedAtMs = clock.monotonic();
     const flushed = this.#nextRound;
     this.#nextRound = null;
-    this.#timer = null;
     const problem = await this.#round().catch((error: unknown) => problemOf(error, this.#host));
     flushed?.resolve(problem === null);
-    if (this.#isStopped) return;
+    if (this.#host.tasks.isStopped) return;
     const delayMs = this.#schedule.onRound({ problem, startedAtMs, nowMs: clock.monotonic() });
     if (this.#confirmed !== null) void this.#newerBackup.runIfDue(this.#parts.row());
     if (problem !== null) this.#parts.figures.onFailure(problem.reason);
     this.#setFailure(this.#chain.conflict ?? (this.#schedule.isFailing ? problem : null));
     this.#report();
-    this.#expiryTask.poke();
-    this.#verifier.poke();
-    this.#delays.poke();
-    this.#runAfter(this.#nextRound === null ? delayMs : 0);
+    this.#expiryTask.wake();
+    this.#verifier.task.wake();
+    this.#delays.task.wake();
+    this.#rounds.wakeWithin(delayMs);
   }
 
   /** Resolves to null if a complete restore point covers everything that was committed before the call. */
@@ -222,11 +218,11 @@ export class BackupCoordinator {
     const { pauseMs, isFailing: allowsPartial } = this.#schedule;
     if (silent.length > 0 && !allowsPartial) return brokersUnreachable(silent);
     const attempt = this.#parts.newAttemptId();
-    const context = { host: this.#host, peers: this.#peers, chain, isStopped: () => this.#isStopped };
+    const context = { host: this.#host, peers: this.#peers, chain, isStopped: () => this.#host.tasks.isStopped };
     // The restore point's own time is later than this after a clock was ahead.
     const atMs = Math.floor(clock.now());
     const outcome = await attemptPoint(context, { attempt, brokers, pauseMs, allowsPartial });
-    if (outcome.kind === "failed" || this.#isStopped) return outcome.problem;
+    if (outcome.kind === "failed" || this.#host.tasks.isStopped) return outcome.problem;
     this.#confirm(outcome, { attempt, brokers, atMs });
     if (outcome.problem === null) this.#unchangedAtMs = startedAtMs;
     await this.#probe();
@@ -315,18 +311,16 @@ export class BackupCoordinator {
     this.#checkedAtMs = this.#host.clock.monotonic();
   }
 
-  async #expire(): Promise<boolean> {
+  async #expire(): Promise<void> {
     // Expiry would delete the objects of another cluster's restore points.
     await this.#checkForConflict();
-    if (!this.#mayDelete) return true;
+    if (!this.#mayDelete) return;
     const fromMs = await this.#expiry.run();
     this.#delays.onPass(this.#expiry.skipped);
     const { obstacle } = this.#expiry;
-    this.#failedExpiries = 0;
     this.#expiryFailure = obstacle === null ? undefined : expiryFailed(obstacle);
     const { window } = this.#chain;
     if (fromMs !== null && window !== null) this.#chain.window = { fromMs, toMs: window.toMs };
-    return true;
   }
 
   /** Has the next round replace the damaged objects, even in an idle cluster. */

@@ -1,8 +1,8 @@
 import type { Problem } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
-import { BackgroundTask } from "../../tiering/background-task.ts";
 import { isBadObjectError } from "../../remote/format/bad-object.ts";
-import { DEFAULT_TIERING_LIMITS } from "../../remote/remote-limits.ts";
+import { STORE_BACKOFF } from "../../remote/remote-limits.ts";
+import type { Task } from "../../tasks/task.ts";
 import type { BackupHost } from "../backup-host.ts";
 import { confirmedLosses, costOf, findLosses, type Loss } from "../catalog/losses.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
@@ -25,15 +25,15 @@ export interface VerifierParts {
   onDamage(losses: readonly Loss[]): void;
 }
 
-type Host = Pick<BackupHost, "clock" | "random" | "logger" | "config" | "onBug">;
+type Host = Pick<BackupHost, "clock" | "tasks" | "random" | "logger" | "config" | "onBug">;
 
 /** Verifies the newest restore point periodically: that its objects exist, and the content of a random sample. */
 export class PointVerifier {
   /** The Unix time of the last pass that found no damage. */
   verifiedMs: number | undefined;
+  readonly task: Task;
   readonly #host: Host;
   readonly #parts: VerifierParts;
-  readonly #task: BackgroundTask;
   #damage: Problem | undefined;
   #error: Problem | undefined;
   #failedAttempts = 0;
@@ -50,21 +50,15 @@ export class PointVerifier {
     this.#parts = parts;
     this.#passedAtMs = clock.monotonic();
     const periodMs = (): number => Math.min(this.#periodMs, host.config().remoteOrphanCheckIntervalMs);
-    this.#task = new BackgroundTask(clock, {
-      limits: DEFAULT_TIERING_LIMITS,
+    this.task = host.tasks.addPolled(STORE_BACKOFF, {
       isDue: () => parts.newest() !== null && clock.monotonic() - this.#passedAtMs >= periodMs(),
-      run: () => this.#pass(parts.newest()!).then(() => true),
+      step: () => this.#pass(parts.newest()!),
       onError: (error) => this.#onError(error),
     });
   }
 
   get failure(): Problem | undefined {
     return this.#damage ?? this.#error;
-  }
-
-  /** Starts a pass if one is due. */
-  poke(): void {
-    this.#task.poke();
   }
 
   async #pass(point: RestorePoint): Promise<void> {

@@ -1,4 +1,4 @@
-import { every, sleep, type Timer, within } from "#base/clock.ts";
+import { sleep, within } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { BackupRow } from "#contract/backup.ts";
 import { FLUSH_MS_MAX } from "#contract/backup-control.ts";
@@ -38,7 +38,6 @@ export class RunningBackup {
   readonly #stored: StoredBackup;
   readonly #age: BackupAge;
   readonly #participant: RoundParticipant;
-  readonly #timer: Timer;
   #row: BackupRow;
   /** Null unless this broker is the backup coordinator. */
   #coordinator: BackupCoordinator | null = null;
@@ -49,7 +48,7 @@ export class RunningBackup {
     const { row, limits, nextSequence } = options;
     const backupId = { clusterId: host.session.clusterId, generation: row.generation };
     this.generation = row.generation;
-    this.#host = host;
+    this.#host = { ...host, tasks: host.tasks.child() };
     this.#options = options;
     this.#row = row;
     this.#stored = new StoredBackup(host.store, backupId);
@@ -57,7 +56,7 @@ export class RunningBackup {
     this.uploads = new BackupUploads({ ...host, nextSequence, windowMs }, { backupId, limits });
     this.#age = new BackupAge(host.clock);
     this.#participant = new RoundParticipant(host, { uploads: this.uploads, stored: this.#stored, age: this.#age });
-    this.#timer = every(host.clock, CHECK_MS, () => {
+    this.#host.tasks.every(CHECK_MS, () => {
       this.#participant.check();
       this.#coordinator?.updateAge(CHECK_MS).catch(host.onBug);
     });
@@ -141,7 +140,7 @@ export class RunningBackup {
 
   stop(): void {
     this.#coordinatorId = undefined;
-    this.#timer.cancel();
+    this.#host.tasks.stop();
     this.#stopCoordinator();
     this.#participant.stop();
     this.uploads.stop();
