@@ -145,7 +145,7 @@ export class TieringService implements Service {
     this.#tickWithin(Math.min(TICK_MS, this.#roundAtMs + remoteTaskIntervalMs - nowMs));
     this.#uploads.tick({ isRound });
     this.#purger.report();
-    this.#cleaner.poke();
+    this.#cleaner.task.wake();
     for (const task of this.#deletions) task.poke();
   }
 }

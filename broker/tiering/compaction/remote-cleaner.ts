@@ -10,6 +10,8 @@ import type { Uploads } from "../upload/uploads.ts";
 import { type Need, RewriteNeed } from "./rewrite-need.ts";
 import { RewriteRun } from "./rewrite-run.ts";
 import { ScratchDirectory } from "../../remote/scratch-directory.ts";
+import { ItemBackoffs } from "../../tasks/item-backoffs.ts";
+import type { Task } from "../../tasks/task.ts";
 
 /** The pause after a failure starts at `log.cleaner.backoff.ms`, and doubles up to this. */
 const FAILURE_PAUSE_MS_MAX = 15 * 60_000;
@@ -18,8 +20,6 @@ const FAILURE_PAUSE_MS_MAX = 15 * 60_000;
 interface Candidate {
   readonly led: LedPartition;
   readonly need: RewriteNeed;
-  failures: number;
-  pausedUntilMs: number;
 }
 
 /**
@@ -27,6 +27,8 @@ interface Candidate {
  * dirtiest first. It has its own compactor, so a slow store does not delay the compaction of local logs.
  */
 export class RemoteCleaner {
+  /** Is due when `log.cleaner.backoff.ms` has passed since the last round. */
+  readonly task: Task;
   readonly #figures: CleanerFigures;
   readonly #context: UploadContext;
   readonly #uploads: Uploads;
@@ -34,8 +36,7 @@ export class RemoteCleaner {
   readonly #scratch: ScratchDirectory;
   readonly #candidates = new WeakMap<LedPartition, Candidate>();
   readonly #warned = new WeakSet<LedPartition>();
-  #isRunning = false;
-  #isStopped = false;
+  readonly #backoffs: ItemBackoffs<Candidate>;
   /** Null until the first round, which removes the scratch files of the previous process. */
   #idleSinceMs: number | null = null;
 
@@ -45,24 +46,17 @@ export class RemoteCleaner {
     this.#figures = figures;
     this.#compactor = context.newCompactor();
     this.#scratch = new ScratchDirectory(context.disk);
-  }
-
-  /** Starts a round if `log.cleaner.backoff.ms` has passed since the last one. */
-  poke(): void {
-    const { clock, config, onBug } = this.#context;
-    const isEarly = this.#idleSinceMs !== null && clock.monotonic() - this.#idleSinceMs < config().logCleanerBackoffMs;
-    if (this.#isRunning || isEarly) return;
-    this.#isRunning = true;
-    void this.#round()
-      .catch(onBug)
-      .finally(() => {
-        this.#isRunning = false;
-        this.#idleSinceMs = clock.monotonic();
-      });
+    const { clock, tasks, config, onBug } = context;
+    const pauseMs = (): number => config().logCleanerBackoffMs;
+    this.#backoffs = new ItemBackoffs(clock, () => ({ minMs: pauseMs(), maxMs: FAILURE_PAUSE_MS_MAX }));
+    this.task = tasks.add({
+      isDue: () => this.#idleSinceMs === null || clock.monotonic() - this.#idleSinceMs >= pauseMs(),
+      step: () => this.#round().finally(() => (this.#idleSinceMs = clock.monotonic())),
+      onError: onBug,
+    });
   }
 
   stop(): void {
-    this.#isStopped = true;
     this.#compactor.release();
   }
 
@@ -79,17 +73,18 @@ export class RemoteCleaner {
     let most: { candidate: Candidate; need: Need } | null = null;
     let ratioMax = 0;
     for (const candidate of candidates) {
-      if (this.#isStopped || !this.#context.health.isUsable) return null;
-      if (candidate.pausedUntilMs > this.#context.clock.monotonic()) continue;
+      if (this.#context.tasks.isStopped || !this.#context.health.isUsable) return null;
+      if (this.#backoffs.isPaused(candidate)) continue;
       const need = await this.#attempt(candidate, () => candidate.need.find());
       if (need === undefined) continue;
       ratioMax = Math.max(ratioMax, need.ratio);
       // A merge frees nothing, so it does not take the last free space for its scratch files.
-      if (need.due === null || (need.due === "merge" && this.#context.isShortOfSpace())) candidate.failures = 0;
+      if (need.due === null || (need.due === "merge" && this.#context.isShortOfSpace()))
+        this.#backoffs.reset(candidate);
       else if (most === null || urgencyOf(need) > urgencyOf(most.need)) most = { candidate, need };
     }
     this.#figures.dirtyRatioMax = ratioMax;
-    this.#figures.uncleanable = candidates.filter(({ failures }) => failures > 0).length;
+    this.#figures.uncleanable = candidates.filter((one) => this.#backoffs.hasFailed(one)).length;
     return most;
   }
 
@@ -101,7 +96,7 @@ export class RemoteCleaner {
       // An ELR member may be offline, and the leader check at the end of a run would wait for it.
       if (!mayRewrite(led) || replica.row.elr.length > 0) continue;
       let candidate = this.#candidates.get(led);
-      candidate ??= { led, need: new RewriteNeed(led.term), failures: 0, pausedUntilMs: 0 };
+      candidate ??= { led, need: new RewriteNeed(led.term) };
       this.#candidates.set(led, candidate);
       yield candidate;
     }
@@ -117,7 +112,7 @@ export class RemoteCleaner {
   }
 
   async #run(candidate: Candidate, { due }: Need): Promise<void> {
-    const { random, clock, config } = this.#context;
+    const { random } = this.#context;
     const { led } = candidate;
     const { replica } = led.term;
     const planned = replica.config;
@@ -136,10 +131,10 @@ export class RemoteCleaner {
       if (due === "trim") candidate.need.onTrimmed(await run.trim());
       else isCommitted = await (due === "merge" ? run.merge() : run.compact(this.#compactor, randomHashKey(random)));
       hasProgress = isCommitted && replica.log.remote !== before;
-      candidate.failures = 0;
+      this.#backoffs.reset(candidate);
       if (due === "compaction") this.#figures.runs++;
     } finally {
-      candidate.pausedUntilMs = hasProgress ? 0 : clock.monotonic() + config().logCleanerBackoffMs;
+      if (!hasProgress) this.#backoffs.pause(candidate, { isFailure: false });
       this.#figures.bytesRead += run.readBytes;
       this.#figures.bytesRemoved += run.removedBytes;
       rewrite.end();
@@ -150,16 +145,14 @@ export class RemoteCleaner {
 
   /** Undefined if `work` failed. */
   async #attempt<Result>(candidate: Candidate, work: () => Promise<Result>): Promise<Result | undefined> {
-    const { clock, config } = this.#context;
     const { led } = candidate;
     const { context, names } = led.term;
     try {
       return await work();
     } catch (error) {
-      const pauseMs = Math.min(config().logCleanerBackoffMs * 2 ** candidate.failures, FAILURE_PAUSE_MS_MAX);
-      candidate.pausedUntilMs = clock.monotonic() + pauseMs;
-      if ((isObjectStoreError(error) || isTidemarkError(error)) && mayRewrite(led)) {
-        candidate.failures++;
+      const isFailure = (isObjectStoreError(error) || isTidemarkError(error)) && mayRewrite(led);
+      const pauseMs = this.#backoffs.pause(candidate, { isFailure });
+      if (isFailure) {
         this.#figures.failures++;
         const fields = { ...names, why: error.message, triedAgainMs: pauseMs };
         context.logger.error("compaction in the object store failed", fields);
@@ -171,7 +164,7 @@ export class RemoteCleaner {
   /** The next run removes what cannot be removed now, or fails. */
   async #clearScratch(): Promise<void> {
     try {
-      if (!this.#isStopped) await this.#scratch.clear();
+      if (!this.#context.tasks.isStopped) await this.#scratch.clear();
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
     }
