@@ -1,4 +1,3 @@
-import type { Timer } from "#base/clock.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { newWriter } from "../remote/format/object-keys.ts";
@@ -7,7 +6,7 @@ import type { RemoteLayer } from "../remote/remote-layer.ts";
 import { CleanerFigures } from "../replication/cleanup/log-cleaner.ts";
 import type { Replica } from "../replication/replica.ts";
 import type { Service } from "../tasks/services.ts";
-import { BackgroundTask } from "./background-task.ts";
+import type { Task } from "../tasks/task.ts";
 import type { BackupNeeds } from "./cleanup/needed-objects.ts";
 import { Purger } from "./cleanup/purger.ts";
 import { RemoteCleaner } from "./compaction/remote-cleaner.ts";
@@ -29,8 +28,8 @@ export class TieringService implements Service {
   readonly #uploads: Uploads;
   readonly #purger: Purger;
   readonly #cleaner: RemoteCleaner;
-  readonly #deletions: readonly BackgroundTask[];
-  #tick: { readonly timer: Timer; readonly atMs: number } | null = null;
+  readonly #deletions: readonly Task[];
+  readonly #ticker: Task;
   #roundAtMs = 0;
   /** Nothing runs before the first registration: keys need the cluster id, and stored metadata may be a copy's. */
   #isActive = false;
@@ -39,6 +38,7 @@ export class TieringService implements Service {
     const context = newUploadContext(host, remote, backupNeeds);
     const { garbage, figures, reader } = context;
     this.#context = context;
+    this.#ticker = host.tasks.add({ isDue: () => this.#isActive, step: () => this.#onTick() });
     this.#uploads = new Uploads(context);
     this.#purger = new Purger(context);
     this.#cleaner = new RemoteCleaner(context, { uploads: this.#uploads, figures: this.cleanerFigures });
@@ -61,7 +61,8 @@ export class TieringService implements Service {
     this.#isActive = true;
     this.#context.writer ||= newWriter(this.#context.random);
     this.#purger.refresh();
-    this.#tickWithin(0);
+    this.#context.reports.resend();
+    this.#ticker.wakeWithin(0);
   }
 
   onRows({ topics, partitions, deletions, brokers, brokerConfigs }: MetadataRows): void {
@@ -70,11 +71,11 @@ export class TieringService implements Service {
     const isTiered = ({ topicId }: (typeof partitions)[number]): boolean =>
       cluster.topic(topicId)?.tiering !== undefined;
     const hasNews = topics.length + deletions.length + brokerConfigs.length > 0 || partitions.some(isTiered);
-    if (hasNews) this.#tickWithin(AFTER_ROWS_MS);
+    if (hasNews) this.#ticker.wakeWithin(AFTER_ROWS_MS);
   }
 
   onHealthChange(): void {
-    this.#tickWithin(0);
+    this.#ticker.wakeWithin(0);
   }
 
   /** Undefined unless this broker leads the partition, and may upload its records. */
@@ -94,18 +95,16 @@ export class TieringService implements Service {
   /** Does not wait: a request in progress may still take effect, as after a crash. */
   stop(): void {
     this.#isActive = false;
-    this.#tick?.timer.cancel();
     this.#uploads.stop();
     this.#cleaner.stop();
   }
 
-  #deletionTask(queue: { readonly isDue: boolean }, run: () => Promise<void>): BackgroundTask {
-    const { clock, limits, health, session, logger, onBug } = this.#context;
-    return new BackgroundTask(clock, {
-      limits,
+  #deletionTask(queue: { readonly isDue: boolean }, step: () => Promise<void>): Task {
+    const { tasks, limits, health, session, logger, onBug } = this.#context;
+    return tasks.addPolled(limits.backoff, {
       // Without a controller the broker would not hear of a new generation, which inherits the objects.
       isDue: () => health.isReadable && session.isRegistered && queue.isDue,
-      run: () => run().then(() => true),
+      step,
       onError: (error) => {
         if (!isObjectStoreError(error)) onBug(error);
         if (health.isReadable) logger.warn("cannot delete objects; retrying", { why: String(error) });
@@ -128,24 +127,14 @@ export class TieringService implements Service {
     }
   }
 
-  #tickWithin(delayMs: number): void {
-    const { clock } = this.#context;
-    const atMs = clock.monotonic() + delayMs;
-    if (!this.#isActive || (this.#tick !== null && this.#tick.atMs <= atMs)) return;
-    this.#tick?.timer.cancel();
-    this.#tick = { atMs, timer: clock.after(delayMs, () => this.#onTick()) };
-  }
-
   #onTick(): void {
     const nowMs = this.#context.clock.monotonic();
     const { remoteTaskIntervalMs } = this.#context.config();
     const isRound = nowMs - this.#roundAtMs >= remoteTaskIntervalMs;
     if (isRound) this.#roundAtMs = nowMs;
-    this.#tick = null;
-    this.#tickWithin(Math.min(TICK_MS, this.#roundAtMs + remoteTaskIntervalMs - nowMs));
+    this.#ticker.wakeWithin(Math.min(TICK_MS, this.#roundAtMs + remoteTaskIntervalMs - nowMs));
     this.#uploads.tick({ isRound });
-    this.#purger.report();
     this.#cleaner.task.wake();
-    for (const task of this.#deletions) task.poke();
+    for (const task of this.#deletions) task.wake();
   }
 }

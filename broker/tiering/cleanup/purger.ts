@@ -59,13 +59,6 @@ export class Purger {
     return this.#purges.values().some((purge) => this.#isDue(purge));
   }
 
-  /** Repeats the reports that the rows do not show yet. */
-  report(): void {
-    for (const { topicId, generation, isDone } of this.#purges.values()) {
-      if (isDone) this.#context.session.sendTiering({ type: "storePurged", topicId, generation });
-    }
-  }
-
   /** One pass over a generation that is due. Rejects with ObjectStoreError. */
   async purgeNext(): Promise<void> {
     const { clock } = this.#context;
@@ -79,7 +72,10 @@ export class Purger {
     purge.quietSinceMs = clock.monotonic();
     if (!purge.isDone) return;
     this.#context.logger.info("deleted a topic's objects from the object store", { topicId, generation });
-    this.#context.session.sendTiering({ type: "storePurged", topicId, generation });
+    const isListed = (): boolean => this.#purges.get(`${topicId}/${generation}`) === purge;
+    this.#context.reports.update([
+      { report: () => (isListed() ? { type: "storePurged", topicId, generation } : null) },
+    ]);
   }
 
   /** Resolves to true if the generation had no objects but claims. */

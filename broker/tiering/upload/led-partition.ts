@@ -1,45 +1,43 @@
 import { crc32c } from "#base/crc32c.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { partitionKey } from "#base/ids.ts";
-import type { Semaphore } from "#base/semaphore.ts";
+import type { TieringReport } from "#contract/tiering.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { isTermEnded } from "../../replication/leader/term.ts";
-import { BackgroundTask } from "../background-task.ts";
+import type { Pool } from "../../tasks/pool.ts";
+import type { Task } from "../../tasks/task.ts";
 import { type FencedError, isFencedError, retireGeneration } from "./fencing.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import { PartitionUploader } from "./partition-uploader.ts";
 import type { Occasion } from "./upload-schedule.ts";
 
-export interface UploadSlots {
-  readonly uploads: Semaphore;
+export interface UploadPools {
+  readonly uploads: Pool;
   /** A partition that awaits the store is offline, so its check does not queue behind uploads. */
-  readonly checks: Semaphore;
+  readonly checks: Pool;
 }
 
 /** Runs the steps of one leader term when they are due, handles their errors, and reports to the controller. */
 export class LedPartition {
   readonly uploader: PartitionUploader;
   readonly term: LeaderTerm;
-  readonly #task: BackgroundTask;
+  readonly task: Task;
   /** Once it is set, this term writes nothing more. */
   #conflict: FencedError | null = null;
   #sweepPeriod: number;
 
-  constructor(term: LeaderTerm, slots: UploadSlots) {
-    const { clock, limits, health } = term.context;
+  constructor(term: LeaderTerm, pools: UploadPools) {
+    const { tasks, limits, health } = term.context;
     this.term = term;
-    this.uploader = new PartitionUploader(term, () => clock.after(0, () => this.poke()));
+    this.uploader = new PartitionUploader(term, () => this.task.wakeWithin(0));
     this.#sweepPeriod = this.#periodNow();
-    const isDue = (): boolean => this.#conflict === null && health.isUsable && this.uploader.isDue;
-    this.#task = new BackgroundTask(clock, {
-      limits,
-      isDue,
-      run: async () => {
-        const turns = term.isCheckingStore ? slots.checks : slots.uploads;
-        const hasProgress = await turns.pass(async () => !isDue() || (await this.uploader.step()));
-        this.#report();
-        return hasProgress;
-      },
+    this.task = tasks.addPolled(limits.backoff, {
+      owner: term,
+      pool: () => (term.isCheckingStore ? pools.checks : pools.uploads),
+      // A step without a backlog is short. The largest backlogs follow.
+      priority: () => this.uploader.schedule.backlog.sizeBytes || Number.MAX_SAFE_INTEGER,
+      isDue: () => this.#conflict === null && health.isUsable && this.uploader.isDue,
+      step: () => this.uploader.step().finally(() => term.context.reports.update([this])),
       onError: (error) => this.onError(error),
     });
   }
@@ -49,19 +47,15 @@ export class LedPartition {
     return this.#conflict !== null;
   }
 
-  /** Notes what has become due, and repeats the reports that the rows do not show yet. */
+  /** Notes what has become due. */
   look(occasion: Occasion): void {
-    this.#report();
+    if (this.report() !== null) this.term.context.reports.update([this]);
     if (!this.term.replica.isLeading) return;
     this.uploader.schedule.look(occasion);
     if (!occasion.isRound) return;
     const period = this.#periodNow();
     this.uploader.onRound({ isSweepDue: period !== this.#sweepPeriod });
     this.#sweepPeriod = period;
-  }
-
-  poke(): void {
-    this.#task.poke();
   }
 
   /**
@@ -84,7 +78,7 @@ export class LedPartition {
     if (isFencedError(error)) {
       this.#conflict = error;
       context.logger.warn("uploads stopped: another leader writes to the object store", { ...names, why });
-      this.#report();
+      context.reports.update([this]);
     } else if (isObjectStoreError(error) || isTidemarkError(error)) {
       context.logger.warn("cannot update a partition in the object store; retrying", { ...names, why });
     } else {
@@ -93,17 +87,18 @@ export class LedPartition {
     }
   }
 
-  #report(): void {
-    const { context, replica, leaderEpoch, tiering, isCurrent } = this.term;
+  /** What the controller must learn about this term, until the rows show it. */
+  report(): TieringReport | null {
+    const { replica, leaderEpoch, tiering, isCurrent } = this.term;
     const { topicId, partition } = replica;
-    if (!isCurrent) return;
+    if (!isCurrent) return null;
     if (this.#conflict !== null) {
       const { claimedEpoch } = this.#conflict;
       const { generation } = tiering;
-      context.session.sendTiering({ type: "storeConflict", topicId, partition, generation, leaderEpoch, claimedEpoch });
-    } else if (this.term.isCheckingStore && this.uploader.isChecked) {
-      context.session.sendTiering({ type: "storeChecked", topicId, partition, leaderEpoch });
+      return { type: "storeConflict", topicId, partition, generation, leaderEpoch, claimedEpoch };
     }
+    const isChecked = this.term.isCheckingStore && this.uploader.isChecked;
+    return isChecked ? { type: "storeChecked", topicId, partition, leaderEpoch } : null;
   }
 
   /** Each partition has its own fixed time in the interval, so restarts and elections neither skip nor add sweeps. */

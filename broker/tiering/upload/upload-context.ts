@@ -1,12 +1,16 @@
 import { LimitedLogger } from "#base/limited-logger.ts";
+import type { TieringReport } from "#contract/tiering.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import type { Released } from "../../remote/format/manifest.ts";
 import type { RemoteHost } from "../../remote/remote-host.ts";
 import type { RemoteLayer } from "../../remote/remote-layer.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { Source } from "../../storage/repair/supply.ts";
+import { RepeatedReports } from "../../tasks/repeated-reports.ts";
 import { GarbageQueue } from "../cleanup/garbage-queue.ts";
 import { type BackupNeeds, unneededAmong } from "../cleanup/needed-objects.ts";
+
+const REPORT_AGAIN_MS = 1000;
 
 export interface TieringHost extends RemoteHost {
   /** The result works on `disk`, and has no other user. */
@@ -20,6 +24,7 @@ type Shared = "store" | "health" | "keys" | "manifests" | "reader" | "throttle" 
 /** What all tiering work on one broker shares. */
 export interface UploadContext extends TieringHost, Pick<RemoteLayer, Shared> {
   readonly garbage: GarbageQueue;
+  readonly reports: RepeatedReports<{ report(): TieringReport | null }, TieringReport>;
   /** The random part of the names that this process uses. */
   writer: string;
   readonly figures: { badObjects: number; repairedObjects: number };
@@ -44,6 +49,11 @@ export function newUploadContext(host: TieringHost, remote: RemoteLayer, backupN
   return {
     ...{ ...host, store, health, keys, manifests, reader, throttle, limits, unneeded },
     logger: new LimitedLogger(host),
+    reports: new RepeatedReports(host.tasks, {
+      repeatMs: REPORT_AGAIN_MS,
+      reportOf: (subject) => subject.report(),
+      send: (reports) => reports.forEach((report) => host.session.sendTiering(report)),
+    }),
     garbage: new GarbageQueue({ ...host, store, unneeded }),
     writer: "",
     figures: { badObjects: 0, repairedObjects: 0 },

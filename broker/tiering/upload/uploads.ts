@@ -1,8 +1,8 @@
-import { Semaphore } from "#base/semaphore.ts";
 import type { Replica } from "../../replication/replica.ts";
-import { BackgroundTask } from "../background-task.ts";
+import { Pool } from "../../tasks/pool.ts";
+import type { Task } from "../../tasks/task.ts";
 import { LeaderTerm } from "./leader-term.ts";
-import { LedPartition, type UploadSlots } from "./led-partition.ts";
+import { LedPartition, type UploadPools } from "./led-partition.ts";
 import type { UploadContext } from "./upload-context.ts";
 
 const UPLOADS_AT_ONCE = 8;
@@ -11,23 +11,23 @@ const CHECKS_AT_ONCE = 16;
 /** The tiered partitions that this broker leads. */
 export class Uploads {
   readonly #context: UploadContext;
-  readonly #slots: UploadSlots;
+  readonly #pools: UploadPools;
   readonly #led = new Map<Replica, LedPartition>();
   /** See `retireGeneration`. */
   readonly #retirements: (() => Promise<void>)[] = [];
-  readonly #retiring: BackgroundTask;
-  #isStopped = false;
+  readonly #retiring: Task;
 
   constructor(context: UploadContext) {
     this.#context = context;
-    this.#slots = { uploads: new Semaphore(UPLOADS_AT_ONCE), checks: new Semaphore(CHECKS_AT_ONCE) };
-    this.#retiring = new BackgroundTask(context.clock, {
-      limits: context.limits,
+    this.#pools = {
+      uploads: new Pool(context.clock, UPLOADS_AT_ONCE),
+      checks: new Pool(context.clock, CHECKS_AT_ONCE),
+    };
+    this.#retiring = context.tasks.addPolled(context.limits.backoff, {
       isDue: () => this.#retirements.length > 0 && context.health.isUsable,
-      run: async () => {
+      step: async () => {
         await this.#retirements[0]!();
         this.#retirements.shift();
-        return true;
       },
       onError: (error) => context.onBug(error),
     });
@@ -50,20 +50,18 @@ export class Uploads {
       if (led === undefined) continue;
       led.look({ isRound, isShortOfSpace: isShort || this.#hasShortReplica(replica) });
       const { sizeBytes } = led.uploader.schedule.backlog;
-      if (sizeBytes === 0) led.poke();
-      else backlogs.push({ led, sizeBytes });
+      if (sizeBytes > 0) backlogs.push({ led, sizeBytes });
       pendingBytes += sizeBytes;
     }
     for (const { led, sizeBytes } of backlogs.sort((one, other) => other.sizeBytes - one.sizeBytes)) {
       if (pendingBytes > this.#context.config().remotePendingBytesMax) led.uploader.schedule.hurry();
       pendingBytes -= sizeBytes;
-      led.poke();
     }
-    this.#retiring.poke();
+    for (const { task } of this.#led.values()) task.wake();
+    this.#retiring.wake();
   }
 
   stop(): void {
-    this.#isStopped = true;
     for (const led of this.#led.values()) led.end();
     this.#led.clear();
   }
@@ -77,10 +75,10 @@ export class Uploads {
     if (retirement !== null) this.#retirements.push(retirement);
     this.#led.delete(replica);
     const { tiering, term } = replica;
-    if (this.#isStopped || term === null) return undefined;
+    if (this.#context.tasks.isStopped || term === null) return undefined;
     if (tiering?.isEnabled !== true || tiering.location !== this.#context.store.location) return undefined;
     if (replica.isRestoring || replica.restore?.history === "disks") return undefined;
-    const led = new LedPartition(new LeaderTerm(this.#context, replica, tiering), this.#slots);
+    const led = new LedPartition(new LeaderTerm(this.#context, replica, tiering), this.#pools);
     this.#led.set(replica, led);
     return led;
   }
