@@ -64,7 +64,6 @@ export class RemoteLayer implements Service {
 
   /** Does not wait: a request in progress may still take effect, as after a crash. */
   stop(): void {
-    this.health.stop();
     this.reader.close();
     this.#source?.close();
     this.ownStore?.close();

@@ -1,7 +1,6 @@
-import { backoffMs } from "#base/backoff.ts";
-import type { Timer } from "#base/clock.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
+import type { StepResult, Task } from "../../tasks/task.ts";
 import type { RemoteHost } from "../remote-host.ts";
 import type { TieringLimits } from "../remote-limits.ts";
 import type { MarkedStore } from "./marked-store.ts";
@@ -22,10 +21,9 @@ const PROBING = { reason: "Probing", message: "the first probe of the object sto
 export class StoreHealth {
   readonly #host: RemoteHost;
   readonly #options: StoreHealthOptions;
+  readonly #task: Task;
   #failure: BrokerStore["failure"] = PROBING;
-  #state: "new" | "idle" | "probing" | "stopped" = "new";
-  #timer: Timer | null = null;
-  #failures = 0;
+  #state: "new" | "idle" | "probing" = "new";
   /** The last probe could read and list, and failed at its put. */
   #isOnlyPutFailing = false;
   #failingSinceMs = 0;
@@ -34,6 +32,7 @@ export class StoreHealth {
   constructor(host: RemoteHost, options: StoreHealthOptions) {
     this.#host = host;
     this.#options = options;
+    this.#task = host.tasks.add({ backoff: () => options.limits.backoff, step: () => this.#probe() });
   }
 
   /** For the broker's registration and heartbeats. Null without a store. */
@@ -46,12 +45,12 @@ export class StoreHealth {
 
   /** While this is false, nothing is written: fencing is safe only in a store that passes the probe. */
   get isUsable(): boolean {
-    return this.#failure === undefined && this.#state !== "stopped";
+    return this.#failure === undefined && !this.#host.tasks.isStopped;
   }
 
   /** Lists can be trusted, so deletions that need no new object continue. Only they make room in a full bucket. */
   get isReadable(): boolean {
-    return this.isUsable || (this.#isOnlyPutFailing && this.#state !== "stopped");
+    return this.isUsable || (this.#isOnlyPutFailing && !this.#host.tasks.isStopped);
   }
 
   /** Does nothing after the first call. */
@@ -66,28 +65,27 @@ export class StoreHealth {
     this.#probeAfter(Math.max(0, dueAtMs - this.#host.clock.monotonic()));
   }
 
-  stop(): void {
-    this.#state = "stopped";
-    this.#timer?.cancel();
-  }
-
   #probeAfter(delayMs: number): void {
     this.#state = "probing";
-    this.#timer = this.#host.clock.after(delayMs, () => {
-      if (this.#failures === 0) this.#failingSinceMs = this.#host.clock.monotonic();
-      let isPutFailing = false;
-      const probe = this.#options.store!.probe(() => void (isPutFailing = true));
-      probe.then(
-        () => this.#onSuccess(),
-        (error: unknown) => this.#onFailure(error, { isPutFailing }),
-      );
-    });
+    this.#task.wakeWithin(delayMs);
+  }
+
+  #probe(): Promise<StepResult> {
+    if (this.#task.failures === 0) this.#failingSinceMs = this.#host.clock.monotonic();
+    let isPutFailing = false;
+    const probe = this.#options.store!.probe(() => void (isPutFailing = true));
+    return probe.then(
+      () => this.#onSuccess(),
+      (error: unknown) => {
+        this.#onFailure(error, { isPutFailing });
+        return "retry";
+      },
+    );
   }
 
   #onSuccess(): void {
-    if (this.#state === "stopped") return;
+    if (this.#host.tasks.isStopped) return;
     this.#state = "idle";
-    this.#failures = 0;
     this.#succeededAtMs = this.#host.clock.monotonic();
     if (this.#failure === undefined) return;
     this.#host.logger.info("object store is available", { location: this.#options.store!.location });
@@ -97,11 +95,10 @@ export class StoreHealth {
   }
 
   #onFailure(error: unknown, { isPutFailing }: { isPutFailing: boolean }): void {
-    if (this.#state === "stopped") return;
+    if (this.#host.tasks.isStopped) return;
     this.#isOnlyPutFailing = isPutFailing;
     const { limits } = this.#options;
     const { location } = this.#options.store!;
-    this.#probeAfter(backoffMs(++this.#failures, limits.backoff));
     if (!isObjectStoreError(error)) this.#host.onBug(error);
     const reason = isObjectStoreError(error) ? error.reason : "Unavailable";
     const message = Error.isError(error) ? error.message : String(error);
