@@ -4,6 +4,8 @@ import type { AddressInfo } from "node:net";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
 import { Site } from "../cli/up/testing/site.ts";
+import { ApiClient } from "./adapters/kubernetes/api-client.ts";
+import { testKubeConfig } from "./adapters/kubernetes/testing/kube-config.ts";
 import { type ChartTestOptions, runChartTest } from "./chart-test.ts";
 
 type Objects = Map<string, unknown>;
@@ -35,11 +37,13 @@ async function apiServer(ready: object, options: { keeps?: string } = {}) {
   return { objects, server, url: `http://127.0.0.1:${port}` };
 }
 
-async function run(api: Awaited<ReturnType<typeof apiServer>>, options: Partial<ChartTestOptions>) {
+async function run(
+  api: Awaited<ReturnType<typeof apiServer>>,
+  { token = "secret", ...options }: Partial<ChartTestOptions> & { token?: string },
+) {
   const said: string[] = [];
   const failure = await runChartTest({
-    server: api.url,
-    token: "secret",
+    client: new ApiClient(testKubeConfig({ server: api.url, token })),
     namespace: "here",
     timeoutMs: 300,
     bootstrap: "127.0.0.1:1",

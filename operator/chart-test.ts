@@ -4,19 +4,19 @@
  * that fails ends it, exit code 1, and what it made is removed all the same.
  */
 import { spawn } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import type { V1Condition } from "@kubernetes/client-node";
+import { ApiClient } from "./adapters/kubernetes/api-client.ts";
+import type { ApiRequest, Requester } from "./adapters/kubernetes/api-request.ts";
+import { loadKubeConfig } from "./adapters/kubernetes/kube-config.ts";
 
 const COMMAND = new URL("../cli/main.ts", import.meta.url);
 const NAME = "tidemark-test";
 const RECORDS = 100;
 const LOOK_MS = 250;
-const TOKEN_FILE = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
-/** Where the API server is, and how this program may speak to it. */
 export interface ChartTestOptions {
-  readonly server: string;
-  readonly token: string;
+  readonly client: Requester;
   readonly namespace: string;
   readonly timeoutMs: number;
   /** Where clients find the brokers. */
@@ -24,18 +24,6 @@ export interface ChartTestOptions {
   /** For the broker's pod. */
   readonly imagePullSecrets?: readonly { readonly name: string }[];
   readonly say: (line: string) => void;
-}
-
-interface Answer {
-  readonly status: number;
-  readonly body: Readonly<Record<string, unknown>>;
-}
-
-interface Condition {
-  readonly type: string;
-  readonly status: string;
-  readonly reason?: string;
-  readonly message?: string;
 }
 
 class Failure extends Error {}
@@ -95,17 +83,17 @@ class ChartTest {
     this.#options.say("passed");
   }
 
-  async #call(method: string, resource: string, options: { name?: string; query?: string; body?: object } = {}) {
-    const { server, token, namespace } = this.#options;
+  async #call(
+    method: ApiRequest["method"],
+    resource: string,
+    options: { name?: string; query?: string; body?: object } = {},
+  ) {
+    const { client, namespace } = this.#options;
     const { name = "", query = "", body } = options;
-    const place = `${server}/${groupOf[resource]}/namespaces/${namespace}/${resource}`;
-    const response = await fetch(`${place}${name === "" ? "" : `/${name}`}${query}`, {
-      method,
-      headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
-      signal: AbortSignal.timeout(10_000),
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-    });
-    return { status: response.status, body: (await response.json()) as Answer["body"] };
+    const path = `/${groupOf[resource]}/namespaces/${namespace}/${resource}${name === "" ? "" : `/${name}`}${query}`;
+    const answer = await client.request({ method, path, body, timeoutMs: 10_000 });
+    if (answer.body === null) throw new Failure(answer.message);
+    return { status: answer.status, body: answer.body as Readonly<Record<string, unknown>> };
   }
 
   async #create(resource: string, object: object): Promise<void> {
@@ -119,7 +107,7 @@ class ChartTest {
     await this.#until(
       async () => {
         const { body } = await this.#call("GET", resource, { name: NAME });
-        const { conditions = [] } = (body["status"] ?? {}) as { conditions?: readonly Condition[] };
+        const { conditions = [] } = (body["status"] ?? {}) as { conditions?: readonly V1Condition[] };
         const ready = conditions.find(({ type }) => type === "Ready");
         if (ready !== undefined) said = `${ready.reason ?? ready.status}: ${ready.message ?? ""}`;
         return ready?.status === "True";
@@ -194,12 +182,10 @@ export const runChartTest = (options: ChartTestOptions): Promise<void> => new Ch
 async function main(): Promise<void> {
   const { env } = process;
   const namespace = env["TEST_NAMESPACE"] ?? "default";
-  const host = env["KUBERNETES_SERVICE_HOST"] ?? "kubernetes.default.svc";
   const say = (line: string): void => void process.stdout.write(`helm test: ${line}\n`);
   try {
     await runChartTest({
-      server: `https://${host.includes(":") ? `[${host}]` : host}:${env["KUBERNETES_SERVICE_PORT"] ?? "443"}`,
-      token: readFileSync(TOKEN_FILE, "utf8").trim(),
+      client: new ApiClient(await loadKubeConfig(env)),
       namespace,
       timeoutMs: Number(env["TEST_TIMEOUT_SECONDS"] ?? "180") * 1000,
       bootstrap: `${NAME}-bootstrap.${namespace}.svc:9092`,

@@ -1,3 +1,4 @@
+import type { KubeConfig } from "@kubernetes/client-node";
 import { processMetrics } from "#adapters/process-metrics.ts";
 import { type HttpServer, serveHttp } from "#adapters/http-network.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
@@ -11,8 +12,8 @@ import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { ApiClient } from "./adapters/kubernetes/api-client.ts";
 import { ApiLease } from "./adapters/kubernetes/api-lease.ts";
-import { type ApiAccess, apiAccess } from "./adapters/kubernetes/credentials.ts";
 import { isListening } from "./adapters/kubernetes/holder-probe.ts";
+import { loadKubeConfig } from "./adapters/kubernetes/kube-config.ts";
 import { LeaseElection } from "./adapters/kubernetes/lease-election.ts";
 import { ClusterCredentials } from "./cluster-credentials.ts";
 import { protectionStates } from "./reconcilers/cluster/security/protection-states.ts";
@@ -48,7 +49,7 @@ export async function runOperator(env: NodeJS.ProcessEnv): Promise<void> {
       (reason) => die(EXIT.failed, reason),
       (error) => BugFence.claims(error),
     );
-    await serve(options, { logger, access: await apiAccess(env) });
+    await serve(options, { logger, config: await loadKubeConfig(env) });
   } catch (error) {
     die(EXIT.badStart, reasonOf(error));
   }
@@ -56,15 +57,15 @@ export async function runOperator(env: NodeJS.ProcessEnv): Promise<void> {
 
 async function serve(
   options: OperatorOptions,
-  { logger, access }: { logger: Logger; access: ApiAccess },
+  { logger, config }: { logger: Logger; config: KubeConfig },
 ): Promise<void> {
-  const client = new ApiClient(access);
+  const client = new ApiClient(config);
   const credentials: ClusterCredentials = new ClusterCredentials({ clock: nodeClock, logger }, (secret) =>
     reconciling.caches.get("Secret", secret),
   );
   const election = electionOf(options, {
     logger,
-    access,
+    config,
     onElected() {
       host.activate();
       reconciling.start();
@@ -73,7 +74,7 @@ async function serve(
       Promise.all([reconciling.stop(), host.deactivate()]).catch((error: unknown) => die(EXIT.failed, reasonOf(error)));
     },
   });
-  const { host, memory } = startHosting(options, { logger, access, credentials, election });
+  const { host, memory } = startHosting(options, { logger, config, credentials, election });
   const metrics: OperatorMetrics = new OperatorMetrics(
     {
       isLeader: () => election.isCertain,
@@ -141,10 +142,10 @@ async function stop(
 
 function electionOf(
   { podNamespace, podUid, podIp, httpPort, leaseTiming: timing }: OperatorOptions,
-  { logger, access, ...handlers }: ElectionHandlers & { logger: Logger; access: ApiAccess },
+  { logger, config, ...handlers }: ElectionHandlers & { logger: Logger; config: KubeConfig },
 ): Election {
   // With a connection of its own, a renewal never waits behind other requests.
-  const lease = new ApiLease(new ApiClient(access), {
+  const lease = new ApiLease(new ApiClient(config), {
     namespace: podNamespace,
     name: LEASE_NAME,
     now: () => new Date(),

@@ -94,7 +94,7 @@ const settings = (root: string, programs: Set<string>) =>
     define: { "Error.isError": "isError" },
     // Packages in CommonJS ask for Node's own modules by `require`, which an ES module has to make for itself.
     banner: { js: 'import{createRequire as requireOf}from"node:module";const require=requireOf(import.meta.url);' },
-    plugins: [prebuiltAssets, neighbours(root, programs), partsOnly],
+    plugins: [prebuiltAssets, neighbours(root, programs), partsOnly, lazyHttpExports],
     logLevel: "warning",
   }) satisfies BuildOptions;
 
@@ -135,19 +135,40 @@ const prebuiltAssets: Plugin = {
   },
 };
 
-/** Module of a package that passes on all of it, and the parts of it that we need. */
-const indexes: readonly { readonly filter: RegExp; readonly parts: readonly string[] }[] = [
-  // Classes for a thousand resources. Reading a kubeconfig needs none of them.
-  { filter: /client-node[/\\]dist[/\\]gen[/\\]index\.js$/, parts: ["configuration", "servers"] },
+/** Module of a package that passes on all of it, and its replacement with the parts that we need. */
+const indexes: readonly { readonly filter: RegExp; readonly contents: string }[] = [
+  {
+    // Classes for a thousand resources, of which we use only the types.
+    filter: /client-node[/\\]dist[/\\]gen[/\\]index\.js$/,
+    contents: ["configuration", "servers"].map((part) => `export * from ${JSON.stringify(`./${part}.js`)};`).join(""),
+  },
+  {
+    // The Kubernetes client's HTTP library, without its mocks, caches and WebSocket.
+    filter: /node_modules[/\\]undici[/\\]index\.js$/,
+    contents: `Object.assign(require("./lib/dispatcher/dispatcher").prototype, require("./lib/api"));
+      export const Agent = require("./lib/dispatcher/agent");
+      export const ProxyAgent = require("./lib/dispatcher/proxy-agent");
+      export const { fetch } = require("./lib/web/fetch");`,
+  },
 ];
 
 /** Leaves out what only an index leads to. The build fails by name if a program needs a part that is not listed. */
 const partsOnly: Plugin = {
   name: "parts-only",
   setup(build) {
-    for (const { filter, parts } of indexes) {
-      const lines = parts.map((part) => `export * from ${JSON.stringify(`./${part}.js`)};`);
-      build.onLoad({ filter }, () => ({ contents: ["export {};", ...lines].join("") }));
-    }
+    for (const { filter, contents } of indexes) build.onLoad({ filter }, () => ({ contents }));
+  },
+};
+
+/** Spares the Kubernetes client the cost of importing node:http, as common/adapters/node-http.ts does for our code. */
+const lazyHttpExports: Plugin = {
+  name: "lazy-http-exports",
+  setup(build) {
+    build.onResolve({ filter: /^node:http$/ }, ({ importer }) =>
+      importer.includes("client-node") ? { path: "http", namespace: "lazy" } : null,
+    );
+    build.onLoad({ filter: /^http$/, namespace: "lazy" }, () => ({
+      contents: 'module.exports = require("node:http");',
+    }));
   },
 };

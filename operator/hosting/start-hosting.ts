@@ -1,11 +1,12 @@
 import { totalmem } from "node:os";
 import v8 from "node:v8";
+import type { KubeConfig } from "@kubernetes/client-node";
 import { httpNetwork } from "#adapters/http-network.ts";
 import { nodeClock as clock } from "#adapters/node-clock.ts";
 import { nodeRandom as random } from "#adapters/node-random.ts";
 import type { Logger } from "#base/logging.ts";
 import { ApiClient } from "../adapters/kubernetes/api-client.ts";
-import type { ApiAccess } from "../adapters/kubernetes/credentials.ts";
+import { credentialsOf } from "../adapters/kubernetes/kube-config.ts";
 import type { ClusterCredentials } from "../cluster-credentials.ts";
 import type { OperatorOptions } from "../options.ts";
 import type { Election } from "../ports/election.ts";
@@ -23,7 +24,7 @@ const CLAIM_LOOKS_A_SECOND = 10;
 
 interface Parts {
   readonly logger: Logger;
-  readonly access: ApiAccess;
+  readonly config: KubeConfig;
   readonly credentials: ClusterCredentials;
   readonly election: Election;
 }
@@ -31,11 +32,11 @@ interface Parts {
 /** Puts together what hosts controllers in a real process. */
 export function startHosting(
   { podIp, httpPort, podName, podNamespace, memoryLimitBytes }: OperatorOptions,
-  { logger, access, credentials, election }: Parts,
+  { logger, config, credentials, election }: Parts,
 ): { host: ControllerHost; memory: MemoryWatch } {
   const pod = { podName, podNamespace };
   // Each store bounds its own requests. Under one limit for all, writes that hang would hold up other clusters.
-  const client = new ApiClient(access, { socketsMax: Number.POSITIVE_INFINITY });
+  const client = new ApiClient(config, { connectionsMax: Number.POSITIVE_INFINITY });
   const memory: MemoryWatch = new MemoryWatch({
     clock,
     logger,
@@ -53,7 +54,8 @@ export function startHosting(
     runIn(thread, own, setup) {
       if (thread === "own") {
         const heapLimitBytes = memory.roomForThread();
-        return new ThreadRun({ ...own, clock, access }, { ...setup, pod, program: THREAD_PROGRAM, heapLimitBytes });
+        const threadPorts = { ...own, clock, credentials: () => credentialsOf(config) };
+        return new ThreadRun(threadPorts, { ...setup, pod, program: THREAD_PROGRAM, heapLimitBytes });
       }
       const stores = storePorts({ client, logger: own.logger }, { cluster: setup.cluster, pod });
       const claimCheckMs = (): number => (1000 * host.clusters.length) / CLAIM_LOOKS_A_SECOND;

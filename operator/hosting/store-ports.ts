@@ -1,20 +1,18 @@
 import { nodeClock } from "#adapters/node-clock.ts";
 import type { Logger } from "#base/logging.ts";
-import type { ApiClient } from "../adapters/kubernetes/api-client.ts";
+import { noAnswer, type Requester } from "../adapters/kubernetes/api-request.ts";
 import { ApiShardObjects } from "../adapters/kubernetes/api-shard-objects.ts";
 import { olderOperator } from "../adapters/kubernetes/operator-pods.ts";
 import { ShardStore } from "../adapters/kubernetes/shard-store.ts";
 import type { StorePorts } from "./hosted-controller.ts";
 import type { ThreadData } from "./thread-calls.ts";
 
-type Client = Pick<ApiClient, "request">;
-
 /** One cluster's metadata in the API server. */
 export function storePorts(
-  { client, logger }: { client: Client; logger: Logger },
+  { client, logger }: { client: Requester; logger: Logger },
   { cluster: { namespace, name: cluster }, pod }: Pick<ThreadData, "cluster" | "pod">,
 ): StorePorts {
-  const objectsBy = (through: Client): ApiShardObjects => new ApiShardObjects(through, { namespace, cluster });
+  const objectsBy = (through: Requester): ApiShardObjects => new ApiShardObjects(through, { namespace, cluster });
   const whoIsOlder = () => olderOperator(client, pod);
   return {
     areAllOperatorsNew: async () => (await whoIsOlder()) === null,
@@ -28,16 +26,14 @@ export function storePorts(
 }
 
 /** Holds back pages of a list that may not be read, before the store unpacks them. */
-function rationed(client: Client, mayRead: (sizeBytes: number) => boolean): Client {
+function rationed(client: Requester, mayRead: (sizeBytes: number) => boolean): Requester {
   let listedBytes = 0;
   return {
     async request(request) {
       const answer = await client.request(request);
       if (answer.status !== 200 || !Object.hasOwn(answer.body ?? {}, "items")) return answer;
       listedBytes = (/[?&]continue=[^&]/.test(request.path) ? listedBytes : 0) + (answer.sizeBytes ?? 0);
-      return mayRead(listedBytes)
-        ? answer
-        : { status: 0, body: null, message: "the metadata is large enough to need its own thread" };
+      return mayRead(listedBytes) ? answer : noAnswer("the metadata is large enough to need its own thread");
     },
   };
 }

@@ -1,6 +1,6 @@
 import type { Logger } from "#base/logging.ts";
 import type { Network } from "#ports/network.ts";
-import type { ApiAccess } from "../adapters/kubernetes/credentials.ts";
+import type { Credentials } from "../adapters/kubernetes/connection-pool.ts";
 import type { ClusterControlOptions } from "../ports/cluster-control.ts";
 import type { ControllerCalls, RunEvents, RunSetup } from "./controller-run.ts";
 import type { RelayedSocket, SocketCalls, SocketEvents } from "./stream-relay.ts";
@@ -10,7 +10,6 @@ export const PING_MS = 250;
 
 /** What a controller's thread is started with. */
 export interface ThreadData extends Omit<RunSetup, "events"> {
-  readonly api: { readonly server: string; readonly tls: ApiAccess["tls"] };
   readonly pod: { readonly podNamespace: string; readonly podName: string };
 }
 
@@ -26,7 +25,7 @@ export interface ToThread extends SocketEvents {
 export interface ToMain
   extends SocketCalls,
     Pick<RunEvents, "onClusterUpdate" | "onVitals">,
-    Pick<Network, "probe" | "post">,
-    Pick<ApiAccess, "headers"> {
+    Pick<Network, "probe" | "post"> {
+  credentials(): Promise<Credentials | Error>;
   log(level: keyof Logger, ...line: Parameters<Logger["info"]>): void;
 }

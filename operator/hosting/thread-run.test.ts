@@ -15,7 +15,7 @@ afterEach(() => control?.stop());
 
 /** Starts the controller of a large cluster in a real thread, and has a broker register. */
 async function start(): Promise<FakeBroker> {
-  const access = { server: new URL("http://127.0.0.1:1"), tls: {}, headers: async () => ({}) };
+  const credentials = () => Promise.reject(new Error("this thread has its metadata in memory"));
   const thread = {
     pod: { podName: "operator", podNamespace: "system" },
     program: new URL("./testing/faulty-thread.ts", import.meta.url),
@@ -26,7 +26,7 @@ async function start(): Promise<FakeBroker> {
       clock,
       logger: silent,
       networkOf: () => QUIET_NETWORK,
-      runIn: (_, ports, setup) => new ThreadRun({ ...ports, clock, access }, { ...setup, ...thread }),
+      runIn: (_, ports, setup) => new ThreadRun({ ...ports, clock, credentials }, { ...setup, ...thread }),
     },
     { clusterId: "c", config: {}, tokens: ["t"], metadataOwner: null, size: { partitions: 50_000, brokers: 3 } },
     { cluster: { namespace: "prod", name: "shop" }, address: { host: "10.0.0.1", port: 8080 }, onBreakdown() {} },

@@ -4,7 +4,7 @@ import { type Clock, every, type Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import { CONTROL_PATH } from "#contract/control.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
-import type { ApiAccess } from "../adapters/kubernetes/credentials.ts";
+import type { Credentials } from "../adapters/kubernetes/connection-pool.ts";
 import { prepareThread } from "../adapters/v8-settings.ts";
 import type { ClusterControlOptions } from "../ports/cluster-control.ts";
 import type { AnswerTo, ControllerCalls, ControllerRun, Heap, RunEvents, RunSetup } from "./controller-run.ts";
@@ -23,7 +23,7 @@ export interface ThreadPorts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly network: Network;
-  readonly access: ApiAccess;
+  readonly credentials: () => Promise<Credentials>;
 }
 
 export interface ThreadSetup extends RunSetup, Pick<ThreadData, "pod"> {
@@ -44,12 +44,12 @@ export class ThreadRun implements ControllerRun {
   #isOpen = false;
 
   constructor(ports: ThreadPorts, { events, program, heapLimitBytes, ...data }: ThreadSetup) {
-    const { clock, access } = ports;
+    const { clock } = ports;
     this.#events = events;
     this.heap = { usedBytes: 0, limitBytes: heapLimitBytes };
     prepareThread();
     this.#worker = new Worker(program, {
-      workerData: { ...data, api: { server: access.server.href, tls: access.tls } } satisfies ThreadData,
+      workerData: data satisfies ThreadData,
       resourceLimits: { maxOldGenerationSizeMb: Math.floor(heapLimitBytes / 2 ** 20) },
     });
     this.#worker.on("error", (error: NodeJS.ErrnoException) => {
@@ -87,7 +87,7 @@ export class ThreadRun implements ControllerRun {
     await this.#worker.terminate();
   }
 
-  #services({ logger, network, access }: ThreadPorts): ToMain {
+  #services({ logger, network, credentials }: ThreadPorts): ToMain {
     return {
       ...this.#sockets.calls,
       onClusterUpdate: (clusterUpdate) => this.#events.onClusterUpdate(clusterUpdate),
@@ -97,7 +97,12 @@ export class ThreadRun implements ControllerRun {
       },
       probe: (...given) => network.probe(...given),
       post: (...given) => network.post(...given),
-      headers: () => access.headers().catch(() => ({})),
+      // The agent of a proxy cannot be sent to a thread.
+      credentials: () =>
+        credentials().then(
+          ({ agent: _, ...rest }) => rest,
+          (error: Error) => error,
+        ),
       log: (level, ...line) => logger[level](...line),
     };
   }

@@ -1,13 +1,14 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { generateKeyPairSync, randomBytes } from "node:crypto";
-import { closeSync, copyFileSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, copyFileSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import path from "node:path";
+import type { KubeConfig } from "@kubernetes/client-node";
 import { freePorts } from "#adapters/free-port.ts";
 import { hasExited } from "#testing/processes.ts";
 import { until } from "#testing/until.ts";
-import type { ApiAccess } from "../../operator/adapters/kubernetes/credentials.ts";
+import { testKubeConfig } from "../../operator/adapters/kubernetes/testing/kube-config.ts";
 import { ensureBinaries } from "../e2e/kubernetes/cluster/binaries.ts";
 import { installPackages } from "../e2e/kubernetes/cluster/packages.ts";
 
@@ -96,23 +97,20 @@ export class ApiServer {
   }
 
   /** For the operator's own adapters, as an administrator. */
-  access(): ApiAccess {
-    return {
-      server: new URL(`https://127.0.0.1:${this.#port}`),
-      // Its certificate is of its own making, in a folder of ours.
-      tls: { rejectUnauthorized: false },
-      headers: async () => ({ authorization: `Bearer ${this.#token}` }),
-    };
+  kubeConfig(): KubeConfig {
+    return testKubeConfig({ server: `https://127.0.0.1:${this.#port}`, token: this.#token });
   }
 
   /** With these variables a process reaches the API server as a pod does, as an administrator. */
   podEnvironment(): Record<string, string> {
-    copyFileSync(path.join(this.#folder, "certificates", "apiserver.crt"), path.join(this.#folder, "ca.crt"));
-    writeFileSync(path.join(this.#folder, "token"), this.#token, { mode: 0o600 });
+    const account = path.join(this.#folder, "var/run/secrets/kubernetes.io/serviceaccount");
+    mkdirSync(account, { recursive: true });
+    copyFileSync(path.join(this.#folder, "certificates", "apiserver.crt"), path.join(account, "ca.crt"));
+    writeFileSync(path.join(account, "token"), this.#token, { mode: 0o600 });
     return {
       KUBERNETES_SERVICE_HOST: "127.0.0.1",
       KUBERNETES_SERVICE_PORT: String(this.#port),
-      SERVICE_ACCOUNT_FOLDER: this.#folder,
+      SERVICE_ACCOUNT_ROOT: this.#folder,
     };
   }
 

@@ -43,7 +43,7 @@ export class ControlPlane implements Venue {
 
   private constructor(server: ApiServer, options: ControlPlaneOptions) {
     this.server = server;
-    this.client = new ApiClient(server.access());
+    this.client = new ApiClient(server.kubeConfig());
     this.#options = options;
     const parent = path.join(ROOT, ".cache", "scale");
     mkdirSync(parent, { recursive: true });

@@ -1,6 +1,7 @@
 import { Semaphore } from "#base/semaphore.ts";
 import type { Address } from "#ports/network.ts";
-import type { ApiClient, ApiRequest } from "../../operator/adapters/kubernetes/api-client.ts";
+import type { ApiClient } from "../../operator/adapters/kubernetes/api-client.ts";
+import type { ApiRequest } from "../../operator/adapters/kubernetes/api-request.ts";
 import { objectPath } from "../../operator/adapters/kubernetes/paths.ts";
 import type { ObjectReference } from "../../operator/ports/kubernetes.ts";
 import { conditionOf } from "../../operator/reconcilers/conditions.ts";

@@ -17,11 +17,12 @@ export async function writtenBytes(plane: ControlPlane, namespace: string, act: 
   const name = `end-${randomUUID()}`;
   let sizeBytes = 0;
   let hasSeenEnd = false;
-  const watch = plane.client.stream(`${shards}?watch=true&resourceVersion=${resourceVersion}`, {
+  const watch = plane.client.watch({
+    path: shards,
+    query: { resourceVersion },
     silenceMsMax: LIMIT_MS,
-    onLine(line) {
-      const { type, object } = line as { type: string; object: KubernetesObject };
-      hasSeenEnd ||= object.metadata.name === name;
+    onEvent(type, object) {
+      hasSeenEnd ||= (object as KubernetesObject).metadata.name === name;
       if (!hasSeenEnd && type !== "DELETED") sizeBytes += Buffer.byteLength(JSON.stringify(object));
     },
   });

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
-import type { KubeConfig } from "@kubernetes/client-node/dist/config.js";
+import { KubeConfig } from "@kubernetes/client-node/dist/config.js";
 import { TidemarkError } from "#base/errors.ts";
 
 export interface KubeconfigOptions {
@@ -19,7 +19,7 @@ export interface Kubeconfig {
 }
 
 /** @throws TidemarkError BAD_INPUT when there is none, it cannot be read, or it has no such context. */
-export async function readKubeconfig(options: KubeconfigOptions, env: NodeJS.ProcessEnv): Promise<Kubeconfig> {
+export function readKubeconfig(options: KubeconfigOptions, env: NodeJS.ProcessEnv): Kubeconfig {
   const files = options.file === null ? filesOf(env) : [options.file];
   const missing = files.find((file) => !existsSync(file));
   if (missing !== undefined) throw bad(`${missing}: no such file; specify another file with --kubeconfig`);
@@ -27,7 +27,6 @@ export async function readKubeconfig(options: KubeconfigOptions, env: NodeJS.Pro
   if (files.length === 0 && !isInPod) {
     throw bad("no kubeconfig found in KUBECONFIG or at ~/.kube/config; specify one with --kubeconfig");
   }
-  const { KubeConfig } = await import("@kubernetes/client-node/dist/config.js");
   const config = new KubeConfig();
   try {
     if (options.file === null) config.loadFromDefault();

@@ -1,7 +1,8 @@
 import type { KubeConfig } from "@kubernetes/client-node/dist/config.js";
 import { TidemarkError } from "#base/errors.ts";
-import { type ApiAnswer, ApiClient } from "../../../operator/adapters/kubernetes/api-client.ts";
-import { accessOf } from "../../../operator/adapters/kubernetes/credentials.ts";
+import { ApiClient } from "../../../operator/adapters/kubernetes/api-client.ts";
+import type { ApiAnswer } from "../../../operator/adapters/kubernetes/api-request.ts";
+import { credentialsOf } from "../../../operator/adapters/kubernetes/kube-config.ts";
 import { collectionPath, objectPath } from "../../../operator/adapters/kubernetes/paths.ts";
 import type { ObjectName } from "../../../operator/ports/kubernetes.ts";
 import { type Listener, listenersOf } from "../../../operator/specs/broker-json.ts";
@@ -33,7 +34,7 @@ const REACHED_MS_MAX = 2000;
  * @throws TidemarkError BAD_INPUT, REFUSED, PEER_UNREACHABLE, each with what is missing.
  */
 export async function kubernetesAccess(cluster: string, options: AccessOptions): Promise<BrokerAccess> {
-  const kubeconfig = await readKubeconfig(options, process.env);
+  const kubeconfig = readKubeconfig(options, process.env);
   const place = placeOf(cluster, kubeconfig.namespace);
   const client = await clientOf(kubeconfig.config, kubeconfig.context);
   const ask = (path: string): Promise<ApiAnswer> =>
@@ -108,7 +109,9 @@ async function clusterAt(
 
 async function clientOf(config: KubeConfig, context: string): Promise<ApiClient> {
   try {
-    return new ApiClient(await accessOf(config));
+    // Reports an invalid URL or unusable credentials as bad input, and not as an unreachable server.
+    await credentialsOf(config);
+    return new ApiClient(config);
   } catch (cause) {
     const says = `context ${context} of the kubeconfig cannot be used: ${reasonOf(cause)}`;
     throw new TidemarkError("BAD_INPUT", says, { cause });

@@ -1,6 +1,6 @@
 import type { ConnectionOptions } from "node:tls";
 import { TidemarkError } from "#base/errors.ts";
-import type { ApiAnswer } from "../../../operator/adapters/kubernetes/api-client.ts";
+import type { ApiAnswer } from "../../../operator/adapters/kubernetes/api-request.ts";
 import { objectPath } from "../../../operator/adapters/kubernetes/paths.ts";
 import type { ObjectName } from "../../../operator/ports/kubernetes.ts";
 import type { Listener } from "../../../operator/specs/broker-json.ts";

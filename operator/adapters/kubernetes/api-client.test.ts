@@ -1,34 +1,52 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import { type AddressInfo, connect } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { afterEach, expect, test } from "@jest/globals";
-import { ApiClient, parsedJson } from "./api-client.ts";
+import { afterEach, expect, jest, test } from "@jest/globals";
+import { ApiClient } from "./api-client.ts";
+import { parsedJson } from "./api-request.ts";
 import { ApiShardObjects } from "./api-shard-objects.ts";
-import { podAccess } from "./credentials.ts";
+import type { ApiWatch } from "./api-watch.ts";
+import { loadKubeConfig } from "./kube-config.ts";
 import { listPages } from "./list-pages.ts";
+import { testKubeConfig } from "./testing/kube-config.ts";
 
 let server: Server | null = null;
 let client: ApiClient | null = null;
 
 afterEach(async () => {
+  jest.useRealTimers();
+  jest.restoreAllMocks();
   client?.close();
   server?.closeAllConnections();
   await new Promise<void>((resolve) => (server === null ? resolve() : server.close(() => resolve())));
   [server, client] = [null, null];
 });
 
-/** A client of an API server that answers so. */
-async function clientOf(answer: (request: IncomingMessage, response: ServerResponse) => void): Promise<ApiClient> {
-  const listening = createServer(answer);
+const GET = { method: "GET", path: "/lease", timeoutMs: 60_000 } as const;
+
+/** @returns the port. */
+async function listen(listening: Server): Promise<number> {
   server = listening;
-  await new Promise<void>((resolve) => listening.listen(0, "127.0.0.1", resolve));
-  const address = listening.address();
-  const port = typeof address === "object" && address !== null ? address.port : 0;
-  const access = { server: new URL(`http://127.0.0.1:${port}`), tls: {}, headers: async () => ({}) };
-  client = new ApiClient(access);
+  await once(listening.listen(0, "127.0.0.1"), "listening");
+  return (listening.address() as AddressInfo).port;
+}
+
+/** A client of an API server that answers so. */
+async function clientOf(
+  answer: (request: IncomingMessage, response: ServerResponse) => void,
+  options: { connectionsMax?: number } = {},
+): Promise<ApiClient> {
+  client = new ApiClient(testKubeConfig({ server: `http://127.0.0.1:${await listen(createServer(answer))}` }), options);
   return client;
 }
+
+const watchOf = (api: ApiClient, onEvent: (event: unknown) => unknown = () => {}, silenceMsMax = 60_000): ApiWatch =>
+  api.watch({ path: "/watch", query: {}, silenceMsMax, onEvent: (type, object) => void onEvent({ type, object }) });
 
 const answering = (status: number, body: unknown) => (_: IncomingMessage, response: ServerResponse) => {
   response.writeHead(status, { "content-type": "application/json" });
@@ -41,7 +59,7 @@ const objectsOf = async (...answer: Parameters<typeof answering>): Promise<ApiSh
 test("a request is answered however many watches stand", async () => {
   let watches = 0;
   const api = await clientOf((request, response) => {
-    if (request.url === "/watch") {
+    if (request.url === "/watch?watch=true") {
       response.writeHead(200);
       response.write(`{"watch":${++watches}}\n`);
     } else answering(200, { watches })(request, response);
@@ -49,7 +67,7 @@ test("a request is answered however many watches stand", async () => {
   const heard: unknown[] = [];
   const standing = new Promise<void>((resolve) => {
     for (let count = 0; count < 64; count++) {
-      api.stream("/watch", { silenceMsMax: 60_000, onLine: (line) => heard.push(line) === 64 && resolve() });
+      watchOf(api, (event) => heard.push(event) === 64 && resolve());
     }
   });
   await standing;
@@ -72,15 +90,120 @@ const object = {
   spec: { kind: "Rows", controllerEpoch: 1, sequence: 1, writer: "w", data: "" },
 } as const;
 
-test("a pod shows the token that its file has now", async () => {
-  const folder = mkdtempSync(path.join(tmpdir(), "tidemark-account-"));
-  writeFileSync(path.join(folder, "ca.crt"), "certificate");
-  writeFileSync(path.join(folder, "token"), "one\n");
-  const access = await podAccess(folder, { host: "fd00::1", port: "443" });
-  expect(access.server.href).toBe("https://[fd00::1]/");
-  expect(String(access.tls.ca)).toBe("certificate");
-  expect(await access.headers()).toEqual({ authorization: "Bearer one" });
-  rmSync(folder, { recursive: true });
+test("a pod uses its service account's rotated token and CA certificate without a restart", async () => {
+  const root = mkdtempSync(path.join(tmpdir(), "tidemark-account-"));
+  const cwd = path.join(root, "var/run/secrets/kubernetes.io/serviceaccount");
+  mkdirSync(cwd, { recursive: true });
+  const rotate = (token: string): { cert: Buffer; key: Buffer } => {
+    writeFileSync(path.join(cwd, "token"), `${token}\n`);
+    const key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key";
+    const args = `req -x509 ${key} -subj /CN=${token} -addext subjectAltName=IP:127.0.0.1 -out ca.crt`;
+    execFileSync("openssl", args.split(" "), { cwd, stdio: "pipe" });
+    return { cert: readFileSync(path.join(cwd, "ca.crt")), key: readFileSync(path.join(cwd, "key")) };
+  };
+  const api = createTlsServer(rotate("one"), ({ headers }, response) => response.end(JSON.stringify(headers)));
+  const address = { KUBERNETES_SERVICE_HOST: "127.0.0.1", KUBERNETES_SERVICE_PORT: String(await listen(api)) };
+  jest.replaceProperty(process, "env", { PATH: process.env["PATH"], ...address, SERVICE_ACCOUNT_ROOT: root });
+  client = new ApiClient(await loadKubeConfig(process.env));
+  expect((await client.request(GET)).body).toMatchObject({ authorization: "Bearer one" });
+  const next = rotate("two");
+  expect((await client.request(GET)).message).toContain("self-signed certificate");
+  api.setSecureContext(next);
+  jest.useFakeTimers({
+    now: Date.now() + 61_000,
+    advanceTimers: true,
+    doNotFake: ["nextTick", "queueMicrotask", "setImmediate"],
+  });
+  expect((await client.request(GET)).body).toMatchObject({ authorization: "Bearer two" });
+  rmSync(root, { recursive: true });
+});
+
+test("requests reuse a limited number of connections", async () => {
+  const api = await clientOf(({ socket }, response) => response.end(`{"message":"${socket.remotePort}"}`), {
+    connectionsMax: 2,
+  });
+  const answers = await Promise.all(Array.from({ length: 10 }, () => api.request(GET)));
+  expect(new Set(answers.map(({ message }) => message)).size).toBe(2);
+});
+
+test("a write that times out while it waits for a connection is never sent", async () => {
+  const methods: unknown[] = [];
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
+  const api = await clientOf(
+    ({ method }, response) => {
+      methods.push(method);
+      void released.then(() => response.end("{}"));
+    },
+    { connectionsMax: 1 },
+  );
+  const first = api.request(GET);
+  expect((await api.request({ ...GET, method: "DELETE", timeoutMs: 1 })).status).toBe(0);
+  release();
+  await Promise.all([first, api.request(GET)]);
+  expect(methods).toEqual(["GET", "GET"]);
+});
+
+test("a client with its own connections, as the Lease has, does not wait for another client", async () => {
+  const port = await listen(createServer(({ url }, response) => url === GET.path && response.end("{}")));
+  const config = testKubeConfig({ server: `http://127.0.0.1:${port}` });
+  client = new ApiClient(config, { connectionsMax: 1 });
+  void client.request({ ...GET, path: "/hangs" });
+  expect((await new ApiClient(config, { connectionsMax: 1 }).request(GET)).status).toBe(200);
+});
+
+test("the deadline also applies to the body of a response", async () => {
+  const api = await clientOf((_, response) => response.write("{"));
+  expect((await api.request({ ...GET, timeoutMs: 100 })).message).toBe("no response within 100 ms");
+});
+
+test("an error names its cause, and quotes no credentials", async () => {
+  const url = `http://user:secret@127.0.0.1:${await listen(createServer(({ socket }) => socket.resetAndDestroy()))}`;
+  const api = new ApiClient(testKubeConfig({ server: url }));
+  expect([(await api.request(GET)).message, await watchOf(api).done]).toEqual(["read ECONNRESET", "read ECONNRESET"]);
+});
+
+test("requests go through the kubeconfig's proxy", async () => {
+  const target = createServer(answering(200, {}));
+  const port = await listen(target);
+  const proxy = createServer(answering(200, {})).on("connect", (_, socket) => {
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    socket.pipe(connect(port, "127.0.0.1")).pipe(socket);
+  });
+  const isUsed = once(proxy, "connection");
+  const proxyUrl = `http://127.0.0.1:${await listen(proxy)}`;
+  client = new ApiClient(testKubeConfig({ server: `http://127.0.0.1:${port}`, proxyUrl }));
+  expect((await client.request(GET)).status).toBe(200);
+  await isUsed;
+  target.close();
+});
+
+test("closing a watch closes its connection, also before the response", async () => {
+  const { promise: received, resolve } = Promise.withResolvers<IncomingMessage>();
+  const watch = watchOf(await clientOf(resolve));
+  const { socket } = await received;
+  watch.close();
+  await once(socket, "close");
+  expect(await watch.done).toBe("closed");
+});
+
+test("a watch keeps integers above 2^53, and delivers nothing once it is closed", async () => {
+  const events: unknown[] = [];
+  const api = await clientOf((_, response) => response.write('{"object":9223372036854775807}\n{"object":2}\n'));
+  const watch = watchOf(api, (event) => events.push(event) && watch.close());
+  await watch.done;
+  expect(events).toEqual([{ object: "9223372036854775807" }]);
+});
+
+test("an error in a watch's handler is an uncaught exception", async () => {
+  const { promise: uncaught, resolve } = Promise.withResolvers<unknown>();
+  jest
+    .spyOn(globalThis, "queueMicrotask")
+    .mockImplementation((task) => void Promise.resolve().then(task).catch(resolve));
+  const bug = new Error("bug");
+  watchOf(await clientOf((_, response) => response.write("{}\n")), () => {
+    throw bug;
+  });
+  expect(await uncaught).toBe(bug);
 });
 
 test.each([
@@ -112,27 +235,25 @@ test("a stream hands over whole lines, and says why it ended", async () => {
     response.write('{"type":"ADDED"}\n{"ty');
     setImmediate(() => response.end('pe":"BOOKMARK"}\n'));
   });
-  const stream = streaming.stream("/watch", { silenceMsMax: 1000, onLine: (line) => lines.push(line) });
+  const stream = watchOf(streaming, (event) => lines.push(event));
   expect(await stream.done).toContain("server closed");
   expect(lines).toEqual([{ type: "ADDED" }, { type: "BOOKMARK" }]);
 });
 
 test("a stream of which a line is no JSON ends with what came before it", async () => {
   const lines: unknown[] = [];
-  const streaming = await clientOf((_, response) => response.write('{"n":1}\n<html>\n{"n":2}\n'));
-  const stream = streaming.stream("/watch", { silenceMsMax: 60_000, onLine: (line) => lines.push(line) });
+  const streaming = await clientOf((_, response) => response.write('{"object":1}\n<html>\n{"object":2}\n'));
+  const stream = watchOf(streaming, (event) => lines.push(event));
   expect(await stream.done).toBe("received a line that is not valid JSON: <html>");
-  expect(lines).toEqual([{ n: 1 }]);
+  expect(lines).toEqual([{ object: 1 }]);
 });
 
 test("a stream that is refused, or falls silent, ends", async () => {
   const refusing = await clientOf(answering(410, { message: "too old resource version" }));
-  expect(await refusing.stream("/watch", { silenceMsMax: 1000, onLine: () => {} }).done).toBe(
-    "410: too old resource version",
-  );
+  expect(await watchOf(refusing).done).toBe("410: too old resource version");
   server?.removeAllListeners("request");
   server?.on("request", (_, response: ServerResponse) => response.write(""));
-  expect(await refusing.stream("/watch", { silenceMsMax: 30, onLine: () => {} }).done).toContain("timed out");
+  expect(await watchOf(refusing, () => {}, 30).done).toContain("timed out");
 });
 
 test("whole numbers above 2^53 stay as they are written, and all others are numbers", () => {
@@ -190,5 +311,5 @@ test("a list of very large objects is read in smaller pages, and completely", as
 
 test("a watch ends when a line does not", async () => {
   const api = await clientOf((_, response) => void response.write(Buffer.alloc(33 * 1024 * 1024, "x")));
-  expect(await api.stream("/watch", { silenceMsMax: 60_000, onLine: () => {} }).done).toContain("a line exceeds");
+  expect(await watchOf(api).done).toContain("a line exceeds");
 });

@@ -1,6 +1,7 @@
 import { nodeClock } from "#adapters/node-clock.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
-import type { ApiAnswer, ApiClient, ApiRequest } from "./api-client.ts";
+import type { ApiClient } from "./api-client.ts";
+import type { ApiAnswer, ApiRequest } from "./api-request.ts";
 import type { LeaseObject, LeaseRead, LeaseWatch, LeaseWrite, ReadLease } from "./lease-election.ts";
 import { DEFAULT_LEASE_TIMING, type LeaseRecord, type LeaseTiming, retryMsOf } from "./lease-state.ts";
 
@@ -56,12 +57,13 @@ export class ApiLease implements LeaseObject {
 
   /** The field selector is what the right to this one Lease asks for. */
   watch(): LeaseWatch {
-    const selector = encodeURIComponent(`metadata.name=${this.#name}`);
     const { promise: isFree, resolve } = Promise.withResolvers<boolean>();
-    const stream = this.#client.stream(`${this.#path}?watch=true&fieldSelector=${selector}`, {
+    const stream = this.#client.watch({
+      path: this.#path,
+      query: { fieldSelector: `metadata.name=${this.#name}` },
       silenceMsMax: 10 * this.#retryMs,
-      onLine: (line) => {
-        if (!isReleased(line)) return;
+      onEvent: (type, object) => {
+        if (!isReleased(type, object as LeaseBody | undefined)) return;
         resolve(true);
         stream.close();
       },
@@ -111,8 +113,7 @@ export class ApiLease implements LeaseObject {
   }
 }
 
-function isReleased(line: unknown): boolean {
-  const { type, object } = line as { type?: string; object?: LeaseBody };
+function isReleased(type: string | undefined, object: LeaseBody | undefined): boolean {
   if (type === "DELETED") return true;
   return (type === "ADDED" || type === "MODIFIED") && (object?.spec?.holderIdentity ?? "") === "";
 }

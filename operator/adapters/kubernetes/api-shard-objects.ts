@@ -1,5 +1,5 @@
 import { Semaphore } from "#base/semaphore.ts";
-import type { ApiAnswer, ApiClient } from "./api-client.ts";
+import type { ApiAnswer, Requester } from "./api-request.ts";
 import { rootName, type ShardObject, type ShardObjects, type ShardReply } from "./shard-objects.ts";
 
 /** A write that is slower than this is sent again: twice is harmless, waiting is not. */
@@ -27,11 +27,11 @@ interface Listing {
 
 /** `MetadataShard` objects of one cluster in a real API server. */
 export class ApiShardObjects implements ShardObjects {
-  readonly #client: Pick<ApiClient, "request">;
+  readonly #client: Requester;
   readonly #path: string;
   readonly #cluster: string;
 
-  constructor(client: Pick<ApiClient, "request">, options: { namespace: string; cluster: string }) {
+  constructor(client: Requester, options: { namespace: string; cluster: string }) {
     this.#client = client;
     this.#cluster = options.cluster;
     this.#path = `/apis/${API_VERSION}/namespaces/${options.namespace}/metadatashards`;

@@ -1,5 +1,5 @@
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
-import type { ApiAnswer, ApiRequest } from "./api-client.ts";
+import type { ApiAnswer, ApiRequest } from "./api-request.ts";
 import { selectorQuery } from "./paths.ts";
 
 /** A page of pods has a megabyte or two, and takes the event loop some ten milliseconds. */

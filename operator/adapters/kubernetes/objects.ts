@@ -1,3 +1,4 @@
+import { PatchStrategy } from "@kubernetes/client-node/dist/patch.js";
 import { printable } from "#base/printable.ts";
 import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
@@ -15,23 +16,16 @@ import {
   type Outcome,
   type WatchOptions,
 } from "../../ports/kubernetes.ts";
-import type { ApiAnswer, ApiRequest } from "./api-client.ts";
+import { type ApiAnswer, type ApiRequest, noAnswer } from "./api-request.ts";
 import { listPages } from "./list-pages.ts";
 import { collectionPath, objectPath } from "./paths.ts";
 import { SlimObjects } from "./slim-objects.ts";
 import { WatchCache, type WatchClient } from "./watch-cache.ts";
 
-/** What is needed of the API client. */
-export interface ObjectsClient extends WatchClient {
-  request(request: ApiRequest): Promise<ApiAnswer>;
-}
-
 const MANAGER = "tidemark-operator";
 const STATUS_MANAGER = "tidemark-operator-status";
 const RETAINING_MANAGER = "tidemark-operator-retained";
 const TIMEOUT_MS = 10_000;
-const APPLY = "application/apply-patch+yaml";
-const MERGE = "application/merge-patch+json";
 const METADATA_ONLY = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 /** The same Event of the same object is not written again before. */
 const EVENT_REST_MS = 300_000;
@@ -62,7 +56,7 @@ export interface ObjectsPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  readonly client: ObjectsClient;
+  readonly client: WatchClient;
   /** False while another process may write as well: nothing is sent then but questions. */
   readonly mayWrite: () => boolean;
 }
@@ -94,19 +88,24 @@ export class KubernetesObjects implements Kubernetes {
     return typeof end === "string" ? { kind: "done", value } : failedOf(end);
   }
 
-  async apply(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
-    const path = `${objectPath(referenceOf(object))}?fieldManager=${MANAGER}&force=true`;
-    return outcomeOf(await this.#ask({ method: "PATCH", path, body: object, contentType: APPLY }));
+  apply(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
+    return this.#apply(object, { manager: MANAGER });
   }
 
-  async retain(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
-    const path = `${objectPath(referenceOf(object))}?fieldManager=${RETAINING_MANAGER}&force=true`;
-    return outcomeOf(await this.#ask({ method: "PATCH", path, body: object, contentType: APPLY }));
+  retain(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
+    return this.#apply(object, { manager: RETAINING_MANAGER });
   }
 
-  async applyStatus(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
-    const path = `${objectPath(referenceOf(object))}/status?fieldManager=${STATUS_MANAGER}&force=true`;
-    return outcomeOf(await this.#ask({ method: "PATCH", path, body: object, contentType: APPLY }));
+  applyStatus(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
+    return this.#apply(object, { manager: STATUS_MANAGER, subresource: "/status" });
+  }
+
+  async #apply(
+    body: KubernetesObject,
+    as: { manager: string; subresource?: string },
+  ): Promise<Outcome<KubernetesObject>> {
+    const path = `${objectPath(referenceOf(body))}${as.subresource ?? ""}?fieldManager=${as.manager}&force=true`;
+    return outcomeOf(await this.#ask({ method: "PATCH", path, body, contentType: PatchStrategy.ServerSideApply }));
   }
 
   async create(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
@@ -119,7 +118,7 @@ export class KubernetesObjects implements Kubernetes {
     const { metadata } = patch as { metadata?: object };
     const body = { ...patch, metadata: { ...metadata, uid: reference.uid } };
     const path = `${objectPath(reference)}?fieldManager=${MANAGER}`;
-    return outcomeOf(await this.#ask({ method: "PATCH", path, body, contentType: MERGE }));
+    return outcomeOf(await this.#ask({ method: "PATCH", path, body, contentType: PatchStrategy.MergePatch }));
   }
 
   async delete(
@@ -178,7 +177,7 @@ export class KubernetesObjects implements Kubernetes {
 
   async #ask(request: Omit<ApiRequest, "timeoutMs">): Promise<ApiAnswer> {
     if (request.method !== "GET" && !this.#ports.mayWrite()) {
-      return { status: 0, body: null, message: "another process may hold the Lease by now" };
+      return noAnswer("another process may hold the Lease by now");
     }
     return this.#ports.client.request({ ...request, timeoutMs: TIMEOUT_MS });
   }

@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import type { ApiRequest } from "./api-client.ts";
+import type { ApiRequest } from "./api-request.ts";
 import { olderOperator } from "./operator-pods.ts";
 
 const mesh = { name: "mesh", image: "mesh:1", imageID: "sha256:mesh" };

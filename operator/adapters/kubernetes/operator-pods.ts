@@ -1,5 +1,5 @@
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
-import type { ApiAnswer, ApiRequest } from "./api-client.ts";
+import type { ApiAnswer, Requester } from "./api-request.ts";
 import { collectionPath, objectPath, selectorQuery } from "./paths.ts";
 
 const TIMEOUT_MS = 5000;
@@ -13,10 +13,6 @@ interface Container {
   readonly name: string;
   readonly image?: string;
   readonly imageID?: string;
-}
-
-interface Client {
-  request(request: ApiRequest): Promise<ApiAnswer>;
 }
 
 /** A tag can stand for several programs; which one it is, is known once the container was started. */
@@ -50,7 +46,7 @@ export interface OtherOperator {
  * what only this one knows. Null when all are alike.
  */
 export async function olderOperator(
-  client: Client,
+  client: Requester,
   { podNamespace: namespace, podName: name }: { podNamespace: string; podName: string },
 ): Promise<OtherOperator | null> {
   const ask = (path: string): Promise<ApiAnswer> => client.request({ method: "GET", path, timeoutMs: TIMEOUT_MS });

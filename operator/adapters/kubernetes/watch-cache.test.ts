@@ -2,7 +2,8 @@ import { beforeEach, describe, expect, test } from "@jest/globals";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
-import type { ApiAnswer, ApiStream } from "./api-client.ts";
+import type { ApiAnswer } from "./api-request.ts";
+import type { ApiWatch, WatchRequest } from "./api-watch.ts";
 import { WatchCache, type WatchClient } from "./watch-cache.ts";
 
 const pod = (name: string, version: number, namespace = "apps"): KubernetesObject => ({
@@ -46,12 +47,12 @@ class FakeServer implements WatchClient {
     });
   }
 
-  stream(path: string, { onLine }: { onLine: (line: unknown) => void }): ApiStream {
+  watch({ path, query, onEvent }: WatchRequest): ApiWatch {
     const { promise: done, resolve } = Promise.withResolvers<string>();
     const watch: Opened = {
-      path,
+      path: `${path}?${new URLSearchParams(query)}`,
       isClosed: false,
-      say: (type, object) => onLine({ type, object }),
+      say: onEvent,
       end: resolve,
     };
     this.watches.push(watch);

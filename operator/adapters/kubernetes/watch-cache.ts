@@ -1,3 +1,4 @@
+import type { V1Status } from "@kubernetes/client-node";
 import { backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
@@ -12,16 +13,14 @@ import {
   type Unreadable,
   type WatchOptions,
 } from "../../ports/kubernetes.ts";
-import type { ApiAnswer, ApiStream } from "./api-client.ts";
+import type { ApiClient } from "./api-client.ts";
+import type { ApiWatch } from "./api-watch.ts";
 import { listPages } from "./list-pages.ts";
 import { collectionPath, selectorQuery } from "./paths.ts";
 import { SlimObjects } from "./slim-objects.ts";
 
 /** What a watch needs of the API client. */
-export interface WatchClient {
-  request(request: { method: "GET"; path: string; timeoutMs: number }): Promise<ApiAnswer>;
-  stream(path: string, handlers: { silenceMsMax: number; onLine: (line: unknown) => void }): ApiStream;
-}
+export type WatchClient = Pick<ApiClient, "request" | "watch">;
 
 const LIST_TIMEOUT_MS = 30_000;
 /** The API server ends a watch after this; jitter keeps all of them from ending at once. */
@@ -36,12 +35,10 @@ const BACKOFF = { minMs: 200, maxMs: 10_000 };
 /** A watch that stood for so long was a good one: whatever ended it is no reason to wait. */
 const STEADY_MS = 10_000;
 
-interface Line {
-  readonly type?: string;
-  readonly object?: KubernetesObject & { readonly code?: number; readonly message?: string };
-}
+/** The object of an event. That of an ERROR is a Status. */
+type Watched = (KubernetesObject & Pick<V1Status, "code" | "message">) | undefined;
 
-const errorOf = ({ object }: Line): string =>
+const errorOf = (object: Watched): string =>
   `watch error ${object?.code ?? ""} ${object?.message ?? "without a message"}`;
 
 /**
@@ -127,7 +124,7 @@ class WatchedPart {
   /** Incremented by each request to list all objects again. */
   #generation = 0;
   #isStopped = false;
-  #stream: ApiStream | null = null;
+  #stream: ApiWatch | null = null;
   /** Ends the wait before the next attempt. */
   #wake: () => void = () => {};
 
@@ -246,23 +243,24 @@ class WatchedPart {
   /** Watches until that ends. @returns null when it ended as watches do, else why. */
   async #watch(): Promise<string | null> {
     const { client, clock, random } = this.#ports;
-    const query = new URLSearchParams({
-      watch: "true",
+    const query = {
       allowWatchBookmarks: "true",
       resourceVersion: this.#version ?? "",
       timeoutSeconds: String(Math.floor(WATCH_S_LEAST + random.next() * WATCH_S_JITTER)),
       ...selectorQuery(this.#options.labels),
-    });
+    };
     let isExpired = false;
     let isResync = false;
     let error: string | null = null;
     const startedMs = clock.monotonic();
-    const stream = client.stream(`${this.#path}?${query}`, {
+    const stream = client.watch({
+      path: this.#path,
+      query,
       silenceMsMax: SILENCE_MS_MAX,
-      onLine: (line) => {
-        if (this.#take(line as Line)) return;
+      onEvent: (type, object) => {
+        if (this.#take(type, object as Watched)) return;
         isExpired = true;
-        error = errorOf(line as Line);
+        error = errorOf(object as Watched);
         stream.close();
       },
     });
@@ -282,7 +280,7 @@ class WatchedPart {
   }
 
   /** @returns false when the watch has nothing more to say and everything must be read anew. */
-  #take({ type, object }: Line): boolean {
+  #take(type: string | undefined, object: Watched): boolean {
     if (type === undefined || object === undefined || type === "ERROR") return false;
     this.#heard();
     this.#version = object.metadata.resourceVersion ?? this.#version;

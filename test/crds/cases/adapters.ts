@@ -31,7 +31,7 @@ const differs = (what: string, found: unknown, wanted: unknown): string | null =
 
 /** Runs `use` with a client of the operator's own. */
 async function withClient<T>(server: ApiServer, use: (client: ApiClient) => Promise<T>): Promise<T> {
-  const client = new ApiClient(server.access());
+  const client = new ApiClient(server.kubeConfig());
   try {
     return await use(client);
   } finally {

@@ -210,7 +210,7 @@ export const behaviours: readonly Behaviour[] = [
         "log.retention.bytes": (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON("9007199254740993"),
       };
       const name = await stored(server, "Cluster", cluster({ config }));
-      const client = new ApiClient(server.access());
+      const client = new ApiClient(server.kubeConfig());
       const { body } = await client.request({ method: "GET", path: pathOf("Cluster", name), timeoutMs: 10_000 });
       client.close();
       const { spec } = body as { spec: { config: Value } };

@@ -90,8 +90,6 @@ spec:
               value: {{ .Values.test.timeoutSeconds | quote }}
             - name: TEST_PULL_SECRETS
               value: {{ .Values.image.pullSecrets | default list | toJson | quote }}
-            - name: NODE_EXTRA_CA_CERTS
-              value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
           resources:
             requests:
               cpu: 50m

@@ -5,7 +5,7 @@ import { silent } from "#base/logging.ts";
 import { HEARTBEAT_INTERVAL_MS } from "#contract/control.ts";
 import { ApiClient } from "../../../../operator/adapters/kubernetes/api-client.ts";
 import { ApiShardObjects } from "../../../../operator/adapters/kubernetes/api-shard-objects.ts";
-import { apiAccess } from "../../../../operator/adapters/kubernetes/credentials.ts";
+import { loadKubeConfig } from "../../../../operator/adapters/kubernetes/kube-config.ts";
 import { ShardStore } from "../../../../operator/adapters/kubernetes/shard-store.ts";
 import { Controller } from "../../../../controller/controller.ts";
 import { writesOf } from "../audit.ts";
@@ -54,7 +54,7 @@ class Hundred {
 
   static async start(kubeconfigFile: string): Promise<Hundred> {
     process.env["KUBECONFIG"] = kubeconfigFile;
-    const hundred = new Hundred(new ApiClient(await apiAccess(process.env)));
+    const hundred = new Hundred(new ApiClient(await loadKubeConfig(process.env)));
     await hundred.controller.start();
     for (const broker of hundred.brokers) broker.dial(hundred.controller);
     const areIn = (): boolean => hundred.brokers.every(({ isRegistered }) => isRegistered);

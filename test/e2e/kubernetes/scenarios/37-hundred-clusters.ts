@@ -1,6 +1,5 @@
 import path from "node:path";
 import { ApiClient } from "../../../../operator/adapters/kubernetes/api-client.ts";
-import { accessOf } from "../../../../operator/adapters/kubernetes/credentials.ts";
 import { BROKEN, breakages } from "../../../scale/breakages.ts";
 import { CROWD_MEBIBYTES, Crowd } from "../../../scale/crowd.ts";
 import { PlayedCluster } from "../../../scale/played-cluster.ts";
@@ -39,7 +38,7 @@ const medianOf = (values: readonly number[]): number =>
 async function venueOf({ kube, operatorNamespace: namespace }: Context): Promise<Venue> {
   const { spec } = await kube.core.readNamespacedService({ namespace, name: OPERATOR_NAME });
   return {
-    client: new ApiClient(await accessOf(kube.config)),
+    client: new ApiClient(kube.config),
     host: HOST_ADDRESS,
     service: () => ({ host: spec?.clusterIP ?? "", port: OPERATOR_PORT }),
     async active() {

@@ -1,0 +1,116 @@
+import type { KubeConfig, RequestContext } from "@kubernetes/client-node";
+import { Watch } from "@kubernetes/client-node/dist/watch.js";
+import { Agent, type Dispatcher } from "undici";
+import { LineCutter } from "#base/line-cutter.ts";
+import { answerOf, LONG_NUMBER, parsedJson } from "./api-request.ts";
+import { serverOf } from "./kube-config.ts";
+
+/** A line of a watch is one object, and the API server accepts none over 3 MiB. Escapes in JSON may multiply that. */
+const LINE_BYTES_MAX = 32 * 1024 * 1024;
+/** The type of an event that replaces an unreadable line, so that the watch fails after the events before it. */
+const UNREADABLE = "UNREADABLE";
+
+export interface WatchRequest {
+  /** Of the collection. */
+  readonly path: string;
+  readonly query: Readonly<Record<string, string>>;
+  readonly silenceMsMax: number;
+  /** An error that this throws is an uncaught exception. */
+  readonly onEvent: (type: string | undefined, object: unknown) => void;
+}
+
+export interface ApiWatch {
+  /** Resolves to the reason why the watch closed, which starts with the HTTP status if it was rejected. */
+  readonly done: Promise<string>;
+  close(): void;
+}
+
+/** Runs the library's `Watch`, and reports the errors that it ignores (ADR 67). */
+export function openWatch(config: KubeConfig, { path, query, silenceMsMax, onEvent }: WatchRequest): ApiWatch {
+  const { promise: done, resolve } = Promise.withResolvers<string>();
+  let isOpen = true;
+  let connection: Dispatcher | undefined;
+  const end = (reason: string): void => {
+    isOpen = false;
+    resolve(reason);
+    // `Watch` leaves its connection open, and cannot be aborted before the response.
+    void connection?.destroy();
+  };
+  const onDone = (error: Error | null): void => end(reasonOf(error));
+  const deliver = (type: string, object: unknown): void => {
+    if (type === UNREADABLE) end(String(object));
+    else if (isOpen) onEvent(type, object);
+  };
+  const checked = {
+    getCurrentCluster: () => ({ server: serverOf(config) }),
+    async applySecurityAuthentication(context: RequestContext): Promise<void> {
+      await config.applySecurityAuthentication(context);
+      if (!isOpen) throw new Error("closed");
+      connection = context.getDispatcher() ?? new Agent();
+      // Lines are checked before `fetch` would decompress them. HTTP/2 has nothing to multiplex here.
+      context.setHeaderParam("accept-encoding", "identity");
+      const http1 = { allowH2: false };
+      context.setDispatcher(connection.compose((next) => (sent, to) => next({ ...sent, ...http1 }, checking(to, end))));
+    },
+  };
+  const watch = new Watch(checked as KubeConfig);
+  // The default of 30 s is shorter than the interval between bookmarks.
+  watch["requestTimeoutMs"] = silenceMsMax;
+  // Microtasks keep the order of the callbacks, and run outside the `try` in which `Watch` discards their errors.
+  watch
+    .watch(
+      path,
+      query,
+      (type, object) => queueMicrotask(() => deliver(type, object)),
+      (error) => queueMicrotask(() => onDone(error)),
+    )
+    .catch(onDone);
+  return { done, close: () => end("closed") };
+}
+
+function reasonOf(error: Error | null): string {
+  if (error === null) return "the API server closed the stream";
+  if (error.name === "TimeoutError") return "the stream timed out";
+  // `fetch` reports every network error as "fetch failed".
+  return Error.isError(error.cause) ? error.cause.message : error.message;
+}
+
+/** Passes only checked lines on to `Watch`, and reads the API server's message from a rejection. */
+function checking(to: Dispatcher.DispatchHandler, end: (reason: string) => void): Dispatcher.DispatchHandler {
+  const lines = new LineCutter();
+  let rejection: { status: number; bytes: Buffer } | null = null;
+  return {
+    onRequestStart: (...given) => to.onRequestStart?.(...given),
+    onResponseError: (...given) => to.onResponseError?.(...given),
+    onResponseStart(controller, status, ...rest) {
+      if (status > 200) rejection = { status, bytes: Buffer.alloc(0) };
+      else to.onResponseStart?.(controller, status, ...rest);
+    },
+    onResponseData(controller, chunk) {
+      if (rejection === null) {
+        const text = Array.from(lines.push(chunk), (line) => checkedLine(line.toString())).join("");
+        if (text !== "") to.onResponseData?.(controller, Buffer.from(text));
+      } else rejection.bytes = Buffer.concat([rejection.bytes, chunk]);
+      if ((rejection?.bytes.length ?? lines.restBytes) > LINE_BYTES_MAX) end(`a line exceeds ${LINE_BYTES_MAX} bytes`);
+    },
+    onResponseEnd(controller, trailers) {
+      if (rejection === null) to.onResponseEnd?.(controller, trailers);
+      else
+        to.onResponseError?.(
+          controller,
+          new Error(`${rejection.status}: ${answerOf(rejection.status, String(rejection.bytes)).message}`),
+        );
+    },
+  };
+}
+
+/** `Watch` would skip a line that is not valid JSON, and round integers above 2^53. */
+function checkedLine(line: string): string {
+  try {
+    const event = line === "" ? null : parsedJson(line);
+    return `${LONG_NUMBER.test(line) ? JSON.stringify(event) : line}\n`;
+  } catch {
+    const object = `received a line that is not valid JSON: ${line.slice(0, 100)}`;
+    return `${JSON.stringify({ type: UNREADABLE, object })}\n`;
+  }
+}

@@ -1,0 +1,81 @@
+import type { Agent, ClientRequest, IncomingMessage } from "node:http";
+import type { RequestOptions } from "node:https";
+import { nodeClock } from "#adapters/node-clock.ts";
+import { nodeHttp } from "#adapters/node-http.ts";
+import { within } from "#base/clock.ts";
+import { type ApiAnswer, type ApiRequest, answerOf, noAnswer, type Requester } from "./api-request.ts";
+
+const nodeHttps: typeof import("node:https") = process.getBuiltinModule("node:https");
+
+const BODY_BYTES_MAX = 256 * 1024 * 1024;
+const CONNECTIONS_MAX = 32;
+
+/** The API server's URL, and the TLS settings and headers that the client library has prepared for one request. */
+export type Credentials = RequestOptions & {
+  readonly server: string;
+  readonly headers: Readonly<Record<string, string>>;
+};
+
+/**
+ * Sends requests over reused connections, with deadlines and size limits (ADR 67). Controller threads use it too, so it
+ * must not load the client library.
+ */
+export class ConnectionPool implements Requester {
+  readonly #credentials: () => Promise<Credentials>;
+  readonly #connectionsMax: number;
+  #agent: Agent | undefined;
+
+  constructor(credentials: () => Promise<Credentials>, connectionsMax = CONNECTIONS_MAX) {
+    this.#credentials = credentials;
+    this.#connectionsMax = connectionsMax;
+  }
+
+  /** The deadline includes the wait for a connection and the whole body of the response. */
+  async request(request: ApiRequest): Promise<ApiAnswer> {
+    try {
+      const call = this.#send(request, await this.#credentials());
+      const answer = await within(nodeClock, request.timeoutMs, readAnswer(call, request.bytesMax));
+      if (answer === null) call.destroy();
+      return answer ?? noAnswer(`no response within ${request.timeoutMs} ms`);
+    } catch (error) {
+      return noAnswer(Error.isError(error) ? error.message : String(error));
+    }
+  }
+
+  close(): void {
+    this.#agent?.destroy();
+  }
+
+  #send(request: ApiRequest, { server, ...options }: Credentials): ClientRequest {
+    const { method, path, body, contentType = "application/json", accept = "application/json" } = request;
+    const http = server.startsWith("http:") ? nodeHttp : nodeHttps;
+    // The agent reuses a connection only for the same certificates, so a rotation takes effect at once.
+    this.#agent ??= new http.Agent({
+      keepAlive: true,
+      maxSockets: this.#connectionsMax,
+      maxFreeSockets: CONNECTIONS_MAX,
+    });
+    const text = body === undefined ? undefined : JSON.stringify(body);
+    const content =
+      text === undefined ? {} : { "content-type": contentType, "content-length": Buffer.byteLength(text) };
+    const headers = { accept, ...content, ...options.headers };
+    // The path is passed apart from the URL, whose parser would resolve an object name such as "..".
+    const url = new URL(server);
+    const target = server.slice(url.origin.length) + path;
+    return http.request(url, { agent: this.#agent, ...options, method, path: target, headers }).end(text);
+  }
+}
+
+async function readAnswer(call: ClientRequest, bytesMax = BODY_BYTES_MAX): Promise<ApiAnswer> {
+  const response = await new Promise<IncomingMessage>((resolve, reject) =>
+    call.on("response", resolve).on("error", reject),
+  );
+  const chunks: Buffer[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    sizeBytes += chunk.length;
+    if (sizeBytes > bytesMax) return { ...noAnswer(`the response exceeds ${bytesMax} bytes`), isTooLarge: true };
+    chunks.push(chunk);
+  }
+  return answerOf(response.statusCode ?? 0, Buffer.concat(chunks).toString());
+}
