@@ -1,3 +1,4 @@
+import type { V1OwnerReference } from "@kubernetes/client-node";
 import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
@@ -13,12 +14,7 @@ export interface ClusterName {
 }
 
 /** Who owns the metadata objects: under deletionPolicy Delete they go with their Cluster. */
-export interface MetadataOwner {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly name: string;
-  readonly uid: string;
-}
+export type MetadataOwner = Readonly<V1OwnerReference>;
 
 /** What a reconciler says of a cluster; all of it may change from one `ensure` to the next. */
 export interface ClusterControlOptions {

@@ -1,3 +1,5 @@
+import type { V1ConfigMap, V1ObjectMeta } from "@kubernetes/client-node";
+
 /** What every object of Kubernetes has; its other fields stand beside these. */
 export interface KubernetesObject {
   readonly apiVersion: string;
@@ -6,27 +8,18 @@ export interface KubernetesObject {
   readonly [field: string]: unknown;
 }
 
-export interface ObjectMeta {
-  readonly name: string;
-  readonly namespace?: string;
-  readonly uid?: string;
-  readonly resourceVersion?: string;
-  readonly generation?: number;
-  readonly creationTimestamp?: string;
-  readonly deletionTimestamp?: string;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly annotations?: Readonly<Record<string, string>>;
-  readonly ownerReferences?: readonly OwnerReference[];
-}
+/** A model of the client library as the API server sends it: timestamps are strings. */
+export type Json<Model> = Model extends Date ? string : { readonly [Field in keyof Model]: Json<Model[Field]> };
 
-export interface OwnerReference {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly name: string;
-  readonly uid: string;
-  readonly controller?: boolean;
-  readonly blockOwnerDeletion?: boolean;
-}
+export type ObjectMeta = Json<V1ObjectMeta> & { readonly name: string };
+
+/** The fields of an object, typed by the model of its kind. A missing object has no fields. */
+export const fieldsOf = <Model>(object: object | null | undefined): Json<Partial<Model>> =>
+  (object ?? {}) as Json<Partial<Model>>;
+
+/** The `data` of a ConfigMap, or of a Secret in base64. */
+export const dataOf = (object: KubernetesObject | null): Readonly<Record<string, string>> =>
+  fieldsOf<V1ConfigMap>(object).data ?? {};
 
 /** The kinds that reconcilers read or write. */
 export const kinds = {

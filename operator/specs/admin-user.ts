@@ -1,5 +1,6 @@
 import { ADMIN_USER } from "#contract/users.ts";
 import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { secretText } from "./certificates.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { labelsOf, namesOf, ownerOf } from "./naming.ts";
@@ -24,6 +25,5 @@ export const adminSecretOf = (cluster: ClusterResource, password: string): Kuber
 
 /** Null when the Secret has none. */
 export function passwordIn(secret: KubernetesObject): string | null {
-  const encoded = (secret["data"] as Readonly<Record<string, string>> | undefined)?.["password"] ?? "";
-  return encoded === "" ? null : Buffer.from(encoded, "base64").toString("utf8");
+  return secretText(secret, "password") || null;
 }

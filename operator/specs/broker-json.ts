@@ -1,9 +1,8 @@
-import { isObject } from "#base/shape.ts";
 import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { storeLocation } from "#contract/object-store-settings.ts";
 import { processHostOf } from "#contract/process-host.ts";
 import { ADMIN_PRINCIPAL } from "#contract/users.ts";
-import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import type { ClusterSpec } from "../resources/cluster.ts";
 import { HTTP_API_PORT } from "../resources/http-api.ts";
 import { advertisedHostOf, TLS_ROUTE_PORT } from "../resources/listener-expose.ts";
@@ -201,10 +200,9 @@ export function storesAt(
   configMap: KubernetesObject | null,
   hash: string | null,
 ): { readonly location: string | null; readonly restore: StoresJson["restore"] } | null {
-  const data = configMap?.["data"];
-  const text = isObject(data) && hash !== null ? data[configKeyOf(hash)] : undefined;
+  const text = hash === null ? undefined : dataOf(configMap)[configKeyOf(hash)];
   try {
-    const { objectStore, restore } = JSON.parse(typeof text === "string" ? text : "{}") as StoresJson;
+    const { objectStore, restore } = JSON.parse(text ?? "{}") as StoresJson;
     return { location: objectStore === undefined ? null : storeLocation(objectStore), restore };
   } catch {
     // Edited by hand: a broker cannot start with it either.

@@ -1,6 +1,6 @@
 import { processHostOf } from "#contract/process-host.ts";
 import type { CertificateFiles } from "../ports/certificate-issuer.ts";
-import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { retainedLabelsOf, namesOf, ownerOf } from "./naming.ts";
@@ -10,7 +10,7 @@ export const base64 = (text: string): string => Buffer.from(text).toString("base
 
 /** Text under a key of a Secret; null without it. */
 export function secretText(secret: KubernetesObject | null, key: string): string | null {
-  const value = ((secret?.["data"] ?? {}) as Readonly<Record<string, string>>)[key];
+  const value = dataOf(secret)[key];
   return value === undefined ? null : Buffer.from(value, "base64").toString("utf8");
 }
 

@@ -1,3 +1,4 @@
+import type { V1Deployment } from "@kubernetes/client-node";
 import {
   CONSOLE_DIRECTORIES,
   CONSOLE_SETTINGS_VARIABLE,
@@ -5,7 +6,7 @@ import {
   parseConsoleSettings,
 } from "#contract/console-settings.ts";
 import type { CertificateFiles } from "../ports/certificate-issuer.ts";
-import type { KubernetesObject, ObjectMeta } from "../ports/kubernetes.ts";
+import { fieldsOf, type KubernetesObject, type ObjectMeta } from "../ports/kubernetes.ts";
 import { base64 } from "./certificates.ts";
 import type { DesiredConsole } from "./console-settings.ts";
 import { namespaceOf } from "./context.ts";
@@ -212,15 +213,9 @@ function containerOf({ cluster, spec, settings }: DesiredConsole, image: string,
   };
 }
 
-interface DeploymentSpec {
-  readonly template?: {
-    readonly spec?: { readonly containers?: readonly { readonly env?: readonly { name: string; value?: string }[] }[] };
-  };
-}
-
 /** The settings with which the Deployment starts its pod; null if they were removed by hand. */
 export function consoleSettingsIn(deployment: KubernetesObject): ConsoleSettings | null {
-  const { containers = [] } = ((deployment["spec"] ?? {}) as DeploymentSpec).template?.spec ?? {};
+  const { containers = [] } = fieldsOf<V1Deployment>(deployment).spec?.template?.spec ?? {};
   const variable = containers.flatMap(({ env = [] }) => env).find(({ name }) => name === CONSOLE_SETTINGS_VARIABLE);
   return parseConsoleSettings(variable?.value ?? "");
 }

@@ -1,5 +1,6 @@
+import type { V1PodDisruptionBudget } from "@kubernetes/client-node";
 import { isObject } from "#base/shape.ts";
-import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { fieldsOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { labelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
@@ -54,14 +55,9 @@ export function disruptionBudgetOf(cluster: ClusterResource, budget: Budget): Ku
   };
 }
 
-interface BudgetSpec {
-  readonly maxUnavailable?: unknown;
-  readonly selector?: { readonly matchExpressions?: readonly { key: string; values?: readonly string[] }[] };
-}
-
 /** Reads a budget back from its object, which a user may have edited. */
 export function budgetIn(object: KubernetesObject): Budget {
-  const { maxUnavailable, selector } = (object["spec"] ?? {}) as BudgetSpec;
+  const { maxUnavailable, selector } = fieldsOf<V1PodDisruptionBudget>(object).spec ?? {};
   const omitted = selector?.matchExpressions?.find(({ key }) => key === POD_NAME_LABEL)?.values ?? [];
   const vacated = object.metadata.annotations?.[VACATED_ANNOTATION]?.split(",") ?? [];
   return {

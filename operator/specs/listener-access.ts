@@ -1,5 +1,5 @@
 import { isPasswordMechanism, type PasswordMechanism } from "#contract/users.ts";
-import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { mechanismsOf } from "../resources/security.ts";
 import { accountAudienceOf, type Listener, listenersOf } from "./broker-json.ts";
 import { namespaceOf } from "./context.ts";
@@ -75,7 +75,7 @@ export function listenerAccessOf(
   const { authentication } = listener;
   const hasSasl = authentication !== undefined && mechanismsOf(authentication).length > 0;
   const transport = hasTls(listener) ? "SSL" : "PLAINTEXT";
-  const bundle = ((trust?.["data"] ?? {}) as Readonly<Record<string, string>>)["ca.crt"] ?? "";
+  const bundle = dataOf(trust)["ca.crt"] ?? "";
   return {
     listener: listener.name,
     bootstrap,

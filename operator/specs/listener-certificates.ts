@@ -1,5 +1,5 @@
 import type { CertificateFiles } from "../ports/certificate-issuer.ts";
-import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { ISSUER_GROUP, ISSUER_KIND } from "../resources/listener-tls.ts";
 import { base64, retainedMetadata, secretText } from "./certificates.ts";
 import { namespaceOf } from "./context.ts";
@@ -18,7 +18,7 @@ const EARLIER = "earlier-ca.crt";
 
 /** By endpoint. */
 export function keptCertificates(secret: KubernetesObject | null): ReadonlyMap<string, KeptCertificate> {
-  const keys = Object.keys((secret?.["data"] ?? {}) as object).filter((key) => key.endsWith(`.${KEY}`));
+  const keys = Object.keys(dataOf(secret)).filter((key) => key.endsWith(`.${KEY}`));
   return new Map(
     keys.map((key) => {
       const name = key.slice(0, -KEY.length - 1);

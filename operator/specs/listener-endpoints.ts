@@ -1,4 +1,4 @@
-import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { BROKER_HTTP_PORT_NAME } from "../resources/listeners.ts";
 import { configKeyOf, type Listener, listenersOf } from "./broker-json.ts";
 import type { ClusterResource } from "./custom-resources.ts";
@@ -41,7 +41,7 @@ export function followsNodes({ listener }: Endpoint): boolean {
 /** Endpoints whose certificate pods have mounted, or may mount again: by the settings that pods and templates name. */
 export function mountedEndpoints(configMap: KubernetesObject | null): ReadonlySet<string> {
   const names = new Set<string>();
-  for (const text of Object.values((configMap?.["data"] ?? {}) as Readonly<Record<string, string>>)) {
+  for (const text of Object.values(dataOf(configMap))) {
     const { listeners = [], api } = settingsIn(text);
     for (const { name, tls } of listeners) if (tls !== undefined) names.add(name);
     if (api?.tls !== undefined) names.add(HTTP_ENDPOINT);
@@ -62,7 +62,7 @@ export function configuredListeners(
   configMap: KubernetesObject | null,
   hashes: readonly string[],
 ): ConfiguredListener[] {
-  const files = (configMap?.["data"] ?? {}) as Readonly<Record<string, string>>;
+  const files = dataOf(configMap);
   return [...new Set(hashes)].sort().flatMap((hash) => settingsIn(files[configKeyOf(hash)] ?? "{}").listeners ?? []);
 }
 

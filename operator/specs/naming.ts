@@ -1,4 +1,5 @@
-import type { KubernetesObject, OwnerReference } from "../ports/kubernetes.ts";
+import type { V1OwnerReference } from "@kubernetes/client-node";
+import type { KubernetesObject } from "../ports/kubernetes.ts";
 
 export const CLUSTER_LABEL = "tidemark.dev/cluster";
 export const BROKER_LABEL = "tidemark.dev/broker-id";
@@ -136,7 +137,7 @@ export function retainedLabelsOf(cluster: string): Record<string, string> {
 /** Labels by which the operator finds what it made. */
 export const MANAGED_LABELS: Readonly<Record<string, string>> = { "app.kubernetes.io/managed-by": MANAGER };
 
-export function ownerOf(object: KubernetesObject): OwnerReference {
+export function ownerOf(object: KubernetesObject): V1OwnerReference {
   const { apiVersion, kind, metadata } = object;
   return { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "", controller: true };
 }

@@ -1,28 +1,14 @@
-import type { KubernetesObject } from "../ports/kubernetes.ts";
+import type {
+  V1Node,
+  V1NodeSelectorRequirement,
+  V1NodeSelectorTerm,
+  V1PersistentVolume,
+  V1Taint,
+} from "@kubernetes/client-node";
+import { fieldsOf, type Json, type KubernetesObject } from "../ports/kubernetes.ts";
 import type { ClusterSpec } from "../resources/cluster.ts";
 
-interface Requirement {
-  readonly key: string;
-  readonly operator: string;
-  readonly values?: readonly string[];
-}
-
-interface NodeSelectorTerm {
-  readonly matchExpressions?: readonly Requirement[];
-  readonly matchFields?: readonly Requirement[];
-}
-
-interface VolumeSpec {
-  readonly local?: object;
-  readonly hostPath?: object;
-  readonly nodeAffinity?: { readonly required?: { readonly nodeSelectorTerms?: readonly NodeSelectorTerm[] } };
-}
-
-interface Taint {
-  readonly key: string;
-  readonly value?: string;
-  readonly effect: string;
-}
+type Requirement = Json<V1NodeSelectorRequirement>;
 
 const NAME_FIELD = "metadata.name";
 /** Keys that identify one node, such as kubernetes.io/hostname, topology.topolvm.io/node and openebs.io/nodename. */
@@ -30,7 +16,7 @@ const NODE_KEY = /^metadata\.name$|\/(hostname|node|nodename|nodeid)$/;
 /** Keys that every Node has. Any other label may have been removed from a Node that still exists. */
 const BUILT_IN_KEYS: ReadonlySet<string> = new Set([NAME_FIELD, "kubernetes.io/hostname"]);
 
-const requirementsOf = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): Requirement[] => [
+const requirementsOf = ({ matchExpressions = [], matchFields = [] }: Json<V1NodeSelectorTerm>): Requirement[] => [
   ...matchExpressions,
   ...matchFields,
 ];
@@ -54,12 +40,12 @@ export function isVolumeLost(
   nodes: readonly KubernetesObject[],
   { isNodeDeleted }: { isNodeDeleted: boolean },
 ): boolean {
-  const { local, hostPath, nodeAffinity } = (volume["spec"] ?? {}) as VolumeSpec;
+  const { local, hostPath, nodeAffinity } = fieldsOf<V1PersistentVolume>(volume).spec ?? {};
   const terms = nodeAffinity?.required?.nodeSelectorTerms ?? [];
   const isOnNode = (local ?? hostPath) !== undefined;
   const hasNode = (pin: Requirement): boolean =>
     nodes.some((node) => meets(node, pin) || meets(node, { ...pin, key: NAME_FIELD }));
-  const isGone = (term: NodeSelectorTerm): boolean => {
+  const isGone = (term: Json<V1NodeSelectorTerm>): boolean => {
     const lists = requirementsOf(term).filter(({ operator }) => operator === "In");
     const named = lists.filter(({ key }) => NODE_KEY.test(key));
     const pins = named.length === 0 && isOnNode ? lists : named;
@@ -70,8 +56,8 @@ export function isVolumeLost(
 
 /** Whether taints and node affinity allow a broker on this node. A node that is not ready has a taint. */
 export function acceptsBroker(node: KubernetesObject, { tolerations = [], affinity }: ClusterSpec): boolean {
-  const { unschedulable, taints = [] } = (node["spec"] ?? {}) as { unschedulable?: boolean; taints?: Taint[] };
-  const isTolerated = (taint: Taint): boolean =>
+  const { unschedulable, taints = [] } = fieldsOf<V1Node>(node).spec ?? {};
+  const isTolerated = (taint: Json<V1Taint>): boolean =>
     taint.effect === "PreferNoSchedule" ||
     tolerations.some(
       ({ key = "", effect = "", operator, value = "" }) =>

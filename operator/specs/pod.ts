@@ -1,4 +1,6 @@
+import type { V1PodTemplateSpec } from "@kubernetes/client-node";
 import { NODE_FLAGS } from "#contract/node-flags.ts";
+import { type Json } from "../ports/kubernetes.ts";
 import type { ClusterSpec } from "../resources/cluster.ts";
 import { HTTP_API_PORT_NAME } from "../resources/http-api.ts";
 import { BROKER_HTTP_PORT, BROKER_HTTP_PORT_NAME } from "../resources/listeners.ts";
@@ -33,9 +35,8 @@ const CERTIFICATE_VOLUME = "tls";
 const LISTENER_VOLUME = "listener-tls";
 
 /** The brokers of that template get a certificate. */
-export function hasCertificateVolume(template: Readonly<Record<string, unknown>> | null): boolean {
-  const { volumes = [] } = (template?.["spec"] ?? {}) as { volumes?: readonly { name: string }[] };
-  return volumes.some(({ name }) => name === CERTIFICATE_VOLUME);
+export function hasCertificateVolume(template: Json<V1PodTemplateSpec> | null): boolean {
+  return template?.spec?.volumes?.some(({ name }) => name === CERTIFICATE_VOLUME) ?? false;
 }
 
 type Resources = NonNullable<ClusterSpec["resources"]>;

@@ -1,5 +1,4 @@
-import { isObject } from "#base/shape.ts";
-import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { configKeyOf, securitySettingsOf } from "./broker-json.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { HTTP_ENDPOINT } from "./listener-endpoints.ts";
@@ -69,8 +68,7 @@ export const protectionOf = (cluster: ClusterResource): Protection => protection
 
 /** Of brokers that start with this version of the configuration; null if the ConfigMap does not have it. */
 export function protectionAt(configMap: KubernetesObject | null, configHash: string | null): Protection | null {
-  const data = configMap?.["data"];
-  const text = isObject(data) && configHash !== null ? data[configKeyOf(configHash)] : undefined;
+  const text = configHash === null ? undefined : dataOf(configMap)[configKeyOf(configHash)];
   try {
     return typeof text === "string" ? protectionIn(JSON.parse(text) as Settings) : null;
   } catch {

@@ -1,4 +1,4 @@
-import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { labelsOf, namesOf, ownerOf } from "./naming.ts";
@@ -22,8 +22,7 @@ export const accountKeysOf = (cluster: ClusterResource, document: string): Kuber
   data: { [KEYS]: document },
 });
 
-export const accountKeysIn = (configMap: KubernetesObject | null): string | null =>
-  ((configMap?.["data"] ?? {}) as Readonly<Record<string, string>>)[KEYS] ?? null;
+export const accountKeysIn = (configMap: KubernetesObject | null): string | null => dataOf(configMap)[KEYS] ?? null;
 
 const VOLUME = "account-keys";
 const FOLDER = "/etc/tidemark-accounts";

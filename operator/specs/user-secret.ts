@@ -1,13 +1,11 @@
 import { BINDING_FILES } from "#contract/client-access.ts";
-import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { secretNameOf } from "../resources/user.ts";
 import { base64, secretText } from "./certificates.ts";
 import type { UserResource } from "./custom-resources.ts";
 import { MANAGED_LABELS, ownerOf, RENEW_PASSWORD_ANNOTATION, SECRET_METADATA_ANNOTATION } from "./naming.ts";
 
 type Texts = Readonly<Record<string, string>>;
-
-const dataOf = (secret: KubernetesObject): Texts => (secret["data"] as Texts | undefined) ?? {};
 
 interface Metadata {
   readonly labels: Texts;

@@ -1,4 +1,4 @@
-import type { KubeConfig } from "@kubernetes/client-node/dist/config.js";
+import type { KubeConfig, V1Status } from "@kubernetes/client-node";
 import { TidemarkError } from "#base/errors.ts";
 import { ApiClient } from "../../../operator/adapters/kubernetes/api-client.ts";
 import type { ApiAnswer } from "../../../operator/adapters/kubernetes/api-request.ts";
@@ -132,7 +132,7 @@ async function notThere(
   { body }: ApiAnswer,
   ask: (path: string) => Promise<ApiAnswer>,
 ): Promise<TidemarkError> {
-  const { details } = (body ?? {}) as { details?: unknown };
+  const { details } = (body ?? {}) as V1Status;
   // A server that does not know the kind says nothing of an object.
   if (details === undefined) {
     return new TidemarkError("BAD_INPUT", `the Cluster CRD is not installed in context ${context}; install the chart`);

@@ -1,4 +1,5 @@
 import type { ConnectionOptions } from "node:tls";
+import type { V1ConfigMap } from "@kubernetes/client-node";
 import { TidemarkError } from "#base/errors.ts";
 import type { ApiAnswer } from "../../../operator/adapters/kubernetes/api-request.ts";
 import { objectPath } from "../../../operator/adapters/kubernetes/paths.ts";
@@ -24,7 +25,7 @@ export async function trustAt(
     const says = `the listener uses TLS, and ConfigMap ${namespace}/${configMap} cannot be read: ${answer.message}`;
     throw new TidemarkError("REFUSED", `${says}; configure a truststore with --command-config`);
   }
-  const { data = {} } = (answer.body ?? {}) as { data?: Readonly<Record<string, string>> };
+  const { data = {} } = (answer.body ?? {}) as V1ConfigMap;
   const ca = answer.status === 200 ? (data["ca.crt"] ?? "") : "";
   return { tls: ca === "" ? {} : { ca } };
 }

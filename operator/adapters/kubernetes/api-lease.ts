@@ -1,5 +1,7 @@
+import type { V1Lease, V1Status } from "@kubernetes/client-node";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
+import { type Json } from "../../ports/kubernetes.ts";
 import type { ApiClient } from "./api-client.ts";
 import type { ApiAnswer, ApiRequest } from "./api-request.ts";
 import type { LeaseObject, LeaseRead, LeaseWatch, LeaseWrite, ReadLease } from "./lease-election.ts";
@@ -9,16 +11,7 @@ const ADDRESS_ANNOTATION = "tidemark.dev/holder-address";
 const FAILOVER_ANNOTATION = "tidemark.dev/failover-seconds";
 const API_VERSION = "coordination.k8s.io/v1";
 
-interface LeaseBody {
-  readonly metadata: { readonly annotations?: Readonly<Record<string, string>>; readonly [key: string]: unknown };
-  readonly spec?: {
-    readonly holderIdentity?: string | null;
-    readonly leaseDurationSeconds?: number | null;
-    readonly acquireTime?: string | null;
-    readonly renewTime?: string | null;
-    readonly leaseTransitions?: number | null;
-  };
-}
+type LeaseBody = Json<V1Lease>;
 
 /** A `Lease` in a real API server. `now` gives the times that people see in it; nothing is decided by them. */
 export class ApiLease implements LeaseObject {
@@ -50,7 +43,7 @@ export class ApiLease implements LeaseObject {
     const path = `${this.#path}/${this.#name}`;
     const answer = await this.#request({ method: "GET", path });
     if (answer.status === 200) return { kind: "read", lease: leaseOf(answer.body as LeaseBody) };
-    const isMissing = answer.status === 404 && (answer.body as { reason?: unknown } | null)?.reason === "NotFound";
+    const isMissing = answer.status === 404 && (answer.body as V1Status | null)?.reason === "NotFound";
     if (isMissing) return { kind: "read", lease: null };
     return { kind: "unreachable", reason: answer.message };
   }
@@ -84,14 +77,16 @@ export class ApiLease implements LeaseObject {
     );
   }
 
-  #bodyOf(record: LeaseRecord, before: ReadLease | null): object {
+  #bodyOf(record: LeaseRecord, before: ReadLease | null): LeaseBody {
     const known = before === null ? null : (before.token as LeaseBody);
     const {
       [ADDRESS_ANNOTATION]: _address,
       [FAILOVER_ANNOTATION]: _failover,
       ...annotations
-    } = known?.metadata.annotations ?? {};
-    const own = { [ADDRESS_ANNOTATION]: record.address, [FAILOVER_ANNOTATION]: String(record.failoverMs / 1000) };
+    } = known?.metadata?.annotations ?? {};
+    const { address, failoverMs } = record;
+    const own =
+      address === null ? {} : { [ADDRESS_ANNOTATION]: address, [FAILOVER_ANNOTATION]: String(failoverMs / 1000) };
     const isSameHolder = known?.spec?.holderIdentity === record.holder;
     const time = this.#now().toISOString().replace("Z", "000Z");
     const transitions = known?.spec?.leaseTransitions ?? 0;
@@ -100,7 +95,7 @@ export class ApiLease implements LeaseObject {
       kind: "Lease",
       metadata: {
         ...(known?.metadata ?? { name: this.#name, namespace: this.#namespace }),
-        annotations: record.address === null ? annotations : { ...annotations, ...own },
+        annotations: { ...annotations, ...own },
       },
       spec: {
         holderIdentity: record.holder,
@@ -121,10 +116,10 @@ function isReleased(type: string | undefined, object: LeaseBody | undefined): bo
 function leaseOf(body: LeaseBody): ReadLease {
   const { holderIdentity, leaseDurationSeconds, renewTime } = body.spec ?? {};
   const durationMs = (leaseDurationSeconds ?? DEFAULT_LEASE_TIMING.durationMs / 1000) * 1000;
-  const annotatedMs = Number(body.metadata.annotations?.[FAILOVER_ANNOTATION]) * 1000;
+  const annotatedMs = Number(body.metadata?.annotations?.[FAILOVER_ANNOTATION]) * 1000;
   const record: LeaseRecord = {
     holder: holderIdentity ?? "",
-    address: body.metadata.annotations?.[ADDRESS_ANNOTATION] ?? null,
+    address: body.metadata?.annotations?.[ADDRESS_ANNOTATION] ?? null,
     durationMs,
     failoverMs: annotatedMs > 0 ? Math.min(annotatedMs, durationMs) : durationMs,
     renewed: renewTime ?? "",

@@ -1,3 +1,4 @@
+import type { V1Status } from "@kubernetes/client-node";
 import { Semaphore } from "#base/semaphore.ts";
 import type { ApiAnswer, Requester } from "./api-request.ts";
 import { rootName, type ShardObject, type ShardObjects, type ShardReply } from "./shard-objects.ts";
@@ -117,8 +118,7 @@ export class ApiShardObjects implements ShardObjects {
 }
 
 /** A server that starts answers 404 too, and one without our definition or the namespace: that is no missing shard. */
-const isOfShard = (body: unknown): boolean =>
-  (body as { details?: { kind?: unknown } } | null)?.details?.kind === "metadatashards";
+const isOfShard = (body: unknown): boolean => (body as V1Status | null)?.details?.kind === "metadatashards";
 
 function replyOf<T>({ status, body, message }: ApiAnswer): ShardReply<T> {
   if (status === 200 || status === 201) return { kind: "ok", value: body as T };

@@ -1,3 +1,4 @@
+import type { V1APIResourceList } from "@kubernetes/client-node";
 import { PatchStrategy } from "@kubernetes/client-node/dist/patch.js";
 import { printable } from "#base/printable.ts";
 import type { Clock } from "#base/clock.ts";
@@ -151,8 +152,8 @@ export class KubernetesObjects implements Kubernetes {
     const path = apiVersion.includes("/") ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
     const answer = await this.#ask({ method: "GET", path });
     if (!isDone(answer)) return false;
-    const { resources = [] } = answer.body as { resources?: { name: string; verbs?: string[] }[] };
-    return resources.some(({ name, verbs = [] }) => name === plural && verbs.includes("create"));
+    const { resources = [] } = answer.body as Partial<V1APIResourceList>;
+    return resources.some(({ name, verbs }) => name === plural && verbs.includes("create"));
   }
 
   /** A dry run needs no permission to read Namespaces. Admission checks the namespace before quotas and webhooks. */

@@ -1,4 +1,5 @@
-import type { KubernetesObject } from "../../ports/kubernetes.ts";
+import type { V1Pod } from "@kubernetes/client-node";
+import { fieldsOf, type KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ApiAnswer, Requester } from "./api-request.ts";
 import { collectionPath, objectPath, selectorQuery } from "./paths.ts";
 
@@ -9,12 +10,6 @@ const COMMON_LABELS = ["app.kubernetes.io/name", "app.kubernetes.io/instance"];
 /** Its name in the chart, in every release. */
 const CONTAINER = "operator";
 
-interface Container {
-  readonly name: string;
-  readonly image?: string;
-  readonly imageID?: string;
-}
-
 /** A tag can stand for several programs; which one it is, is known once the container was started. */
 function isSameProgram(a: KubernetesObject, b: KubernetesObject): boolean {
   const [ours, theirs] = [imageOf(a), imageOf(b)];
@@ -24,15 +19,13 @@ function isSameProgram(a: KubernetesObject, b: KubernetesObject): boolean {
 
 /** A pod may have further containers: a service mesh adds its own. */
 function imageOf(pod: KubernetesObject): { image: string; imageID: string } {
-  const { containers = [] } = (pod["spec"] ?? {}) as { containers?: readonly Container[] };
-  const { containerStatuses = [] } = (pod["status"] ?? {}) as { containerStatuses?: readonly Container[] };
-  const image = containers.find(({ name }) => name === CONTAINER)?.image ?? "";
-  const imageID = containerStatuses.find(({ name }) => name === CONTAINER)?.imageID ?? "";
+  const { spec, status } = fieldsOf<V1Pod>(pod);
+  const image = spec?.containers.find(({ name }) => name === CONTAINER)?.image ?? "";
+  const imageID = status?.containerStatuses?.find(({ name }) => name === CONTAINER)?.imageID ?? "";
   return { image, imageID };
 }
 
-const isOver = (pod: KubernetesObject): boolean =>
-  /Succeeded|Failed/.test((pod["status"] as { phase?: string } | undefined)?.phase ?? "");
+const isOver = (pod: KubernetesObject): boolean => /Succeeded|Failed/.test(fieldsOf<V1Pod>(pod).status?.phase ?? "");
 
 export interface OtherOperator {
   /** One line of who is in the way. */

@@ -1,5 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
-import type { MetadataOwner } from "../../ports/cluster-control.ts";
+import type { ObjectMeta } from "../../ports/kubernetes.ts";
 
 /** Spec of a `MetadataShard` object. Root: says what counts. Rows: a shard of rows, or a page of the journal. */
 export interface ShardSpec {
@@ -15,15 +15,7 @@ export interface ShardSpec {
 
 /** A `MetadataShard` object as read. Labels and annotations that others have set are kept. */
 export interface ShardObject {
-  readonly metadata: {
-    readonly name: string;
-    readonly uid?: string;
-    readonly resourceVersion?: string;
-    readonly labels?: Readonly<Record<string, string>>;
-    readonly annotations?: Readonly<Record<string, string>>;
-    readonly ownerReferences?: readonly MetadataOwner[];
-    readonly [key: string]: unknown;
-  };
+  readonly metadata: ObjectMeta;
   readonly spec: ShardSpec;
 }
 

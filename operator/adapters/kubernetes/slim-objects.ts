@@ -17,7 +17,7 @@ export class SlimObjects {
   /** @param object  freshly parsed: it is changed in place. */
   of(object: KubernetesObject): KubernetesObject {
     // Nobody here reads who wrote which field, and it is half of many an object.
-    const { managedFields: _, ...metadata } = object.metadata as typeof object.metadata & { managedFields?: unknown };
+    const { managedFields: _, ...metadata } = object.metadata;
     // The status of a Node lists its images, and a list may have thousands of Nodes.
     if (this.#type.kind === "Node") return { ...this.#type, metadata, spec: object["spec"] };
     if (this.#type.kind !== "Topic" && this.#type.kind !== "User")

@@ -2,6 +2,7 @@ import type { BackupOptions } from "#contract/backup-options.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";
 import type { ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type KubernetesObject, type ObjectName, objectNameOf } from "../../ports/kubernetes.ts";
+import { secretText } from "../../specs/certificates.ts";
 import { staticConfig } from "../../specs/broker-json.ts";
 import { type ClusterResource, isPaused, partitionCountOf } from "../../specs/custom-resources.ts";
 import { balancingOptionsOf } from "../../resources/balancing.ts";
@@ -183,12 +184,7 @@ function securityIn(secret: KubernetesObject | null): SecurityLevel {
 
 /** The current token first, then the previous one, which brokers may still show. */
 function tokensIn(secret: KubernetesObject | null): readonly string[] | null {
-  if (secret === null) return null;
-  const data = (secret["data"] ?? {}) as Record<string, string>;
-  const read = (key: string): string =>
-    Buffer.from(data[key] ?? "", "base64")
-      .toString("utf8")
-      .trim();
+  const read = (key: string): string => secretText(secret, key)?.trim() ?? "";
   const tokens = [...new Set([read("current"), read("previous")])].filter((token) => token !== "");
   return tokens.length === 0 ? null : tokens;
 }

@@ -59,7 +59,7 @@ test("brokers get the source with its own credentials and CA, and the restore po
     source: { bucket: "history", credentials, caFile: "/etc/tidemark-restore-source-ca/ca.crt" },
     target: { timeMs: 2250 },
   });
-  const { volumes } = template(world)!["spec"] as { volumes: { name: string; secret?: { secretName: string } }[] };
+  const { volumes = [] } = template(world)!.spec!;
   expect(volumes.map(({ name, secret }) => `${name} ${secret?.secretName}`)).toEqual(
     expect.arrayContaining([
       "object-store-credentials s3",

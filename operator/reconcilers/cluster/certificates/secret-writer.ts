@@ -1,4 +1,4 @@
-import { type KubernetesObject, type ObjectName, objectNameOf } from "../../../ports/kubernetes.ts";
+import { dataOf, type KubernetesObject, type ObjectName, objectNameOf } from "../../../ports/kubernetes.ts";
 import { casInSecret, caSecretOf } from "../../../specs/certificates.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { CLUSTER_LABEL } from "../../../specs/naming.ts";
@@ -44,8 +44,8 @@ export class SecretWriter {
     const { kubernetes } = this.#ports;
     const reference = { kind: "Secret", ...objectNameOf(wanted) } as const;
     const { uid = "", resourceVersion } = read?.metadata ?? {};
-    const gone = Object.keys((read?.["data"] ?? {}) as object).map((key) => [key, null]);
-    const data = { ...Object.fromEntries(gone), ...(wanted["data"] as object) };
+    const gone = Object.keys(dataOf(read)).map((key) => [key, null]);
+    const data = { ...Object.fromEntries(gone), ...dataOf(wanted) };
     const outcome =
       read === null
         ? await kubernetes.create(wanted)

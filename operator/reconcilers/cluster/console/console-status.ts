@@ -1,5 +1,6 @@
+import type { V1Deployment } from "@kubernetes/client-node";
 import type { ConsoleSettings } from "#contract/console-settings.ts";
-import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { fieldsOf, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import { consoleSelectorOf, consoleSettingsIn } from "../../../specs/console.ts";
 import { consoleUrlOf } from "../../../specs/console-settings.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
@@ -16,18 +17,10 @@ export interface ConsoleStatus {
 
 export const STARTING: ConditionState = condition("False", "Starting", "The console is starting.");
 
-interface DeploymentStatus {
-  readonly observedGeneration?: number;
-  readonly replicas?: number;
-  readonly updatedReplicas?: number;
-  readonly availableReplicas?: number;
-  readonly conditions?: readonly { type: string; status: string; reason?: string; message?: string }[];
-}
-
 /** `ConsoleReady`, as far as the Deployment decides it. */
 export function availabilityOf(deployment: KubernetesObject): ConditionState {
   const settings = consoleSettingsIn(deployment);
-  const status = (deployment["status"] ?? {}) as DeploymentStatus;
+  const { status = {} } = fieldsOf<V1Deployment>(deployment);
   if (settings === null || status.observedGeneration !== deployment.metadata.generation) return STARTING;
   const { replicas, updatedReplicas, availableReplicas = 0, conditions = [] } = status;
   if (availableReplicas > 0 && updatedReplicas === replicas) return condition("True", "Serving", servingText(settings));

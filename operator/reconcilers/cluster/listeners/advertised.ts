@@ -1,7 +1,8 @@
+import type { V1Service } from "@kubernetes/client-node";
 import { addressText } from "#base/address-text.ts";
 import { type AddressParts, filledAddress } from "#contract/address-template.ts";
 import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
-import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { fieldsOf, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import { advertisedPortOf } from "../../../resources/listeners.ts";
 import { type Listener, listenersOf } from "../../../specs/broker-json.ts";
 import type { AdvertisedAddress } from "../../../specs/context.ts";
@@ -10,23 +11,18 @@ import { namesOf } from "../../../specs/naming.ts";
 import { isExternal, wantedNodePort } from "../../../specs/services.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 
-interface ServiceParts {
-  readonly spec?: { readonly ports?: readonly { readonly nodePort?: number }[] };
-  readonly status?: { readonly loadBalancer?: { readonly ingress?: readonly { ip?: string; hostname?: string }[] } };
-}
-
 /** Nodes of which one bootstrap address is made: enough to find one that is there. */
 const BOOTSTRAP_HOSTS_MAX = 3;
 
 /** Host of a Service's load balancer; null until it has one. Of several the same one, in whatever order they come. */
 export function balancerHost(service: KubernetesObject | undefined): string | null {
-  const ingress = (service as ServiceParts | undefined)?.status?.loadBalancer?.ingress ?? [];
+  const ingress = fieldsOf<V1Service>(service).status?.loadBalancer?.ingress ?? [];
   const [first] = ingress.flatMap(({ hostname, ip }) => hostname ?? ip ?? []).sort();
   return first ?? null;
 }
 
 const nodePort = (service: KubernetesObject | undefined): number | null =>
-  (service as ServiceParts | undefined)?.spec?.ports?.[0]?.nodePort ?? null;
+  fieldsOf<V1Service>(service).spec?.ports?.[0]?.nodePort ?? null;
 
 /** What one broker says of one listener; null until its Service has what is needed for it. */
 function addressOf(

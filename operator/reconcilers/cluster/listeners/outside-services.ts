@@ -1,3 +1,4 @@
+import type { V1ServiceSpec } from "@kubernetes/client-node";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { BALANCER_CLASS_ANNOTATION } from "../../../specs/naming.ts";
@@ -13,7 +14,7 @@ export function outsideServicesOf(clusters: ReadonlySet<ClusterResource>, broker
   );
 }
 
-const typeOf = ({ spec }: KubernetesObject): string | undefined => (spec as { type?: string }).type;
+const typeOf = ({ spec }: KubernetesObject): string | undefined => (spec as V1ServiceSpec).type;
 const classOf = ({ metadata }: KubernetesObject): string | undefined =>
   metadata.annotations?.[BALANCER_CLASS_ANNOTATION];
 const isBalanced = (service: KubernetesObject): boolean => typeOf(service) === "LoadBalancer";

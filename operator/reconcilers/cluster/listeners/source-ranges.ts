@@ -1,13 +1,9 @@
+import type { V1ServiceSpec } from "@kubernetes/client-node";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { SOURCE_RANGES_ANNOTATION } from "../../../specs/naming.ts";
 import type { Action } from "../actions/actions.ts";
 
-interface ServiceSpec {
-  readonly type?: string;
-  readonly loadBalancerSourceRanges?: readonly string[];
-}
-
-const specOf = ({ spec }: KubernetesObject): ServiceSpec => spec as ServiceSpec;
+const specOf = ({ spec }: KubernetesObject): V1ServiceSpec => spec as V1ServiceSpec;
 
 /**
  * Gives each Service's `loadBalancerSourceRanges` a second field manager. An operator of 0.1.0 applies the Service

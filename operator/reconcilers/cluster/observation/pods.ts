@@ -1,4 +1,5 @@
-import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import type { V1ContainerStatus, V1Pod, V1PodCondition, V1PodStatus } from "@kubernetes/client-node";
+import { fieldsOf, type Json, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import { CERTIFICATES_ANNOTATION, KUBECTL_RESTART_ANNOTATION, ordinalOf } from "../../../specs/naming.ts";
 import { momentOf } from "../../../resources/timestamp.ts";
 
@@ -43,47 +44,11 @@ export interface BrokerPod {
 
 type Sidecar = Pick<BrokerPod, "name" | "isRunning" | "waitsFor" | "waitsMessage" | "restarts">;
 
-interface ContainerStatus {
-  readonly name: string;
-  readonly image?: string;
-  readonly ready?: boolean;
-  readonly restartCount?: number;
-  readonly state?: ContainerState;
-  readonly lastState?: ContainerState;
-}
-
-interface ContainerState {
-  readonly waiting?: { readonly reason?: string; readonly message?: string };
-  readonly running?: object;
-  readonly terminated?: { readonly containerID?: string; readonly exitCode?: number; readonly reason?: string };
-}
-
 /** Words that alternate while an image cannot be had. */
 const PULLING = new Set(["ErrImagePull", "ImagePullBackOff"]);
 
-interface PodCondition {
-  readonly type: string;
-  readonly status: string;
-  readonly reason?: string;
-  readonly message?: string;
-  readonly lastTransitionTime?: string;
-}
-
-interface PodStatus {
-  readonly hostIP?: string;
-  readonly podIP?: string;
-  readonly conditions?: readonly PodCondition[];
-  readonly containerStatuses?: readonly ContainerStatus[];
-  readonly initContainerStatuses?: readonly ContainerStatus[];
-}
-
-interface PodSpec {
-  readonly nodeName?: string;
-  readonly containers?: readonly { readonly name: string; readonly image?: string }[];
-}
-
 /** Its image is pulled only when its volumes are there and its network is up: what came before is no failure of it. */
-function waitsSince({ metadata }: KubernetesObject, conditions: readonly PodCondition[]): number {
+function waitsSince({ metadata }: KubernetesObject, conditions: Json<V1PodCondition[]>): number {
   const since = (type: string, status: string): number =>
     momentOf(conditions.find((one) => one.type === type && one.status === status)?.lastTransitionTime) ?? 0;
   const turned = [
@@ -97,8 +62,8 @@ function waitsSince({ metadata }: KubernetesObject, conditions: readonly PodCond
 
 /** In words that stay the same while nothing changes: statuses are written for every other word. */
 function waitOf(
-  container: ContainerStatus | undefined,
-  unscheduled: { reason?: string; message?: string } | undefined,
+  container: Partial<Json<V1ContainerStatus>> | undefined,
+  unscheduled: Json<V1PodCondition> | undefined,
 ): { waitsFor: string | null; waitsMessage: string } {
   const waiting = container?.state?.waiting;
   const reason = waiting?.reason;
@@ -117,7 +82,10 @@ function waitOf(
 }
 
 /** Includes the sidecars that a webhook has injected, which may be init containers. */
-function unreadySidecarOf({ containerStatuses = [], initContainerStatuses = [] }: PodStatus): Sidecar | undefined {
+function unreadySidecarOf({
+  containerStatuses = [],
+  initContainerStatuses = [],
+}: Json<V1PodStatus>): Sidecar | undefined {
   const sidecar = [...containerStatuses, ...initContainerStatuses].find(({ ready }) => ready === false);
   if (sidecar === undefined) return undefined;
   const { name, state, restartCount = 0 } = sidecar;
@@ -134,8 +102,7 @@ function unreadySidecarOf({ containerStatuses = [], initContainerStatuses = [] }
 export function brokerPodOf(pod: KubernetesObject): BrokerPod | null {
   const broker = ordinalOf(pod.metadata.name);
   if (broker === null) return null;
-  const status = (pod["status"] ?? {}) as PodStatus;
-  const spec = (pod["spec"] ?? {}) as PodSpec;
+  const { spec, status = {} } = fieldsOf<V1Pod>(pod);
   const { conditions = [] } = status;
   const container = status.containerStatuses?.find(({ name }) => name === "broker");
   const isReady = conditions.some(({ type, status: is }) => type === "Ready" && is === "True");
@@ -156,11 +123,11 @@ export function brokerPodOf(pod: KubernetesObject): BrokerPod | null {
     waitsSinceMs: waitsSince(pod, conditions),
     restarts: container?.restartCount ?? 0,
     ended: container?.state?.terminated?.containerID ?? container?.lastState?.terminated?.containerID ?? null,
-    node: spec.nodeName ?? "",
+    node: spec?.nodeName ?? "",
     labels: pod.metadata.labels ?? {},
     hostIp: status.hostIP ?? "",
     podIp: status.podIP ?? "",
-    image: spec.containers?.find(({ name }) => name === "broker")?.image ?? null,
+    image: spec?.containers?.find(({ name }) => name === "broker")?.image ?? null,
     configHash: pod.metadata.annotations?.["tidemark.dev/config-hash"],
     kubectlRestart: pod.metadata.annotations?.[KUBECTL_RESTART_ANNOTATION] ?? null,
     certificates: pod.metadata.annotations?.[CERTIFICATES_ANNOTATION] ?? null,

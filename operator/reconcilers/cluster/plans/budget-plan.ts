@@ -1,5 +1,6 @@
+import type { V1PodDisruptionBudgetStatus } from "@kubernetes/client-node";
 import { type ClusterOverview, vacatedBrokers } from "../../../ports/cluster-overview.ts";
-import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { type Json, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import { type Budget, budgetIn } from "../../../specs/disruption-budget.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 import type { SharingObserved } from "../observation/shared-nodes.ts";
@@ -32,17 +33,11 @@ export interface BudgetPlan {
   readonly mayRestart: boolean;
 }
 
-interface BudgetStatus {
-  readonly observedGeneration?: number;
-  readonly currentHealthy?: number;
-  /** Pods whose eviction was admitted and that are not terminating yet. */
-  readonly disruptedPods?: Readonly<Record<string, string>>;
-}
-
 /** A pod that has not been ready for this long is not merely restarting. */
 const RESTART_MS_MAX = 60_000;
 
-const statusOf = (present: KubernetesObject | null): BudgetStatus => present?.["status"] ?? {};
+const statusOf = (present: KubernetesObject | null): Partial<Json<V1PodDisruptionBudgetStatus>> =>
+  present?.["status"] ?? {};
 
 /** Plans the brokers' PodDisruptionBudget. docs/adr/0037 explains why each transition is safe. */
 export function planBudget(all: BudgetInput): BudgetPlan {

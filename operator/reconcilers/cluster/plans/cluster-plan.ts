@@ -1,3 +1,4 @@
+import { dataOf } from "../../../ports/kubernetes.ts";
 import { configKeyOf, configMapOf, listenersOf } from "../../../specs/broker-json.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { endpointsOf } from "../../../specs/listener-endpoints.ts";
@@ -212,7 +213,7 @@ function budgetOf(observed: ClusterObserved, { roll, newAddresses }: ClusterFact
 
 /** Versions of the configuration that a pod or a template still refers to. */
 function keptVersions({ configMap, pods, statefulSet }: ClusterObserved): Record<string, string> {
-  const data = (configMap?.["data"] ?? {}) as Record<string, string>;
+  const data = dataOf(configMap);
   const hashes = [
     ...pods.map((pod) => pod.configHash ?? null),
     configHashOf(templateOf(statefulSet)),

@@ -1,4 +1,5 @@
-import { type KubernetesObject, objectKey, objectNameOf } from "../../../ports/kubernetes.ts";
+import type { V1PodTemplateSpec } from "@kubernetes/client-node";
+import { type Json, type KubernetesObject, objectKey, objectNameOf } from "../../../ports/kubernetes.ts";
 import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
 import { FAILED_TEMPLATE_ANNOTATION, TEMPLATE_HASH_ANNOTATION } from "../../../specs/naming.ts";
 import { conditionOf } from "../../conditions.ts";
@@ -26,10 +27,8 @@ const isByDefault = ({ spec }: ClusterResource): boolean => spec.image === undef
 export const appliedImage = ({ statefulSet, pods }: Brokers): string | null =>
   imageOf(templateOf(statefulSet)) ?? pods[0]?.image ?? null;
 
-function imageOf(template: Record<string, unknown> | null): string | null {
-  const spec = template?.["spec"] as { containers?: readonly { image?: string }[] } | undefined;
-  return spec?.containers?.[0]?.image ?? null;
-}
+const imageOf = (template: Json<V1PodTemplateSpec> | null): string | null =>
+  template?.spec?.containers?.[0]?.image ?? null;
 
 function uptakeOf(cluster: ClusterResource, brokers: Brokers, brokerImage: string): Uptake {
   const { statefulSet, pods } = brokers;

@@ -1,5 +1,6 @@
+import type { V1PodTemplateSpec, V1StatefulSet } from "@kubernetes/client-node";
 import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
-import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { fieldsOf, type Json, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import type { SpecContext } from "../../../specs/context.ts";
 import { hashOf } from "../../../specs/hash.ts";
 import {
@@ -16,23 +17,9 @@ import { isPlaintextRefused } from "../cluster-config.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 import type { ClaimTemplate } from "./storage-plan.ts";
 
-type Template = Record<string, unknown>;
+type Template = Json<V1PodTemplateSpec>;
 
-interface StatefulSetParts {
-  readonly spec?: {
-    readonly replicas?: number;
-    readonly template?: Template;
-    readonly volumeClaimTemplates?: readonly {
-      readonly spec?: {
-        readonly storageClassName?: string;
-        readonly resources?: { readonly requests?: { readonly storage?: string } };
-      };
-    }[];
-  };
-  readonly status?: { readonly updateRevision?: string; readonly observedGeneration?: number };
-}
-
-const partsOf = (statefulSet: KubernetesObject): StatefulSetParts => statefulSet as StatefulSetParts;
+const partsOf = fieldsOf<V1StatefulSet>;
 
 /** The newest revision; null until the StatefulSet controller has seen the newest spec. */
 export function updateRevisionOf(statefulSet: KubernetesObject | null): string | null {
@@ -43,16 +30,16 @@ export function updateRevisionOf(statefulSet: KubernetesObject | null): string |
 }
 
 export const replicasOf = (statefulSet: KubernetesObject | null): number | null =>
-  statefulSet === null ? null : (partsOf(statefulSet).spec?.replicas ?? null);
+  partsOf(statefulSet).spec?.replicas ?? null;
 
 export function claimTemplateOf(statefulSet: KubernetesObject | null): ClaimTemplate | null {
-  const spec = (statefulSet === null ? undefined : partsOf(statefulSet))?.spec?.volumeClaimTemplates?.[0]?.spec;
-  const size = spec?.resources?.requests?.storage;
+  const spec = partsOf(statefulSet).spec?.volumeClaimTemplates?.[0]?.spec;
+  const size = spec?.resources?.requests?.["storage"];
   return size === undefined ? null : { size, storageClass: spec?.storageClassName ?? null };
 }
 
 export const templateOf = (statefulSet: KubernetesObject | null): Template | null =>
-  (statefulSet === null ? undefined : partsOf(statefulSet).spec?.template) ?? null;
+  partsOf(statefulSet).spec?.template ?? null;
 
 export function previousTemplateOf(statefulSet: KubernetesObject | null): Template | null {
   const text = statefulSet?.metadata.annotations?.[PREVIOUS_TEMPLATE_ANNOTATION];
@@ -70,10 +57,7 @@ export function previousTemplateOf(statefulSet: KubernetesObject | null): Templa
  * around them. Without it the new one's template were another, and all brokers restarted once more.
  */
 export function kubectlRestartOf(statefulSet: KubernetesObject | null, pods: readonly BrokerPod[]): string | null {
-  if (statefulSet !== null) {
-    const { annotations } = (templateOf(statefulSet)?.["metadata"] ?? {}) as { annotations?: Record<string, string> };
-    return annotations?.[KUBECTL_RESTART_ANNOTATION] ?? null;
-  }
+  if (statefulSet !== null) return templateOf(statefulSet)?.metadata?.annotations?.[KUBECTL_RESTART_ANNOTATION] ?? null;
   const said = pods.flatMap(({ kubectlRestart }) => kubectlRestart ?? []);
   return said.sort((a, b) => (momentOf(a) ?? 0) - (momentOf(b) ?? 0)).at(-1) ?? null;
 }
@@ -113,14 +97,12 @@ export function withCertificateOf(
 
 /** Brokers that run as the fixed user go on so, whatever an operator is told later: nobody rolls for that alone. */
 export function hasFixedUser(statefulSet: KubernetesObject | null, pods: readonly BrokerPod[]): boolean {
-  const spec = templateOf(statefulSet)?.["spec"] as { securityContext?: { runAsUser?: number } } | undefined;
-  return pods.length > 0 && spec?.securityContext?.runAsUser === USER_ID;
+  return pods.length > 0 && templateOf(statefulSet)?.spec?.securityContext?.runAsUser === USER_ID;
 }
 
 /** Hash of settings that a template names. */
 export function configHashOf(template: Template | null): string | null {
-  const annotations = (template?.["metadata"] as { annotations?: Record<string, string> } | undefined)?.annotations;
-  return annotations?.["tidemark.dev/config-hash"] ?? null;
+  return template?.metadata?.annotations?.["tidemark.dev/config-hash"] ?? null;
 }
 
 export interface StatefulSetOptions {

@@ -1,4 +1,5 @@
-import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
+import { fieldsOf, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import { quantityOf } from "../../../resources/quantity.ts";
 import {
   CLUSTER_ID_ANNOTATION,
@@ -34,13 +35,6 @@ export interface Claim {
   readonly isTerminating?: boolean;
 }
 
-interface ClaimStatus {
-  readonly phase?: string;
-  readonly capacity?: { readonly storage?: string };
-  readonly conditions?: readonly { type: string; status: string; reason?: string; message?: string }[];
-  readonly allocatedResourceStatuses?: { readonly storage?: string };
-}
-
 export const ownerUidOf = ({ metadata }: KubernetesObject): string | null =>
   metadata.ownerReferences?.find(({ kind }) => kind === "Cluster")?.uid ?? null;
 
@@ -51,18 +45,15 @@ export const hasInstanceLabel = ({ metadata }: KubernetesObject): boolean =>
   metadata.labels?.[INSTANCE_LABEL] !== undefined;
 
 export function claimOf(claim: KubernetesObject): Claim {
-  const spec = claim["spec"] as
-    | { volumeName?: string; storageClassName?: string; resources?: { requests?: { storage?: string } } }
-    | undefined;
-  const status = (claim["status"] ?? {}) as ClaimStatus;
-  const allocated = status.allocatedResourceStatuses?.storage ?? "";
+  const { spec, status = {} } = fieldsOf<V1PersistentVolumeClaim>(claim);
+  const allocated = status.allocatedResourceStatuses?.["storage"] ?? "";
   const error = status.conditions?.find(({ type, status: is }) => type.endsWith("ResizeError") && is === "True");
   const isInfeasible = /Infeasible$|Failed$/.test(allocated);
   return {
     name: claim.metadata.name,
     uid: claim.metadata.uid ?? "",
-    requested: spec?.resources?.requests?.storage ?? "0",
-    capacity: status.capacity?.storage ?? null,
+    requested: spec?.resources?.requests?.["storage"] ?? "0",
+    capacity: status.capacity?.["storage"] ?? null,
     complaint: error?.message ?? (isInfeasible ? `resize status ${allocated}` : null),
     isPending: status.phase === "Pending",
     owner: ownerUidOf(claim),
