@@ -4,6 +4,7 @@
  * that fails ends it, exit code 1, and what it made is removed all the same.
  */
 import { spawn } from "node:child_process";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { V1Condition } from "@kubernetes/client-node";
 import { ApiClient } from "./adapters/kubernetes/api-client.ts";
@@ -36,8 +37,6 @@ const groupOf: Readonly<Record<string, string>> = {
   pods: "api/v1",
   persistentvolumeclaims: "api/v1",
 };
-
-const pause = (delayMs: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, delayMs));
 
 const cluster = ({ namespace, imagePullSecrets = [] }: ChartTestOptions) => ({
   apiVersion: "tidemark.dev/v1alpha1",
@@ -120,7 +119,7 @@ class ChartTest {
   async #until(isSo: () => Promise<boolean>, reason: () => string): Promise<void> {
     while (!(await isSo())) {
       if (Date.now() > this.#untilMs) throw new Failure(reason());
-      await pause(LOOK_MS);
+      await sleep(LOOK_MS);
     }
   }
 

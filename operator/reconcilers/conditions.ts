@@ -91,6 +91,12 @@ export const condition = (status: ConditionState["status"], reason: string, mess
   message,
 });
 
+export const NOT_DECIDING: ConditionState = condition(
+  "Unknown",
+  "NotDeciding",
+  "The controller is not active; see Ready.",
+);
+
 /** The API server would reject the whole status for a malformed reason. */
 export const reportedCondition = (status: ConditionState["status"], { reason, message }: Problem): ConditionState =>
   condition(status, /^[A-Z][A-Za-z]{0,63}$/.test(reason) ? reason : "Failed", message);

@@ -1,6 +1,7 @@
 import type { V1Status } from "@kubernetes/client-node";
 import { Semaphore } from "#base/semaphore.ts";
 import type { ApiAnswer, Requester } from "./api-request.ts";
+import { collectionPath } from "./paths.ts";
 import { rootName, type ShardObject, type ShardObjects, type ShardReply } from "./shard-objects.ts";
 
 /** A write that is slower than this is sent again: twice is harmless, waiting is not. */
@@ -35,7 +36,7 @@ export class ApiShardObjects implements ShardObjects {
   constructor(client: Requester, options: { namespace: string; cluster: string }) {
     this.#client = client;
     this.#cluster = options.cluster;
-    this.#path = `/apis/${API_VERSION}/namespaces/${options.namespace}/metadatashards`;
+    this.#path = collectionPath("MetadataShard", options.namespace);
   }
 
   async get(name: string): Promise<ShardReply<ShardObject>> {

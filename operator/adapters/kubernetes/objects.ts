@@ -1,9 +1,6 @@
 import type { V1APIResourceList } from "@kubernetes/client-node";
 import { PatchStrategy } from "@kubernetes/client-node/dist/patch.js";
 import { printable } from "#base/printable.ts";
-import type { Clock } from "#base/clock.ts";
-import type { Logger } from "#base/logging.ts";
-import type { Random } from "#base/random.ts";
 import {
   type Cache,
   type Failed,
@@ -19,9 +16,9 @@ import {
 } from "../../ports/kubernetes.ts";
 import { type ApiAnswer, type ApiRequest, noAnswer } from "./api-request.ts";
 import { listPages } from "./list-pages.ts";
-import { collectionPath, objectPath } from "./paths.ts";
+import { collectionPath, groupPath, objectPath } from "./paths.ts";
 import { SlimObjects } from "./slim-objects.ts";
-import { WatchCache, type WatchClient } from "./watch-cache.ts";
+import { WatchCache, type WatchPorts } from "./watch-cache.ts";
 
 const MANAGER = "tidemark-operator";
 const STATUS_MANAGER = "tidemark-operator-status";
@@ -53,11 +50,7 @@ const referenceOf = ({ kind, metadata }: KubernetesObject): ObjectReference => (
   name: metadata.name,
 });
 
-export interface ObjectsPorts {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly client: WatchClient;
+export interface ObjectsPorts extends WatchPorts {
   /** False while another process may write as well: nothing is sent then but questions. */
   readonly mayWrite: () => boolean;
 }
@@ -79,7 +72,7 @@ export class KubernetesObjects implements Kubernetes {
 
   async list(kind: Kind, options: ListOptions): Promise<Outcome<readonly KubernetesObject[]>> {
     const accept = options.isMetadataOnly === true ? METADATA_ONLY : "application/json";
-    const slim = new SlimObjects({ ...kinds[kind], kind });
+    const slim = new SlimObjects(kind);
     const value: KubernetesObject[] = [];
     const end = await listPages((page) => this.#ask({ method: "GET", ...page, accept }), {
       path: collectionPath(kind, options.namespace === "" ? null : options.namespace),
@@ -143,14 +136,13 @@ export class KubernetesObjects implements Kubernetes {
   }
 
   watch(options: WatchOptions): Cache {
-    return new WatchCache(this.#ports, { ...options, apiVersion: kinds[options.kind].apiVersion });
+    return new WatchCache(this.#ports, options);
   }
 
   /** Discovery lists a kind only while its definition is established, and without `create` while that is deleted. */
   async isEstablished(kind: Kind): Promise<boolean> {
-    const { apiVersion, plural } = kinds[kind];
-    const path = apiVersion.includes("/") ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
-    const answer = await this.#ask({ method: "GET", path });
+    const { plural } = kinds[kind];
+    const answer = await this.#ask({ method: "GET", path: groupPath(kind) });
     if (!isDone(answer)) return false;
     const { resources = [] } = answer.body as Partial<V1APIResourceList>;
     return resources.some(({ name, verbs }) => name === plural && verbs.includes("create"));

@@ -1,9 +1,13 @@
 import { type Kind, kinds } from "../../ports/kubernetes.ts";
 
+/** Path of the API group and version of a kind. */
+export const groupPath = (kind: Kind): string =>
+  kinds[kind].apiVersion === "v1" ? "/api/v1" : `/apis/${kinds[kind].apiVersion}`;
+
 /** Path of all objects of a kind, in one namespace or in all. */
 export function collectionPath(kind: Kind, namespace: string | null): string {
-  const { apiVersion, plural } = kinds[kind];
-  const group = apiVersion.includes("/") ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
+  const { plural } = kinds[kind];
+  const group = groupPath(kind);
   return namespace === null ? `${group}/${plural}` : `${group}/namespaces/${encodeURIComponent(namespace)}/${plural}`;
 }
 

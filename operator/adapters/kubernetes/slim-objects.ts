@@ -1,4 +1,4 @@
-import type { Kind, KubernetesObject } from "../../ports/kubernetes.ts";
+import { type Kind, type KubernetesObject, kinds } from "../../ports/kubernetes.ts";
 
 /** Other annotations are never read, and may have 256 KiB: kubectl keeps a second copy of the whole object in one. */
 const OWN_PREFIX = "tidemark.dev/";
@@ -10,8 +10,8 @@ export class SlimObjects {
   /** Thousands of Topics say the same in their conditions, often since the same second. */
   readonly #conditions = new Map<string, unknown>();
 
-  constructor({ kind, apiVersion }: { kind: Kind; apiVersion: string }) {
-    this.#type = { kind, apiVersion };
+  constructor(kind: Kind) {
+    this.#type = { kind, apiVersion: kinds[kind].apiVersion };
   }
 
   /** @param object  freshly parsed: it is changed in place. */

@@ -85,7 +85,6 @@ async function cacheOf(namespaces: readonly string[] = []): Promise<WatchCache> 
     { clock, random: { next: () => 0, id: () => "" }, logger: silent, client: server },
     {
       kind: "Pod",
-      apiVersion: "v1",
       namespaces,
       labels: { app: "x" },
       groupLabel: "of",

@@ -22,6 +22,13 @@ import { SlimObjects } from "./slim-objects.ts";
 /** What a watch needs of the API client. */
 export type WatchClient = Pick<ApiClient, "request" | "watch">;
 
+export interface WatchPorts {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly client: WatchClient;
+}
+
 const LIST_TIMEOUT_MS = 30_000;
 /** The API server ends a watch after this; jitter keeps all of them from ending at once. */
 const WATCH_S_LEAST = 240;
@@ -50,10 +57,7 @@ export class WatchCache implements Cache {
   readonly kind: Kind;
   readonly #parts: readonly WatchedPart[];
 
-  constructor(
-    ports: { clock: Clock; random: Random; logger: Logger; client: WatchClient },
-    options: WatchOptions & { readonly apiVersion: string },
-  ) {
+  constructor(ports: WatchPorts, options: WatchOptions) {
     this.kind = options.kind;
     const namespaces = options.namespaces.length === 0 ? [null] : options.namespaces;
     this.#parts = namespaces.map((namespace) => new WatchedPart(ports, options, namespace));
@@ -113,8 +117,8 @@ class WatchedPart {
   isSynced = false;
   /** Why the last attempt to read came to nothing; null when it did not. */
   failure: string | null = null;
-  readonly #ports: { clock: Clock; random: Random; logger: Logger; client: WatchClient };
-  readonly #options: WatchOptions & { readonly apiVersion: string };
+  readonly #ports: WatchPorts;
+  readonly #options: WatchOptions;
   readonly #path: string;
   readonly #slim: SlimObjects;
   /** null: everything must be read anew. */
@@ -128,16 +132,12 @@ class WatchedPart {
   /** Ends the wait before the next attempt. */
   #wake: () => void = () => {};
 
-  constructor(
-    ports: { clock: Clock; random: Random; logger: Logger; client: WatchClient },
-    options: WatchOptions & { readonly apiVersion: string },
-    namespace: string | null,
-  ) {
+  constructor(ports: WatchPorts, options: WatchOptions, namespace: string | null) {
     this.#ports = ports;
     this.#options = options;
     this.namespace = namespace;
     this.#path = collectionPath(options.kind, namespace);
-    this.#slim = new SlimObjects(options);
+    this.#slim = new SlimObjects(options.kind);
     this.#heardMs = ports.clock.monotonic();
   }
 

@@ -38,7 +38,7 @@ export class PlayedNode {
     this.#client = client;
     this.#pods = new WatchCache(
       { clock: nodeClock, random: nodeRandom, logger: silent, client },
-      { kind: "Pod", apiVersion: "v1", namespaces: [namespace], onChange: (pod) => this.#play(pod) },
+      { kind: "Pod", namespaces: [namespace], onChange: (pod) => this.#play(pod) },
     );
     this.#heart = every(nodeClock, HEARTBEAT_MS, () => {
       const room = { cpu: "1000", memory: "1Ti", pods: "1000" };

@@ -3,7 +3,7 @@ import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
 import { type BackupStatusField, ERASURE_DELAY_LENGTH_MAX, ERASURE_DELAYS_MAX } from "../../../resources/backup.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { IGNORE_BACKUP_ANNOTATION } from "../../../specs/naming.ts";
-import { type ConditionState, condition, conditionOf, reportedCondition } from "../../conditions.ts";
+import { type ConditionState, condition, conditionOf, NOT_DECIDING, reportedCondition } from "../../conditions.ts";
 import { momentOf, timestamp } from "../../../resources/timestamp.ts";
 
 /** Every write of the status goes to etcd and to all watchers, and the window moves with every restore point. */
@@ -56,7 +56,7 @@ function progressState(
  */
 export function backupReadyOf(cluster: ClusterResource, status: ClusterOverview | null): ConditionState | null {
   if (cluster.spec.backup === undefined) return null;
-  if (status === null) return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+  if (status === null) return NOT_DECIDING;
   const { backup } = status;
   if (backup?.waiting) return reportedCondition("False", backup.waiting);
   const isRestoring = (status.restore?.restoringTopicCount ?? 0) > 0;

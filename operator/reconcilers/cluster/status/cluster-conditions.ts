@@ -18,7 +18,14 @@ import { protectionOf } from "../../../specs/protection.ts";
 import { isExternal } from "../../../specs/services.ts";
 import { awaitedStoreOf } from "../../awaited-store.ts";
 import { offlineConditionOf } from "../../offline-condition.ts";
-import { conditionOf, conditionsOf, type ConditionState, type ConditionStates, condition } from "../../conditions.ts";
+import {
+  conditionOf,
+  conditionsOf,
+  type ConditionState,
+  type ConditionStates,
+  condition,
+  NOT_DECIDING,
+} from "../../conditions.ts";
 import { intactOf } from "../../damage-condition.ts";
 import type { Status } from "../../status-writer.ts";
 import { isStuck, summaryOf } from "../../summary.ts";
@@ -207,7 +214,7 @@ function degradedOf(observed: ClusterObserved, facts: ClusterFacts, health: Heal
 
 function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, health: Health): ConditionState {
   const status = activeControllerStatus(observed);
-  if (status === null) return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+  if (status === null) return NOT_DECIDING;
   const silent = status.brokers.filter(({ isFenced }) => isFenced);
   // A broker that is shutting down is expected back. The message is about the first one that is not.
   const isPlanned = silent.every(({ isShuttingDown }) => isShuttingDown);
@@ -336,16 +343,13 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
 }
 
 function replicatedOf(observed: ClusterObserved, { notWhole, count }: Health): ConditionState {
-  if (activeControllerStatus(observed) === null) {
-    return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
-  }
+  if (activeControllerStatus(observed) === null) return NOT_DECIDING;
   if (notWhole.count > 0) return condition("False", "UnderReplicated", `Not in sync: ${listNames(notWhole)}.`);
   return condition("True", "InSync", `Every replica of ${count} partitions is in sync.`);
 }
 
 function replicasIntactOf(observed: ClusterObserved, health: Health): ConditionState {
-  if (activeControllerStatus(observed) === null)
-    return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+  if (activeControllerStatus(observed) === null) return NOT_DECIDING;
   const { namespace = "", name } = observed.cluster.metadata;
   return intactOf(health, { cluster: { namespace, name }, prefix: "" });
 }

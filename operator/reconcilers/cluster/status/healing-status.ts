@@ -1,11 +1,11 @@
 import type { HealingStatus } from "#contract/healing.ts";
 import { type ClusterOverview, vacatedBrokers } from "../../../ports/cluster-overview.ts";
-import { type ConditionState, condition } from "../../conditions.ts";
+import { type ConditionState, condition, NOT_DECIDING } from "../../conditions.ts";
 import type { ReplacePlan } from "../plans/replace-plan.ts";
 
 /** The condition Healing. Its messages have no countdown, which would rewrite the status at every reconcile. */
 export function healingOf(status: ClusterOverview | null, replace: ReplacePlan): ConditionState {
-  if (status === null) return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+  if (status === null) return NOT_DECIDING;
   const { movingPartitions = 0, queuedPartitions = 0, blocked = [], brokers = [] } = status.healing ?? {};
   const reasons = blocked.map(({ message }) => message);
   const remaining = movingPartitions + queuedPartitions;

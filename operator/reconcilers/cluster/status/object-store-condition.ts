@@ -1,7 +1,7 @@
 import { type BrokerOverview, type ClusterOverview, usedStoreOf } from "../../../ports/cluster-overview.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { objectStoreLocationOf } from "../../../specs/object-store.ts";
-import { type ConditionState, condition } from "../../conditions.ts";
+import { type ConditionState, condition, NOT_DECIDING } from "../../conditions.ts";
 
 /** The next step for each reason of `ObjectStoreError`. Those that need an administrator come first. */
 const NEXT_STEPS = {
@@ -52,7 +52,7 @@ export function objectStoreReadyOf(cluster: ClusterResource, status: ClusterOver
   const location = (status && usedStoreOf(status)) ?? objectStoreLocationOf(cluster);
   const skipped = skippedTopicsOf(status);
   if (location === null) return skipped === null ? null : condition("False", "NotConfigured", skipped);
-  if (status === null) return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+  if (status === null) return NOT_DECIDING;
   // A fenced broker's last report may be outdated.
   const alive = status.brokers.filter(({ isFenced }) => !isFenced);
   const configured = alive.filter(({ objectStore }) => objectStore?.location === location);

@@ -4,14 +4,12 @@ import { objectKey, objectNameOf } from "../../../ports/kubernetes.ts";
 import type { RestoreStatusField } from "../../../resources/restore.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { RESUME_RETENTION_ANNOTATION } from "../../../specs/naming.ts";
-import { type ConditionState, condition, conditionOf, reportedCondition } from "../../conditions.ts";
+import { type ConditionState, condition, conditionOf, NOT_DECIDING, reportedCondition } from "../../conditions.ts";
 import { timestamp } from "../../../resources/timestamp.ts";
 import { HAS_DATA_NEXT_STEP, otherRestoreHold, type RestoreInput } from "../plans/restore-plan.ts";
 
 const NAMES_MAX = 3;
 const MEBIBYTE = 2 ** 20;
-
-const NOT_DECIDING = condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
 
 /** The controller's and the brokers' messages also serve `tidemark up`, so they name no field of a Cluster. */
 const NEXT_STEPS: Readonly<Record<string, string>> = {
