@@ -11,6 +11,7 @@ import { MarkedStore } from "./store/marked-store.ts";
 import { MeasuredStore } from "./store/measured-store.ts";
 import { OverlayStore } from "./store/overlay-store.ts";
 import { StoreHealth } from "./store/store-health.ts";
+import { PendingBytes } from "./upload/pending-bytes.ts";
 import { UploadThrottle } from "./upload/upload-throttle.ts";
 
 type RepairHooks = Pick<RemoteReaderOptions<Replica>, "onBadSegment" | "onBadManifest" | "keptFrom">;
@@ -34,6 +35,7 @@ export class RemoteLayer implements Service {
   readonly manifests: ManifestCache;
   readonly reader: RemoteReader;
   readonly throttle: UploadThrottle;
+  readonly pending: PendingBytes;
   readonly limits: TieringLimits;
   readonly #source: ObjectStore | null;
 
@@ -49,6 +51,7 @@ export class RemoteLayer implements Service {
     this.manifests = new ManifestCache(this);
     this.health = new StoreHealth(host, { store: this.ownStore, limits, onChange: onHealthChange });
     this.throttle = new UploadThrottle(clock, () => config().remoteCopyBytesPerSecondMax);
+    this.pending = new PendingBytes(() => config().remotePendingBytesMax);
     const { store, keys, manifests } = this;
     this.reader = new RemoteReader({
       ...{ ...hooks, store, keys, manifests, clock },

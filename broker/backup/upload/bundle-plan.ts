@@ -24,32 +24,17 @@ export function withoutBacklogs<One extends Target>(context: BackupContext, targ
   const partitionBytesMax = Math.max(BACKLOG_SEGMENTS * remoteSegmentBytes, backlogBytesMin);
   // Under a steady load the pending bytes stay just above their limit, which is no backlog.
   const brokerBytesMax = Math.max(2 * remotePendingBytesMax, backlogBytesMin);
-  // Tiered storage applies the broker's limit to its own partitions only.
-  const sums = { backup: 0, tiering: 0 };
+  let totalBytes = 0;
   const sized = targets.map((target) => {
     const { coverage, to } = target;
     return { target, sizeBytes: coverage.bytesUpTo(lowerOffset(to, coverage.term.replica.lastStableOffset)) };
   });
   const kept: One[] = [];
   for (const { target, sizeBytes } of sized.sort((one, other) => one.sizeBytes - other.sizeBytes)) {
-    const owner = target.coverage.term.writesHistory ? "backup" : "tiering";
-    sums[owner] += sizeBytes;
-    if (sizeBytes <= partitionBytesMax && sums[owner] <= brokerBytesMax) kept.push(target);
+    totalBytes += sizeBytes;
+    if (sizeBytes <= partitionBytesMax && totalBytes <= brokerBytesMax) kept.push(target);
   }
   return kept;
-}
-
-/** Applies `remote.log.pending.max.bytes`: the largest tails get remote segments. */
-export function hurryLargest(context: BackupContext, partitions: readonly PartitionCoverage[]): void {
-  const pending = partitions
-    .filter(({ term }) => term.writesHistory)
-    .map(({ writer }) => ({ writer, sizeBytes: writer.pendingBytes }));
-  let excessBytes = pending.reduce((sum, { sizeBytes }) => sum + sizeBytes, -context.config().remotePendingBytesMax);
-  if (excessBytes <= 0) return;
-  for (const { writer, sizeBytes } of pending.sort((one, other) => other.sizeBytes - one.sizeBytes)) {
-    if (excessBytes > 0) writer.hurry();
-    excessBytes -= sizeBytes;
-  }
 }
 
 /**

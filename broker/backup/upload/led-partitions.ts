@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { partitionKey } from "#base/ids.ts";
+import type { Pending } from "../../remote/upload/pending-bytes.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { Pool } from "../../tasks/pool.ts";
 import type { Task } from "../../tasks/task.ts";
 import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
 import { BackupTerm } from "./backup-term.ts";
-import { hurryLargest } from "./bundle-plan.ts";
 import { continueFrom, type PreviousEntry } from "./continuation.ts";
 import { PartitionCoverage } from "./partition-coverage.ts";
 import type { TailPiece } from "./tail-state.ts";
@@ -99,7 +99,12 @@ export class LedPartitions {
       if (coverage.term.isCurrent) coverage.look();
       else this.#led.delete(replica);
     }
-    hurryLargest(this.#context, this.all);
+    const backlogs: Pending[] = [];
+    for (const { term, writer } of this.all) {
+      const sizeBytes = term.writesHistory ? writer.pendingBytes : 0;
+      if (sizeBytes > 0) backlogs.push({ sizeBytes, hurry: () => writer.hurry() });
+    }
+    this.#context.remote.pending.report("backup", backlogs);
     for (const { history } of this.#led.values()) history.wake();
     return this.#led.values().some(({ coverage }) => coverage.writer.isDue);
   }
@@ -107,6 +112,7 @@ export class LedPartitions {
   stop(): void {
     for (const { coverage } of this.#led.values()) coverage.term.end();
     this.#led.clear();
+    this.#context.remote.pending.report("backup", []);
   }
 
   #current(replica: Replica): Led | undefined {

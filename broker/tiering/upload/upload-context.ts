@@ -19,7 +19,7 @@ export interface TieringHost extends RemoteHost {
   sourcesOf(replica: Replica): readonly Source[];
 }
 
-type Shared = "store" | "health" | "keys" | "manifests" | "reader" | "throttle" | "limits";
+type Shared = "store" | "health" | "keys" | "manifests" | "reader" | "throttle" | "pending" | "limits";
 
 /** What all tiering work on one broker shares. */
 export interface UploadContext extends TieringHost, Pick<RemoteLayer, Shared> {
@@ -42,12 +42,12 @@ export interface UploadContext extends TieringHost, Pick<RemoteLayer, Shared> {
 
 export function newUploadContext(host: TieringHost, remote: RemoteLayer, backupNeeds: BackupNeeds): UploadContext {
   const { cluster } = host;
-  const { store, health, keys, manifests, reader, throttle, limits } = remote;
+  const { store, health, keys, manifests, reader, throttle, pending, limits } = remote;
   const unneeded = (objects: readonly Released[]): Promise<string[]> =>
     unneededAmong({ cluster, keys, store }, backupNeeds, objects);
   let sequence = 0;
   return {
-    ...{ ...host, store, health, keys, manifests, reader, throttle, limits, unneeded },
+    ...{ ...host, store, health, keys, manifests, reader, throttle, pending, limits, unneeded },
     logger: new LimitedLogger(host),
     reports: new RepeatedReports(host.tasks, {
       repeatMs: REPORT_AGAIN_MS,

@@ -1,3 +1,4 @@
+import type { Pending } from "../../remote/upload/pending-bytes.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { Pool } from "../../tasks/pool.ts";
 import type { Task } from "../../tasks/task.ts";
@@ -43,20 +44,16 @@ export class Uploads {
   tick({ isRound }: { isRound: boolean }): void {
     for (const replica of this.#led.keys()) if (replica.isClosed) this.#renew(replica);
     const isShort = this.#context.isShortOfSpace();
-    const backlogs: { readonly led: LedPartition; readonly sizeBytes: number }[] = [];
-    let pendingBytes = 0;
+    const backlogs: Pending[] = [];
     for (const replica of this.#context.replicas()) {
       const led = replica.tiering === null ? undefined : this.get(replica);
       if (led === undefined) continue;
       led.look({ isRound, isShortOfSpace: isShort || this.#hasShortReplica(replica) });
-      const { sizeBytes } = led.uploader.schedule.backlog;
-      if (sizeBytes > 0) backlogs.push({ led, sizeBytes });
-      pendingBytes += sizeBytes;
+      const { schedule } = led.uploader;
+      const { sizeBytes } = schedule.backlog;
+      if (sizeBytes > 0) backlogs.push({ sizeBytes, hurry: () => schedule.hurry() });
     }
-    for (const { led, sizeBytes } of backlogs.sort((one, other) => other.sizeBytes - one.sizeBytes)) {
-      if (pendingBytes > this.#context.config().remotePendingBytesMax) led.uploader.schedule.hurry();
-      pendingBytes -= sizeBytes;
-    }
+    this.#context.pending.report("tiering", backlogs);
     for (const { task } of this.#led.values()) task.wake();
     this.#retiring.wake();
   }
