@@ -1,6 +1,5 @@
 import type { MetadataRows } from "#contract/rows.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
-import { newWriter } from "../remote/format/object-keys.ts";
 import type { PartitionCopy } from "../remote/partition-copy.ts";
 import type { RemoteLayer } from "../remote/remote-layer.ts";
 import { CleanerFigures } from "../replication/cleanup/log-cleaner.ts";
@@ -59,7 +58,6 @@ export class TieringService implements Service {
 
   onSession(): void {
     this.#isActive = true;
-    this.#context.writer ||= newWriter(this.#context.random);
     this.#purger.refresh();
     this.#context.reports.resend();
     this.#ticker.wakeWithin(0);

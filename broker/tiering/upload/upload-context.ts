@@ -2,6 +2,7 @@ import { LimitedLogger } from "#base/limited-logger.ts";
 import type { TieringReport } from "#contract/tiering.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import type { Released } from "../../remote/format/manifest.ts";
+import { newWriter } from "../../remote/format/object-keys.ts";
 import type { RemoteHost } from "../../remote/remote-host.ts";
 import type { RemoteLayer } from "../../remote/remote-layer.ts";
 import type { Replica } from "../../replication/replica.ts";
@@ -26,7 +27,7 @@ export interface UploadContext extends TieringHost, Pick<RemoteLayer, Shared> {
   readonly garbage: GarbageQueue;
   readonly reports: RepeatedReports<{ report(): TieringReport | null }, TieringReport>;
   /** The random part of the names that this process uses. */
-  writer: string;
+  readonly writer: string;
   readonly figures: { badObjects: number; repairedObjects: number };
   /**
    * From 1. The whole process has one counter, so a replica that is reopened within a leader epoch reuses no name, and
@@ -55,7 +56,7 @@ export function newUploadContext(host: TieringHost, remote: RemoteLayer, backupN
       send: (reports) => reports.forEach((report) => host.session.sendTiering(report)),
     }),
     garbage: new GarbageQueue({ ...host, store, unneeded }),
-    writer: "",
+    writer: newWriter(host.random),
     figures: { badObjects: 0, repairedObjects: 0 },
     nextSequence: () => ++sequence,
     lastSequence: () => sequence,
