@@ -23,7 +23,7 @@ export interface RemoteLayerOptions extends RepairHooks {
   onHealthChange(): void;
 }
 
-/** One broker's access to object stores, which tiering and backup share. */
+/** One broker's access to object stores, which tiering and backup share (docs/adr/0066). */
 export class RemoteLayer implements Service {
   /** The cluster's object store; null if the broker has only a restore source. */
   readonly ownStore: MarkedStore | null;

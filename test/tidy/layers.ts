@@ -157,7 +157,6 @@ const broker: readonly Layer[] = [
       "broker/storage",
       "broker/replication",
       "broker/remote",
-      "broker/tiering/upload/leader-term",
       "broker/transactions",
       "common/protocol",
     ],
