@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { type LeaderEpoch, leaderEpoch, NO_EPOCH, type Offset } from "#base/ids.ts";
 import type { RowChange } from "./replica-state.ts";
 
@@ -49,6 +50,7 @@ export class Completeness {
 
   /** The follower has its leader's committed records. If it is eligible and restarted in `epoch`, it lost none. */
   onCaughtUp(epoch: LeaderEpoch): void {
+    assert(this.#fromEpoch <= epoch + 1, "an eligible replica is complete from the next leader epoch at the latest");
     if (this.#fromEpoch > epoch) this.#fromEpoch = epoch;
   }
 

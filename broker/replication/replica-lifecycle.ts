@@ -99,11 +99,25 @@ export class ReplicaLifecycle {
     const following =
       replicatesAs === "follower" ? (before.following ?? new Following(replica, replica.row, host)) : null;
     this.#current = { state, permits, term, leadership, following };
+    this.#assertConsistent(before);
     if (term !== before.term) before.term?.end();
     if (replicatesAs === null) this.#leaveRole(before);
     // A leader that is re-elected can still commit the records of its waiting requests.
     if (leadership === null && state !== "elected") replica.writes.failWaiters();
     if (state === "opening" || state === "elected") this.#queue.run(() => this.#enterRole());
+  }
+
+  #assertConsistent(before: Current): void {
+    const { permits, term, leadership, following } = this.#current;
+    const replica = this.#replica;
+    assert(term === null || replica.row.leader === this.#host.me, "only the row's leader has a term");
+    assert(before.term === null || before.term.epoch <= replica.leaderEpoch, "the leader epoch never decreases");
+    assert(leadership === null || leadership.epoch === term?.epoch, "a replica leads only within its term");
+    assert(following === null || following.epoch === replica.leaderEpoch, "a follower is in its row's leader epoch");
+    assert(following === null || following.leader === replica.row.leader, "a follower copies its row's leader");
+    assert(leadership === null || before.following === null, "a replica stops following before it leads");
+    assert(following === null || before.leadership === null, "a replica stops leading before it follows");
+    assert(!replica.isRestoring || !(permits.write || permits.read), "no client is served during a restore");
   }
 
   #leaveRole({ permits, leadership, following }: Current): void {

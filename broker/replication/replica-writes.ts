@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { Offset } from "#base/ids.ts";
+import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { HandOver } from "#contract/control.ts";
 import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
 import { AppendHold } from "./leader/append-hold.ts";
@@ -21,6 +21,7 @@ const UNWRITTEN_BYTES_MAX = 32 * 1024 * 1024;
 interface WrittenReplica extends AppendingPartition {
   readonly permits: Permits;
   readonly leadership: Leadership | null;
+  readonly leaderEpoch: LeaderEpoch;
   readonly highWatermark: Offset;
   readonly isUnderMinIsr: boolean;
   producedBytes: number;
@@ -92,6 +93,8 @@ export class ReplicaWrites {
 
   #append(leadership: Leadership, batch: Uint8Array, nowMs: number): AppendResult {
     const { log } = this.#replica;
+    assert(leadership.epoch === this.#replica.leaderEpoch, "a leader appends in its row's leader epoch");
+    assert(log.logEnd >= this.#replica.highWatermark, "an append reuses no committed offset");
     this.#replica.scheduleTick();
     const producers = log.producers.size;
     const appended = log.appendAsLeader(batch, { leaderEpoch: leadership.epoch, nowMs });

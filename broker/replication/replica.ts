@@ -165,7 +165,12 @@ export class Replica implements LogListener {
 
   /** Every record below this offset is committed and in no open transaction. It moves only with the high watermark. */
   get lastStableOffset(): Offset {
-    return this.log.lastStableOffset(this.#highWatermark);
+    const { log, highWatermark } = this;
+    const stable = log.lastStableOffset(highWatermark);
+    // After a restart, the high watermark may lag behind a log start that tiering has moved.
+    assert(stable <= highWatermark || stable === log.logStart, "the LSO does not exceed the high watermark");
+    assert(stable >= log.logStart || stable === highWatermark, "the LSO is not below the log start offset");
+    return stable;
   }
 
   /** Bytes sent to consumers since the replica was opened. */
@@ -334,6 +339,7 @@ export class Replica implements LogListener {
   }
 
   raiseHighWatermark(to: Offset): void {
+    assert(this.following === null, "a follower takes its high watermark from the leader");
     assert(to > this.#highWatermark, "the high watermark never decreases");
     assert(to <= this.log.logEnd, "the high watermark does not exceed the log end offset");
     this.#highWatermark = to;
@@ -345,6 +351,8 @@ export class Replica implements LogListener {
 
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void {
     const { log } = this;
+    assert(!this.isLeading, "a leader takes no high watermark from another replica");
+    assert(this.#highWatermark <= log.logEnd, "a follower has every record below its high watermark");
     let hasChanged = this.reads.metLeader();
     this.lowerMissingEnd(marks.highWatermark);
     const highWatermark = marks.highWatermark < log.logEnd ? marks.highWatermark : log.logEnd;
@@ -362,6 +370,7 @@ export class Replica implements LogListener {
    * after a crash, the old checkpoint would mark those records as committed.
    */
   async lowerHighWatermark(): Promise<void> {
+    assert(!this.isLeading, "a leader never lowers its high watermark");
     const before = this.#highWatermark;
     this.#highWatermark = clamp(before, this.log);
     this.start.onTruncation();
@@ -468,6 +477,7 @@ export class Replica implements LogListener {
   }
 
   cutLog(work: () => Promise<void>, done: () => void): void {
+    assert(this.following !== null, "only a follower truncates its log");
     this.reads.end();
     this.notify();
     this.#queue.run(work);

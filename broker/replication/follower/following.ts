@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import type { Timer } from "#base/clock.ts";
 import {
   type BrokerId,
@@ -79,6 +80,7 @@ export class Following {
     { leader, leaderEpoch }: { readonly leader: BrokerId; readonly leaderEpoch: LeaderEpoch },
     ports: FollowerPorts,
   ) {
+    assert(leader >= 0 && leader !== ports.me, "a follower's leader is another broker");
     this.partition = partition;
     this.leader = leader;
     this.epoch = leaderEpoch;
@@ -92,6 +94,7 @@ export class Following {
 
   /** The epoch is over for this broker. */
   end(): void {
+    assert(this.#state !== "ended", "a follower leaves its leader epoch once");
     this.#state = "ended";
     this.#retry?.cancel();
   }
@@ -99,6 +102,7 @@ export class Following {
   /** Where the log ends, for the leader to compare with its own. */
   channelStart(): { leaderEpoch: LeaderEpoch; lastEpoch: LeaderEpoch; logEnd: Offset } {
     const { log } = this.partition;
+    assert(this.isCopying, "a follower opens no channel while it truncates");
     this.#carriedEnd = log.producers.hasOpenTransaction ? log.logEnd : NO_OFFSET;
     return { leaderEpoch: this.epoch, lastEpoch: epochBefore(log, log.logEnd), logEnd: log.logEnd };
   }
@@ -106,6 +110,7 @@ export class Following {
   /** This log is a prefix of the leader's. */
   onAligned(marks: { highWatermark: Offset; logStart: Offset }): void {
     const { partition } = this;
+    assert(partition.alignedEpoch <= this.epoch, "a follower never aligns with an earlier leader");
     if (partition.log.logEnd >= marks.highWatermark) partition.completeness.onCaughtUp(this.epoch);
     partition.onLeaderMarks(marks);
     partition.alignedEpoch = this.epoch;
@@ -146,6 +151,7 @@ export class Following {
   #store(state: RemoteState): void {
     const { partition } = this;
     const { tiering, log } = partition;
+    assert(state.endOffset <= partition.highWatermark, "a follower stores the remote state of committed records only");
     if (tiering === null || !isNewer(state, log.remote, tiering)) return;
     storeRemote(partition, state)
       .then((isStored) => (isStored ? applyLocalRetention(partition, this.#ports) : undefined))
@@ -201,6 +207,7 @@ export class Following {
 
   /** Appends what the leader pushed. After any result but "appended" the follower opens a new channel. */
   append(batches: Uint8Array): "appended" | "corrupt" | "gap" | "unended" {
+    assert(this.isCopying, "a follower appends nothing while it truncates, or after its leader epoch");
     const gapAt = this.#hasCarriedOpen() ? firstPlaceholder(batches) : -1;
     if (gapAt < 0) return this.#append(batches);
     const before = gapAt === 0 ? "appended" : this.#append(batches.subarray(0, gapAt));
@@ -266,6 +273,7 @@ export class Following {
     this.#cut(done, () => {
       const { log } = this.partition;
       const { offset, isLoss } = this.#cutFor(leaderEnd);
+      assert(offset <= log.logEnd, "a truncation point does not exceed the log end offset");
       // This truncation empties a compacted log, although the next comparison could find an earlier divergence.
       const isAll =
         offset < log.compaction.supersededEnd && log.endOffsetFor(leaderEnd.epoch).epoch !== leaderEnd.epoch;
@@ -301,12 +309,14 @@ export class Following {
     } else if (from < log.logEnd) {
       logger.info("truncating uncommitted records: the log diverges from the leader's log", fields);
     }
+    assert(this.epoch === this.partition.row.leaderEpoch, "only the current leader causes a truncation");
     await remove();
     await this.partition.lowerHighWatermark();
     return undefined;
   }
 
   #cut(done: () => void, work: () => Promise<"postponed" | undefined>): void {
+    assert(this.isCopying, "a follower runs one truncation at a time");
     this.#state = "cutting";
     this.#offered = null;
     const resume = (): void => {

@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import type { BrokerId, Offset } from "#base/ids.ts";
 import type { HandOver, HandOverVoid } from "#contract/control.ts";
 import type { AppendHold } from "./append-hold.ts";
@@ -56,6 +57,7 @@ export class HandOverWatch {
   check(): void {
     const watch = this.#watch;
     if (watch === null || watch.stage !== "waiting" || !hasEverything(watch, watch.message.target)) return;
+    assert(this.#hold.isClosed, "appends are held when a hand-over is reported as ready");
     watch.deadline?.cancel();
     const deadline = this.#ports.deadlines.after(HOLD_MS, () => this.#goOnUndecided());
     this.#watch = { ...watch, stage: "ready", deadline };

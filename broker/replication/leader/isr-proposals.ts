@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, type LeaderEpoch, type Offset } from "#base/ids.ts";
 import type { IsrProposal, IsrRefused } from "#contract/control.ts";
 import { isUncompared } from "#contract/election-wait.ts";
@@ -107,6 +108,7 @@ export class IsrProposals {
       .map((progress) => progress.broker);
     const base = { isr, sentAtMs: view.nowMs };
     if (removed.length > 0) {
+      assert(!removed.includes(this.#ports.me), "a leader never removes itself from the ISR");
       const incomplete = removed.filter((broker) => isBehindItsAcks(this.#leader.progressOf(broker)!));
       const proposal = {
         ...this.#proposal(isr.filter((broker) => !removed.includes(broker))),
@@ -123,6 +125,12 @@ export class IsrProposals {
       .map((progress) => progress.broker);
     const compared = this.#uncompared().filter((broker) => this.#hasCommitted(this.#leader.progressOf(broker)!));
     if (added.length + compared.length === 0) return;
+    for (const broker of added) {
+      const { logEnd, isAligned } = this.#leader.progressOf(broker)!;
+      assert(this.#partition.row.replicas.includes(broker), "only an assigned replica joins the ISR");
+      assert(isAligned, "a replica joins the ISR only with a prefix of the leader's log");
+      assert(logEnd !== null && logEnd >= highWatermark, "a replica joins the ISR only with every committed record");
+    }
     const proposal = { ...this.#proposal([...isr, ...added]), ...(compared.length > 0 ? { compared } : {}) };
     this.state = { kind: "pendingExpand", ...base, added, proposal };
     this.#ports.controller.send(proposal);
@@ -143,6 +151,9 @@ export class IsrProposals {
 
   #proposal(isr: readonly BrokerId[]): IsrProposal {
     const { topicId, partition, partitionEpoch } = this.#partition.row;
+    assert(this.state.kind === "committed", "one ISR change is pending at a time");
+    assert(this.state.isr === this.#partition.row.isr, "an ISR change is based on the row that it names");
+    assert(this.#leader.epoch === this.#partition.row.leaderEpoch, "only a current leader proposes an ISR change");
     return {
       type: "isrProposal",
       topicId,

@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import {
   type BrokerEpoch,
   type BrokerId,
@@ -73,6 +74,8 @@ export class Leadership {
     this.epoch = partition.row.leaderEpoch;
     this.epochStart = partition.log.logEnd;
     const lastEpoch = epochBefore(partition.log, this.epochStart);
+    assert(lastEpoch <= this.epoch, "a leader has no record of a later leader epoch");
+    assert(partition.highWatermark <= this.epochStart, "a leader epoch starts at or above the high watermark");
     const end = partition.completeness.leaderEnd({ epoch: this.epoch, lastEpoch });
     this.#isEndConfirmed = end.isEndConfirmed;
     this.isEndKnown = end.isEndKnown;
@@ -266,6 +269,7 @@ export class Leadership {
     open: { brokerEpoch: BrokerEpoch; lastEpoch: LeaderEpoch; logEnd: Offset },
     target: PushTarget,
   ): Alignment | null {
+    assert(!this.#hasEnded, "only a current leader accepts a channel");
     const follower = this.#follower(broker);
     if (follower === undefined) return null;
     this.#partition.scheduleTick();
@@ -300,6 +304,7 @@ export class Leadership {
 
   /** A follower acks its log end; `target` is the channel on which the ack arrived. */
   onAck(broker: BrokerId, ack: FollowerAck, target: PushTarget): void {
+    assert(!this.#hasEnded, "only a current leader gets acks");
     const follower = this.#follower(broker);
     if (follower === undefined) return;
     // An older stream of the same epoch may still deliver acks: only those of the newest channel apply.
@@ -341,6 +346,7 @@ export class Leadership {
 
   /** Tells the followers to hide deleted records. Calls `done` once all electable replicas have, or with an error. */
   deleteBefore(offset: Offset, options: { timeoutMs: number }, done: DeletionDone): void {
+    assert(offset <= this.#partition.highWatermark, "only committed records are deleted");
     this.deletion.wait(offset, options, done);
     this.pushStart();
   }
@@ -348,6 +354,7 @@ export class Leadership {
   /** Raises the high watermark as far as the leader's log and the followers' acks allow. */
   advance(): void {
     const { row, log, highWatermark } = this.#partition;
+    assert(log.logEnd >= this.epochStart, "a leader keeps the records of earlier leader epochs");
     const joining = this.#proposals.joining();
     const members = highWatermarkMembers(this.#proposals.state, joining);
     const followerEnds: (Offset | null)[] = [];
@@ -361,12 +368,24 @@ export class Leadership {
       isrSize: row.isr.length,
       minIsr: row.minIsr,
     });
-    if (next > highWatermark) this.#partition.raiseHighWatermark(next);
+    if (next !== highWatermark) this.#commit(next);
     this.#syncs?.review(joining);
+  }
+
+  #commit(end: Offset): void {
+    const { row, log } = this.#partition;
+    assert(row.leaderEpoch === this.epoch, "a leader commits only in its own leader epoch");
+    assert(row.isr.length >= row.minIsr, "nothing is committed below min ISR");
+    assert(end <= log.ackableEnd, "the leader has written every record that it commits");
+    for (const { progress } of this.#followers) {
+      assert((progress.logEnd ?? -1) >= end || !row.isr.includes(progress.broker), "the whole ISR has acked a commit");
+    }
+    this.#partition.raiseHighWatermark(end);
   }
 
   /** Applies a newer row of the same leader epoch. */
   onRow(row: PartitionRow): void {
+    assert(row.leaderEpoch === this.epoch && row.leader === this.#ports.me, "a leadership gets only its own rows");
     const left = this.#proposals.state.isr.filter((broker) => !row.isr.includes(broker));
     this.#proposals.onRow(row);
     this.#addFollowers();
@@ -430,6 +449,7 @@ export class Leadership {
 
   /** The epoch has ended for this broker: closes every channel and fails every waiting request. */
   end(): void {
+    assert(!this.#hasEnded, "a leadership ends once");
     this.#hasEnded = true;
     for (const follower of this.#followers) {
       follower.target?.end();
@@ -486,7 +506,10 @@ export class Leadership {
       if (ack.leaderEpoch === this.epoch && ack.brokerEpoch > brokerEpoch) follower.earlyAck = ack;
       return;
     }
+    assert(logEnd <= log.logEnd, "an accepted ack does not exceed the leader's log end offset");
+    assert((progress.logEnd ?? 0) <= log.logEnd, "a leader keeps every record that a follower has acked");
     const after = afterLogEnd(progress, ack, this.#view());
+    assert(after.hasLostWrites || logEnd >= (progress.logEnd ?? logEnd), "a decreasing ack is reported as lost writes");
     follower.progress = after.progress;
     if (after.hasLostWrites) this.#reportLostWrites(broker, logEnd);
     this.advance();
