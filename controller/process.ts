@@ -15,7 +15,7 @@ import { brokerId } from "#base/ids.ts";
 import { jsonPieces } from "#base/json-pieces.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
-import { sendPieces } from "#base/prometheus-text.ts";
+import { sendPieces } from "#base/send-pieces.ts";
 import { validateStaticConfig } from "#contract/config-validation.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import {

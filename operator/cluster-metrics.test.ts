@@ -1,20 +1,21 @@
 import { expect, test } from "@jest/globals";
+import { Registry } from "prom-client";
+import { registerMetrics } from "#adapters/metrics-registry.ts";
 import { brokerId, controllerEpoch } from "#base/ids.ts";
 import { Metrics } from "#base/metrics.ts";
-import { prometheusPieces } from "#base/prometheus-text.ts";
 import { addControllerMetrics, type MeasuredCluster } from "./cluster-metrics.ts";
 import { brokerWith, idOf, overviewWith, partitionWith } from "./reconcilers/testing/fake-controls.ts";
 
-const linesOf = (metrics: Metrics): string[] =>
-  [...prometheusPieces(metrics.read())]
-    .join("")
-    .split("\n")
-    .filter((line) => line !== "" && !line.startsWith("#"));
+async function linesOf(metrics: Metrics): Promise<string[]> {
+  const registry = new Registry();
+  registerMetrics(registry, metrics);
+  return (await registry.metrics()).split("\n").filter((line) => line !== "" && !line.startsWith("#"));
+}
 
 const partition = (leader: number, isr: number[], moving: number[] = []) =>
   partitionWith({ leader: brokerId(leader), isr: isr.map(brokerId), adding: moving.map(brokerId) });
 
-test("a controller tells of its cluster's brokers and partitions, by the cluster's name", () => {
+test("a controller tells of its cluster's brokers and partitions, by the cluster's name", async () => {
   const metrics = new Metrics();
   const cluster: MeasuredCluster = {
     cluster: { namespace: "shop", name: "log" },
@@ -30,7 +31,7 @@ test("a controller tells of its cluster's brokers and partitions, by the cluster
   };
   addControllerMetrics(metrics, () => [cluster]);
   const of = 'tidemark_namespace="shop",tidemark_cluster="log"';
-  expect(linesOf(metrics)).toEqual([
+  expect(await linesOf(metrics)).toEqual([
     `tidemark_controller_condition{${of},condition="starting"} 0`,
     `tidemark_controller_condition{${of},condition="active"} 1`,
     `tidemark_controller_condition{${of},condition="storeUnreachable"} 0`,
@@ -59,7 +60,7 @@ test("a controller tells of its cluster's brokers and partitions, by the cluster
   ]);
 });
 
-test("an active controller exposes healing, balance and moves by cause", () => {
+test("an active controller exposes healing, balance and moves by cause", async () => {
   const [metrics, broker] = [new Metrics(), brokerId(2)];
   const rates = { bytesInPerSecond: 10, bytesOutPerSecond: 20, eventLoopUtilization: 0.5 };
   const lastOverview: MeasuredCluster["lastOverview"] = {
@@ -84,7 +85,7 @@ test("an active controller exposes healing, balance and moves by cause", () => {
   const restarts = { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 };
   addControllerMetrics(metrics, () => [{ cluster: { namespace: "a", name: "b" }, lastOverview, heap: null, restarts }]);
   const shared = /^tidemark_controller_|tidemark_namespace="a",tidemark_cluster="b",?/g;
-  expect(linesOf(metrics).map((line) => line.replaceAll(shared, ""))).toEqual(
+  expect((await linesOf(metrics)).map((line) => line.replaceAll(shared, ""))).toEqual(
     expect.arrayContaining([
       'moves_total{cause="healing"} 7',
       'healing_wait_seconds{broker="2"} 1.5',

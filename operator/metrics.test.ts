@@ -15,7 +15,7 @@ const STANDBY: MeasuredOperator = {
 
 /** Samples as they are scraped, of names that begin so. */
 const samplesOf = async (metrics: OperatorMetrics, prefix: string): Promise<string[]> =>
-  [...(await metrics.pieces())]
+  (await Array.fromAsync(await metrics.pieces()))
     .join("")
     .split("\n")
     .filter((line) => line.startsWith(prefix));

@@ -1,6 +1,6 @@
-import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import { Counter, Histogram, type Registry } from "prom-client";
+import { registerMetrics, scrape } from "#adapters/metrics-registry.ts";
 import { Metrics } from "#base/metrics.ts";
-import { prometheusPieces } from "#base/prometheus-text.ts";
 import { addControllerMetrics, type MeasuredCluster } from "./cluster-metrics.ts";
 import type { ProtectionState } from "./reconcilers/cluster/security/protection-states.ts";
 import type { ReconcileMeter } from "./reconcilers/ports.ts";
@@ -30,12 +30,10 @@ export interface MeasuredOperator {
 
 /**
  * Everything that the operator's process shows. What reconcilers, queues and the Lease do goes by the names of
- * controller-runtime, for which dashboards and alerts of operators look. Those of clusters and their partitions are
- * many, and are sent in pieces.
+ * controller-runtime, for which dashboards and alerts of operators look.
  */
 export class OperatorMetrics implements ReconcileMeter {
   readonly #registry: Registry;
-  readonly #ofClusters = new Metrics();
   readonly #operator: MeasuredOperator;
   readonly #controllers = new Set<string>();
   readonly #reconciles: Counter<"controller" | "result">;
@@ -53,9 +51,6 @@ export class OperatorMetrics implements ReconcileMeter {
   ) {
     this.#registry = registry;
     this.#operator = operator;
-    addControllerMetrics(this.#ofClusters, () => this.#clusters);
-    addResourceMetrics(this.#ofClusters, operator.resources);
-    addSecurityMetrics(this.#ofClusters, () => operator.protections());
     const registers = [registry];
     this.#reconciles = new Counter({
       name: "controller_runtime_reconcile_total",
@@ -77,7 +72,12 @@ export class OperatorMetrics implements ReconcileMeter {
       registers,
     });
     for (const controller of controllers) this.#countFromZero(controller);
-    addStates(registry, operator);
+    const metrics = new Metrics();
+    addStates(metrics, operator);
+    addControllerMetrics(metrics, () => this.#clusters);
+    addResourceMetrics(metrics, operator.resources);
+    addSecurityMetrics(metrics, () => operator.protections());
+    registerMetrics(registry, metrics);
   }
 
   reconciled(controller: string, { result, tookMs }: { result: Result; tookMs: number }): void {
@@ -88,10 +88,9 @@ export class OperatorMetrics implements ReconcileMeter {
   }
 
   /** All metrics as text. The clusters are looked at once for all of them. */
-  async pieces(): Promise<Iterable<string>> {
-    const text = await this.#registry.metrics();
+  async pieces(): Promise<AsyncIterable<string>> {
     this.#clusters = await this.#operator.clusters();
-    return prometheusPieces(this.#ofClusters.read(), text);
+    return scrape(this.#registry);
   }
 
   #countFromZero(controller: string): void {
@@ -104,47 +103,19 @@ export class OperatorMetrics implements ReconcileMeter {
 }
 
 /** What is looked at when somebody scrapes. */
-function addStates(registry: Registry, operator: MeasuredOperator): void {
-  const gauge = <T extends string>(
-    about: { name: string; help: string; labelNames: T[] },
-    read: () => Iterable<readonly [Record<T, string>, number]>,
-  ): void => {
-    const collect = function (this: Gauge<T>): void {
-      this.reset();
-      for (const [labels, value] of read()) this.set(labels, value);
-    };
-    new Gauge({ ...about, collect, registers: [registry] });
-  };
-  gauge(
-    { name: "workqueue_depth", help: "Objects waiting to be reconciled.", labelNames: ["name", "controller"] },
-    function* () {
-      for (const [name, depth] of operator.queueDepths()) yield [{ name, controller: name }, depth];
-    },
+function addStates(metrics: Metrics, operator: MeasuredOperator): void {
+  metrics.gauge("workqueue_depth", "Objects waiting to be reconciled.", () =>
+    Array.from(operator.queueDepths(), ([name, value]) => ({ labels: { name, controller: name }, value })),
   );
-  gauge(
-    {
-      name: "leader_election_master_status",
-      help: "1 while this process holds the named Lease.",
-      labelNames: ["name"],
-    },
-    () => [[{ name: LEASE_NAME }, operator.isLeader() ? 1 : 0]],
+  metrics.gauge("leader_election_master_status", "1 while this process holds the named Lease.", () => [
+    { labels: { name: LEASE_NAME }, value: operator.isLeader() ? 1 : 0 },
+  ]);
+  metrics.gauge(
+    "tidemark_operator_memory_used_ratio",
+    "Used share of the memory limit or of the fullest heap, whichever is higher; the minimum over 20 seconds.",
+    () => [{ labels: {}, value: operator.memoryShare() }],
   );
-  gauge(
-    {
-      name: "tidemark_operator_memory_used_ratio",
-      help: "Used share of the memory limit or of the fullest heap, whichever is higher; the minimum over 20 seconds.",
-      labelNames: [],
-    },
-    () => [[{}, operator.memoryShare()]],
-  );
-  gauge(
-    {
-      name: "tidemark_watch_staleness_seconds",
-      help: "Time since the last message from the API server, by kind.",
-      labelNames: ["kind"],
-    },
-    function* () {
-      for (const [kind, stalenessMs] of operator.watchStalenessMs()) yield [{ kind }, stalenessMs / 1000];
-    },
+  metrics.gauge("tidemark_watch_staleness_seconds", "Time since the last message from the API server, by kind.", () =>
+    Array.from(operator.watchStalenessMs(), ([kind, ageMs]) => ({ labels: { kind }, value: ageMs / 1000 })),
   );
 }

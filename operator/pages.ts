@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { PROMETHEUS_CONTENT_TYPE, sendPieces } from "#base/prometheus-text.ts";
+import { prometheusContentType } from "prom-client";
+import { sendPieces } from "#base/send-pieces.ts";
 import type { ControllerHost } from "./hosting/controller-host.ts";
 import type { Election } from "./ports/election.ts";
 import type { Unreadable } from "./ports/kubernetes.ts";
@@ -14,7 +15,7 @@ export interface Readiness {
 export interface PagesOptions {
   readonly host: Pick<ControllerHost, "pageAt">;
   readonly election: Pick<Election, "holder">;
-  readonly metrics: { pieces(): Promise<Iterable<string>> };
+  readonly metrics: { pieces(): Promise<Iterable<string> | AsyncIterable<string>> };
   /** Whether this process holds the Lease does not matter: a standby must be able to take over. */
   readonly readiness: () => Readiness;
 }
@@ -49,7 +50,7 @@ export class OperatorPages {
 
   async #metrics(response: ServerResponse): Promise<void> {
     const pieces = await this.#options.metrics.pieces();
-    response.writeHead(200, { "content-type": PROMETHEUS_CONTENT_TYPE });
+    response.writeHead(200, { "content-type": prometheusContentType });
     await sendPieces(response, pieces);
   }
 }

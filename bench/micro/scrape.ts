@@ -1,6 +1,9 @@
-import { createServer } from "node:http";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { createServer, get, type IncomingMessage, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Registry } from "prom-client";
+import { registerMetrics } from "#adapters/metrics-registry.ts";
 import { Metrics } from "#base/metrics.ts";
 import { pagesOf } from "../../broker/http/pages.ts";
 import { addReplicaMetrics, type MeasuredReplica } from "../../broker/http/replica-metrics.ts";
@@ -8,8 +11,8 @@ import { TopicTraffic } from "../../broker/replication/topic-traffic.ts";
 
 /*
  * What a scrape of a broker costs: `node bench/main.ts scrape [PARTITIONS] [TOPICS]`, all of them led by one broker.
- * Printed: the time until the last byte, the size, and for how long at most the event loop served nobody else
- * meanwhile; then the same samples put into words by prom-client's registry.
+ * It compares the broker's endpoint with two ways to let prom-client format the per-partition series too. Each runs in
+ * a process of its own. A stall is the longest iteration of the event loop. Times are medians, and include the client.
  */
 
 const ROUNDS = 20;
@@ -33,62 +36,66 @@ const traffics = Array.from({ length: topics }, (_, index) => [`topic-${index}`,
 const metrics = new Metrics();
 addReplicaMetrics(metrics, { replicas: () => replicas, traffics: () => traffics });
 
-/** Longest time between two turns of the event loop while `work` runs. */
-async function held(work: () => Promise<unknown>): Promise<number> {
-  let [last, longest, isOver] = [performance.now(), 0, false];
-  const look = (): void => {
-    const now = performance.now();
-    longest = Math.max(longest, now - last);
-    last = now;
-    if (!isOver) setImmediate(look);
+function brokerPages(): RequestListener {
+  const broker = { isServing: true, isRegistered: true, isCaughtUp: true, prepareMetrics: async () => {}, metrics };
+  return pagesOf(() => broker, new Registry());
+}
+
+const VARIANTS: Readonly<Record<string, () => RequestListener>> = {
+  "GET /metrics": brokerPages,
+  "prom-client, one family at a time": () => {
+    for (const family of metrics.read()) family.isPerPartition = false;
+    return brokerPages();
+  },
+  "prom-client, registry.metrics()": () => {
+    const registry = new Registry();
+    registerMetrics(registry, metrics);
+    return (_, response) => void registry.metrics().then((text) => response.end(text));
+  },
+};
+
+const msOf = ({ user, system }: NodeJS.CpuUsage): number => (user + system) / 1000;
+
+/** The figures of one scrape, in the order of the table's columns. */
+async function measureScrape(url: string): Promise<number[]> {
+  const [startMs, startCpu] = [performance.now(), process.cpuUsage()];
+  let [lastMs, lastCpu, stallMs, stallCpuMs, bytes] = [startMs, process.threadCpuUsage(), 0, 0, 0];
+  const sample = (): void => {
+    stallMs = Math.max(stallMs, performance.now() - lastMs);
+    stallCpuMs = Math.max(stallCpuMs, msOf(process.threadCpuUsage(lastCpu)));
+    [lastMs, lastCpu] = [performance.now(), process.threadCpuUsage()];
   };
-  look();
-  await work();
-  look();
-  isOver = true;
-  return longest;
+  let next = setImmediate(function repeat() {
+    sample();
+    next = setImmediate(repeat);
+  });
+  const [response] = (await once(get(url), "response")) as [IncomingMessage];
+  response.on("data", (chunk: Buffer) => (bytes += chunk.length));
+  await once(response, "end");
+  clearImmediate(next);
+  sample();
+  return [bytes / 1e6, performance.now() - startMs, msOf(process.cpuUsage(startCpu)), stallMs, stallCpuMs];
 }
 
-async function measure(name: string, scrape: () => Promise<number>): Promise<void> {
-  const [times, holds]: [number[], number[]] = [[], []];
-  let bytes = 0;
-  for (let round = 0; round < ROUNDS; round++) {
-    const start = performance.now();
-    holds.push(await held(async () => (bytes = await scrape())));
-    times.push(performance.now() - start);
-  }
-  const [time, hold] = [median(times).toFixed(0), median(holds).toFixed(0)];
-  print(`${name}: ${time} ms, ${(bytes / 1e6).toFixed(1)} MB, event loop held for at most ${hold} ms (medians)`);
+async function measure(variant: string): Promise<void> {
+  const server = createServer(VARIANTS[variant]!());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  const idleBytes = process.memoryUsage.rss();
+  const rounds: number[][] = [];
+  while (rounds.length < ROUNDS) rounds.push(await measureScrape(`http://127.0.0.1:${port}/metrics`));
+  const medians = rounds[0]!.map((_, column) => median(rounds.map((round) => round[column]!)));
+  const grownMb = (process.resourceUsage().maxRSS * 1024 - idleBytes) / 1e6;
+  print(`| ${variant} | ${[...medians, grownMb].map((figure) => figure.toFixed(1)).join(" | ")} |`);
+  server.closeAllConnections();
+  server.close();
 }
 
-const server = createServer(
-  pagesOf(
-    () => ({
-      isServing: true,
-      isRegistered: true,
-      isCaughtUp: true,
-      prepareMetrics: () => Promise.resolve(),
-      metrics,
-    }),
-    new Registry(),
-  ),
-);
-await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
-const { port } = server.address() as AddressInfo;
-
-print(`${partitions} partitions of ${topics} topics`);
-await measure("GET /metrics", async () => {
-  const response = await fetch(`http://127.0.0.1:${port}/metrics`);
-  return (await response.text()).length;
-});
-await measure("prom-client's registry", async () => {
-  const registry = new Registry();
-  for (const { name, help, type, samples } of metrics.read()) {
-    const values = Array.from(samples, (sample) => ({ metricName: sample.name, ...sample }));
-    const metric = { name, get: async () => ({ name, help, type, values, aggregator: "sum" }) };
-    registry.registerMetric(metric as unknown as Parameters<Registry["registerMetric"]>[0]);
+if (process.argv[4] === undefined) {
+  print(`${partitions} partitions of ${topics} topics\n`);
+  print("| | size, MB | time, ms | CPU, ms | stall, ms | stall, CPU ms | peak RSS growth, MB |");
+  print("|---|--:|--:|--:|--:|--:|--:|");
+  for (const variant of Object.keys(VARIANTS)) {
+    execFileSync(process.execPath, [import.meta.filename, `${partitions}`, `${topics}`, variant], { stdio: "inherit" });
   }
-  return (await registry.metrics()).length;
-});
-server.closeAllConnections();
-server.close();
+} else await measure(process.argv[4]);

@@ -1,5 +1,6 @@
 import { createServer, type Server } from "node:http";
 import { afterEach, expect, test } from "@jest/globals";
+import { Registry } from "prom-client";
 import { processMetrics } from "#adapters/process-metrics.ts";
 import { Metrics } from "#base/metrics.ts";
 import { TopicTraffic } from "../replication/topic-traffic.ts";
@@ -22,7 +23,7 @@ async function serve(facts: Partial<ShownBroker>): Promise<(path: string) => Pro
       prepareMetrics: () => Promise.resolve(),
       ...facts,
     }),
-    ofProcess,
+    Registry.merge([ofProcess]),
   );
   const listening = createServer(pages);
   server = listening;

@@ -1,8 +1,9 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import express from "express";
 import type { Registry } from "prom-client";
+import { registerMetrics, scrape } from "#adapters/metrics-registry.ts";
 import { Metrics } from "#base/metrics.ts";
-import { PROMETHEUS_CONTENT_TYPE, prometheusPieces, sendPieces } from "#base/prometheus-text.ts";
+import { sendPieces } from "#base/send-pieces.ts";
 
 /** What the pages show of a broker. */
 export interface ShownBroker {
@@ -27,11 +28,12 @@ export type Pages = (request: IncomingMessage, response: ServerResponse) => void
  * - `/metrics`: Prometheus' text format.
  *
  * @param broker  null while the process has none yet.
- * @param ofProcess  metrics of the process itself
+ * @param registry  has the metrics of the process, and gets the broker's
  */
-export function pagesOf(broker: () => ShownBroker | null, ofProcess: Registry): Pages {
+export function pagesOf(broker: () => ShownBroker | null, registry: Registry): Pages {
   const own = new Metrics();
   addPageMetrics(own, broker);
+  registerMetrics(registry, own);
   const app = express();
   app.disable("x-powered-by");
   app.disable("etag");
@@ -44,10 +46,12 @@ export function pagesOf(broker: () => ShownBroker | null, ofProcess: Registry): 
     response.status(isReady ? 200 : 503).json({ status, hasController: broker()?.isRegistered === true });
   });
   app.get("/metrics", async (_, response) => {
-    const [processText] = await Promise.all([ofProcess.metrics(), broker()?.prepareMetrics()]);
-    response.setHeader("content-type", PROMETHEUS_CONTENT_TYPE);
-    const families = [...(broker()?.metrics.read() ?? []), ...own.read()];
-    await sendPieces(response, prometheusPieces(families, processText));
+    const shown = broker();
+    await shown?.prepareMetrics();
+    // A broker adds families as its services start.
+    if (shown !== null) registerMetrics(registry, shown.metrics);
+    response.setHeader("content-type", registry.contentType);
+    await sendPieces(response, scrape(registry));
   });
   app.use(({ method, path }, response) => {
     response.status(404).json({ error: `no endpoint for ${method} ${path}; see /healthz, /readyz, /metrics` });

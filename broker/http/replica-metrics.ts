@@ -117,7 +117,7 @@ function addTopics(metrics: Metrics, { replicas, traffics }: MeasuredReplicas): 
 
 function addPartitions(metrics: Metrics, { replicas }: MeasuredReplicas): void {
   const gauge = (name: string, help: string, measure: (replica: MeasuredReplica) => number): void =>
-    metrics.gauge(name, help, function* (): Generator<Sample> {
+    metrics.partitionGauge(name, help, function* (): Generator<Sample> {
       let left: number = SERIES_MAX.partitions;
       for (const replica of replicas()) {
         if (!isLed(replica)) continue;

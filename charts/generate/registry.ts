@@ -1,13 +1,14 @@
 import { addSyncMetrics } from "../../broker/http/sync-metrics.ts";
 import { addScrubMetrics } from "../../broker/http/scrub-metrics.ts";
 import type { Registry } from "prom-client";
+import { registerMetrics } from "#adapters/metrics-registry.ts";
 import { processMetrics } from "#adapters/process-metrics.ts";
 import { addCertificateMetrics } from "#adapters/tls/certificate-metrics.ts";
 import type { Credentials } from "#adapters/tls/credentials.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import type { BrokerId, TimestampMs } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
-import { Metrics } from "#base/metrics.ts";
+import { MetricFamily, Metrics } from "#base/metrics.ts";
 import { NO_QUOTAS } from "#contract/quotas.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { StateMemory } from "../../broker/client-state/state-memory.ts";
@@ -36,7 +37,7 @@ import { MeasuredStore } from "../../broker/remote/store/measured-store.ts";
 import { addTieringMetrics } from "../../broker/tiering/tiering-metrics.ts";
 import { addControllerMetrics, type MeasuredCluster } from "../../operator/cluster-metrics.ts";
 import { blankOverview } from "../../operator/inspection/inspector.ts";
-import { OperatorMetrics } from "../../operator/metrics.ts";
+import { type MeasuredOperator, OperatorMetrics } from "../../operator/metrics.ts";
 import { addResourceMetrics } from "../../operator/resource-metrics.ts";
 import { addSecurityMetrics } from "../../operator/security-metrics.ts";
 
@@ -162,36 +163,39 @@ function clusterMetrics(): Metrics {
 /** What the operator tells of itself. */
 function operatorRegistry(): Registry {
   const registry = processMetrics();
-  const nothing = {
+  const operator: MeasuredOperator = {
     isLeader: () => true,
     clusters: async () => [],
     resources: () => [],
     protections: () => [],
     memoryShare: () => 0,
-    watchStalenessMs: () => [],
-    queueDepths: () => [],
+    watchStalenessMs: () => [["Topic", 0]],
+    queueDepths: () => [["topic", 0]],
   };
-  new OperatorMetrics(nothing, { registry, controllers: [] });
+  new OperatorMetrics(operator, { registry, controllers: [] });
+  // Without a cluster, these families have no series that would show their labels.
+  for (const { name } of clusterMetrics().read()) registry.removeSingleMetric(name);
   return registry;
 }
 
 const labelsIn = (samples: Iterable<{ readonly labels: object }>): string[] =>
   [...new Set(Array.from(samples, ({ labels }) => Object.keys(labels)).flat())].filter((label) => label !== "le");
 
-const inPieces = (metrics: Metrics): Omit<Known, "from">[] =>
-  metrics.read().map(({ name, type, help, samples }) => ({ name, type, help, labels: labelsIn(samples) }));
-
-const atOnce = (registry: Registry): Omit<Known, "from">[] =>
-  // Its types leave out what its metrics are made with.
-  (registry.getMetricsAsArray() as unknown as (Omit<Known, "from" | "labels"> & { labelNames: string[] })[]).map(
-    ({ name, type, help, labelNames }) => ({ name, type, help, labels: labelNames }),
-  );
+function familiesOf(registry: Registry, metrics: Metrics): Omit<Known, "from">[] {
+  registerMetrics(registry, metrics);
+  // prom-client's types omit `labelNames`.
+  type Registered = MetricFamily | (Omit<Known, "from" | "labels"> & { labelNames: string[] });
+  return (registry.getMetricsAsArray() as unknown as Registered[]).map((metric) => {
+    const { name, type, help } = metric;
+    return { name, type, help, labels: metric instanceof MetricFamily ? labelsIn(metric.samples) : metric.labelNames };
+  });
+}
 
 /** Every family that brokers and operator show, by the code that makes them. */
 export function knownMetrics(): Known[] {
   const sources = [
-    ["broker", [...inPieces(brokerMetrics()), ...atOnce(processMetrics("."))]],
-    ["operator", [...inPieces(clusterMetrics()), ...atOnce(operatorRegistry())]],
+    ["broker", familiesOf(processMetrics("."), brokerMetrics())],
+    ["operator", familiesOf(operatorRegistry(), clusterMetrics())],
   ] as const;
   const read = sources.flatMap(([from, families]) => families.map((family) => ({ ...family, from })));
   return read.sort((a, b) => (a.from + a.name < b.from + b.name ? -1 : 1));

@@ -46,23 +46,35 @@ export interface NamedSample extends Sample {
   readonly name: string;
 }
 
-export interface FamilyReading {
+/** The series of one metric name. A prom-client registry reads a family like one of its own metrics (ADR 68). */
+export class MetricFamily {
   readonly name: string;
   readonly help: string;
   readonly type: "counter" | "histogram" | "gauge";
-  /** Made one after the other, because there may be tens of thousands. */
-  readonly samples: Iterable<NamedSample>;
-}
+  readonly members: { readonly labels: Labels; readonly instrument: Counter | Histogram | Gauge }[] = [];
+  isPerPartition = false;
 
-interface Family {
-  readonly help: string;
-  readonly type: "counter" | "histogram" | "gauge";
-  readonly members: { readonly labels: Labels; readonly instrument: Counter | Histogram | Gauge }[];
+  constructor({ name, help, type }: Pick<MetricFamily, "name" | "help" | "type">) {
+    this.name = name;
+    this.help = help;
+    this.type = type;
+  }
+
+  /** The current values, read lazily. A histogram has its cumulative buckets, its sum and its count. */
+  get samples(): Iterable<NamedSample> {
+    return samplesOfAll(this.name, this.members);
+  }
+
+  /** Called by the registry at each scrape. */
+  get(): Pick<MetricFamily, "name" | "help" | "type"> & { values: (Sample & { metricName: string })[] } {
+    const values = Array.from(this.samples, ({ name, labels, value }) => ({ metricName: name, labels, value }));
+    return { name: this.name, help: this.help, type: this.type, values };
+  }
 }
 
 /** All metrics of one process. In the simulator, each broker has its own. */
 export class Metrics {
-  readonly #families = new Map<string, Family>();
+  readonly #families = new Map<string, MetricFamily>();
 
   /** `name` ends in `_total`. It may be used again with other labels. */
   counter(name: string, help: string, labels: Labels = {}): Counter {
@@ -83,6 +95,12 @@ export class Metrics {
     this.#family(name, help, "gauge").members.push({ labels: {}, instrument: read });
   }
 
+  /** A gauge with thousands of series. Each has a finite value, and exactly the labels `topic` and `partition`. */
+  partitionGauge(name: string, help: string, read: Gauge): void {
+    this.gauge(name, help, read);
+    this.#family(name, help, "gauge").isPerPartition = true;
+  }
+
   /** A number that only grows and is kept elsewhere. `read` is called at each scrape. */
   counterOf(name: string, help: string, read: () => number): void {
     this.countersOf(name, help, () => [{ labels: {}, value: read() }]);
@@ -93,26 +111,20 @@ export class Metrics {
     this.#family(name, help, "counter").members.push({ labels: {}, instrument: read });
   }
 
-  /** The current values. A histogram has its cumulative buckets, its sum and its count. */
-  read(): FamilyReading[] {
-    return [...this.#families].map(([name, { help, type, members }]) => ({
-      name,
-      help,
-      type,
-      samples: samplesOfAll(name, members),
-    }));
+  read(): MetricFamily[] {
+    return [...this.#families.values()];
   }
 
-  #family(name: string, help: string, type: Family["type"]): Family {
+  #family(name: string, help: string, type: MetricFamily["type"]): MetricFamily {
     const known = this.#families.get(name);
     if (known !== undefined) return known;
-    const family: Family = { help, type, members: [] };
+    const family = new MetricFamily({ name, help, type });
     this.#families.set(name, family);
     return family;
   }
 }
 
-function* samplesOfAll(name: string, members: Family["members"]): Generator<NamedSample> {
+function* samplesOfAll(name: string, members: MetricFamily["members"]): Generator<NamedSample> {
   for (const { labels, instrument } of members) {
     if (typeof instrument !== "function") yield* samplesOf(name, labels, instrument);
     else for (const sample of instrument()) yield { name, labels: sample.labels, value: sample.value };

@@ -258,7 +258,16 @@ const broker: readonly Layer[] = [
   },
   {
     path: "broker/http",
-    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/groups", "broker/transactions"],
+    may: [
+      base,
+      ports,
+      contract,
+      "common/adapters/metrics-registry",
+      "broker/storage",
+      "broker/replication",
+      "broker/groups",
+      "broker/transactions",
+    ],
     mayNot: shareRecords,
     hint: "HTTP exposes the state of other layers; Kafka's protocol is in common/protocol and broker/server",
   },
