@@ -1,6 +1,9 @@
+import { createRequire } from "node:module";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
+import { Router } from "express";
 import { bundle } from "./bundle.ts";
+import { bundledComponents } from "./components.ts";
 
 const root = path.resolve(import.meta.dirname, "..");
 
@@ -24,6 +27,13 @@ test("a broker loads jose only for OAuth, and tiering and the AWS SDK only with 
   for (const part of ["node_modules/jose/", "node_modules/@aws-sdk/", "broker/tiering/tiering-service"]) {
     expect([part, has(Object.keys(outputs), part), has(loadedAtStart, part)]).toEqual([part, true, false]);
   }
+});
+
+test("the bundle has the router that Express exports, without its body parsers and file server", async () => {
+  expect(createRequire(path.join(root, "node_modules/express/index.js"))("router")).toBe(Router);
+  const { inputs } = await bundle(root, ["common/adapters/express-router.ts"]);
+  const names = bundledComponents(root, [inputs]).map(({ name }) => name);
+  expect(names.filter((name) => /^(express|router|body-parser|send)$/.test(name))).toEqual(["express", "router"]);
 });
 
 test("the modules of storage and logging have only Latin-1 characters, which V8 stores in one byte each", async () => {

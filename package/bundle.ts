@@ -150,6 +150,11 @@ const indexes: readonly { readonly filter: RegExp; readonly contents: string }[]
       export const ProxyAgent = require("./lib/dispatcher/proxy-agent");
       export const { fetch } = require("./lib/web/fetch");`,
   },
+  {
+    // Express without its application, body parsers and file server (ADR 68).
+    filter: /node_modules[/\\]express[/\\]index\.js$/,
+    contents: 'export const Router = require("router");',
+  },
 ];
 
 /** Leaves out what only an index leads to. The build fails by name if a program needs a part that is not listed. */

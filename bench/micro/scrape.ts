@@ -4,6 +4,7 @@ import { createServer, get, type IncomingMessage, type RequestListener } from "n
 import type { AddressInfo } from "node:net";
 import { Registry } from "prom-client";
 import { registerMetrics } from "#adapters/metrics-registry.ts";
+import { silent } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import { pagesOf } from "../../broker/http/pages.ts";
 import { addReplicaMetrics, type MeasuredReplica } from "../../broker/http/replica-metrics.ts";
@@ -38,7 +39,7 @@ addReplicaMetrics(metrics, { replicas: () => replicas, traffics: () => traffics 
 
 function brokerPages(): RequestListener {
   const broker = { isServing: true, isRegistered: true, isCaughtUp: true, prepareMetrics: async () => {}, metrics };
-  return pagesOf(() => broker, new Registry());
+  return pagesOf(() => broker, new Registry(), silent);
 }
 
 const VARIANTS: Readonly<Record<string, () => RequestListener>> = {

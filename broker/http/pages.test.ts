@@ -2,6 +2,7 @@ import { createServer, type Server } from "node:http";
 import { afterEach, expect, test } from "@jest/globals";
 import { Registry } from "prom-client";
 import { processMetrics } from "#adapters/process-metrics.ts";
+import { silent } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import { TopicTraffic } from "../replication/topic-traffic.ts";
 import { pagesOf, type ShownBroker } from "./pages.ts";
@@ -24,6 +25,7 @@ async function serve(facts: Partial<ShownBroker>): Promise<(path: string) => Pro
       ...facts,
     }),
     Registry.merge([ofProcess]),
+    silent,
   );
   const listening = createServer(pages);
   server = listening;
@@ -57,6 +59,11 @@ test("what is not there is 404 in one line of JSON", async () => {
   const missing = await get("/nope");
   expect(missing.status).toBe(404);
   expect(await missing.json()).toEqual({ error: "no endpoint for GET /nope; see /healthz, /readyz, /metrics" });
+});
+
+test("a scrape that fails gets status 500, and the broker stays alive", async () => {
+  const get = await serve({ prepareMetrics: () => Promise.reject(new Error("a bug")) });
+  expect([(await get("/metrics")).status, (await get("/healthz")).status]).toEqual([500, 200]);
 });
 
 test("metrics tell of partitions, records and the process", async () => {

@@ -1,7 +1,8 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
-import express from "express";
+import type { RequestListener, ServerResponse } from "node:http";
 import type { Registry } from "prom-client";
+import { pathOf, routedListener, type Routes } from "#adapters/express-router.ts";
 import { registerMetrics, scrape } from "#adapters/metrics-registry.ts";
+import type { Logger } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import { sendPieces } from "#base/send-pieces.ts";
 
@@ -18,8 +19,6 @@ export interface ShownBroker {
   prepareMetrics(): Promise<void>;
 }
 
-export type Pages = (request: IncomingMessage, response: ServerResponse) => void;
-
 /**
  * Pages for Kubernetes and Prometheus, without a token and without anybody's records:
  * - `/healthz`: the event loop answers.
@@ -30,22 +29,34 @@ export type Pages = (request: IncomingMessage, response: ServerResponse) => void
  * @param broker  null while the process has none yet.
  * @param registry  has the metrics of the process, and gets the broker's
  */
-export function pagesOf(broker: () => ShownBroker | null, registry: Registry): Pages {
+export function pagesOf(broker: () => ShownBroker | null, registry: Registry, logger: Logger): RequestListener {
   const own = new Metrics();
   addPageMetrics(own, broker);
   registerMetrics(registry, own);
-  const app = express();
-  app.disable("x-powered-by");
-  app.disable("etag");
-  app.get("/healthz", (_, response) => void response.json({ status: "ok" }));
-  app.get("/readyz", (_, response) => {
+  return routedListener({
+    isLenient: true,
+    addRoutes: (router) => addRoutes(router, broker, registry),
+    fallback(request, response, error) {
+      const target = `${request.method} ${pathOf(request)}`;
+      if (!Error.isError(error))
+        return sendJson(response, 404, { error: `no endpoint for ${target}; see /healthz, /readyz, /metrics` });
+      logger.error("HTTP request failed with an internal error (a bug in the broker)", { target, stack: error.stack });
+      if (response.headersSent) response.destroy();
+      else sendJson(response, 500, { error: "Internal Server Error" });
+    },
+  });
+}
+
+function addRoutes(router: Routes, broker: () => ShownBroker | null, registry: Registry): void {
+  router.get("/healthz", (_, response) => sendJson(response, 200, { status: "ok" }));
+  router.get("/readyz", (_, response) => {
     const isServing = broker()?.isServing === true;
     const isReady = isServing && broker()?.isCaughtUp === true;
     const waits = isServing ? "catching up with the partition leaders" : "not registered with a controller yet";
     const status = isReady ? "serving" : waits;
-    response.status(isReady ? 200 : 503).json({ status, hasController: broker()?.isRegistered === true });
+    sendJson(response, isReady ? 200 : 503, { status, hasController: broker()?.isRegistered === true });
   });
-  app.get("/metrics", async (_, response) => {
+  router.get("/metrics", async (_, response) => {
     const shown = broker();
     await shown?.prepareMetrics();
     // A broker adds families as its services start.
@@ -53,10 +64,12 @@ export function pagesOf(broker: () => ShownBroker | null, registry: Registry): P
     response.setHeader("content-type", registry.contentType);
     await sendPieces(response, scrape(registry));
   });
-  app.use(({ method, path }, response) => {
-    response.status(404).json({ error: `no endpoint for ${method} ${path}; see /healthz, /readyz, /metrics` });
-  });
-  return (request, response) => void app(request, response);
+}
+
+function sendJson(response: ServerResponse, status: number, body: unknown): void {
+  const text = JSON.stringify(body);
+  const headers = { "Content-Type": "application/json; charset=utf-8", "Content-Length": Buffer.byteLength(text) };
+  response.writeHead(status, headers).end(text);
 }
 
 /** Metrics that exist before the broker does. */

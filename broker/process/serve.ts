@@ -1,5 +1,5 @@
 import { getHeapStatistics } from "node:v8";
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
 import { hostIdentity } from "#adapters/host-identity.ts";
@@ -220,7 +220,13 @@ function listenForProcesses(
     onPost: async (path, body) => broker()?.exchangeServer.onPost(path, body) ?? { status: 503, body: {} },
   };
   const guard = tokenGuard({ logger, nowMs: () => nodeClock.monotonic() }, () => tokens, tls.mayPass);
-  return serveHttp({ ...at, exchanges, guard, startTls: tls.startTls, fallback: lazyPages(broker, dataFolder) });
+  return serveHttp({
+    ...at,
+    exchanges,
+    guard,
+    startTls: tls.startTls,
+    fallback: lazyPages(broker, dataFolder, logger),
+  });
 }
 
 /** Creates the HTTP API. Its modules are loaded only if it is enabled. */
@@ -294,14 +300,11 @@ function listenAll(
 }
 
 /** The health, metrics and status endpoints. Express is loaded at the first request, to keep startup fast. */
-function lazyPages(
-  broker: () => Broker | null,
-  dataFolder: string,
-): (request: IncomingMessage, response: ServerResponse) => void {
-  let pages: Promise<(request: IncomingMessage, response: ServerResponse) => void> | null = null;
+function lazyPages(broker: () => Broker | null, dataFolder: string, logger: Logger): RequestListener {
+  let pages: Promise<RequestListener> | null = null;
   return (request, response) => {
     pages ??= Promise.all([import("../http/pages.ts"), import("#adapters/process-metrics.ts")]).then(
-      ([{ pagesOf }, { processMetrics }]) => pagesOf(broker, processMetrics(dataFolder)),
+      ([{ pagesOf }, { processMetrics }]) => pagesOf(broker, processMetrics(dataFolder), logger),
     );
     pages.then(
       (answer) => answer(request, response),

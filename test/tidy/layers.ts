@@ -247,6 +247,7 @@ const broker: readonly Layer[] = [
     may: [
       base,
       contract,
+      "common/adapters/express-router",
       "common/protocol",
       "broker/groups/coordinator",
       "broker/context/context",
@@ -262,6 +263,7 @@ const broker: readonly Layer[] = [
       base,
       ports,
       contract,
+      "common/adapters/express-router",
       "common/adapters/metrics-registry",
       "broker/storage",
       "broker/replication",

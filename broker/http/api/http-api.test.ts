@@ -1,5 +1,6 @@
-import { request } from "node:http";
+import { type IncomingMessage, request } from "node:http";
 import { connect, type Socket } from "node:net";
+import { json } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
 import { settle } from "#base/testing/fake-clock.ts";
@@ -106,6 +107,37 @@ const answerTo = (path: string, headers: Record<string, string>): Promise<{ stat
 
 const statusOf = async (path: string, headers: Record<string, string>): Promise<number> =>
   (await answerTo(path, headers)).status;
+
+describe("routing", () => {
+  const send = (method: string, path: string): Promise<IncomingMessage> =>
+    new Promise((resolve) => void request(world.url, { method, path, agent: false }, resolve).end());
+
+  test("path parameters are extracted and unescaped", async () => {
+    expect(await get("/topics/%6frders/partitions/%30")).toMatchObject({ status: 200, body: { partition: 0 } });
+    expect((await get("/topics/orders%2Fpartitions")).body).toMatchObject({ error_code: 40401 });
+  });
+
+  test.each([
+    "/topic",
+    "/Topics",
+    "/topics/",
+    "/topics//events",
+    "/topics/%zz",
+    "/topics/t/events/",
+    "//topics",
+    "*",
+    "/topics#",
+    "/topics\\orders?#",
+    "http://localhost/topics",
+  ])("%j matches no route", async (path) => {
+    expect(await json(await send("GET", path))).toEqual({ error_code: 404, message: "HTTP 404 Not Found" });
+  });
+
+  test.each(["HEAD", "OPTIONS", "PUT"])("%s gets status 405 with the allowed methods", async (method) => {
+    const { statusCode, headers } = await send(method, "/topics/orders/records");
+    expect([statusCode, headers.allow]).toEqual([405, "GET, POST"]);
+  });
+});
 
 describe("a stream of events", () => {
   test("shows that it lives while nothing comes", async () => {

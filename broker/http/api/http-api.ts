@@ -1,4 +1,5 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
+import { pathOf, routedListener } from "#adapters/express-router.ts";
 import type { Clock } from "#base/clock.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
@@ -17,7 +18,7 @@ import { Producer } from "./produce/producer.ts";
 import { namesProblem } from "./query.ts";
 import { Readers } from "./read/readers.ts";
 import { isApiError, methodNotAllowed, noSuchRoute, overQuota, ApiError, serviceUnavailable } from "./api-error.ts";
-import { type Matched, match, type Route } from "./routes.ts";
+import { type Route, routes } from "./routes.ts";
 import { UNPRIVILEGED_CALLER, type CallerRules, CallerAuthenticator } from "./callers.ts";
 
 /** The kernel takes a smaller response at once, so it holds no memory here. */
@@ -37,6 +38,14 @@ export interface ApiParts {
   isServing(): boolean;
   /** Called when a page threw, after its request was refused. */
   onBug(error: unknown): void;
+}
+
+/** The route of a request, or the error for an unknown path or method. */
+interface Routed {
+  /** The `route` label. */
+  readonly path: string;
+  readonly route: Route | ApiError;
+  readonly params: ApiCall["params"];
 }
 
 /** The HTTP API of one broker (docs/reference/http.md). */
@@ -66,21 +75,31 @@ export class HttpApi {
   }
 
   /** Answers one request. Never throws. */
-  handle(request: IncomingMessage, response: ServerResponse): void {
-    const { method = "", url = "" } = request;
-    const [path, search] = split(url);
-    const matched = match(path);
+  readonly handle: RequestListener = routedListener({
+    addRoutes: (router) => {
+      for (const [path, ofPath] of Map.groupBy(routes, (route) => route.path)) {
+        const wrongMethod = methodNotAllowed(ofPath.map(({ method }) => method));
+        // With `router.get`, a HEAD request would open a stream.
+        router.all(path.replaceAll(/\{(\w+)\}/g, ":$1"), (request, response) => {
+          const route = ofPath.find(({ method }) => method === request.method) ?? wrongMethod;
+          this.#accept(request, response, { path, route, params: request.params });
+        });
+      }
+    },
+    fallback: (request, response) =>
+      this.#accept(request, response, { path: NO_ROUTE, route: noSuchRoute(), params: {} }),
+  });
+
+  #accept(request: IncomingMessage, response: ServerResponse, routed: Routed): void {
+    // Clients can send any word as a method, and must not create labels.
+    const method = isApiError(routed.route) ? "other" : routed.route.method;
     response.on("close", () => {
-      const status = response.headersSent ? response.statusCode : 0;
-      const route = matched?.path ?? NO_ROUTE;
-      this.#api.metrics.answered(isKnown(matched, method) ? method : "other", route, status);
+      this.#api.metrics.answered(method, routed.path, response.headersSent ? response.statusCode : 0);
     });
     // A client may go at any time: that is no error.
     request.on("error", () => {});
     response.on("error", () => {});
-    this.#answer(request, response, { matched, search }).catch((error: unknown) =>
-      this.#failed(request, response, error),
-    );
+    this.#answer(request, response, routed).catch((error: unknown) => this.#failed(request, response, error));
   }
 
   /** Refuses new requests and ends every stream. Requests under way are answered. */
@@ -89,17 +108,15 @@ export class HttpApi {
     this.#api.readers.stop();
   }
 
-  async #answer(
-    request: IncomingMessage,
-    response: ServerResponse,
-    { matched, search }: { matched: Matched | null; search: string },
-  ): Promise<void> {
-    const found = this.#routeOf(request, matched);
-    if (isApiError(found)) return sendApiError(response, found);
-    const { route, params } = found;
+  async #answer(request: IncomingMessage, response: ServerResponse, { route, params }: Routed): Promise<void> {
+    if (this.#isStopped || !this.#parts.isServing())
+      return sendApiError(response, serviceUnavailable("this broker is not serving requests; try another broker"));
+    const forbidden = whyForbidden(request);
+    if (forbidden !== null) return sendApiError(response, new ApiError({ status: 403 }, forbidden));
+    if (isApiError(route)) return sendApiError(response, route);
     const type = route.isStream === true ? "" : answerType(request.headers.accept);
     if (isApiError(type)) return sendApiError(response, type);
-    const query = new URLSearchParams(search);
+    const query = new URLSearchParams(request.url?.slice(pathOf(request).length + 1));
     const problem = route.isStream === true ? null : namesProblem(query, []);
     if (problem !== null) return sendApiError(response, problem);
     const caller = route.isForAll === true ? UNPRIVILEGED_CALLER : await this.#callers.callerOf(request);
@@ -145,20 +162,6 @@ export class HttpApi {
     sendApiError(response, refusal);
   }
 
-  #routeOf(
-    request: IncomingMessage,
-    matched: Matched | null,
-  ): { readonly route: Route; readonly params: ApiCall["params"] } | ApiError {
-    if (this.#isStopped || !this.#parts.isServing())
-      return serviceUnavailable("this broker is not serving requests; try another broker");
-    const forbidden = whyForbidden(request);
-    if (forbidden !== null) return new ApiError({ status: 403 }, forbidden);
-    if (matched === null) return noSuchRoute();
-    const route = matched.routes.find(({ method }) => method === request.method);
-    if (route === undefined) return methodNotAllowed(matched.routes.map(({ method }) => method));
-    return { route, params: matched.params };
-  }
-
   #failed(request: IncomingMessage, response: ServerResponse, error: unknown): void {
     const stack = Error.isError(error) ? error.stack : undefined;
     const fields = { method: request.method, path: request.url, error: String(error), stack };
@@ -167,15 +170,6 @@ export class HttpApi {
     else sendApiError(response, new ApiError({ status: 500 }, "Internal Server Error"));
     this.#parts.onBug(error);
   }
-}
-
-/** Whether the method may be a label of metrics. Clients can send any word as a method. */
-const isKnown = (matched: Matched | null, method: string): boolean =>
-  matched !== null && matched.routes.some((route) => route.method === method);
-
-function split(url: string): [string, string] {
-  const at = url.indexOf("?");
-  return at < 0 ? [url, ""] : [url.slice(0, at), url.slice(at + 1)];
 }
 
 /**
