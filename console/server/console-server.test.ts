@@ -63,6 +63,14 @@ describe("pages and assets", () => {
     expect((await client.request("/topics")).status).toBe(404);
   });
 
+  test("paths match exactly and are not decoded, and OPTIONS is rejected", async () => {
+    const client = await consoles.session([echo], { basePath: "/a.b/" });
+    for (const name of ["Echo", "echo/", "%65cho", "%zz"]) expect((await client.call(name)).status).toBe(404);
+    for (const path of ["/a-b/", "/A.B/", "assets/%zz"]) expect((await client.request(path)).status).toBe(404);
+    expect((await client.request("groups/100%")).status).toBe(200);
+    for (const path of ["", "api/echo"]) expect((await client.request(path, { method: "OPTIONS" })).status).toBe(405);
+  });
+
   test("assets that cannot be loaded fail the page and the probe, and are logged", async () => {
     const loadAssets = () => Promise.reject(new Error("no such file"));
     const client = new ConsoleClient((await consoles.start({}, { loadAssets })).url);

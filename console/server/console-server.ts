@@ -1,4 +1,5 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { RequestListener } from "node:http";
+import { pathOf, routedListener } from "#adapters/express-router.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import type { Clock } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
@@ -8,7 +9,7 @@ import { Site } from "./assets/site.ts";
 import { ApiHandler } from "./http/api-handler.ts";
 import { listen } from "./http/listener.ts";
 import { problemOf } from "./http/problems.ts";
-import { isLoopback, rejectForeignHost } from "./http/request-checks.ts";
+import { foreignHostError, isLoopback } from "./http/request-checks.ts";
 import { SECURITY_HEADERS, sendProblem, sendText } from "./http/responses.ts";
 import { startSampling } from "./live/sampling.ts";
 import type { ConsoleOptions } from "./options.ts";
@@ -59,9 +60,7 @@ export async function startConsole(
   const logins = new Logins(options, { clock, tokens });
   const api = new ApiHandler(options, { clock, routes: parts.routes, sessions, logins, tokens });
   const site = new Site(options, parts.loadAssets());
-  const listener = await listen(options, clock, (request, response) => {
-    void respond(request, response, { options, api, site });
-  });
+  const listener = await listen(options, clock, requestListener(options, api, site));
   const close = async (): Promise<void> => {
     sessions.close();
     scope.close();
@@ -90,29 +89,27 @@ function validate({ authentication, listen: { host }, basePath }: ConsoleOptions
   }
 }
 
-/** Never rejects. */
-async function respond(
-  request: IncomingMessage,
-  response: ServerResponse,
-  { options, api, site }: { options: ConsoleOptions; api: ApiHandler; site: Site },
-): Promise<void> {
-  const [path = ""] = (request.url ?? "").split("?", 1);
+function requestListener(options: ConsoleOptions, api: ApiHandler, site: Site): RequestListener {
   const apiPath = `${options.basePath}api/`;
-  const isApi = path.startsWith(apiPath);
-  try {
-    response.setHeaders(SECURITY_HEADERS);
-    // The kubelet sends the pod's IP address as the Host.
-    if (path === "/healthz") {
-      const isAvailable = await site.isAvailable();
-      return sendText(response, isAvailable ? 200 : 503, isAvailable ? "ok" : "the console's assets are missing");
-    }
-    rejectForeignHost(request, options);
-    if (isApi) await api.respond(path.slice(apiPath.length), request, response);
-    else await site.respond(path, request, response);
-  } catch (error) {
-    const { status, problem } = problemOf(error, { logger: options.logger, request: path });
-    if (response.headersSent) response.destroy();
-    else if (isApi) sendProblem(response, status, problem);
-    else sendText(response, status, problem.message);
-  }
+  const routed = routedListener({
+    addRoutes(router) {
+      // The kubelet sends the pod's IP address as the Host.
+      router.all("/healthz", async (_, response) => {
+        const isAvailable = await site.isAvailable();
+        sendText(response, isAvailable ? 200 : 503, isAvailable ? "ok" : "the console's assets are missing");
+      });
+      router.use((request, _, next) => next(foreignHostError(request, options)));
+      api.addRoutes(router, apiPath);
+      site.addRoutes(router);
+    },
+    fallback(request, response, error) {
+      const path = pathOf(request);
+      const cause = error ?? foreignHostError(request, options) ?? site.noRouteError(request);
+      const { status, problem } = problemOf(cause, { logger: options.logger, request: path });
+      if (response.headersSent) response.destroy();
+      else if (path.startsWith(apiPath)) sendProblem(response, status, problem);
+      else sendText(response, status, problem.message);
+    },
+  });
+  return (request, response) => routed(request, response.setHeaders(SECURITY_HEADERS));
 }

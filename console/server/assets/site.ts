@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { extname } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
+import { pathOf, type Routes, startingWith } from "#adapters/express-router.ts";
 import { ProblemError } from "../../api/problem.ts";
 import { HttpError } from "../http/problems.ts";
 import { send } from "../http/responses.ts";
@@ -69,28 +70,37 @@ export class Site {
     return (await this.#content) !== null;
   }
 
-  /** @throws ProblemError */
-  async respond(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  addRoutes(router: Routes): void {
     const basePath = this.#basePath;
-    if (request.method !== "GET" && request.method !== "HEAD") {
-      throw new HttpError(405, { kind: "invalid", message: "pages must be requested with GET" });
-    }
-    if (!path.startsWith(basePath)) {
-      if (path === "/" || `${path}/` === basePath) return void response.writeHead(302, { location: basePath }).end();
-      throw new ProblemError({ kind: "not-found", message: `not found; the console is at ${basePath}` });
-    }
-    const content = await this.#content;
-    if (content === null) {
-      throw new ProblemError({ kind: "internal", message: "the console's assets could not be loaded; see its log" });
-    }
     const assets = `${basePath}assets/`;
-    if (!path.startsWith(assets)) return send(response, 200, "text/html; charset=utf-8", content.page);
-    const file = content.files.get(path.slice(assets.length));
+    router.get(startingWith(assets), (request, response) =>
+      this.#sendAsset(pathOf(request).slice(assets.length), request, response),
+    );
+    router.get(startingWith(basePath), async (_, response) => {
+      send(response, 200, "text/html; charset=utf-8", (await this.#loaded()).page);
+    });
+    router.get(["/", basePath.slice(0, -1)], (_, response) => response.writeHead(302, { location: basePath }).end());
+  }
+
+  noRouteError({ method }: IncomingMessage): ProblemError {
+    return method === "GET" || method === "HEAD"
+      ? new ProblemError({ kind: "not-found", message: `not found; the console is at ${this.#basePath}` })
+      : new HttpError(405, { kind: "invalid", message: "pages must be requested with GET" });
+  }
+
+  async #loaded(): Promise<Content> {
+    const content = await this.#content;
+    if (content !== null) return content;
+    throw new ProblemError({ kind: "internal", message: "the console's assets could not be loaded; see its log" });
+  }
+
+  async #sendAsset(name: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const file = (await this.#loaded()).files.get(name);
     if (file === undefined) throw new ProblemError({ kind: "not-found", message: "no such asset; reload the page" });
     const isGzipped = /\bgzip\b(?!\s*;\s*q=0(?![.\d]*[1-9]))/i.test(String(request.headers["accept-encoding"]));
     response.setHeader("cache-control", "public, max-age=31536000, immutable").setHeader("vary", "accept-encoding");
     if (isGzipped) response.setHeader("content-encoding", "gzip");
-    const type = CONTENT_TYPES[extname(path)] ?? "application/octet-stream";
+    const type = CONTENT_TYPES[extname(name)] ?? "application/octet-stream";
     send(response, 200, type, isGzipped ? file.gzipped : file.plain);
   }
 }

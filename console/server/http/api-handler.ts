@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { type Routes, startingWith } from "#adapters/express-router.ts";
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { type Check, isObject } from "#base/shape.ts";
@@ -37,38 +38,37 @@ const BODY_BYTES_MAX = { query: 2 * 1024 * 1024, stream: 2 * 1024 * 1024, change
 export class ApiHandler {
   readonly #options: ConsoleOptions;
   readonly #parts: Parts;
-  readonly #routes: ReadonlyMap<string, Route>;
   readonly #bodies = new RequestBodies();
 
   constructor(options: ConsoleOptions, parts: Parts) {
     this.#options = options;
     this.#parts = parts;
-    this.#routes = new Map(parts.routes.map((route) => [route.name, route]));
-    assert(this.#routes.size === parts.routes.length, "two routes have the same name");
+    assert(new Set(parts.routes.map(({ name }) => name)).size === parts.routes.length, "two routes have the same name");
   }
 
-  /** If it rejects, nothing has been sent. */
-  async respond(name: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    rejectForeignRequest(request);
-    const exchange = { request, response };
-    const small = async (accepts: Check, handle: (input: unknown) => unknown): Promise<void> => {
-      const rules = { bytesMax: SMALL_BODY_BYTES, accepts };
-      sendJson(response, await this.#bodies.with(request, rules, async (input) => handle(input)));
-    };
-    switch (name) {
-      case "session.describe":
-        return small(isObject, () => this.#describe(request));
-      case "session.login":
-        return small(isCredentials, (input) => this.#login(input as Credentials, exchange));
-      case "session.logout":
-        return small(isObject, () => this.#logout(exchange));
-      case "session.touch":
-        return small(isObject, () => this.#requiredSession(request).touch());
-      case "address.create":
-        return small(isObject, () => this.#createAddress(request));
-      default:
-        return this.#route(name, exchange);
+  /** Handles every path that starts with `apiPath`. If a handler rejects, it has sent nothing. */
+  addRoutes(router: Routes, apiPath: string): void {
+    router.all(startingWith(apiPath), (request, _, next) => {
+      rejectForeignRequest(request);
+      next();
+    });
+    const small = (name: string, accepts: Check, handle: (exchange: Exchange, input: unknown) => unknown): void =>
+      router.post(apiPath + name, async (request, response) => {
+        const use = async (input: unknown): Promise<unknown> => handle({ request, response }, input);
+        sendJson(response, await this.#bodies.with(request, { bytesMax: SMALL_BODY_BYTES, accepts }, use));
+      });
+    small("session.describe", isObject, ({ request }) => this.#describe(request));
+    small("session.login", isCredentials, (exchange, input) => this.#login(input as Credentials, exchange));
+    small("session.logout", isObject, (exchange) => this.#logout(exchange));
+    small("session.touch", isObject, ({ request }) => this.#requiredSession(request).touch());
+    small("address.create", isObject, ({ request }) => this.#createAddress(request));
+    for (const route of this.#parts.routes) {
+      router.post(apiPath + route.name, (request, response) => this.#admit(route, { request, response }));
     }
+    router.post(startingWith(apiPath), (request) => {
+      this.#requiredSession(request);
+      throw new ProblemError({ kind: "not-found", message: "the console does not know this request; reload the page" });
+    });
   }
 
   #session(request: IncomingMessage): Session | null {
@@ -120,12 +120,8 @@ export class ApiHandler {
     throw new ProblemError({ kind: "denied", message: "the request does not have this console's secret" });
   }
 
-  async #route(name: string, { request, response }: Exchange): Promise<void> {
+  async #admit(route: Route, { request, response }: Exchange): Promise<void> {
     const session = this.#requiredSession(request);
-    const route = this.#routes.get(name);
-    if (route === undefined) {
-      throw new ProblemError({ kind: "not-found", message: "the console does not know this request; reload the page" });
-    }
     if (route.kind === "change" && this.#options.isReadOnly) {
       throw new ProblemError({ kind: "read-only", message: "this console is read-only" });
     }

@@ -1,7 +1,8 @@
 import { once } from "node:events";
-import { createServer, type RequestListener, type Server } from "node:http";
+import type { RequestListener, Server } from "node:http";
 import { type AddressInfo, isIPv6 } from "node:net";
 import { isDeepStrictEqual } from "node:util";
+import { nodeHttp } from "#adapters/node-http.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { ConsoleOptions } from "../options.ts";
@@ -33,7 +34,9 @@ const messageOf = (error: unknown): string => (Error.isError(error) ? error.mess
 export async function listen(options: ConsoleOptions, clock: Clock, onRequest: RequestListener): Promise<Listener> {
   const { tls, logger } = options;
   const { server, renewal } =
-    tls === null ? { server: createServer(SERVER_OPTIONS), renewal: null } : await tlsServer({ tls, logger }, clock);
+    tls === null
+      ? { server: nodeHttp.createServer(SERVER_OPTIONS), renewal: null }
+      : await tlsServer({ tls, logger }, clock);
   server.on("request", onRequest);
   const connections = new Connections(server);
   const { host, port: requested } = options.listen;

@@ -15,15 +15,15 @@ export function hostOf({ headers }: IncomingMessage): { name: string; port: stri
 }
 
 /** Defeats DNS rebinding: another site's name can resolve to this server, but browsers still send that name. */
-export function rejectForeignHost(request: IncomingMessage, { hosts, authentication }: ConsoleOptions): void {
+export function foreignHostError(request: IncomingMessage, { hosts, authentication }: ConsoleOptions): Error | null {
   const name = hostOf(request)?.name ?? "";
-  if (isLoopback(name) || (name !== "" && hosts.some((host) => host.toLowerCase() === name))) return;
+  if (isLoopback(name) || (name !== "" && hosts.some((host) => host.toLowerCase() === name))) return null;
   const isPublished = authentication.kind === "address" && authentication.isPublished === true;
   const localRemedy = `use 127.0.0.1 or localhost${isPublished ? ", or set --console-url" : ""}`;
   const remedy = authentication.kind === "address" ? localRemedy : "add it to spec.console.hosts";
   const message =
     name === "" ? "the Host header is not valid" : `the console does not accept the host ${name}; ${remedy}`;
-  throw new ProblemError({ kind: "denied", message });
+  return new ProblemError({ kind: "denied", message });
 }
 
 /** The scheme may differ from this server's, because a proxy may terminate TLS. */
