@@ -1,8 +1,8 @@
 /* The console's process of `tidemark up` (cli/up/console-process.ts). Its output goes to `logs/console.log`. */
-import { existsSync, writeSync } from "node:fs";
+import { existsSync } from "node:fs";
 import path from "node:path";
 import { isPortFree } from "#adapters/free-port.ts";
-import type { Logger } from "#base/logging.ts";
+import { winstonLogger } from "#adapters/winston-logger.ts";
 import type { BrokerAccess } from "../../client/access.ts";
 import { probingDial } from "../../client/network/probing-dial.ts";
 import type { ClientSecurity } from "../../client/security.ts";
@@ -15,20 +15,7 @@ import { lineFor } from "../terminal/exit.ts";
 import { startLocalConsole } from "./local-console.ts";
 import { freeConsolePort, LOOPBACK } from "./ports.ts";
 
-const STANDARD_OUTPUT = 1;
-
-/** The format of the brokers' logs, without the memory that their logging library needs. */
-const logAt =
-  (level: string) =>
-  (message: string, fields?: Record<string, unknown>): void => {
-    try {
-      writeSync(STANDARD_OUTPUT, `${JSON.stringify({ ...fields, level, message, timestamp: new Date() })}\n`);
-    } catch {
-      // The disk is full, so there is no place to report the error.
-    }
-  };
-
-const logger: Logger = { debug() {}, info: logAt("info"), warn: logAt("warn"), error: logAt("error") };
+const logger = winstonLogger({}, "info");
 
 function accessTo({ data, brokers }: ConsoleStart): BrokerAccess {
   const file = path.join(data, CLIENT_FILE);
