@@ -9,7 +9,7 @@ import { PASSWORD_LENGTH_MAX } from "../../api/access.ts";
 import { ProblemError } from "../../api/problem.ts";
 import { needing } from "../authorization.ts";
 import { change, query, type Route, type Viewer } from "../route.ts";
-import { listUpTo, protocolText, textUpTo } from "../topics/bounds.ts";
+import { listUpTo, protocolText, textUpTo } from "../input-checks.ts";
 
 const noInput = object({});
 const password: Check = (value) => value !== "" && textUpTo(PASSWORD_LENGTH_MAX)(value);

@@ -4,7 +4,7 @@ import { requestDeletion, requestPartitions, requestTopic } from "../../../clien
 import { LAG_GROUPS_MAX, PARTITIONS_MAX, REPLICAS_MAX } from "../../api/topics.ts";
 import { needing } from "../authorization.ts";
 import { change, query, type Route } from "../route.ts";
-import { countUpTo, listUpTo, protocolText } from "./bounds.ts";
+import { countUpTo, listUpTo, protocolText } from "../input-checks.ts";
 import { topicLags } from "./lags.ts";
 import { partitionDetails } from "./partitions.ts";
 import { changeSetting, describeSettings } from "./settings.ts";
