@@ -4,8 +4,7 @@ import type { CleanerFigures } from "../replication/cleanup/log-cleaner.ts";
 /** Metrics of log compaction, summed over the cleaners of local logs and of remote segments. */
 export function addCleanerMetrics(metrics: Metrics, ...cleaners: readonly Readonly<CleanerFigures>[]): void {
   const sum = (name: keyof CleanerFigures): number => cleaners.reduce((total, figures) => total + figures[name], 0);
-  const counter = (name: string, help: string, measure: () => number): void =>
-    metrics.countersOf(name, help, () => [{ labels: {}, value: measure() }]);
+  const counter = metrics.counterOf.bind(metrics);
   const gauge = (name: string, help: string, measure: () => number): void =>
     metrics.gauge(name, help, () => [{ labels: {}, value: measure() }]);
   counter("tidemark_cleaner_runs_total", "Log compaction passes, counted per partition.", () => sum("runs"));

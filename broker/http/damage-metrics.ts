@@ -42,8 +42,7 @@ export function addDamageMetrics(metrics: Metrics, measured: MeasuredDamage, rep
     ({ damageReport, rowOrNull: row }) =>
       row?.damaged === undefined ? 0 : offsetCount(commonRanges(damageReport.ranges, unreadableRanges(row))),
   );
-  const counter = (name: string, help: string, measure: () => number): void =>
-    metrics.countersOf(name, help, () => [{ labels: {}, value: measure() }]);
+  const counter = metrics.counterOf.bind(metrics);
   counter(
     "tidemark_damage_found_total",
     "Number of times that a previously healthy replica was found to be damaged or to have failed.",

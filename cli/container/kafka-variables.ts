@@ -1,10 +1,11 @@
 /* Translates the environment variables of the apache/kafka image. Errors quote no value that can be a secret. */
+import { isLoopback } from "#base/address-text.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { listElements } from "#contract/config-text.ts";
 import { isKafkaOnlyKey, validateClusterConfig } from "#contract/config-validation.ts";
 import { isIgnoredSetting } from "#contract/ignored-keys.ts";
-import { isLoopback, parseListener } from "../up/listener-plan.ts";
+import { parseListener } from "../up/listener-plan.ts";
 import { KAFKA_PORT_DEFAULT } from "../up/port-plan.ts";
 import { type Environment, type KafkaSetting, kafkaSettingsOf } from "./kafka-settings.ts";
 

@@ -1,9 +1,9 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { totalmem } from "node:os";
 import path from "node:path";
-import { addressText } from "#base/address-text.ts";
+import { addressText, isLoopback } from "#base/address-text.ts";
 import { TidemarkError } from "#base/errors.ts";
-import { isLoopback, type Listener } from "./listener-plan.ts";
+import type { Listener } from "./listener-plan.ts";
 
 const MEBIBYTE = 2 ** 20;
 const SUPERVISOR_MIB = 32;

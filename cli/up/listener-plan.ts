@@ -30,7 +30,6 @@ function reject(message: string): never {
 }
 
 export const isWildcard = (host: string): boolean => /^[0.:]+$/.test(host);
-export const isLoopback = (host: string): boolean => /^(localhost|::1|127(\.\d+){3})$/.test(host);
 /** An IPv6 zone (`%eth0`) has no meaning for a client or in a certificate. */
 export const isHost = (host: string): boolean =>
   (isIP(host) !== 0 && !host.includes("%")) || /^\w[\w.-]{0,252}$/.test(host);

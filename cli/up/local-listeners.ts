@@ -1,13 +1,12 @@
 import { bindHostOf } from "#adapters/bind-host.ts";
 import { listenFailure } from "#adapters/free-port.ts";
-import { addressText } from "#base/address-text.ts";
+import { addressText, isLoopback } from "#base/address-text.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { Address } from "#ports/network.ts";
 import { HTTP_API_PORT } from "../../operator/resources/http-api.ts";
 import type { Identity, LocalPorts } from "../local/cluster-file.ts";
 import {
   hasListeners,
-  isLoopback,
   isWildcard,
   type Listener,
   LOCAL_HOST,

@@ -1,11 +1,11 @@
 import path from "node:path";
 import { hasFileLocks } from "#adapters/file-lock.ts";
-import { addressText } from "#base/address-text.ts";
+import { addressText, isLoopback } from "#base/address-text.ts";
 import { ignoredKeysOf } from "#contract/ignored-keys.ts";
 import { quantityBytes } from "../../operator/resources/quantity.ts";
 import { freeBytes } from "../local/files.ts";
 import { containerWarnings } from "./container.ts";
-import { isLoopback, type Listener } from "./listener-plan.ts";
+import type { Listener } from "./listener-plan.ts";
 import type { LocalAccess } from "./local-access.ts";
 import type { LocalOptions } from "./local-options.ts";
 

@@ -1,6 +1,7 @@
 import type { RequestListener } from "node:http";
 import { pathOf, routedListener } from "#adapters/express-router.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
+import { isLoopback } from "#base/address-text.ts";
 import type { Clock } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { WebAssets } from "./assets/web-assets.ts";
@@ -9,7 +10,7 @@ import { Site } from "./assets/site.ts";
 import { ApiHandler } from "./http/api-handler.ts";
 import { listen } from "./http/listener.ts";
 import { problemOf } from "./http/problems.ts";
-import { foreignHostError, isLoopback } from "./http/request-checks.ts";
+import { foreignHostError } from "./http/request-checks.ts";
 import { SECURITY_HEADERS, sendProblem, sendText } from "./http/responses.ts";
 import { startSampling } from "./live/sampling.ts";
 import type { ConsoleOptions } from "./options.ts";

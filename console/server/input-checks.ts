@@ -15,5 +15,15 @@ export const countUpTo =
   (value) =>
     whole(1)(value) && (value as number) <= most;
 
+export const matching =
+  (pattern: RegExp): Check =>
+  (value) =>
+    typeof value === "string" && pattern.test(value);
+
+export const anyOf =
+  (...checks: readonly Check[]): Check =>
+  (value) =>
+    checks.some((check) => check(value));
+
 /** The longest string of Kafka's protocol. Brokers apply the narrower limits, and explain them. */
 export const protocolText = textUpTo(32_767);

@@ -1,15 +1,11 @@
 import { type Check, flag, isObject, list, nullable, object, oneOf, whole } from "#base/shape.ts";
 import { RESET_PARTITIONS_MAX, SUMMARIES_MAX } from "../../api/groups.ts";
 import { needing } from "../authorization.ts";
+import { matching } from "../input-checks.ts";
 import { change, query, type Route } from "../route.ts";
 import { inspectorOf } from "./group-inspector.ts";
 import { applyReset, previewReset } from "./offset-reset.ts";
 import { abortHanging, abortTransaction, findHanging, listTransactions } from "./transactions.ts";
-
-const matching =
-  (pattern: RegExp): Check =>
-  (value) =>
-    typeof value === "string" && pattern.test(value);
 
 /** One to `lengthMax` elements, which differ in `keyOf`. */
 const distinct =

@@ -1,8 +1,9 @@
 import { once } from "node:events";
 import type { RequestListener, Server } from "node:http";
-import { type AddressInfo, isIPv6 } from "node:net";
+import type { AddressInfo } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import { nodeHttp } from "#adapters/node-http.ts";
+import { addressText } from "#base/address-text.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { ConsoleOptions } from "../options.ts";
@@ -52,9 +53,9 @@ export async function listen(options: ConsoleOptions, clock: Clock, onRequest: R
   }
   server.on("error", (error) => logger.warn("accepting a connection failed", { error: error.message }));
   const { port } = server.address() as AddressInfo;
-  const localHost = ["", "0.0.0.0", "::"].includes(host) ? "127.0.0.1" : isIPv6(host) ? `[${host}]` : host;
+  const localHost = ["", "0.0.0.0", "::"].includes(host) ? "127.0.0.1" : host;
   return {
-    origin: `${tls === null ? "http" : "https"}://${localHost}:${port}`,
+    origin: `${tls === null ? "http" : "https"}://${addressText({ host: localHost, port })}`,
     port,
     close: () =>
       new Promise((resolve) => {

@@ -1,11 +1,8 @@
 import type { IncomingMessage } from "node:http";
-import { isIPv4 } from "node:net";
+import { isLoopback } from "#base/address-text.ts";
 import { ProblemError } from "../../api/problem.ts";
 import type { ConsoleOptions } from "../options.ts";
 import { HttpError } from "./problems.ts";
-
-export const isLoopback = (host: string): boolean =>
-  host === "localhost" || host === "::1" || (isIPv4(host) && host.startsWith("127."));
 
 /** The Host header: the name in lower case and without brackets, and the port or "". Null if it is malformed. */
 export function hostOf({ headers }: IncomingMessage): { name: string; port: string } | null {

@@ -1,6 +1,7 @@
-import { type Check, flag, list, nullable, object, oneOf, text, whole } from "#base/shape.ts";
+import { type Check, flag, nullable, object, oneOf, text, whole } from "#base/shape.ts";
 import type { EventOf, InputOf } from "../../api/api.ts";
 import { COLUMNS_MAX, FILTER_LENGTH_MAX, type RecordRow } from "../../api/records.ts";
+import { anyOf, countUpTo, listUpTo, textUpTo } from "../input-checks.ts";
 import { change, query, type Route, type StreamContext, stream } from "../route.ts";
 import { tailTopic } from "./live-tail.ts";
 import { produceRecord, resendRecord } from "./produce-record.ts";
@@ -13,37 +14,28 @@ const PARTITIONS_MAX = 100_000;
 /** Large results are sent in pieces, so that the main thread never encodes much at once. */
 const PIECE_BYTES = 384 * 1024;
 
-const upTo =
-  (lengthMax: number, check: Check): Check =>
-  (value) =>
-    check(value) && (value as { length: number }).length <= lengthMax;
-const anyOf =
-  (...checks: readonly Check[]): Check =>
-  (value) =>
-    checks.some((check) => check(value));
-
-const [topic, index] = [upTo(249, text), whole(0)];
+const [topic, index] = [textUpTo(249), whole(0)];
 const part = oneOf("key", "value");
 const queryFields = {
   topic,
-  partitions: nullable(upTo(PARTITIONS_MAX, list(index))),
+  partitions: nullable(listUpTo(PARTITIONS_MAX, index)),
   isCommittedOnly: flag,
-  filter: nullable(object({ kind: oneOf("text", "cel"), source: upTo(FILTER_LENGTH_MAX, text) })),
+  filter: nullable(object({ kind: oneOf("text", "cel"), source: textUpTo(FILTER_LENGTH_MAX) })),
 };
-const ranges = upTo(PARTITIONS_MAX, list(object({ partition: index, from: index, to: index })));
+const ranges = listUpTo(PARTITIONS_MAX, object({ partition: index, from: index, to: index }));
 const extent = anyOf(
   object({ kind: oneOf("all") }),
   object({ kind: oneOf("since", "until"), timestampMs: index }),
   object({ kind: oneOf("offset"), offset: index }),
   object({ kind: oneOf("ranges"), ranges }),
 );
-const fieldPath: Check = (value) => upTo(65, list(anyOf(text, index)))(value) && part((value as unknown[])[0]);
-const columns = upTo(COLUMNS_MAX, list(fieldPath));
-const limit: Check = (value) => whole(1)(value) && (value as number) <= ROWS_MAX;
+const fieldPath: Check = (value) => listUpTo(65, anyOf(text, index))(value) && part((value as unknown[])[0]);
+const columns = listUpTo(COLUMNS_MAX, fieldPath);
+const limit = countUpTo(ROWS_MAX);
 const position = { partition: index, offset: index };
 const destination = { topic, partition: nullable(index) };
 const typedBytes = nullable(object({ encoding: oneOf("utf8", "hex", "base64"), text }));
-const headers = upTo(1000, list(object({ name: text, value: text })));
+const headers = listUpTo(1000, object({ name: text, value: text }));
 
 function* piecesOf(bytes: Uint8Array): Generator<Buffer> {
   for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
@@ -86,7 +78,7 @@ export const recordsRoutes: readonly Route[] = [
   stream("records.read", object({ ...queryFields, extent, isNewestFirst: flag, columns, limit }), limited(read)),
   stream(
     "records.tail",
-    object({ ...queryFields, columns, partitionCount: index, from: upTo(PARTITIONS_MAX, list(object(position))) }),
+    object({ ...queryFields, columns, partitionCount: index, from: listUpTo(PARTITIONS_MAX, object(position)) }),
     limited(tailTopic, { budget: "tails" }),
   ),
   stream("records.export", object({ ...queryFields, extent }), limited(exportLines)),

@@ -6,6 +6,7 @@ import type { ClientSecurity } from "../../../client/security.ts";
 import { ProblemError } from "../../api/problem.ts";
 import type { Credentials, LoginMethod } from "../../api/session.ts";
 import { isAuthenticationFailure } from "../http/problems.ts";
+import { anyOf, textUpTo } from "../input-checks.ts";
 import type { ConsoleOptions } from "../options.ts";
 import type { AddressTokens } from "./address-tokens.ts";
 import { claimsOf, type Identity, principalFor } from "./identity.ts";
@@ -16,18 +17,11 @@ const CLIENT_ID = "tidemark-console";
 /** Covers the pause with which a broker responds to wrong credentials. */
 const LOGIN_TIMEOUT_MS = 10_000;
 
-const textUpTo =
-  (lengthMax: number): Check =>
-  (value) =>
-    typeof value === "string" && value.length <= lengthMax;
-
-const SHAPES = [
+export const isCredentials: Check = anyOf(
   object({ kind: oneOf("address", "token"), token: textUpTo(32 * 1024) }),
   object({ kind: oneOf("password"), username: textUpTo(1024), password: textUpTo(4096) }),
   object({ kind: oneOf("anonymous") }),
-];
-
-export const isCredentials: Check = (value) => SHAPES.some((shape) => shape(value));
+);
 
 const invalid = (message: string): ProblemError => new ProblemError({ kind: "invalid", message });
 

@@ -4,7 +4,7 @@ import { requestDeletion, requestPartitions, requestTopic } from "../../../clien
 import { LAG_GROUPS_MAX, PARTITIONS_MAX, REPLICAS_MAX } from "../../api/topics.ts";
 import { needing } from "../authorization.ts";
 import { change, query, type Route } from "../route.ts";
-import { countUpTo, listUpTo, protocolText } from "../input-checks.ts";
+import { anyOf, countUpTo, listUpTo, matching, protocolText } from "../input-checks.ts";
 import { topicLags } from "./lags.ts";
 import { partitionDetails } from "./partitions.ts";
 import { changeSetting, describeSettings } from "./settings.ts";
@@ -13,10 +13,8 @@ const CONFIGS_MAX = 128;
 
 const name = protocolText;
 const configs: Check = (value) => isObject(value) && listUpTo(2 * CONFIGS_MAX, name)(Object.entries(value).flat());
-const brokerId: Check = (value) => typeof value === "string" && /^[0-9]{0,10}$/.test(value);
-const topicResource = object({ kind: oneOf("topic"), name });
-const brokerResource = object({ kind: oneOf("broker"), name: brokerId });
-const resource: Check = (value) => topicResource(value) || brokerResource(value);
+const brokerId = matching(/^[0-9]{0,10}$/);
+const resource = anyOf(object({ kind: oneOf("topic"), name }), object({ kind: oneOf("broker"), name: brokerId }));
 const groups = listUpTo(LAG_GROUPS_MAX, object({ id: name, type: oneOf("classic", "consumer", "share") }));
 const newTopic = object({
   name,
