@@ -3,20 +3,8 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { HeldTerm, HostedReplica } from "../replication/hosted-replica.ts";
 
-/** The part of a replica that a coordinator uses. */
-export type CoordinatorReplica = Pick<
-  HostedReplica,
-  | "term"
-  | "writes"
-  | "mayBeShort"
-  | "isUnderMinIsr"
-  | "awaitsStartCheck"
-  | "highWatermark"
-  | "lossyElectionAgeMs"
-  | "checkLeader"
-  | "read"
-  | "deleteRecords"
-> & { readonly log: Pick<HostedReplica["log"], "logStart" | "logEnd"> };
+/** Coordinators use the same part of a replica as handlers. */
+export type CoordinatorReplica = HostedReplica;
 
 /** Kafka's offsets.commit.timeout.ms. */
 export const COMMIT_MS_MAX = 5000;

@@ -3,14 +3,7 @@ import { DamageReports } from "./damage/damage-reports.ts";
 import { FailedReplicas } from "./damage/failed-replicas.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import { concernsOneFolder } from "#base/errors.ts";
-import {
-  type BrokerEpoch,
-  type BrokerId,
-  type Offset,
-  type PartitionIndex,
-  type TopicId,
-  partitionKey,
-} from "#base/ids.ts";
+import { type BrokerEpoch, type BrokerId, type Offset, type TopicId, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type {
@@ -57,17 +50,17 @@ export interface ReplicaManagerOptions extends UpkeepOptions {
   readonly cluster: ClusterView & CopiesView;
   readonly controller: ControllerLink;
   /** "" until this broker is registered. */
-  clusterId(): string;
+  readonly clusterId: () => string;
   /** The broker epoch of this process; −1 until it is registered. */
-  brokerEpoch(): BrokerEpoch;
+  readonly brokerEpoch: () => BrokerEpoch;
   /** The log configuration currently in effect for a topic. */
   logConfig(topic: string): LogConfig;
   /** The current `replica.lag.time.max.ms`. */
-  lagTimeMsMax(): number;
+  readonly lagTimeMsMax: () => number;
   /** The rate limits for replicas that are catching up. */
   readonly copyRates: CopyRates;
   /** Whether the current `replica.selector.class` sends consumers to followers. */
-  followersServeReads(): boolean;
+  readonly followersServeReads: () => boolean;
   readonly remoteTier?: RemoteTier<Replica> | null | undefined;
   readonly keeper?: RecordKeeper | undefined;
   /** A replica's damaged ranges changed, or its log was opened with some. */
@@ -87,6 +80,10 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly cluster: ClusterView;
   readonly controller: ControllerLink;
   readonly keeper: RecordKeeper | undefined;
+  readonly clusterId: () => string;
+  readonly brokerEpoch: () => BrokerEpoch;
+  readonly lagTimeMsMax: () => number;
+  readonly followersServeReads: () => boolean;
   readonly #options: ReplicaManagerOptions;
   readonly traffics = new TopicTraffics();
   logConflictCount = 0;
@@ -126,6 +123,10 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.copyThrottle = new CopyThrottle({ clock: ports.clock, me, view }, copyRates);
     this.cluster = options.cluster;
     this.controller = options.controller;
+    this.clusterId = options.clusterId;
+    this.brokerEpoch = options.brokerEpoch;
+    this.lagTimeMsMax = options.lagTimeMsMax;
+    this.followersServeReads = options.followersServeReads;
     this.#options = options;
     this.keeper = options.keeper;
     this.remoteTier = options.remoteTier ?? null;
@@ -159,28 +160,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     return this.#table.getByName(topic, partition);
   }
 
-  find(topicId: TopicId, partition: PartitionIndex): Replica | undefined {
-    return this.#table.get(topicId, partition);
-  }
-
   replicas(): Iterable<Replica> {
     return this.#table.all();
-  }
-
-  followersServeReads(): boolean {
-    return this.#options.followersServeReads();
-  }
-
-  clusterId(): string {
-    return this.#options.clusterId();
-  }
-
-  brokerEpoch(): BrokerEpoch {
-    return this.#options.brokerEpoch();
-  }
-
-  lagTimeMsMax(): number {
-    return this.#options.lagTimeMsMax();
   }
 
   nextAttempt(): number {

@@ -15,6 +15,7 @@ test("a read skips the CRC of a recent batch only on request, and damage is KAFK
     log,
     ...marks,
     permits: { read: true },
+    consumedBytes: 0,
     isLeading: true,
     remoteTier: null,
     mustAwaitStart: () => false,

@@ -22,6 +22,7 @@ interface ReadReplica {
   readonly permits: { readonly read: boolean };
   readonly isLeading: boolean;
   readonly leadership: { readonly mayBeShort: boolean } | null;
+  consumedBytes: number;
   mustAwaitStart(): boolean;
   /** The disk did not return the data that was written. */
   reportUnreadable(error: TidemarkError): void;
@@ -44,7 +45,6 @@ export const errorBelowStart = (replica: Pick<ReadReplica, "mustAwaitStart">): n
 
 /** Reads of one replica. A read that started before a role change or a truncation returns no records. */
 export class ReplicaReads {
-  consumedBytes = 0;
   readonly #replica: ReadReplica;
   readonly #traffic: TopicTraffic;
   /** As a follower: the leader has confirmed that this log is a prefix of its own, in this leader epoch. */
@@ -192,7 +192,7 @@ export class ReplicaReads {
 
   #count(bytes: number): void {
     this.#traffic.bytesOut += bytes;
-    this.consumedBytes += bytes;
+    this.#replica.consumedBytes += bytes;
   }
 
   #range(range: FileRange): ReadResult {

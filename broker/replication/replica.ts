@@ -73,6 +73,8 @@ export class Replica implements LogListener {
   /** Bytes appended since the replica was opened: as the leader, and as an in-sync follower. */
   producedBytes = 0;
   replicatedBytes = 0;
+  /** Bytes sent to consumers since the replica was opened. */
+  consumedBytes = 0;
   readonly #host: ReplicaHost<Replica>;
   readonly #traffic: TopicTraffic;
   readonly #queue = new SerialQueue(this);
@@ -171,11 +173,6 @@ export class Replica implements LogListener {
     assert(stable <= highWatermark || stable === log.logStart, "the LSO does not exceed the high watermark");
     assert(stable >= log.logStart || stable === highWatermark, "the LSO is not below the log start offset");
     return stable;
-  }
-
-  /** Bytes sent to consumers since the replica was opened. */
-  get consumedBytes(): number {
-    return this.reads.consumedBytes;
   }
 
   get producerLimit(): ProducerGate {

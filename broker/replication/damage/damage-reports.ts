@@ -21,7 +21,7 @@ interface ReportHost {
   readonly me: BrokerId;
   readonly cluster: ClusterView;
   readonly controller: ControllerLink;
-  find(topicId: TopicId, partition: PartitionIndex): ReportedReplica | undefined;
+  get(topicId: TopicId, partition: PartitionIndex): ReportedReplica | undefined;
 }
 
 /** Keeps `PartitionRow.damaged` equal to the state of this broker's replicas. */
@@ -72,7 +72,7 @@ export class DamageReports {
   }
 
   #unconfirmedOf(replica: ReportedReplica): ToController | null {
-    const isHosted = this.#host.find(replica.topicId, replica.partition) === replica;
+    const isHosted = this.#host.get(replica.topicId, replica.partition) === replica;
     const isNews = isHosted && !this.#isInRow(replica) && this.#host.controller.hasFeature(DAMAGE_FEATURE);
     return isNews ? messageOf(replica) : null;
   }

@@ -62,7 +62,7 @@ export interface LinkToFollowerHost extends RestartPointsHost {
   readonly logger: Logger;
   /** "" until the cluster id is known. */
   clusterId(): string;
-  find(topicId: TopicId, partition: PartitionIndex): Replica | undefined;
+  get(topicId: TopicId, partition: PartitionIndex): Replica | undefined;
   /** Whether consumers read from followers, too. */
   followersServeReads(): boolean;
   /** Limits the rate of pushes to replicas that are catching up. All links share it. */
@@ -231,7 +231,7 @@ export class LinkToFollower {
   #onOpen(frame: OpenFrame): void {
     const { handle } = frame;
     if (this.#channels.has(handle)) return this.#refuse(`handle ${handle} is in use`);
-    const replica = this.#host.find(frame.topicId, frame.partition);
+    const replica = this.#host.get(frame.topicId, frame.partition);
     const leadership = replica?.leadership ?? null;
     if (replica === undefined || leadership === null) return this.#refuseChannel(handle);
     const standing = leaderEpochStanding({ named: frame.leaderEpoch, current: leadership.epoch });

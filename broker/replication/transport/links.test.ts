@@ -27,7 +27,7 @@ function leader(): { clock: FakeClock; near: ByteStream; state: { isOpen: boolea
     clock,
     logger: silent,
     clusterId: () => "test",
-    find: () => undefined,
+    get: () => undefined,
     followersServeReads: () => true,
     copyThrottle: new CopyThrottle({ clock, me, view }, { ofLeader: unlimited, ofFollower: unlimited }),
   };
