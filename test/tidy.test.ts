@@ -34,6 +34,7 @@ describe("the repository", () => {
 
   test("imports only what the table of layers allows", () => expect(checks.importBreaks(sources)).toEqual([]));
   test("keeps its pure files pure", () => expect(checks.purityBreaks(sources)).toEqual([]));
+  test("schedules background work in one place", () => expect(checks.schedulingBreaks(sources)).toEqual([]));
   test("ships no Kafka client library", () => expect(checks.kafkaLibraryBreaks(sources)).toEqual([]));
   test("compares no secret byte by byte", () => expect(checks.secretBreaks(sources)).toEqual([]));
   test("derives a replica's state in one place", () => expect(checks.rowFlagBreaks(sources)).toEqual([]));
@@ -71,6 +72,14 @@ describe("the checks find injected violations", () => {
   test("a row flag that the broker reads in place of the replica's state", () => {
     const found = (name: string) => checks.rowFlagBreaks(file(name, "// awaitsStore\nx = row.awaitsRestore;\n")).length;
     expect(["broker/x.ts", "broker/replication/replica-state.ts", "controller/x.ts"].map(found)).toEqual([1, 0, 0]);
+  });
+
+  test("a timer or a retry counter beside a task", () => {
+    const code = "tasks.add(a);\ntasks.every(1, b);\nclock.after(1, b);\n#failures = 0;\n";
+    expect(checks.schedulingBreaks(file("broker/x.ts", code))).toEqual([
+      `broker/x.ts:3 has ".after": use a task's wakeWithin or backoff`,
+      `broker/x.ts:4 has "#failures = 0": use a task's wakeWithin or backoff`,
+    ]);
   });
 
   test("a secret that is compared as any text", () => {

@@ -100,6 +100,24 @@ function purityBreaksOf(file: SourceFile): Breaks {
 export const purityBreaks = (files: readonly SourceFile[]): Breaks =>
   files.filter((file) => isPure(file.path)).flatMap(purityBreaksOf);
 
+const ownScheduling = [
+  /\bTimer\b|\.(?:after|soon)(?=\()|(?<!\.)\bevery(?=\()/g,
+  /\bnew Backoff\b|\bbackoffMs(?=\()|#(?:failures|attempts) = 0|\bretryAtMs\b/g,
+];
+
+/** Files that create tasks leave timers and retry counters to the scheduler (docs/adr/0065). */
+export const schedulingBreaks = (files: readonly SourceFile[]): Breaks =>
+  files
+    .filter(({ path: name, text }) => SHIPPED.test(name) && name.startsWith("broker/") && /\btasks\.add/.test(text))
+    .flatMap((file) => {
+      const code = stripped(file.text);
+      return ownScheduling
+        .flatMap((pattern) => [...code.matchAll(pattern)])
+        .map(
+          (match) => `${file.path}:${lineAt(code, match.index)} has "${match[0]}": use a task's wakeWithin or backoff`,
+        );
+    });
+
 const SECRET = String.raw`[\w.#]*(?:[pP]assword|[sS]ecret|[tT]oken|[pP]roof|[sS]ignature)`;
 /** Whether there is one at all is no secret. */
 const KNOWN = String.raw`(?:null|undefined|true|false|""|\d)`;
