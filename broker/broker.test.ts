@@ -65,6 +65,17 @@ describe("a broker whose disk fails", () => {
     expect(world.heard.at(-1)).toEqual({ type: "storageFailed" });
   });
 
+  test("starts no background work on that disk", async () => {
+    const world = new PlayedController();
+    await world.start();
+    world.disk.failNextSync = true;
+    await world.register(EMPTY);
+    const steps: string[] = [];
+    world.disk.onStep = (step) => void steps.push(step);
+    await world.clock.advance(120_000);
+    expect([world.failures.length, steps]).toEqual([1, []]);
+  });
+
   test("ends all the same when the disk does not take the mark", async () => {
     const world = new PlayedController();
     await world.start();

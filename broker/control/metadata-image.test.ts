@@ -27,6 +27,13 @@ const partition = (digit: string, partitionEpoch: number, leader = 1): Partition
   }) as unknown as PartitionRow;
 
 describe("metadata image", () => {
+  test("the unfenced broker with the lowest id does not depend on the order of the rows", () => {
+    const image = new MetadataImage();
+    const brokers = [3, 1, 2].map((one) => ({ id: one, isFenced: one === 1 })) as unknown as MetadataRows["brokers"];
+    image.applySnapshot({ ...none, brokers }, version(1));
+    expect(image.lowestUnfencedBroker).toBe(2);
+  });
+
   test("the start of backup ends a pending restore", () => {
     const image = new MetadataImage();
     image.applySnapshot({ ...none, restore: { phase: "resolving" } }, version(1));
