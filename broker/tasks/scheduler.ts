@@ -46,7 +46,7 @@ export class Scheduler {
   }
 
   /** Calls `tick` every `periodMs` until the scheduler stops. */
-  every(periodMs: number, tick: () => void): void {
+  every(periodMs: number, tick: () => unknown): void {
     this.add({ step: () => void tick(), intervalMs: () => periodMs }).wakeWithin(periodMs);
   }
 

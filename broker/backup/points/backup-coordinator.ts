@@ -119,13 +119,12 @@ export class BackupCoordinator {
       onError: (error) => {
         const { message } = problemOf(error, host);
         if (this.#expiryTask.failures >= FAILED_ATTEMPTS_MIN) this.#expiryFailure = expiryFailed(message);
-        if (!this.#host.tasks.isStopped)
-          host.logger.warn("cannot delete expired backup objects; retrying", { why: message });
+        if (!tasks.isStopped) host.logger.warn("cannot delete expired backup objects; retrying", { why: message });
       },
     });
     this.#verifier = new PointVerifier(host, {
       stored: parts.stored,
-      newest: () => (this.#host.tasks.isStopped || this.#chain.conflict !== null ? null : this.#chain.newest),
+      newest: () => (tasks.isStopped || this.#chain.conflict !== null ? null : this.#chain.newest),
       onDamage: (losses) => this.#repair(losses),
     });
     this.#rounds = tasks.add({ step: () => this.#run() });
@@ -177,13 +176,8 @@ export class BackupCoordinator {
   }
 
   get #mayDelete(): boolean {
-    const { isRegistered } = this.#host.session;
-    return (
-      !this.#host.tasks.isStopped &&
-      this.#chain.conflict === null &&
-      isRegistered &&
-      this.#host.remote.health.isReadable
-    );
+    const { tasks, session, remote } = this.#host;
+    return !tasks.isStopped && this.#chain.conflict === null && session.isRegistered && remote.health.isReadable;
   }
 
   async #run(): Promise<void> {
