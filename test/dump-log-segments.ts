@@ -20,6 +20,7 @@ import {
   until,
 } from "../bench/systems/system.ts";
 import { tidemarkSystem } from "../bench/systems/tidemark-system.ts";
+import { SMALL_JVM } from "./conformance/installers.ts";
 
 const topic = "dumped";
 /** Of few keys, so that compaction leaves little of it. */
@@ -37,7 +38,7 @@ const folder = path.join(root, ".cache", "dump-log-segments");
 
 async function produceAll(jars: string, running: Running): Promise<void> {
   for (const compression of compressions) {
-    const program = [...javaArguments(jars, "256m"), "org.apache.kafka.tools.ProducerPerformance"];
+    const program = [...SMALL_JVM, ...javaArguments(jars, "256m"), "org.apache.kafka.tools.ProducerPerformance"];
     const size = ["--topic", topic, "--num-records", `${recordsOfEach}`, "--record-size", "1000", "--throughput", "-1"];
     const to = ["--bootstrap-server", bootstrapOf(running), "--command-property", "acks=all"];
     const result = await run("java", [...program, ...size, ...to, `compression.type=${compression}`]);
@@ -71,7 +72,7 @@ async function produceCompacted(jars: string, running: Running): Promise<void> {
   for (const compression of compressions) {
     const properties = path.join(folder, `producer-${compression}.properties`);
     writeFileSync(properties, `compression.type=${compression}\nbatch.size=1000\n`);
-    const program = [...javaArguments(jars, "256m"), "org.apache.kafka.tools.VerifiableProducer"];
+    const program = [...SMALL_JVM, ...javaArguments(jars, "256m"), "org.apache.kafka.tools.VerifiableProducer"];
     const what = ["--topic", compacted, "--max-messages", `${keyedRecords}`, "--repeating-keys", `${keys}`];
     const to = ["--bootstrap-server", bootstrapOf(running), "--command-config", properties];
     const result = await run("java", [...program, ...what, ...to]);
@@ -111,7 +112,7 @@ async function produceTransactions(running: Running): Promise<void> {
 /** The tool reads every marker, and finds the aborted transactions in the index. */
 async function checkTransactions(jars: string): Promise<boolean> {
   const files = [".log", ".txnindex"].flatMap((suffix) => filesOf(transactional, suffix)).join(",");
-  const program = [...javaArguments(jars, "256m"), "org.apache.kafka.tools.DumpLogSegments"];
+  const program = [...SMALL_JVM, ...javaArguments(jars, "256m"), "org.apache.kafka.tools.DumpLogSegments"];
   const { output } = await run("java", [...program, "--deep-iteration", "--files", files]);
   const markers = Array.from(output.matchAll(/endTxnMarker: (\w+)/g), ([, outcome]) => outcome);
   const entries = output.matchAll(/firstOffset: (\d+) lastOffset: (\d+) lastStableOffset/g);
@@ -166,7 +167,7 @@ async function dump(jars: string, name: string): Promise<Dump> {
   const times = filesOf(name, ".timeindex").filter((file) => offsets.includes(file.replace(/timeindex$/, "index")));
   if (logs.length < replicas * 2)
     throw new Error(`only ${logs.length} segments were written: nothing is shown by them`);
-  const program = [...javaArguments(jars, "512m"), "org.apache.kafka.tools.DumpLogSegments"];
+  const program = [...SMALL_JVM, ...javaArguments(jars, "512m"), "org.apache.kafka.tools.DumpLogSegments"];
   const files = [...logs, ...offsets, ...times].join(",");
   const result = await run("java", [...program, "--deep-iteration", "--verify-index-only", "--files", files]);
   const lines = result.output.split("\n");

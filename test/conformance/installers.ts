@@ -45,7 +45,7 @@ export async function python(name: string, library: string): Promise<Installed> 
 }
 
 /** Quick to start, and no more threads than a small machine has use for. */
-const SMALL_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"] as const;
+export const SMALL_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"] as const;
 
 /** Programs of Kafka's own jars. */
 export const java = (...main: readonly string[]): Promise<Installed> => ofMaven("java", main);

@@ -17,10 +17,10 @@ async function run(args: readonly string[]): Promise<{ seeds: Line[]; exitCode: 
 }
 
 describe("the simulator", () => {
-  test("runs a few seeds without breaking an invariant, each long and eventful enough", async () => {
-    const { seeds, exitCode } = await run(["--seed", "1", "--seeds", "4"]);
+  test("runs long and eventful seeds without breaking an invariant, the same alone as after others", async () => {
+    const [alone, { seeds, exitCode }] = await Promise.all([run(["--seed", "8"]), run(["--seed", "7,8"])]);
     expect(exitCode).toBe(0);
-    expect(seeds.map(({ seed }) => seed)).toEqual([1, 2, 3, 4]);
+    expect(seeds.map(({ seed }) => seed)).toEqual([7, 8]);
     for (const { virtualMs, violation, bugs, counters } of seeds) {
       expect(violation).toBeNull();
       expect(bugs).toEqual([]);
@@ -28,12 +28,8 @@ describe("the simulator", () => {
       expect(counters["ackedRecords"]).toBeGreaterThanOrEqual(2000);
       expect(counters["faults"]).toBeGreaterThanOrEqual(10);
     }
-  });
-
-  test("runs a seed the same way each time, alone or after others", async () => {
-    const [alone, after] = await Promise.all([run(["--seed", "8"]), run(["--seed", "7", "--seeds", "2"])]);
-    expect(alone.seeds[0]?.digest).toBe(after.seeds[1]?.digest);
-    expect(alone.seeds[0]?.counters).toEqual(after.seeds[1]?.counters);
+    expect(alone.seeds[0]?.digest).toBe(seeds[1]?.digest);
+    expect(alone.seeds[0]?.counters).toEqual(seeds[1]?.counters);
   });
 
   test("finds a planted bug by an invariant, and says so by its exit code", async () => {

@@ -8,7 +8,7 @@ const SECTOR_BYTES = 512;
 const NAME_BYTES_MAX = 255;
 
 export function checkNames(path: string): void {
-  if (path.split("/").every((name) => name.length <= NAME_BYTES_MAX)) return;
+  if (path.length <= NAME_BYTES_MAX || path.split("/").every((name) => name.length <= NAME_BYTES_MAX)) return;
   throw new TidemarkError("FILE_REFUSED", `the system refuses ${path}: name too long`);
 }
 
