@@ -12,9 +12,12 @@ IMAGE ?= docker.io/local/tidemark:$(shell sed -n 's/^  "version": "\(.*\)",/\1/p
 FROM ?= $(shell $(NODE) -p 'require("./test/compat/releases.ts").NEWEST_RELEASE')
 OUT ?= .cache/tidemark-image.tar
 IMAGE_FLAGS = --arch "$(ARCH)" --builder "$(BUILDER)" --base "$(BASE_IMAGE)"
-# Jest, its workers and the processes that tests start all use the compile cache that `make setup` fills.
-JEST := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/tidemark" \
-	$(NODE) --experimental-vm-modules --disable-warning=ExperimentalWarning node_modules/jest/bin/jest.js
+# These targets and the processes that they start use the compile cache that `make setup` fills. Benchmarks and checks
+# of the package and the image do not, because they must start processes as users do.
+CACHED := test test-integration test-all check compat compat-roll e2e histories chaos sim sim-store sim-smoke sim-ci \
+	conformance conformance-ci conformance-security dump-check test-crds test-crds-oldest panels-check
+$(CACHED): export NODE_COMPILE_CACHE := $(CURDIR)/node_modules/.cache/tidemark
+JEST := $(NODE) --experimental-vm-modules --disable-warning=ExperimentalWarning node_modules/jest/bin/jest.js
 # The integration tests, as path prefixes: tests that start real clusters, build the image or the package, or take
 # more than 20 s. `make test` runs all other test files.
 INTEGRATION := \
