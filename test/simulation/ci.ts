@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { inParallel, runChild } from "./pool.ts";
-import { findInjectedBug } from "./plants.ts";
+import { findInjectedBug, type SearchResult } from "./plants.ts";
 import { injectedBugs } from "./plants/plants.ts";
 import { seeds, tieredSeeds } from "./seeds.ts";
 import { jobsOf, Tally } from "./tally.ts";
@@ -9,7 +9,7 @@ import { jobsOf, Tally } from "./tally.ts";
  * node test/simulation/ci.ts [SEEDS] [FIRST]
  * Runs the seeds that once found bugs, then SEEDS fresh ones (2,000), in as many processes as there are cores, and
  * checks that over all of them enough happened for silence to mean something. It does the same with 15 % as many
- * seeds `--with tiering`, 15 % `--with outages`, 10 % `--with healing`, and 1 % `--with backup`. Last, every planted
+ * seeds `--with tiering`, 15 % `--with outages`, 10 % `--with healing`, and 10 % `--with backup`. Last, every planted
  * bug must be found.
  */
 
@@ -18,7 +18,7 @@ const SHARES = [
   ["tiering", 0.15],
   ["outages", 0.15],
   ["healing", 0.1],
-  ["backup", 0.01],
+  ["backup", 0.1],
 ] as const;
 
 async function main(): Promise<void> {
@@ -26,15 +26,20 @@ async function main(): Promise<void> {
   const tally = new Tally("ordinary");
   const forms = SHARES.map(([form, share]) => ({ form, own: new Tally(form), count: Math.ceil(wanted * share) }));
   const ordinary = seeds.filter(({ isDense }) => isDense !== true);
-  const jobs = [
+  // The further forms share the cores, because each child has to optimize the code again.
+  const minChildren = Math.ceil(availableParallelism() / forms.length);
+  const jobs: (() => Promise<unknown>)[] = [
     ...jobsOf(tally, { known: ordinary, first, count: wanted, args: [] }),
     ...forms.flatMap(({ form, own, count }) =>
-      jobsOf(own, { known: form === "tiering" ? tieredSeeds : [], first, count, args: ["--with", form] }),
+      jobsOf(own, { known: form === "tiering" ? tieredSeeds : [], first, count, args: ["--with", form], minChildren }),
     ),
   ];
   const dense = seeds.filter(({ isDense }) => isDense === true).map(({ seed }) => seed);
   const denseArgs = ["--seed", dense.join(), "--with", "damage", "--quiet", "--keep-going"];
   if (dense.length > 0) jobs.push(() => runChild(denseArgs, (line) => tally.take(line)));
+  // The plants are short jobs, which keep all cores busy while the last seeds run.
+  const findings: SearchResult[] = [];
+  for (const bug of injectedBugs) jobs.push(async () => findings.push(await findInjectedBug(bug)));
   await inParallel(jobs, availableParallelism());
   tally.print();
   tally.checkTotals(wanted);
@@ -43,10 +48,6 @@ async function main(): Promise<void> {
     own.checkTotals(count);
     tally.problems.push(...own.problems);
   }
-  const findings = await inParallel(
-    injectedBugs.map((bug) => () => findInjectedBug(bug)),
-    availableParallelism(),
-  );
   for (const { name, found } of findings) {
     if (found === null) tally.problems.push(`planted bug ${name} was not found`);
     else process.stdout.write(`planted ${name}: ${found}\n`);

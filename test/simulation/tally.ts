@@ -156,11 +156,11 @@ export class Tally {
 /** Shares the seeds that once found bugs and the fresh ones out among child processes. */
 export function jobsOf(
   tally: Tally,
-  what: { known: readonly KnownSeed[]; first: number; count: number; args: string[] },
+  what: { known: readonly KnownSeed[]; first: number; count: number; args: string[]; minChildren?: number },
 ) {
   const fresh = Array.from({ length: what.count }, (_, at) => what.first + at);
   const all = [...new Set([...what.known.map(({ seed }) => seed), ...fresh])];
-  const childCount = Math.max(availableParallelism(), Math.round(all.length / SEEDS_A_CHILD));
+  const childCount = Math.max(what.minChildren ?? availableParallelism(), Math.round(all.length / SEEDS_A_CHILD));
   return Array.from({ length: Math.min(childCount, all.length) }, (_, child) => () => {
     const own = all.filter((_seed, at) => at % childCount === child);
     return runChild(["--seed", own.join(), ...what.args, "--json", "--keep-going"], (line) => tally.take(line));
