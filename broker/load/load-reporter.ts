@@ -3,7 +3,7 @@ import type { TopicId } from "#base/ids.ts";
 import { LOAD_REPORT_PARTITIONS_MAX, type LoadReport, type PartitionSample } from "#contract/load.ts";
 import type { Space } from "../quotas/disk-space.ts";
 import type { Replica } from "../replication/replica.ts";
-import { bytesBetween } from "../remote/upload/backlog.ts";
+import { bytesBetween } from "../storage/bytes-between.ts";
 
 type Counters = Pick<Replica, "producedBytes" | "consumedBytes" | "replicatedBytes">;
 

@@ -1,11 +1,11 @@
 import { TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import type { RemoteSegment } from "../../remote/format/manifest.ts";
-import { bytesBetween } from "../../remote/upload/backlog.ts";
 import type { BatchSource } from "../../remote/upload/batch-source.ts";
 import { type Draft, emptyDraft, withLogStart, withSegments } from "../../remote/upload/draft-state.ts";
 import { TermEndedError } from "../../replication/leader/term.ts";
 import { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
+import { bytesBetween } from "../../storage/bytes-between.ts";
 import { type BackupTerm, currentRemote } from "./backup-term.ts";
 import {
   acceptsCompacted,

@@ -1,10 +1,10 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { releaseBlock } from "#base/memory-pool.ts";
 import { offsetAfter } from "../../replication/batch-walk.ts";
+import { bytesBetween } from "../../storage/bytes-between.ts";
 import type { RemoteState } from "../../storage/remote/remote-state.ts";
 import { READ_BLOCK_BYTES } from "../../storage/shared-storage.ts";
 import { compareNames, isSameManifest } from "../../remote/format/object-keys.ts";
-import { bytesBetween } from "../../remote/upload/backlog.ts";
 import { epochsBetween } from "../../remote/upload/log-agreement.ts";
 import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";

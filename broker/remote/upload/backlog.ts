@@ -1,6 +1,6 @@
 import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
-import type { OffsetRange } from "#base/offset-ranges.ts";
 import type { Replica } from "../../replication/replica.ts";
+import { bytesBetween } from "../../storage/bytes-between.ts";
 import type { Segment } from "../../storage/segment.ts";
 
 /** The stable records that are not in the store. */
@@ -34,18 +34,6 @@ export function backlogOf(replica: Replica, options: BacklogOptions): Backlog {
   if (to <= from) return { from, to: from, closedEnd: from, sizeBytes: 0 };
   const closedEnd = higherOffset(from, segments.findLast(({ baseOffset }) => baseOffset <= to)?.baseOffset ?? from);
   return { from, to, closedEnd, sizeBytes: bytesBetween(segments, { from, to }) };
-}
-
-/** An estimate, which assumes that the records of a local segment have equal sizes. */
-export function bytesBetween(segments: readonly Segment[], { from, to }: OffsetRange): number {
-  let sizeBytes = 0;
-  for (let index = segments.length - 1; index >= 0 && from < to; index--) {
-    const { baseOffset, endOffset, sizeBytes: segmentBytes } = segments[index]!;
-    const offsets = lowerOffset(endOffset, to) - higherOffset(baseOffset, from);
-    if (offsets > 0) sizeBytes += Math.ceil((segmentBytes * offsets) / (endOffset - baseOffset));
-    if (baseOffset <= from) break;
-  }
-  return sizeBytes;
 }
 
 /** The end of the local segments that have reached either lag. Source: KIP-1241. */
