@@ -1,3 +1,4 @@
+import type { Problem } from "#contract/backup.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { isBadObjectError } from "../../remote/format/bad-object.ts";
 
@@ -25,7 +26,7 @@ export const isBackupError = (error: unknown): error is BackupError =>
   Error.isError(error) && error.name === "BackupError";
 
 /** The reason and message of any error that the catalog rejects with. Null for another error, which is a bug. */
-export function failureOf(error: unknown): { readonly reason: string; readonly message: string } | null {
+export function failureOf(error: unknown): Problem | null {
   if (isBadObjectError(error)) return { reason: "BackupDamaged", message: error.message };
   return isBackupError(error) || isObjectStoreError(error) ? { reason: error.reason, message: error.message } : null;
 }

@@ -1,7 +1,7 @@
 import { higherOffset, partitionKey } from "#base/ids.ts";
 import { overlaps } from "#base/offset-ranges.ts";
 import type { LostRange } from "#contract/backup.ts";
-import { isBadObjectError } from "../../remote/format/bad-object.ts";
+import { isBadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
 import type { RemoteSegment } from "../../remote/format/manifest.ts";
 import { readFooter } from "../../remote/read/read-footer.ts";
 import { listed } from "../../remote/store/list-all.ts";
@@ -117,14 +117,10 @@ async function historyLosses(backup: StoredBackup, entry: PartitionBackup, searc
   const { history, logStart } = entry;
   if (history === null || history.endOffset <= logStart) return [];
   const losses: Loss[] = [];
-  const onError = (piece: Omit<Loss, "message">, error: unknown): null => {
-    if (!isBadObjectError(error)) throw error;
-    losses.push({ ...piece, message: error.message });
-    return null;
-  };
+  const lose = (piece: Omit<Loss, "message">, { message }: Error): void => void losses.push({ ...piece, message });
   const whole: Piece = { entry, part: "history", from: logStart, to: history.endOffset };
-  const manifest = await readHistory(backup, entry, history).catch((error: unknown) =>
-    onError({ ...whole, isManifest: true }, error),
+  const manifest = await unlessBad(readHistory(backup, entry, history), (error) =>
+    lose({ ...whole, isManifest: true }, error),
   );
   const segments = manifest?.segments.filter(({ endOffset }) => endOffset > logStart) ?? [];
   const sizes = await storedSizes(backup, entry, segments);
@@ -140,7 +136,8 @@ async function historyLosses(backup: StoredBackup, entry: PartitionBackup, searc
         await readFooter(backup.store, { key, segment });
       }
     } catch (error) {
-      onError(piece, error);
+      if (!isBadObjectError(error)) throw error;
+      lose(piece, error);
     }
   }
   return losses;

@@ -10,11 +10,15 @@ import type { RestorePoint } from "../format/restore-point.ts";
 
 export type LiveCluster = Pick<MetadataImage, "backup" | "topic" | "topics" | "deletions">;
 
-export interface PlanOptions {
+export interface RemovalScope {
   readonly store: ObjectStore;
   readonly clusterId: string;
-  /** Null if the cluster no longer exists. */
+  /** Null if the cluster no longer exists, or if only pins are removed. */
   readonly cluster: LiveCluster | null;
+  readonly nowMs: number;
+}
+
+export interface PlanOptions extends RemovalScope {
   readonly backups: readonly StoredBackup[];
   isSelected(generation: string): boolean;
 }

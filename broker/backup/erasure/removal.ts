@@ -5,18 +5,10 @@ import { invalid } from "../admin/rejection.ts";
 import { backupGenerations } from "../catalog/backups.ts";
 import { type Pin, StoredBackup } from "../catalog/stored-backup.ts";
 import { Deleter } from "../expiry/deleter.ts";
-import { type LiveCluster, type PlannedGeneration, planRemoval } from "./removal-plan.ts";
+import { type LiveCluster, type PlannedGeneration, planRemoval, type RemovalScope } from "./removal-plan.ts";
 
 /** A generation with a younger object has a writer, whatever the administrator believes. */
 const QUIET_MS = 60_000;
-
-export interface RemovalScope {
-  readonly store: ObjectStore;
-  readonly clusterId: string;
-  /** Null if the cluster no longer exists, or if only pins are removed. */
-  readonly cluster: LiveCluster | null;
-  readonly nowMs: number;
-}
 
 type FoundPin = Pin & { readonly generation: string };
 

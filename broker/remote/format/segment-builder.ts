@@ -18,6 +18,7 @@ import {
   newestTimestampOf,
 } from "#protocol/records/record-batch.ts";
 import { type Blocks, encodeFooter } from "./footer-codec.ts";
+import type { RemoteSegment } from "./manifest.ts";
 
 /** A block ends at the first batch boundary from this size on. A read downloads and verifies whole blocks. */
 const BLOCK_BYTES = 256 * 1024;
@@ -45,12 +46,7 @@ export interface FinishOptions {
 }
 
 /** The object consists of the batches, followed by `footer`. */
-export interface BuiltSegment {
-  readonly baseOffset: Offset;
-  readonly endOffset: Offset;
-  /** Of the batches. */
-  readonly sizeBytes: number;
-  readonly maxTimestampMs: number;
+export interface BuiltSegment extends Pick<RemoteSegment, "baseOffset" | "endOffset" | "sizeBytes" | "maxTimestampMs"> {
   /** The first entry starts at `baseOffset`. */
   readonly epochs: readonly EpochStart[];
   readonly footer: Uint8Array;

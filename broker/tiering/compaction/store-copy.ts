@@ -1,5 +1,5 @@
 import type { Problem } from "#contract/backup.ts";
-import { ScratchDirectory } from "../../remote/scratch-directory.ts";
+import type { ScratchDirectory } from "../../remote/scratch-directory.ts";
 import { SegmentTransfers } from "./segment-transfers.ts";
 import { type BadObjectError, isBadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
 import { bytesOf, type RemoteSegment } from "../../remote/format/manifest.ts";

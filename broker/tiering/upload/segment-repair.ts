@@ -17,7 +17,7 @@ const SEGMENTS_MAX = 1000;
 /** The other replicas are asked, and the store is searched, at least this often. */
 const ASK_BACKOFF_MS_MAX = 60_000;
 
-interface RepairParts {
+export interface RepairParts {
   readonly session: ManifestSession;
   readonly segments: SegmentUploader;
 }

@@ -6,14 +6,9 @@ import type { RemoteSegment } from "../../remote/format/manifest.ts";
 import type { BuiltSegment } from "../../remote/format/segment-builder.ts";
 import { type Draft, isSameSegment, withReplaced } from "../../remote/upload/draft-state.ts";
 import type { LeaderTerm } from "./leader-term.ts";
-import type { ManifestSession } from "./manifest-session.ts";
-import type { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
-import type { SegmentRepair } from "./segment-repair.ts";
+import type { CheckParts } from "./store-check.ts";
 
-interface RewriteParts {
-  readonly session: ManifestSession;
-  readonly segments: SegmentUploader;
-  readonly repair: SegmentRepair;
+interface RewriteParts extends CheckParts {
   /** Serializes the use of `session` with the partition's uploads. */
   readonly turns: Semaphore;
   readonly reserved: Set<string>;

@@ -8,13 +8,9 @@ import { isSameManifest } from "../../remote/format/object-keys.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import { isPrefixOf } from "../../remote/upload/log-agreement.ts";
 import { lostMarkers } from "./lost-markers.ts";
-import type { ManifestSession } from "./manifest-session.ts";
-import type { SegmentRepair } from "./segment-repair.ts";
-import type { SegmentUploader } from "../../remote/upload/segment-uploader.ts";
+import type { RepairParts, SegmentRepair } from "./segment-repair.ts";
 
-interface CheckParts {
-  readonly session: ManifestSession;
-  readonly segments: SegmentUploader;
+export interface CheckParts extends RepairParts {
   readonly repair: SegmentRepair;
 }
 
