@@ -15,7 +15,7 @@ export const OPERATOR_NODE_FLAGS: readonly string[] = [
 ];
 
 /** From this much resident memory on, a process has enough work for the optimizing compilers. */
-const OPTIMIZED_BYTES_LEAST = 112 * 2 ** 20;
+const OPTIMIZED_BYTES_LEAST = 108 * 2 ** 20;
 const LOOK_MS = 1000;
 
 const optimize = (): void => v8.setFlagsFromString("--maglev --turbofan --no-memory-saver-mode");
@@ -26,7 +26,7 @@ const optimize = (): void => v8.setFlagsFromString("--maglev --turbofan --no-mem
  */
 export function optimizeLater(): void {
   v8.setFlagsFromString("--no-maglev --no-turbofan --memory-saver-mode");
-  // The Kubernetes client's HTTP parser is WebAssembly. Optimizing it would take tens of megabytes at once.
+  // The Kubernetes client's HTTP parser is WebAssembly. Optimizing it would load those compilers too.
   v8.setFlagsFromString("--no-wasm-dynamic-tiering --no-wasm-tier-up");
   const timer = setInterval(() => {
     if (process.memoryUsage.rss() < OPTIMIZED_BYTES_LEAST) return;
