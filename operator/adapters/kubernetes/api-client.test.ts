@@ -194,6 +194,13 @@ test("a watch keeps integers above 2^53, and delivers nothing once it is closed"
   expect(events).toEqual([{ object: "9223372036854775807" }]);
 });
 
+test("a watch delivers an event with a large integer and Unicode line separators", async () => {
+  const events: unknown[] = [];
+  const api = await clientOf((_, response) => response.end('{"object":[9007199254740993,"\\u2028\\u2029"]}\n'));
+  await watchOf(api, (event) => events.push(event)).done;
+  expect(events).toEqual([{ object: ["9007199254740993", "\u2028\u2029"] }]);
+});
+
 test("an error in a watch's handler is an uncaught exception", async () => {
   const { promise: uncaught, resolve } = Promise.withResolvers<unknown>();
   jest

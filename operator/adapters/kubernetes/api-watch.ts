@@ -89,17 +89,16 @@ function checking(to: Dispatcher.DispatchHandler, end: (reason: string) => void)
     onResponseData(controller, chunk) {
       if (rejection === null) {
         const text = Array.from(lines.push(chunk), (line) => checkedLine(line.toString())).join("");
-        if (text !== "") to.onResponseData?.(controller, Buffer.from(text));
+        // `Watch` would also split lines at these two characters, which JSON allows in strings.
+        const escaped = text.replaceAll("\u2028", "\\u2028").replaceAll("\u2029", "\\u2029");
+        if (text !== "") to.onResponseData?.(controller, Buffer.from(escaped));
       } else rejection.bytes = Buffer.concat([rejection.bytes, chunk]);
       if ((rejection?.bytes.length ?? lines.restBytes) > LINE_BYTES_MAX) end(`a line exceeds ${LINE_BYTES_MAX} bytes`);
     },
     onResponseEnd(controller, trailers) {
-      if (rejection === null) to.onResponseEnd?.(controller, trailers);
-      else
-        to.onResponseError?.(
-          controller,
-          new Error(`${rejection.status}: ${answerOf(rejection.status, String(rejection.bytes)).message}`),
-        );
+      if (rejection === null) return to.onResponseEnd?.(controller, trailers);
+      const { message } = answerOf(rejection.status, String(rejection.bytes));
+      to.onResponseError?.(controller, new Error(`${rejection.status}: ${message}`));
     },
   };
 }
