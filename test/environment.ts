@@ -3,10 +3,11 @@ import { runInContext } from "node:vm";
 import { TestEnvironment } from "jest-environment-node";
 
 /**
- * V8's compilation cache would keep the sandbox of every finished test file alive: a gigabyte in each worker, which
- * every full garbage collection then traverses. Without it the heap is small, and may grow further between collections.
+ * V8's compilation cache and its retained maps (hidden classes) would each keep the sandboxes of finished test files
+ * alive: a gigabyte in each worker, which every full garbage collection then traverses. Without them the heap is small,
+ * and may grow further between collections.
  */
-const V8_FLAGS = "--no-compilation-cache --heap-growing-percent=300";
+const V8_FLAGS = "--no-compilation-cache --retain-maps-for-n-gc=0 --heap-growing-percent=300";
 
 /** Globals that loops use and that no test replaces. */
 const HOT_GLOBALS =
