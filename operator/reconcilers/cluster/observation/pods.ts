@@ -88,7 +88,7 @@ function unreadySidecarOf({
 }: Json<V1PodStatus>): Sidecar | undefined {
   const sidecar = [...containerStatuses, ...initContainerStatuses].find(({ ready }) => ready === false);
   if (sidecar === undefined) return undefined;
-  const { name, state, restartCount = 0 } = sidecar;
+  const { name, state, restartCount } = sidecar;
   // The kubelet reports a container that keeps exiting alternately as terminated and as waiting.
   const backingOff = state?.terminated && {
     name,
