@@ -67,6 +67,7 @@ function judge(theirs: Answers, ours: Answers): number {
 }
 
 process.once("exit", killStarted);
+for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
 const installed = await java("Driver");
 if (!installed.ok) {
   process.stdout.write(`security: not run: ${installed.reason}\n`);
