@@ -12,7 +12,7 @@ import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 
 const root = path.resolve(import.meta.dirname, "..");
-const START_MS_MAX = 60_000;
+const WAIT_MS_MAX = 60_000;
 
 const OLDEST_NODE = "20.20.2";
 
@@ -52,7 +52,7 @@ async function check(name: string, { source, folder }: { source: string; folder:
   const up = new Run(["up", "--port", "0", "--brokers", "1"], { command, cwd: folder, baseEnv: env });
   up.process.stderr?.pipe(process.stderr);
   try {
-    await up.ready(START_MS_MAX);
+    await up.ready(WAIT_MS_MAX);
     const ready = seconds(upMs);
     run("npx", ["tidemark", "produce", "greetings"], { cwd: folder, input: "hello\n" });
     const got = run("npx", ["tidemark", "consume", "greetings"], { cwd: folder });
@@ -62,7 +62,9 @@ async function check(name: string, { source, folder }: { source: string; folder:
     );
     up.process.kill("SIGTERM");
     const processes = [supervisor, controller, ...brokers].map(({ pid }: { pid: number }) => pid);
-    await until("all cluster processes exit after npx is terminated", () => !processes.some(isAlive));
+    await until("all cluster processes exit after npx is terminated", () => !processes.some(isAlive), {
+      limitMs: WAIT_MS_MAX,
+    });
     const count = Object.keys(packages).length;
     process.stdout.write(
       `${name}: ${count} packages in ${installed}, npx to ready in ${ready}, a record went through\n`,

@@ -5,7 +5,7 @@ type NotYet = false | null | undefined;
 export type Probe<T> = () => T | NotYet | Promise<T | NotYet>;
 
 export interface WaitOptions {
-  /** Default: three minutes, which only a hang reaches, even on a slow machine. */
+  /** Default: two minutes, which is the limit for elections and recovery in the conformance and chaos tests. */
   readonly limitMs?: number;
   /** The pause between two probes. Default: 100. */
   readonly stepMs?: number;
@@ -19,7 +19,7 @@ export interface WaitOptions {
 export class WaitError extends Error {}
 
 async function poll<T>(what: string, probe: Probe<T>, options: WaitOptions = {}): Promise<T> {
-  const { limitMs = 180_000, stepMs = 100, retriesErrors = false, hasExited } = options;
+  const { limitMs = 120_000, stepMs = 100, retriesErrors = false, hasExited } = options;
   const deadlineMs = performance.now() + limitMs;
   let cause: unknown;
   const failure = (reason: string): WaitError =>

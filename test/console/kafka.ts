@@ -44,7 +44,7 @@ async function submit(page: Page, label: string): Promise<void> {
 }
 
 /** Kafka applies a change a moment after it has acknowledged it. */
-const RETRIES = { retriesErrors: true };
+const RETRIES = { limitMs: 30_000, retriesErrors: true };
 
 async function seed(node: KafkaNode, admin: AdminClient): Promise<void> {
   const topics = Object.entries({ orders: 2, payments: 1, refunds: 1 });

@@ -46,6 +46,8 @@ async function check(directory: string): Promise<void> {
     assert.deepEqual(run(node, [cli, "consume", "codecs"], options).split("\n"), CODECS.map(recordOf));
   } finally {
     up.process.kill();
+    // A second signal makes `up` kill a broker that does not stop.
+    setTimeout(() => up.process.kill(), TIMEOUT_MS).unref();
     await up.exit();
   }
   assert.equal(up.process.exitCode, 0);
