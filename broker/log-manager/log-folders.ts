@@ -20,9 +20,9 @@ import {
   checkpointAfterRecovery,
   checkpointForRecovery,
   hasImpossibleStart,
-} from "../storage/directory/opened-checkpoint.ts";
+} from "../storage/directory/decide/opened-checkpoint.ts";
 import { readOrDamaged } from "#ports/stored-file.ts";
-import { isDamagedCopy } from "../storage/directory/topic-id.ts";
+import { isDamagedCopy } from "../storage/directory/decide/topic-id.ts";
 import { DAMAGE_NAME, METADATA_NAME } from "../storage/files/file-names.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import { LogFolder } from "../storage/log-folder.ts";

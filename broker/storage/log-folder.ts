@@ -23,7 +23,14 @@ import { decodePartitionMetadata, encodePartitionMetadata } from "./files/partit
 import type { KnownProducers } from "./producers/producer-rebuild.ts";
 import { decodeSnapshot } from "./producers/producer-snapshot.ts";
 import type { ProducerStates } from "./producers/producer-state.ts";
-import { type Cut, readCut, readSuperseded, removeMark, writeCut, writeSuperseded } from "./recovery/log-marks.ts";
+import {
+  type Cut,
+  readCut,
+  readSuperseded,
+  removeMark,
+  writeCut,
+  writeSuperseded,
+} from "./recovery/decide/log-marks.ts";
 import { Segment } from "./segment.ts";
 import type { SharedStorage } from "./shared-storage.ts";
 

@@ -33,9 +33,9 @@ import {
   withProcess,
 } from "./directory-record.ts";
 import { encodeMetaProperties, META_NAME } from "./meta-properties.ts";
-import { checkOwner, ownerAtStart, stateAtStart } from "./startup.ts";
+import { checkOwner, ownerAtStart, stateAtStart } from "./decide/startup.ts";
 import { type FileProblem, readOrDamaged, readStored, textOf } from "#ports/stored-file.ts";
-import { isDamagedCopy } from "./topic-id.ts";
+import { isDamagedCopy } from "./decide/topic-id.ts";
 import { DAMAGE_NAME, METADATA_NAME } from "../files/file-names.ts";
 import type { LogSummary } from "../recovery/log-summary.ts";
 import { decodePartitionMetadata, encodePartitionMetadata } from "../files/partition-metadata.ts";

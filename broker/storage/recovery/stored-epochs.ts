@@ -7,7 +7,7 @@ import { CHECKED_SUFFIX, EPOCHS_NAME } from "../files/file-names.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";
 import { type Segment, segmentHolding } from "../segment.ts";
-import type { EpochEvidence } from "./epoch-vote.ts";
+import type { EpochEvidence } from "./decide/epoch-vote.ts";
 
 const PROBE_BYTES = 16 * 1024;
 

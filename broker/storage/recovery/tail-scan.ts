@@ -22,7 +22,7 @@ import type { LogFolder } from "../log-folder.ts";
 import type { KnownProducers } from "../producers/producer-rebuild.ts";
 import { ProducerFeed, replayProducers } from "../producers/producer-replay.ts";
 import { noTimestamp, type Segment } from "../segment.ts";
-import type { EpochEvidence, Stretch } from "./epoch-vote.ts";
+import type { EpochEvidence, Stretch } from "./decide/epoch-vote.ts";
 import { mayBeLostWrite } from "./lost-write.ts";
 import { retryingReads } from "./retried-reads.ts";
 import { truncateFile } from "./segment-end.ts";

@@ -1,10 +1,10 @@
 import { TidemarkError } from "#base/errors.ts";
 import type { BrokerId, StorageId } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
-import type { Judgement } from "./directory-files.ts";
-import { type DirectoryState, newState, type Owner, withProcess } from "./directory-record.ts";
-import { MARKS } from "./kafka-checkpoint.ts";
-import { META_NAME } from "./meta-properties.ts";
+import type { Judgement } from "../directory-files.ts";
+import { type DirectoryState, newState, type Owner, withProcess } from "../directory-record.ts";
+import { MARKS } from "../kafka-checkpoint.ts";
+import { META_NAME } from "../meta-properties.ts";
 
 /** The broker that a process was told to be. `clusterId` "" accepts any cluster. */
 interface Expected {

@@ -1,6 +1,6 @@
 import { higherOffset, type LeaderEpoch, NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
-import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
+import type { LeaderEpochCache } from "../../leader-epoch-cache.ts";
 
 /*
  * A batch's CRC does not cover its leader epoch. These rules decide which epochs of a scan to believe, from the

@@ -2,7 +2,7 @@ import { decodeCheckedFile, encodeCheckedFile } from "#base/checked-file.ts";
 import { higherOffset, lowerOffset, type Offset, offset } from "#base/ids.ts";
 import { type Disk, replaceFile, swapFile } from "#ports/disk.ts";
 import { orUnreadable, readStored } from "#ports/stored-file.ts";
-import { CHECKED_SUFFIX } from "../files/file-names.ts";
+import { CHECKED_SUFFIX } from "../../files/file-names.ts";
 
 /*
  * `cut-checkpoint` and `superseded-checkpoint` keep the text format that older versions read, and each has a copy with

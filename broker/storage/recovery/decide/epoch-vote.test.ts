@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { leaderEpoch, offset } from "#base/ids.ts";
-import { LeaderEpochCache } from "../leader-epoch-cache.ts";
+import { LeaderEpochCache } from "../../leader-epoch-cache.ts";
 import { voteOnEpochs } from "./epoch-vote.ts";
 
 type Starts = Readonly<Record<number, number>>;
