@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { type LeaderEpoch, type Offset, offset } from "#base/ids.ts";
 import { batchPositions, baseOffsetOf, leaderEpochOf, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import type { LogConfig } from "./log-config.ts";
-import type { Checkpoint } from "./recovery/log-recovery.ts";
+import type { Checkpoint } from "./recovery/decide/stored-log.ts";
 import { ProducerStates } from "./producers/producer-state.ts";
 import { FOLDER, LogFixture, seededRandom, valuesOf } from "./testing/log-fixture.ts";
 

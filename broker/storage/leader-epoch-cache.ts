@@ -84,6 +84,14 @@ export class LeaderEpochCache {
     return copy;
   }
 
+  /** A copy with the entries that describe the offsets from `from` to `to`. */
+  within({ from, to }: { from: Offset; to: Offset }): LeaderEpochCache {
+    const within = this.copy();
+    within.truncateFromEnd(to);
+    within.truncateFromStart(from);
+    return within;
+  }
+
   equals(other: LeaderEpochCache): boolean {
     const isSame = (epoch: LeaderEpoch, at: number): boolean =>
       epoch === other.#epochs[at] && this.#starts[at] === other.#starts[at];

@@ -1,7 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
 import { type Offset, type TopicId } from "#base/ids.ts";
-import { DONE } from "#base/empty.ts";
-import { swapFile } from "#ports/disk.ts";
+import { DONE, NO_BYTES } from "#base/empty.ts";
+import { replaceFile, swapFile } from "#ports/disk.ts";
 import { orUnreadable, readStored } from "#ports/stored-file.ts";
 import {
   CHECKED_SUFFIX,
@@ -25,14 +25,16 @@ import { decodeSnapshot } from "./producers/producer-snapshot.ts";
 import type { ProducerStates } from "./producers/producer-state.ts";
 import {
   type Cut,
-  readCut,
-  readSuperseded,
-  removeMark,
-  writeCut,
-  writeSuperseded,
+  decodeMark,
+  encodeMarkCopy,
+  encodeMarkText,
+  type Mark,
+  supersededOf,
 } from "./recovery/decide/log-marks.ts";
 import { Segment } from "./segment.ts";
 import type { SharedStorage } from "./shared-storage.ts";
+
+type MarkName = typeof CUT_NAME | typeof SUPERSEDED_NAME;
 
 /** Everything in a partition's folder besides the contents of its segments. */
 export class LogFolder {
@@ -327,27 +329,23 @@ export class LogFolder {
   }
 
   /** Writes a mark that is newer than the broker's checkpoint. */
-  async writeCut(cut: Cut): Promise<void> {
-    await writeCut(this.shared.disk, this.#at(CUT_NAME), cut);
-  }
-
-  async readCut(): Promise<Cut | null> {
-    return await readCut(this.shared.disk, this.#at(CUT_NAME));
+  async writeCut({ cutAt, until, logStart }: Cut): Promise<void> {
+    await this.#writeMark(CUT_NAME, { text: [cutAt, until], copy: [cutAt, until, logStart] });
   }
 
   /** Says durably that records below `end` have taken the place of others, which are about to go. */
   async writeSuperseded(end: Offset): Promise<void> {
-    await writeSuperseded(this.shared.disk, this.#at(SUPERSEDED_NAME), end);
+    await this.#writeMark(SUPERSEDED_NAME, { text: [end], copy: [end] });
   }
 
-  /** See {@link readSuperseded}. */
+  /** See {@link supersededOf}. */
   async readSuperseded(): Promise<Offset> {
-    return (await readSuperseded(this.shared.disk, this.#at(SUPERSEDED_NAME))).end;
+    return supersededOf(await this.readMark(SUPERSEDED_NAME)).end;
   }
 
   /** Durably, or the mark could come back and speak of records that were never compacted. */
   async removeSuperseded(): Promise<void> {
-    await removeMark(this.shared.disk, this.#at(SUPERSEDED_NAME));
+    await this.removeMark(SUPERSEDED_NAME);
     await this.shared.disk.syncFolder(this.path);
   }
 
@@ -366,8 +364,20 @@ export class LogFolder {
     await this.syncEntries();
   }
 
-  async removeCut(): Promise<void> {
-    await removeMark(this.shared.disk, this.#at(CUT_NAME));
+  async readMark(name: MarkName): Promise<Mark> {
+    const text = await orUnreadable(readStored(this.shared.disk, this.#at(name)), NO_BYTES);
+    return decodeMark({ text, checked: await this.#read(name + CHECKED_SUFFIX) }, name === CUT_NAME ? 2 : 1);
+  }
+
+  /** The copy is removed first: without the original, the copy would restore the value. */
+  async removeMark(name: MarkName): Promise<void> {
+    await this.remove(name + CHECKED_SUFFIX);
+    await this.remove(name);
+  }
+
+  async #writeMark(name: MarkName, { text, copy }: { text: Offset[]; copy: Offset[] }): Promise<void> {
+    await swapFile(this.shared.disk, this.#at(name + CHECKED_SUFFIX), encodeMarkCopy(copy));
+    await replaceFile(this.shared.disk, this.#at(name), encodeMarkText(text));
   }
 
   /** Null if the file is missing or the disk cannot read it. */

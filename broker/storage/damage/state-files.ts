@@ -15,7 +15,6 @@ import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogCore } from "../log-core.ts";
 import { decodePartitionMetadata, encodePartitionMetadata } from "../files/partition-metadata.ts";
 import { decodeSnapshot } from "../producers/producer-snapshot.ts";
-import { epochsWithin } from "../recovery/stored-epochs.ts";
 import { areSameTiers, decodeTiers, writeTiersUnlessFull } from "../remote/tiers-file.ts";
 
 interface StateFile {
@@ -93,7 +92,7 @@ function epochFiles({ epochs, persistence, segments }: LogCore): StateFile[] {
     if (content === null) return synced.to <= synced.from;
     const stored = LeaderEpochCache.decode(content);
     if (stored === null) return false;
-    return synced.to <= synced.from || epochsWithin(stored, synced).equals(epochsWithin(epochs, synced));
+    return synced.to <= synced.from || stored.within(synced).equals(epochs.within(synced));
   };
   const rewrite = (): Promise<void> => persistence.rewriteEpochs();
   // The copy is overwritten in place and outside the log's turn.

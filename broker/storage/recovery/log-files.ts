@@ -11,17 +11,16 @@ export interface LogFiles {
 }
 
 /** Also removes the files that belong to nothing any more. */
-export async function loadLogFiles(folder: LogFolder, names: readonly string[], nowMs: number): Promise<LogFiles> {
-  const present = new Set(names);
+export async function loadLogFiles(folder: LogFolder, names: ReadonlySet<string>, nowMs: number): Promise<LogFiles> {
   const segments: Segment[] = [];
   const snapshots: Offset[] = [];
   for (const name of names) {
     const indexOf = offsetOfName(name, ".index") ?? offsetOfName(name, ".timeindex") ?? offsetOfName(name, ".txnindex");
-    const isOrphan = indexOf !== null && !present.has(logName(indexOf));
+    const isOrphan = indexOf !== null && !names.has(logName(indexOf));
     if (isOrphan || name.endsWith(DELETED_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX)) await folder.remove(name);
     const baseOffset = offsetOfName(name, ".log");
     if (baseOffset !== null) {
-      const hasAborted = present.has(abortedIndexName(baseOffset));
+      const hasAborted = names.has(abortedIndexName(baseOffset));
       const place = { folder: folder.path, baseOffset, endOffset: baseOffset };
       const segment = new Segment(folder.shared, { ...place, isNew: false, nowMs, hasAborted });
       segment.found(await folder.shared.files.useExisting(segment.path, async (file) => file.sizeBytes));

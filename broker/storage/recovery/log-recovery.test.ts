@@ -5,7 +5,7 @@ import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { stampPosition } from "#protocol/records/record-batch.ts";
 import { logName } from "../files/file-names.ts";
 import type { LogConfig } from "../log-config.ts";
-import type { Checkpoint } from "./log-recovery.ts";
+import type { Checkpoint } from "./decide/stored-log.ts";
 import { DamageableLog } from "../testing/damageable-log.ts";
 import { copyDirectory, putFile, restoreDirectory } from "../testing/file-damage.ts";
 import { batchOf, FOLDER, LogFixture } from "../testing/log-fixture.ts";

@@ -1,3 +1,4 @@
+import { NO_ITEMS } from "#base/empty.ts";
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset, type TimestampMs } from "#base/ids.ts";
 import {
   CHECKED_SUFFIX,
@@ -9,7 +10,8 @@ import {
 } from "../files/file-names.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";
-import type { LoadedLog, Recovery, RecoveryOptions } from "./log-recovery.ts";
+import type { RecoveryOptions } from "./log-directory.ts";
+import type { LoadedLog, Recovery } from "./log-recovery.ts";
 import { decodeSnapshot, encodeSnapshot } from "../producers/producer-snapshot.ts";
 import { ProducerStates } from "../producers/producer-state.ts";
 import { readTiers } from "../remote/tiers-file.ts";
@@ -106,7 +108,8 @@ export async function restoreLog(
     tiers,
     recoveryPoint: logEnd,
     areEpochsDirty: false,
-    cutUntil: null,
+    cut: null,
+    damaged: NO_ITEMS,
     cleanedEnd: lowerOffset(checkpoint.cleanedEnd ?? FIRST_OFFSET, logEnd),
     supersededEnd,
     recovery: NOTHING_DONE,

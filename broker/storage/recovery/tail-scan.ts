@@ -23,6 +23,7 @@ import type { KnownProducers } from "../producers/producer-rebuild.ts";
 import { ProducerFeed, replayProducers } from "../producers/producer-replay.ts";
 import { noTimestamp, type Segment } from "../segment.ts";
 import type { EpochEvidence, Stretch } from "./decide/epoch-vote.ts";
+import type { GapRules, ScanResult } from "./decide/tail-plan.ts";
 import { mayBeLostWrite } from "./lost-write.ts";
 import { retryingReads } from "./retried-reads.ts";
 import { truncateFile } from "./segment-end.ts";
@@ -31,7 +32,7 @@ import { truncateFile } from "./segment-end.ts";
 const LENGTH_AT = 8;
 const LENGTH_END = 12;
 
-export interface ScanOptions {
+export interface ScanOptions extends GapRules {
   /** The scan starts at the last index entry below this offset. */
   readonly from: Offset;
   /** No write below this offset is torn. */
@@ -41,10 +42,6 @@ export interface ScanOptions {
   readonly producers: KnownProducers;
   readonly indexIntervalBytes: number;
   readonly nowMs: number;
-  /** Whether the log may continue after these unreadable offsets. */
-  canKeep(range: OffsetRange): boolean;
-  /** Whether another file confirms the offsets of a last batch that follows a gap. */
-  confirms(batch: OffsetRange): boolean;
 }
 
 /** A stretch, and where it begins. */
@@ -53,18 +50,6 @@ export interface PlacedStretch extends Stretch {
   readonly position: number;
   to: Offset;
   batches: number;
-}
-
-export interface ScanResult {
-  /** The first offset that was verified. */
-  readonly start: Offset;
-  /** Everything at and above `knownEnd`. A gap that ended the scan is the last one, wherever it lies. */
-  readonly stretches: readonly PlacedStretch[];
-  /** The damaged ranges that are not among the stretches. */
-  readonly damaged: readonly OffsetRange[];
-  /** The gaps that were kept although `canKeep` rejects them, because no lost write explains them. */
-  readonly written: readonly OffsetRange[];
-  readonly readBytes: number;
 }
 
 /** The index of the first segment that a scan from `from` reads. */
@@ -79,7 +64,11 @@ export const firstScanned = (segments: readonly Segment[], from: Offset): number
  * Verifies the end of a log, and rebuilds its indexes and producer state from the intact batches, up to the first gap
  * that cannot be kept. It removes no records, and may be repeated.
  */
-export function scanTail(folder: LogFolder, segments: readonly Segment[], options: ScanOptions): Promise<ScanResult> {
+export function scanTail(
+  folder: LogFolder,
+  segments: readonly Segment[],
+  options: ScanOptions,
+): Promise<ScanResult<PlacedStretch>> {
   return new TailScan(folder, segments, options).run();
 }
 
@@ -98,7 +87,7 @@ class TailScan {
     this.#options = options;
   }
 
-  async run(): Promise<ScanResult> {
+  async run(): Promise<ScanResult<PlacedStretch>> {
     const { from, producers, nowMs } = this.#options;
     const first = firstScanned(this.#segments, from);
     const start = await this.#rewind(this.#segments[first]!, from);
@@ -117,6 +106,8 @@ class TailScan {
     }
     return {
       start: start.offset,
+      end: this.#segments.at(-1)!.endOffset,
+      snapshotEnd: producers.upTo,
       stretches: this.#stretches,
       damaged: this.#damaged,
       written: this.#written,

@@ -5,7 +5,7 @@ import type { Random } from "#base/random.ts";
 import { baseOffsetOf, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
 import { METADATA_NAME } from "../files/file-names.ts";
 import type { LogConfig } from "../log-config.ts";
-import type { Checkpoint } from "../recovery/log-recovery.ts";
+import type { Checkpoint } from "../recovery/decide/stored-log.ts";
 import { type AbortedTransaction, ProducerStates } from "../producers/producer-state.ts";
 import { copyDirectory, type DirectoryCopy, putFile, restoreDirectory } from "./file-damage.ts";
 import { LogFixture } from "./log-fixture.ts";

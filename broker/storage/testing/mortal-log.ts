@@ -1,7 +1,7 @@
 import type { LeaderEpoch } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
 import type { LogConfig } from "../log-config.ts";
-import type { Checkpoint } from "../recovery/log-recovery.ts";
+import type { Checkpoint } from "../recovery/decide/stored-log.ts";
 import { LogFixture } from "./log-fixture.ts";
 import type { CrashOptions } from "./memory-disk.ts";
 

@@ -7,7 +7,7 @@ import { REMOTE_STATE_NAME } from "../files/file-names.ts";
 import type { LogConfig } from "../log-config.ts";
 import { encodeSnapshot } from "../producers/producer-snapshot.ts";
 import { type AbortedTransaction, ProducerStates } from "../producers/producer-state.ts";
-import type { Checkpoint } from "../recovery/log-recovery.ts";
+import type { Checkpoint } from "../recovery/decide/stored-log.ts";
 import type { RemoteState } from "../remote/remote-state.ts";
 import { putFile } from "./file-damage.ts";
 import { batchOf, endOf, type LogFixture } from "./log-fixture.ts";

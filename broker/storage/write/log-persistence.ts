@@ -1,7 +1,9 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
+import { CUT_NAME } from "../files/file-names.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";
+import type { RecoveredState } from "../recovery/decide/state-plan.ts";
 import { syncSegment } from "./log-syncer.ts";
 import { type KnownProducers, producersAfterCut } from "../producers/producer-rebuild.ts";
 import { replayProducers } from "../producers/producer-replay.ts";
@@ -34,23 +36,13 @@ export class LogPersistence {
   #copiedVersion = -1;
   #copying: Promise<void> | null = null;
 
-  constructor(
-    folder: LogFolder,
-    loaded: {
-      readonly epochs: LeaderEpochCache;
-      readonly recoveryPoint: Offset;
-      readonly snapshots: readonly Offset[];
-      readonly cutUntil: Offset | null;
-      readonly cutLogStart?: Offset;
-      readonly areEpochsDirty: boolean;
-    },
-  ) {
+  constructor(folder: LogFolder, loaded: RecoveredState) {
     this.#folder = folder;
     this.#epochs = loaded.epochs;
     this.#recoveryPoint = loaded.recoveryPoint;
     this.#snapshots = loaded.snapshots.slice();
-    this.#cutUntil = loaded.cutUntil;
-    this.#cutLogStart = loaded.cutLogStart ?? FIRST_OFFSET;
+    this.#cutUntil = loaded.cut?.until ?? null;
+    this.#cutLogStart = loaded.cut?.logStart ?? FIRST_OFFSET;
     this.areEpochsDirty = loaded.areEpochsDirty;
   }
 
@@ -176,7 +168,7 @@ export class LogPersistence {
   async #forgetCut(syncedEnd: Offset): Promise<void> {
     if (this.#cutUntil === null || syncedEnd < this.#cutUntil) return;
     this.#cutUntil = null;
-    await this.#folder.removeCut();
+    await this.#folder.removeMark(CUT_NAME);
   }
 
   /**

@@ -1,6 +1,6 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { PartitionLog } from "../../partition-log.ts";
-import type { Checkpoint } from "../../recovery/log-recovery.ts";
+import type { Checkpoint } from "../../recovery/decide/stored-log.ts";
 import type { PartitionCheckpoint } from "../checkpoint-format.ts";
 
 /** What recovery is given. An unverified offset is dropped if nothing in the log could show that it is wrong. */

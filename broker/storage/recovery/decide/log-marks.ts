@@ -1,7 +1,5 @@
 import { decodeCheckedFile, encodeCheckedFile } from "#base/checked-file.ts";
 import { higherOffset, lowerOffset, type Offset, offset } from "#base/ids.ts";
-import { type Disk, replaceFile, swapFile } from "#ports/disk.ts";
-import { orUnreadable, readStored } from "#ports/stored-file.ts";
 import { CHECKED_SUFFIX } from "../../files/file-names.ts";
 
 /*
@@ -11,7 +9,7 @@ import { CHECKED_SUFFIX } from "../../files/file-names.ts";
  */
 
 const FORMAT = 1;
-const UNLIMITED = offset(Number.MAX_SAFE_INTEGER);
+export const UNLIMITED = offset(Number.MAX_SAFE_INTEGER);
 
 /** A truncation. Offsets from `cutAt` on are treated as unsynced until all offsets below `until` are synced again. */
 export interface Cut {
@@ -21,20 +19,20 @@ export interface Cut {
   readonly logStart: Offset;
 }
 
-interface Mark {
+export interface Mark {
   /** Null if the file is missing, empty if it is unreadable. */
   readonly text: readonly Offset[] | null;
   readonly copy: readonly Offset[] | null;
 }
 
-async function writeMark(disk: Disk, path: string, mark: { text: Offset[]; copy: Offset[] }): Promise<void> {
-  await swapFile(disk, path + CHECKED_SUFFIX, encodeCheckedFile(FORMAT, mark.copy));
-  await replaceFile(disk, path, new TextEncoder().encode(`0\n${mark.text.join(" ")}\n`));
-}
+export const hasMark = (names: ReadonlySet<string>, name: string): boolean =>
+  names.has(name) || names.has(name + CHECKED_SUFFIX);
 
-async function readMark(disk: Disk, path: string, count: number): Promise<Mark> {
-  const text = await orUnreadable(readStored(disk, path), new Uint8Array(0));
-  const checked = await orUnreadable(readStored(disk, path + CHECKED_SUFFIX), null);
+export const encodeMarkText = (values: readonly Offset[]): Uint8Array => Buffer.from(`0\n${values.join(" ")}\n`);
+export const encodeMarkCopy = (values: readonly Offset[]): Uint8Array => encodeCheckedFile(FORMAT, values);
+
+/** Accepts any content; null is a missing file. The text must have `count` offsets. */
+export function decodeMark({ text, checked }: Record<"text" | "checked", Uint8Array | null>, count: number): Mark {
   const decoded = checked === null ? undefined : decodeCheckedFile(FORMAT, checked);
   const copy = Array.isArray(decoded) && decoded.every(Number.isSafeInteger) ? (decoded as Offset[]) : null;
   if (text === null) return { text, copy };
@@ -42,19 +40,8 @@ async function readMark(disk: Disk, path: string, count: number): Promise<Mark> 
   return { text: values.length === count && values.every(Number.isSafeInteger) ? (values as Offset[]) : [], copy };
 }
 
-/** The copy is removed first: without the original, the copy would restore the value. */
-export async function removeMark(disk: Disk, path: string): Promise<void> {
-  await disk.remove(path + CHECKED_SUFFIX);
-  await disk.remove(path);
-}
-
-export async function writeCut(disk: Disk, path: string, { cutAt, until, logStart }: Cut): Promise<void> {
-  await writeMark(disk, path, { text: [cutAt, until], copy: [cutAt, until, logStart] });
-}
-
 /** Null if no truncation is recorded. */
-export async function readCut(disk: Disk, path: string): Promise<Cut | null> {
-  const { text, copy } = await readMark(disk, path, 2);
+export function cutOf({ text, copy }: Mark): Cut | null {
   if (text === null) return null;
   // A damaged file without a copy still shows that the log was truncated: all offsets are then treated as unsynced.
   const [copyCutAt, copyUntil, logStart = UNLIMITED] = copy ?? [];
@@ -62,20 +49,11 @@ export async function readCut(disk: Disk, path: string): Promise<Cut | null> {
   return { cutAt: lowerOffset(cutAt, copyCutAt ?? cutAt), until: higherOffset(until, copyUntil ?? until), logStart };
 }
 
-export async function writeSuperseded(disk: Disk, path: string, end: Offset): Promise<void> {
-  await writeMark(disk, path, { text: [end], copy: [end] });
-}
-
 /**
  * 0 if nothing was ever compacted. Only closed segments are compacted, so a value above `closedEnd` is either damaged
  * or says that the log has lost records. If no value is left, nothing above the log's start can be relied on.
  */
-export async function readSuperseded(
-  disk: Disk,
-  path: string,
-  closedEnd: Offset = UNLIMITED,
-): Promise<{ end: Offset; isVerified: boolean }> {
-  const mark = await readMark(disk, path, 1);
+export function supersededOf(mark: Mark, closedEnd: Offset = UNLIMITED): { end: Offset; isVerified: boolean } {
   const [text] = mark.text ?? [];
   const [copy] = mark.copy ?? [];
   // An older version that emptied the log has left the copy behind.
