@@ -1,3 +1,4 @@
+import type { FileProblem } from "#base/checked-file.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import type { ControllerEpoch } from "#base/ids.ts";
 import { type Logger, silent } from "#base/logging.ts";
@@ -5,7 +6,7 @@ import { Semaphore } from "#base/semaphore.ts";
 import { compactRow } from "#contract/packed-partitions.ts";
 import { isNewer, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
 import { type Disk, replaceFile } from "#ports/disk.ts";
-import { type FileProblem, readOrDamaged } from "#ports/stored-file.ts";
+import { readOrDamaged } from "#ports/stored-file.ts";
 import { type ImageUpdate, MetadataImage } from "./metadata-image.ts";
 import { decodeMetadataJournal, JOURNAL_FILE, MetadataJournal } from "./metadata-journal.ts";
 import { decodeMetadataJson, encodeMetadataJson, JSON_FILE } from "./metadata-json.ts";

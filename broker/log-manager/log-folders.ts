@@ -20,6 +20,7 @@ import {
   checkpointAfterRecovery,
   checkpointForRecovery,
   hasImpossibleStart,
+  previousRunOf,
 } from "../storage/directory/decide/opened-checkpoint.ts";
 import { readOrDamaged } from "#ports/stored-file.ts";
 import { isDamagedCopy } from "../storage/directory/decide/topic-id.ts";
@@ -142,11 +143,8 @@ export class LogFolders implements LogStore {
       });
       return null;
     }
-    const isCleanStart = this.#folder.wasCleanlyClosed(folder);
-    const { hasIoErrorMark: hasFailed, hasLostCheckpoints } = this.#folder;
-    const hasPageCache = this.#folder.hasPageCache && this.#folder.wasOpened(folder);
-    const isUnchecked = hasLostCheckpoints && this.#folder.checkpointOf(folder)?.isVerified !== true;
-    const previous = { isCleanStart: isCleanStart && !isUnchecked, hasPageCache, hasFailed };
+    const known = { wasOpened: this.#folder.wasOpened(folder), checkpoint: this.#folder.checkpointOf(folder) };
+    const { isUnchecked, ...previous } = previousRunOf(this.#folder, known);
     const opening = { config, ...previous, isIdKnown: true, summary };
     const stored = await this.#open({ topic, topicId, partition }, opening);
     if (!stored.isDamaged && !isUnchecked) return stored;

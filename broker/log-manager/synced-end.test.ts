@@ -1,3 +1,4 @@
+import { CANARY_NAME } from "../storage/directory/decide/judgement.ts";
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, leaderEpoch, offset, partitionIndex } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
@@ -5,7 +6,6 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { CheckpointSource } from "../replication/log-store.ts";
 import { CHECKPOINTS_NAME } from "../storage/directory/checkpoint-format.ts";
 import { DataFolder } from "../storage/directory/data-folder.ts";
-import { CANARY_NAME } from "../storage/directory/directory-files.ts";
 import { logName } from "../storage/files/file-names.ts";
 import { defaultLogConfig } from "../storage/log-config.ts";
 import { putFile } from "../storage/testing/file-damage.ts";

@@ -13,7 +13,8 @@ import { earlierLogConfigs } from "../log-manager/log-config-of.ts";
 import { LogFolders } from "../log-manager/log-folders.ts";
 import type { StoredPartition } from "../replication/log-store.ts";
 import { DataFolder, folderOf } from "../storage/directory/data-folder.ts";
-import { judgeDirectory, readDirectoryFiles } from "../storage/directory/directory-files.ts";
+import { judgeDirectory } from "../storage/directory/decide/judgement.ts";
+import { readDirectoryFiles } from "../storage/directory/directory-files.ts";
 import { META_NAME } from "../storage/directory/meta-properties.ts";
 import { REMOTE_STATE_NAME } from "../storage/files/file-names.ts";
 

@@ -9,3 +9,12 @@ export function decodeCheckedFile(format: number, content: Uint8Array): unknown 
   const isValid = record.kind === "record" && record.number === format && record.end === content.length;
   return isValid ? record.value : undefined;
 }
+
+/** What a check has found wrong with a file. */
+export interface FileProblem {
+  readonly file: string;
+  readonly problem: string;
+}
+
+export const textOf = (content: Uint8Array): string =>
+  Buffer.from(content.buffer, content.byteOffset, content.length).toString();

@@ -1,12 +1,6 @@
 import { isUnreadable } from "../base/errors.ts";
 import type { Disk } from "./disk.ts";
 
-/** What a check has found wrong with a file. */
-export interface FileProblem {
-  readonly file: string;
-  readonly problem: string;
-}
-
 const UNREADABLE = new Uint8Array([0]);
 const READ_ATTEMPTS = 6;
 
@@ -40,6 +34,3 @@ export const readStored = (disk: FileReader, path: string): Promise<Uint8Array |
 /** Like `readStored`, but a lasting read error yields content that no format accepts: the file counts as damaged. */
 export const readOrDamaged = (disk: FileReader, path: string): Promise<Uint8Array | null> =>
   orUnreadable(readStored(disk, path), UNREADABLE);
-
-export const textOf = (content: Uint8Array): string =>
-  Buffer.from(content.buffer, content.byteOffset, content.length).toString();

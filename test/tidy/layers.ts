@@ -522,6 +522,7 @@ export const layers: readonly Layer[] = [
 export const isPure = (path: string): boolean =>
   !path.endsWith(".test.ts") &&
   (path.startsWith("controller/machine/") ||
+    path.startsWith("broker/storage/directory/decide/") ||
     path.startsWith("broker/storage/recovery/decide/") ||
     path.startsWith("common/planner/") ||
     path.startsWith("operator/specs/") ||

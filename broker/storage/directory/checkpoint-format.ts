@@ -1,9 +1,9 @@
+import { textOf } from "#base/checked-file.ts";
 import { crc32c } from "#base/crc32c.ts";
 import type { Offset, TopicId } from "#base/ids.ts";
 import { type Check, list, nullable, object, optional, text, whole } from "#base/shape.ts";
 import { type DirectoryState, directoryStateShape } from "./directory-record.ts";
 import { type Mark, MARKS } from "./kafka-checkpoint.ts";
-import { textOf } from "#ports/stored-file.ts";
 
 /*
  * The two checksummed files at the top of a data directory (docs/adr/0008). Each line is its CRC-32C in eight

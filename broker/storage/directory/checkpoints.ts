@@ -11,7 +11,7 @@ import {
   type PartitionCheckpoint,
   topicOfFolder,
 } from "./checkpoint-format.ts";
-import { CANARY_NAME, type Judgement } from "./directory-files.ts";
+import { CANARY_NAME, type Judgement } from "./decide/judgement.ts";
 import type { DirectoryState } from "./directory-record.ts";
 import { encodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "./kafka-checkpoint.ts";
 
@@ -64,10 +64,6 @@ export class Checkpoints {
   update(change: Partial<DirectoryState>): void {
     this.#state = { ...this.#state, ...change };
     this.#isChanged = true;
-  }
-
-  entries(): Iterable<readonly [folder: string, PartitionCheckpoint]> {
-    return this.#known;
   }
 
   get(folder: string): PartitionCheckpoint | undefined {

@@ -1,3 +1,4 @@
+import { type FileProblem, textOf } from "#base/checked-file.ts";
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import {
   type BrokerId,
@@ -16,35 +17,27 @@ import type { HostIdentity } from "#ports/host-identity.ts";
 import { CLOSED_LOGS_NAME, ClosedLogs, type SummarizedLog } from "../recovery/closed-logs.ts";
 import type { PartitionCheckpoint } from "./checkpoint-format.ts";
 import { Checkpoints } from "./checkpoints.ts";
-import {
-  CANARY_NAME,
-  checkDirectoryFiles,
-  CLEAN_STOP_NAME,
-  judgeDirectory,
-  type Judgement,
-  readDirectoryFiles,
-} from "./directory-files.ts";
+import { CLEAN_STOP_NAME, judgeDirectory, type Judgement } from "./decide/judgement.ts";
+import { checkDirectoryFiles, readDirectoryFiles } from "./directory-files.ts";
 import {
   type DirectoryState,
   type EarlierProcess,
-  type StoredPartitionName,
+  hostOf,
   lastIncarnationOf,
-  stateOnHost,
+  type StoredPartitionName,
   withProcess,
 } from "./directory-record.ts";
 import { encodeMetaProperties, META_NAME } from "./meta-properties.ts";
-import { checkOwner, ownerAtStart, stateAtStart } from "./decide/startup.ts";
-import { type FileProblem, readOrDamaged, readStored, textOf } from "#ports/stored-file.ts";
+import { checkOwner, DELETE_SUFFIX, FOLDER, ownerAtStart, planDirectoryStart } from "./decide/startup.ts";
+import { readOrDamaged, readStored } from "#ports/stored-file.ts";
 import { isDamagedCopy } from "./decide/topic-id.ts";
 import { DAMAGE_NAME, METADATA_NAME } from "../files/file-names.ts";
 import type { LogSummary } from "../recovery/log-summary.ts";
 import { decodePartitionMetadata, encodePartitionMetadata } from "../files/partition-metadata.ts";
 
 const IO_ERROR_NAME = "io-error";
-const DELETE_SUFFIX = "-delete";
 const STRAY_SUFFIX = ".stray";
 const NOT_OPENED_NAME = "not-opened";
-const FOLDER = /^([a-zA-Z0-9._-]+)-(\d+)$/;
 /** What file systems take as one name. */
 const NAME_BYTES_MAX = 255;
 const DAMAGED_FILE = "file in the data directory is damaged; rewriting it";
@@ -108,8 +101,8 @@ export class DataFolder {
   readonly #checkpoints: Checkpoints;
   readonly #sync = new CoalescedTask(() => this.#disk.syncFolder(""));
   #isMetaCurrent: boolean;
-  #hasIoErrorMark = false;
-  #isIoErrorMarkThere = false;
+  #hasIoErrorMark: boolean;
+  #isIoErrorMarkThere: boolean;
   #damaged: string[] = [];
   /** Folders whose log neither this process nor the one before it opened: a clean stop says nothing about them. */
   readonly #notOpened: Set<string>;
@@ -119,24 +112,30 @@ export class DataFolder {
    * @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER, LOG_CORRUPT
    */
   static async open(options: DataFolderOptions): Promise<DataFolder> {
-    const { disk, host, logger = silent } = options;
+    const { disk, host, clusterId, brokerId, random, logger = silent } = options;
     const found = judgeDirectory(await readDirectoryFiles(disk));
     const names = await disk.list("");
-    const owner = ownerAtStart(found, { ...options, hasPartitions: names.some((name) => FOLDER.test(name)) });
-    const listed = textOf((await readOrDamaged(disk, NOT_OPENED_NAME)) ?? new Uint8Array()).split("\n");
-    const notOpened = listed.filter((name) => name !== "");
-    const isListDamaged = !notOpened.every((name) => FOLDER.test(name));
-    const left = stateAtStart(found, { owner, notOpened: isListDamaged ? names : notOpened });
-    const state = host === undefined ? left : stateOnHost(left, host, { isClean: found.cleanStopOf !== null });
+    const owner = ownerAtStart(found, { ...options, names }) ?? {
+      clusterId,
+      brokerId,
+      storageId: random.id() as StorageId,
+    };
+    const notOpenedText = textOf((await readOrDamaged(disk, NOT_OPENED_NAME)) ?? new Uint8Array());
+    const plan = planDirectoryStart(found, { owner, names, notOpenedText, host: host && hostOf(host) });
     for (const problem of found.problems) logger.warn(DAMAGED_FILE, { ...problem });
-    const folder = new DataFolder({ disk, logger }, found, state);
-    await folder.#load(names);
+    const folder = new DataFolder({ disk, logger }, found, { state: plan.state, names: new Set(names) });
+    for (const name of plan.obsolete) await folder.#removeDoomed(name);
+    folder.#noteLost(plan.missing);
     // A directory that names no owner gets one at once. Otherwise nothing is written until its logs are recovered.
     if (found.owner?.clusterId !== owner.clusterId) await folder.#saveOwner();
     return folder;
   }
 
-  private constructor({ disk, logger }: { disk: Disk; logger: Logger }, found: Judgement, state: DirectoryState) {
+  private constructor(
+    { disk, logger }: { disk: Disk; logger: Logger },
+    found: Judgement,
+    { state, names }: { state: DirectoryState; names: ReadonlySet<string> },
+  ) {
     this.#disk = disk;
     this.#logger = logger;
     this.cleanStopOf = found.cleanStopOf;
@@ -144,8 +143,13 @@ export class DataFolder {
     this.hasLostCheckpoints = found.hasLostCheckpoints;
     this.hasOlderVersionRun = found.hasOlderVersionRun;
     this.#isMetaCurrent = found.meta === "verified";
-    this.#notOpened = new Set(state.notOpened);
+    this.#notOpened = new Set(state.notOpened.filter((folder) => names.has(folder)));
+    this.#hasIoErrorMark = names.has(IO_ERROR_NAME);
+    this.#isIoErrorMarkThere = this.#hasIoErrorMark;
     this.#checkpoints = new Checkpoints(disk, found, state);
+    if (this.hasLostCheckpoints) this.#checkpoints.invalidate();
+    // A crash during recovery must not turn lost checkpoints into partitions that never had one.
+    this.#checkpoints.isHeld = this.hasLostCheckpoints;
   }
 
   /** "" until the folder belongs to a cluster. */
@@ -184,22 +188,15 @@ export class DataFolder {
     await this.#checkpoints.save();
   }
 
-  async #load(names: readonly string[]): Promise<void> {
-    const present = new Set(names);
-    this.#hasIoErrorMark = present.has(IO_ERROR_NAME);
-    this.#isIoErrorMarkThere = this.#hasIoErrorMark;
-    for (const name of names) if (name.endsWith(DELETE_SUFFIX) && name !== CANARY_NAME) await this.#removeDoomed(name);
-    for (const folder of this.#notOpened) if (!present.has(folder)) this.#notOpened.delete(folder);
-    const gone: StoredPartitionName[] = [];
-    for (const [folder, { topicId }] of this.#checkpoints.entries()) {
-      if (present.has(folder)) continue;
+  /** These directories no longer hold the logs that were checkpointed. */
+  #noteLost(folders: readonly string[]): void {
+    const lost: StoredPartitionName[] = [];
+    for (const folder of folders) {
+      const topicId = this.#checkpoints.get(folder)?.topicId ?? null;
       this.#checkpoints.delete(folder);
-      if (topicId !== null) gone.push({ topicId, partition: partitionOf(folder) });
+      if (topicId !== null) lost.push({ topicId, partition: partitionOf(folder) });
     }
-    if (this.hasLostCheckpoints) this.#checkpoints.invalidate();
-    this.noteIncomplete(gone);
-    // A crash during recovery must not turn lost checkpoints into partitions that never had one.
-    this.#checkpoints.isHeld = this.hasLostCheckpoints;
+    this.noteIncomplete(lost);
   }
 
   /**
@@ -344,8 +341,7 @@ export class DataFolder {
       const topicId = content === null ? null : decodePartitionMetadata(content);
       if (expected === null || topicId === expected) return { topicId, refusal: null };
       if (!isDamagedCopy(topicId, { of: expected })) {
-        this.#checkpoints.delete(folder);
-        this.noteIncomplete([{ topicId: expected, partition: partitionOf(folder) }]);
+        this.#noteLost([folder]);
         return { topicId, refusal: null };
       }
       // The file is synced only before the first record, so a power failure may leave an empty log without it.
@@ -357,11 +353,6 @@ export class DataFolder {
       if (!isTidemarkError(error) || error.code === "DISK_FULL") throw error;
       return { topicId: expected, refusal: error };
     }
-  }
-
-  /** Whether the log in the folder was closed with everything synced by the process before this one. */
-  wasCleanlyClosed(folder: string): boolean {
-    return this.cleanStopOf !== null && !this.#notOpened.has(folder);
   }
 
   /** Whether the process before this one had the log open. If not, the log may have been through a power loss. */

@@ -29,7 +29,7 @@ export interface DirectoryState {
   readonly owner: Owner;
   /** The processes that ran here, oldest first, from the last one that is known to have registered. */
   readonly processes: readonly EarlierProcess[];
-  /** Identifies the page cache of the last process; see `pageCacheOf`. */
+  /** Identifies the page cache of the last process; see `hostOf`. */
   readonly pageCache: string | null;
   /** See HostIdentity. */
   readonly directoryId: string | null;
@@ -61,9 +61,13 @@ export const newState = (owner: Owner): DirectoryState => ({
   isPlaintextRefused: null,
 });
 
-/** Equal for two processes if the unsynced writes of the first are still there for the second. */
-const pageCacheOf = ({ bootId, device, mountId, superblockId }: HostIdentity): string =>
-  `${bootId} ${device} ${superblockId ?? mountId}`;
+export type Host = Pick<DirectoryState, "pageCache" | "directoryId">;
+
+/** `pageCache` is equal for two processes if the unsynced writes of the first are still there for the second. */
+export const hostOf = ({ bootId, device, mountId, superblockId, directoryId }: HostIdentity): Host => ({
+  pageCache: `${bootId} ${device} ${superblockId ?? mountId}`,
+  directoryId: directoryId ?? null,
+});
 
 export function withProcess(processes: readonly EarlierProcess[], next: EarlierProcess): readonly EarlierProcess[] {
   const all = [...processes.filter(({ incarnation }) => incarnation !== next.incarnation), next];
@@ -72,16 +76,3 @@ export function withProcess(processes: readonly EarlierProcess[], next: EarlierP
 
 export const lastIncarnationOf = (state: DirectoryState | null): Incarnation | null =>
   state?.processes.at(-1)?.incarnation ?? null;
-
-/** The stored state, as it is true for a process that starts on `host`. */
-export function stateOnHost(state: DirectoryState, host: HostIdentity, { isClean }: { isClean: boolean }) {
-  const [pageCache, directoryId] = [pageCacheOf(host), host.directoryId ?? null];
-  const isCopy = state.directoryId !== null && directoryId !== null && state.directoryId !== directoryId;
-  const isSameCache = state.pageCache === pageCache && !isCopy;
-  // A copy that was taken while a process ran may lack any of its writes, synced or not.
-  const kept = isCopy && !isClean ? [] : state.processes;
-  const processes = kept.map((one) =>
-    one.hasPageCache === true && !isSameCache ? { ...one, hasPageCache: false } : one,
-  );
-  return { ...state, processes, pageCache, directoryId } satisfies DirectoryState;
-}

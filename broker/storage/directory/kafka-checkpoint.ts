@@ -1,5 +1,5 @@
+import { textOf } from "#base/checked-file.ts";
 import type { Offset } from "#base/ids.ts";
-import { textOf } from "#ports/stored-file.ts";
 
 const LINE = /^(\S+) (\d+) (\d{1,16})$/;
 

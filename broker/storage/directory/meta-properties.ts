@@ -1,7 +1,7 @@
+import { textOf } from "#base/checked-file.ts";
 import { crc32c } from "#base/crc32c.ts";
 import type { BrokerId, StorageId } from "#base/ids.ts";
 import type { Owner } from "./directory-record.ts";
-import { textOf } from "#ports/stored-file.ts";
 
 export const META_NAME = "meta.properties";
 

@@ -1,3 +1,4 @@
+import { judgeDirectory } from "../../../broker/storage/directory/decide/judgement.ts";
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
@@ -10,7 +11,7 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import { until } from "#testing/until.ts";
 import { LogFolders } from "../../../broker/log-manager/log-folders.ts";
 import { checkMetadataFiles } from "../../../broker/control/metadata-file.ts";
-import { judgeDirectory, readDirectoryFiles } from "../../../broker/storage/directory/directory-files.ts";
+import { readDirectoryFiles } from "../../../broker/storage/directory/directory-files.ts";
 import { DataFolder } from "../../../broker/storage/directory/data-folder.ts";
 import { defaultLogConfig } from "../../../broker/storage/log-config.ts";
 import type { PartitionLog } from "../../../broker/storage/partition-log.ts";

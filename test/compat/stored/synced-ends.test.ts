@@ -1,7 +1,7 @@
+import { judgeDirectory } from "../../../broker/storage/directory/decide/judgement.ts";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
-import { judgeDirectory } from "../../../broker/storage/directory/directory-files.ts";
 
 test.each(["checkpoints", "checkpoints.crc"])("the stored synced and missing ends are readable without %s", (lost) => {
   const text = readFileSync(path.join(import.meta.dirname, "synced-ends.json"), "utf8");

@@ -1,7 +1,22 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { PartitionLog } from "../../partition-log.ts";
-import type { Checkpoint } from "../../recovery/decide/stored-log.ts";
+import type { Checkpoint, PreviousRun } from "../../recovery/decide/stored-log.ts";
 import type { PartitionCheckpoint } from "../checkpoint-format.ts";
+import type { DataFolder } from "../data-folder.ts";
+
+/** How far the last use of the data directory vouches for one log. `isUnchecked`: the log may be incomplete. */
+export function previousRunOf(
+  directory: Pick<DataFolder, "cleanStopOf" | "hasLostCheckpoints" | "hasPageCache" | "hasIoErrorMark">,
+  { wasOpened, checkpoint }: { wasOpened: boolean; checkpoint: PartitionCheckpoint | null },
+): Pick<PreviousRun, "isCleanStart" | "hasPageCache" | "hasFailed"> & { isUnchecked: boolean } {
+  const isUnchecked = directory.hasLostCheckpoints && checkpoint?.isVerified !== true;
+  return {
+    isUnchecked,
+    isCleanStart: directory.cleanStopOf !== null && wasOpened && !isUnchecked,
+    hasPageCache: directory.hasPageCache && wasOpened,
+    hasFailed: directory.hasIoErrorMark,
+  };
+}
 
 /** What recovery is given. An unverified offset is dropped if nothing in the log could show that it is wrong. */
 export function checkpointForRecovery(stored: PartitionCheckpoint): Checkpoint {

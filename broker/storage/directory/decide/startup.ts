@@ -1,10 +1,12 @@
 import { TidemarkError } from "#base/errors.ts";
-import type { BrokerId, StorageId } from "#base/ids.ts";
-import type { Random } from "#base/random.ts";
-import type { Judgement } from "../directory-files.ts";
-import { type DirectoryState, newState, type Owner, withProcess } from "../directory-record.ts";
+import type { BrokerId } from "#base/ids.ts";
+import { type DirectoryState, type Host, newState, type Owner, withProcess } from "../directory-record.ts";
 import { MARKS } from "../kafka-checkpoint.ts";
 import { META_NAME } from "../meta-properties.ts";
+import { CANARY_NAME, type Judgement } from "./judgement.ts";
+
+export const DELETE_SUFFIX = "-delete";
+export const FOLDER = /^([a-zA-Z0-9._-]+)-(\d+)$/;
 
 /** The broker that a process was told to be. `clusterId` "" accepts any cluster. */
 interface Expected {
@@ -13,19 +15,19 @@ interface Expected {
 }
 
 /**
- * The owner of the directory from now on. `path` names the directory in messages.
+ * The owner of the directory from now on; null if it needs a new id. `path` names the directory in messages.
  * @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER, LOG_CORRUPT
  */
 export function ownerAtStart(
   { owner, meta }: Judgement,
-  options: Expected & { random: Random; path?: string | undefined; hasPartitions: boolean },
-): Owner {
-  const { clusterId, brokerId, random, path = "." } = options;
+  options: Expected & { path?: string | undefined; names: readonly string[] },
+): Owner | null {
+  const { clusterId, brokerId, names, path = "." } = options;
   if (owner !== null) {
     checkOwner(owner, options);
     return owner.clusterId === "" ? { ...owner, clusterId } : owner;
   }
-  if (meta === "damaged" && options.hasPartitions) {
+  if (meta === "damaged" && names.some((name) => FOLDER.test(name))) {
     const file = `'${`${path}/${META_NAME}`.replaceAll("'", "'\\''")}'`;
     throw new TidemarkError(
       "LOG_CORRUPT",
@@ -33,7 +35,7 @@ export function ownerAtStart(
         `if the directory belongs to broker ${brokerId} of this cluster, run: rm ${file}`,
     );
   }
-  return { clusterId, brokerId, storageId: random.id() as StorageId };
+  return null;
 }
 
 /** @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER */
@@ -53,8 +55,33 @@ export function checkOwner(found: Owner, expected: Expected): void {
   }
 }
 
+interface StartPlan {
+  readonly state: DirectoryState;
+  /** Partition directories whose deletion was interrupted. */
+  readonly obsolete: readonly string[];
+  /** Partition directories that have a checkpoint but do not exist. */
+  readonly missing: readonly string[];
+}
+
+/** `names`: the entries of the data directory. `notOpenedText`: the content of `not-opened`. */
+export function planDirectoryStart(
+  found: Judgement,
+  read: { owner: Owner; names: readonly string[]; notOpenedText: string; host: Host | undefined },
+): StartPlan {
+  const { owner, names, host } = read;
+  const listed = read.notOpenedText.split("\n").filter((name) => name !== "");
+  const isListDamaged = !listed.every((name) => FOLDER.test(name));
+  const left = stateAtStart(found, { owner, notOpened: isListDamaged ? names : listed });
+  const present = new Set(names);
+  return {
+    state: host === undefined ? left : stateOnHost(left, host, { isClean: found.cleanStopOf !== null }),
+    obsolete: names.filter((name) => name.endsWith(DELETE_SUFFIX) && name !== CANARY_NAME),
+    missing: [...found.checkpoints.keys().filter((folder) => !present.has(folder))],
+  };
+}
+
 /** The state as the last process left it. An older version leaves `clean-stop` and `not-opened` at most. */
-export function stateAtStart(found: Judgement, { owner, notOpened }: Pick<DirectoryState, "owner" | "notOpened">) {
+function stateAtStart(found: Judgement, { owner, notOpened }: Pick<DirectoryState, "owner" | "notOpened">) {
   const { state, hasOlderVersionRun, cleanStopOf } = found;
   if (state !== null && !hasOlderVersionRun) return { ...state, owner };
   const fresh = { ...newState(owner), notOpened, unreported: state?.unreported ?? [] };
@@ -63,4 +90,16 @@ export function stateAtStart(found: Judgement, { owner, notOpened }: Pick<Direct
   const earlier = state !== null && found.crcs.size === MARKS.length ? state.processes : [];
   const processes = withProcess(earlier, { incarnation: cleanStopOf });
   return { ...fresh, processes, pageCache: state?.pageCache ?? null } satisfies DirectoryState;
+}
+
+/** The stored state, as it is true for a process that starts on this host. */
+function stateOnHost(state: DirectoryState, { pageCache, directoryId }: Host, { isClean }: { isClean: boolean }) {
+  const isCopy = state.directoryId !== null && directoryId !== null && state.directoryId !== directoryId;
+  const isSameCache = state.pageCache === pageCache && !isCopy;
+  // A copy that was taken while a process ran may lack any of its writes, synced or not.
+  const kept = isCopy && !isClean ? [] : state.processes;
+  const processes = kept.map((one) =>
+    one.hasPageCache === true && !isSameCache ? { ...one, hasPageCache: false } : one,
+  );
+  return { ...state, processes, pageCache, directoryId } satisfies DirectoryState;
 }
