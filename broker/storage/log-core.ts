@@ -214,6 +214,16 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.listener?.onLogFailure?.(error);
   }
 
+  /** An error of `work` also fails the log: after a failed write, fsync or rename its files are in an unknown state. */
+  async orFail<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      this.fail(error);
+      throw error;
+    }
+  }
+
   replaced(sources: readonly Segment[], next: Segment): void {
     this.segments = this.segments.toSpliced(this.segments.indexOf(sources[0]!), sources.length, next);
     this.reader.reset();

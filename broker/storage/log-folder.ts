@@ -18,6 +18,7 @@ import {
   SUPERSEDED_NAME,
   SWAP_SUFFIX,
 } from "./files/file-names.ts";
+import { overwriteFile } from "./files/overwrite.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { decodePartitionMetadata, encodePartitionMetadata } from "./files/partition-metadata.ts";
 import type { KnownProducers } from "./producers/producer-rebuild.ts";
@@ -92,15 +93,7 @@ export class LogFolder {
   async #create(): Promise<void> {
     const { disk } = this.shared;
     await disk.makeFolder(this.path);
-    const file = await disk.open(this.#at(METADATA_NAME), { create: true });
-    if (file === null) throw new TidemarkError("DISK_FAILED", `${this.path} cannot be written`);
-    try {
-      const content = encodePartitionMetadata(this.topicId);
-      await file.write([content], 0);
-      if (file.sizeBytes > content.length) await file.truncate(content.length);
-    } finally {
-      await file.close();
-    }
+    await overwriteFile(disk, this.#at(METADATA_NAME), encodePartitionMetadata(this.topicId));
   }
 
   /** A segment that begins at `baseOffset`; its file is made at its first write. */
@@ -158,17 +151,12 @@ export class LogFolder {
 
   /** Removes a segment for good, its `.log` durably first: what is left over of it then means nothing. */
   async removeSegment(segment: Segment): Promise<void> {
-    const { disk, files } = this.shared;
     this.#forgetIndexes(segment);
     if (segment.isOnDisk) {
-      await files.forget(segment.path);
-      await disk.remove(segment.path);
-      await disk.syncFolder(this.path);
+      await this.shared.removeFile(segment.path);
+      await this.shared.disk.syncFolder(this.path);
     }
-    for (const { path } of segment.indexFiles) {
-      await files.forget(path);
-      await disk.remove(path);
-    }
+    for (const { path } of segment.indexFiles) await this.shared.removeFile(path);
   }
 
   /**
@@ -203,10 +191,7 @@ export class LogFolder {
     await this.renameDurably(log + CLEANED_SUFFIX, log + SWAP_SUFFIX);
     for (const source of sources) {
       this.#forgetIndexes(source);
-      for (const { path } of [source, ...source.indexFiles]) {
-        await this.shared.files.forget(path);
-        await this.shared.disk.remove(path);
-      }
+      for (const { path } of [source, ...source.indexFiles]) await this.shared.removeFile(path);
     }
     // Or a power cut could leave the old indexes beside the new records.
     await this.shared.disk.syncFolder(this.path);
@@ -301,16 +286,7 @@ export class LogFolder {
    * unverified.
    */
   async writeEpochsCopy(epochs: LeaderEpochCache): Promise<void> {
-    const content = epochs.encodeChecked();
-    const path = this.#at(EPOCHS_NAME + CHECKED_SUFFIX);
-    const file = await this.shared.disk.open(path, { create: true });
-    if (file === null) throw new TidemarkError("DISK_FAILED", `${path} cannot be written`);
-    try {
-      await file.write([content], 0);
-      if (file.sizeBytes > content.length) await file.truncate(content.length);
-    } finally {
-      await file.close();
-    }
+    await overwriteFile(this.shared.disk, this.#at(EPOCHS_NAME + CHECKED_SUFFIX), epochs.encodeChecked());
   }
 
   async syncEpochsCopy(): Promise<void> {
@@ -386,15 +362,7 @@ export class LogFolder {
   }
 
   async #write(name: string, content: Uint8Array): Promise<void> {
-    const file = await this.shared.disk.open(this.#at(name), { create: true });
-    if (file === null) throw new TidemarkError("DISK_FAILED", `${this.#at(name)} cannot be written`);
-    try {
-      await file.write([content], 0);
-      if (file.sizeBytes > content.length) await file.truncate(content.length);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
+    await overwriteFile(this.shared.disk, this.#at(name), content, { mustSync: true });
     this.#areEntriesDirty = true;
   }
 

@@ -5,6 +5,7 @@ import type { LogCore } from "./log-core.ts";
 import { decodeSnapshot, encodeSnapshot } from "./producers/producer-snapshot.ts";
 import { ProducerStates } from "./producers/producer-state.ts";
 import { truncateSegment } from "./read/log-times.ts";
+import { createSegment } from "./recovery/log-files.ts";
 import { beginReset, endReset } from "./recovery/log-reset.ts";
 import type { RestartPoint } from "./remote/remote-state.ts";
 import { isRemoteState } from "./remote/remote-state-codec.ts";
@@ -58,8 +59,7 @@ export class LogTruncation {
     if (!end.endsInGap) return;
     // No batch confirms the log end, so the name of a new segment must.
     log.roll();
-    await log.folder.prepare(log.active);
-    await log.folder.syncEntries();
+    await createSegment(log.folder, log.active);
   }
 
   /** Unsynced records will reuse the offsets from `end` on, so no stored file may still call these offsets synced. */
@@ -97,12 +97,10 @@ export class LogTruncation {
     await beginReset(log.folder, offset);
     if (log.tiers !== null) await removeTiers(log.folder);
     await this.#removeFrom(0);
-    await log.persistence.dropAllSnapshots();
+    await log.persistence.dropSnapshots(() => true);
     log.epochs.clear();
     await log.persistence.writeEpochs();
-    const segment = log.folder.newSegment(offset, log.clock.now());
-    await log.folder.prepare(segment);
-    await log.folder.syncEntries();
+    const segment = await createSegment(log.folder, log.folder.newSegment(offset, log.clock.now()));
     await this.#compaction.emptied();
     await endReset(log.folder, offset);
     log.segments = [segment];
@@ -129,14 +127,12 @@ export class LogTruncation {
     await this.#announce(tiers.logStart < ends.logStart ? tiers.logStart : offset);
     await beginRestart(folder, restart);
     await this.#removeFrom(0);
-    await persistence.dropAllSnapshots();
+    await persistence.dropSnapshots(() => true);
     await persistence.addSnapshot(offset, producerSnapshot);
     epochs.clear();
     epochs.replaceBelow(offset, epochsOf(tiers.remote));
     await persistence.writeEpochs();
-    const segment = folder.newSegment(offset, log.clock.now());
-    await folder.prepare(segment);
-    await folder.syncEntries();
+    const segment = await createSegment(folder, folder.newSegment(offset, log.clock.now()));
     await this.#compaction.emptied();
     await endRestart(folder);
     log.segments = [segment];
@@ -163,7 +159,7 @@ export class LogTruncation {
     this.#compaction.cutTo(end);
     log.damage.keepWithin({ from: log.copyStart, to: end });
     log.aborted.cutTo(end);
-    await log.persistence.dropSnapshotsAbove(end);
+    await log.persistence.dropSnapshots((at) => at > end);
     const at = { from: firstReadable(log), nowMs: log.clock.now(), supersededEnd: this.#compaction.supersededEnd };
     const { states, skipped } = await log.persistence.rebuildProducers(current, log.segments, at);
     log.producers = states;

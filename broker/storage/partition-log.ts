@@ -40,7 +40,7 @@ import type { AbortedTransaction, ProducerStates } from "./producers/producer-st
 import { closeStateGap, rebuildAborted } from "./producers/state-rebuild.ts";
 import { beginningAt } from "./read/record-read.ts";
 import { LogTruncation, restartOf } from "./log-truncation.ts";
-import { localExpiryEnd, localRetentionEnd, type LocalRetentionOptions } from "./remote/local-retention.ts";
+import { localRetentionEnd, type LocalRetentionOptions } from "./remote/local-retention.ts";
 import { localRestartPoint } from "./remote/local-snapshots.ts";
 import { clearRemote, dropLocalBelow, setRemote } from "./remote/local-start.ts";
 import { LogPrefix } from "./remote/log-prefix.ts";
@@ -459,11 +459,6 @@ export class PartitionLog {
     return localRetentionEnd(this.#core, options);
   }
 
-  /** Where `local.retention.*` would let the local log start if everything were uploaded. Changes nothing. */
-  localExpiryEnd(options: LocalRetentionOptions): Promise<Offset> {
-    return localExpiryEnd(this.#core, options);
-  }
-
   /** The lowest point from which another replica can copy this log without the store; null if there is none. */
   localRestartPoint(): Promise<RestartPoint | null> {
     return localRestartPoint(this.#core);
@@ -526,7 +521,7 @@ export class PartitionLog {
     await this.#remover.remove(leaving, fileDeleteDelayMs);
     // The epochs may be saved at any moment, and must describe every segment that a crash would leave.
     if (this.#core.epochs.truncateFromStart(start)) this.#core.persistence.areEpochsDirty = true;
-    await this.#core.persistence.dropSnapshotsBelow(start);
+    await this.#core.persistence.dropSnapshots((at) => at < start);
     return count;
   }
 

@@ -45,21 +45,15 @@ export class SharedStorage {
 
   constructor(
     disk: Disk,
-    limits: {
-      fileRoom?: FileRoom | undefined;
-      tailBytesMax?: number;
-      indexBytesMax?: number;
-      slices?: TimeSlices;
-      verifiesAllReads?: boolean;
-    } = {},
+    limits: { fileRoom?: FileRoom | undefined; slices?: TimeSlices; verifiesAllReads?: boolean } = {},
   ) {
     this.slices = limits.slices ?? { run: runAtOnce };
     this.verifiesAllReads = limits.verifiesAllReads ?? false;
     this.disk = new BriefDisk(disk);
     this.quarantine = new Quarantine(disk);
     this.files = new OpenFiles(disk, limits.fileRoom ?? { logFilesMax: FILES_MAX, onLess: () => undefined });
-    this.tails = new TailBudget(limits.tailBytesMax ?? TAIL_BYTES_MAX);
-    this.indexes = new IndexCache(limits.indexBytesMax ?? INDEX_BYTES_MAX);
+    this.tails = new TailBudget(TAIL_BYTES_MAX);
+    this.indexes = new IndexCache(INDEX_BYTES_MAX);
   }
 
   /** The data folder has a partition's folder whose name may not be synced. Returns a number for `syncFolderName`. */
@@ -73,6 +67,12 @@ export class SharedStorage {
     const covered = this.#foldersNoted;
     await this.#rootSync.run();
     this.#foldersSynced = Math.max(this.#foldersSynced, covered);
+  }
+
+  /** Removes a file that `files` may hold open. */
+  async removeFile(path: string): Promise<void> {
+    await this.files.forget(path);
+    await this.disk.remove(path);
   }
 
   /** Closes every file. Nobody may be using one. */

@@ -7,9 +7,9 @@ import {
   isSkipped,
   lastOffsetOf,
   leaderEpochOf,
-  newestTimestampOf,
 } from "#protocol/records/record-batch.ts";
 import { CLEANED_SUFFIX, segmentNames } from "../files/file-names.ts";
+import { batchPlaceOf } from "../indexes/index-builder.ts";
 import type { IndexFile } from "../indexes/index-file.ts";
 import { noTimestamp, Segment } from "../segment.ts";
 import type { SharedStorage } from "../shared-storage.ts";
@@ -105,10 +105,7 @@ export class CleanedWriter {
   }
 
   #push(batch: Uint8Array): void {
-    this.#segment.note(
-      { lastOffset: lastOffsetOf(batch, 0), maxTimestampMs: newestTimestampOf(batch, 0), sizeBytes: batch.length },
-      this.#indexIntervalBytes,
-    );
+    this.#segment.note(batchPlaceOf(batch, 0), this.#indexIntervalBytes);
     this.#chunks.push(batch);
     this.#chunkBytes += batch.length;
   }
@@ -156,9 +153,6 @@ export class CleanedWriter {
   /** Removes the files. */
   async discard(): Promise<void> {
     const { path, offsetIndex, timeIndex } = this.#segment;
-    for (const name of [path, offsetIndex.file.path, timeIndex.file.path]) {
-      await this.#shared.files.forget(name);
-      await this.#shared.disk.remove(name);
-    }
+    for (const name of [path, offsetIndex.file.path, timeIndex.file.path]) await this.#shared.removeFile(name);
   }
 }

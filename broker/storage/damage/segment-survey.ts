@@ -230,19 +230,25 @@ export async function readAt(file: ReadableFile, position: number, sizeBytes: nu
 
 /** Pages that the disk cannot read appear as zeros, so that a read error is one more kind of damaged batch. */
 export function zeroingUnreadable(file: ReadableFile): ReadableFile {
-  const attempt = (target: Uint8Array, position: number): Promise<number | null> =>
-    orUnreadable(file.read(target, position), null);
-  const readByPage = async (target: Uint8Array, position: number): Promise<number> => {
-    for (let at = 0; at < target.length; ) {
-      const page = target.subarray(at, at + PAGE_BYTES - ((position + at) % PAGE_BYTES));
-      const length = await attempt(page, position + at);
-      if (length === null) page.fill(0);
-      else if (length < page.length) return at + length;
-      at += page.length;
-    }
-    return target.length;
-  };
   return {
-    read: async (target, position) => (await attempt(target, position)) ?? (await readByPage(target, position)),
+    read: async (target, position) =>
+      (await orUnreadable(file.read(target, position), null)) ??
+      (await readByPage(file, target, { position, fill: 0 })),
   };
+}
+
+/** Like `file.read`, but sets the bytes of each unreadable page to `fill`. */
+export async function readByPage(
+  file: ReadableFile,
+  target: Uint8Array,
+  { position, fill }: { position: number; fill: number },
+): Promise<number> {
+  for (let at = 0; at < target.length; ) {
+    const page = target.subarray(at, at + PAGE_BYTES - ((position + at) % PAGE_BYTES));
+    const length = await orUnreadable(file.read(page, position + at), null);
+    if (length === null) page.fill(fill);
+    else if (length < page.length) return at + length;
+    at += page.length;
+  }
+  return target.length;
 }

@@ -135,5 +135,5 @@ const snapshotFiles = ({ persistence }: LogCore): StateFile[] =>
   persistence.snapshots.map((at) => ({
     name: snapshotName(at),
     isIntact: (content) => content !== null && decodeSnapshot(content, 0) !== null,
-    rewrite: () => persistence.dropSnapshot(at),
+    rewrite: () => persistence.dropSnapshots((other) => other === at),
   }));

@@ -1,7 +1,7 @@
 import { isTidemarkError } from "#base/errors.ts";
 
 /** For a write that the caller can do without. False if the disk is full. */
-export async function unlessFull(write: Promise<void>): Promise<boolean> {
+export async function unlessFull(write: Promise<unknown>): Promise<boolean> {
   try {
     await write;
     return true;

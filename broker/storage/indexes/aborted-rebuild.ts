@@ -10,24 +10,6 @@ export interface ReplayedLog extends InspectedLog {
   readonly persistence: { readonly snapshots: readonly Offset[] };
 }
 
-/** Derives the entries of `.txnindex` from batches, without I/O. */
-class AbortedBuilder {
-  /** In the order of their markers. */
-  readonly aborted: AbortedTransaction[] = [];
-  readonly #states: ProducerStates;
-
-  /** `states`: the producer state before the first batch. The builder changes it. */
-  constructor(states: ProducerStates = new ProducerStates()) {
-    this.#states = states;
-  }
-
-  add(bytes: Uint8Array, at: number): void {
-    if (!isTransactional(bytes, at)) return;
-    const aborted = this.#states.update(bytes, at, { lastOffset: lastOffsetOf(bytes, at), nowMs: 0 });
-    if (aborted !== null) this.aborted.push(aborted);
-  }
-}
-
 /**
  * The transactions that the markers in `segment` abort, replayed from the newest producer snapshot at or below its
  * start. Null if a damaged range is in the way.
@@ -43,9 +25,13 @@ export async function replayAborted(
   const range = { from, to: segment.baseOffset, supersededEnd: await folder.readSuperseded(), nowMs: 0 };
   const known = await folder.newestSnapshot(log.persistence.snapshots, range);
   const upTo = known?.upTo ?? from;
-  const builder = new AbortedBuilder(known?.states);
+  const states = known?.states ?? new ProducerStates();
+  const found: AbortedTransaction[] = [];
   const onBatch = (bytes: Uint8Array, at: number): void => {
-    if (lastOffsetOf(bytes, at) >= upTo) builder.add(bytes, at);
+    const lastOffset = lastOffsetOf(bytes, at);
+    if (lastOffset < upTo || !isTransactional(bytes, at)) return;
+    const aborted = states.update(bytes, at, { lastOffset, nowMs: 0 });
+    if (aborted !== null && lastOffset >= segment.baseOffset) found.push(aborted);
   };
   for (const one of segments.filter(({ endOffset }) => endOffset > upTo)) {
     const expected = one === segment ? how.expected : expectedOf(log, one);
@@ -54,5 +40,5 @@ export async function replayAborted(
     recordGap(log, one, { gap, foundBy: "index rebuild" });
     return null;
   }
-  return builder.aborted.filter(({ lastOffset }) => lastOffset >= segment.baseOffset);
+  return found;
 }

@@ -2,6 +2,7 @@ import { decodeCheckedFile, encodeCheckedFile } from "#base/checked-file.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { Disk } from "#ports/disk.ts";
+import { overwriteFile } from "../files/overwrite.ts";
 import { areAbortedPlausible } from "./aborted-index.ts";
 import { INDEX_CHECKSUMS_NAME, TEMPORARY_SUFFIX } from "../files/file-names.ts";
 import { type Checksum, crcOfEntries } from "./index-file.ts";
@@ -70,14 +71,7 @@ export async function storeIndexChecksums(
   const path = `${folder}/${INDEX_CHECKSUMS_NAME}`;
   const content = encodeCheckedFile(FORMAT, checksums);
   try {
-    const file = await disk.open(path + TEMPORARY_SUFFIX, { create: true });
-    if (file === null) return;
-    try {
-      await file.write([content], 0);
-      if (file.sizeBytes > content.length) await file.truncate(content.length);
-    } finally {
-      await file.close();
-    }
+    await overwriteFile(disk, path + TEMPORARY_SUFFIX, content);
     await disk.rename(path + TEMPORARY_SUFFIX, path);
   } catch (error) {
     if (!isTidemarkError(error)) throw error;

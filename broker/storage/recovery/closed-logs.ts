@@ -1,9 +1,10 @@
 import { crc32c } from "#base/crc32c.ts";
-import { isRefusal, isTidemarkError } from "#base/errors.ts";
+import { isRefusal } from "#base/errors.ts";
 import type { Incarnation, TopicId } from "#base/ids.ts";
 import { type Disk, replaceFile } from "#ports/disk.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
 import { logName, TEMPORARY_SUFFIX } from "../files/file-names.ts";
+import { unlessFull } from "../files/unless-full.ts";
 import type { LogSummary } from "./log-summary.ts";
 
 export const CLOSED_LOGS_NAME = "closed-logs";
@@ -74,12 +75,9 @@ export class ClosedLogs {
   async save(incarnation: Incarnation): Promise<void> {
     if (this.#entries.size === 0) return;
     const body = Buffer.from(JSON.stringify([...this.#entries.values()]));
-    try {
-      await replaceFile(this.#disk, CLOSED_LOGS_NAME, Buffer.concat([Buffer.from(headerOf(incarnation, body)), body]));
-    } catch (error) {
-      if (!isTidemarkError(error) || error.code !== "DISK_FULL") throw error;
-      await this.#disk.remove(CLOSED_LOGS_NAME + TEMPORARY_SUFFIX);
-    }
+    const content = Buffer.concat([Buffer.from(headerOf(incarnation, body)), body]);
+    const isWritten = await unlessFull(replaceFile(this.#disk, CLOSED_LOGS_NAME, content));
+    if (!isWritten) await this.#disk.remove(CLOSED_LOGS_NAME + TEMPORARY_SUFFIX);
   }
 
   async #markOf({ folder, summary }: ClosedLog): Promise<string | null> {

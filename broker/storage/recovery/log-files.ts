@@ -49,7 +49,8 @@ export async function putFilesAway({ shared }: LogFolder, segments: readonly Seg
 }
 
 /** Creates the empty file of a segment whose records are missing. Its indexes are then as unknown as its records. */
-export async function createLostSegment(folder: LogFolder, segment: Segment): Promise<Segment> {
+export async function createLostSegment(folder: LogFolder, segment: Segment, endOffset: Offset): Promise<Segment> {
+  segment.endOffset = endOffset;
   segment.indexState = "unchecked";
   segment.abortedState = "unchecked";
   return await createSegment(folder, segment);

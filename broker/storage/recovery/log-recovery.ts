@@ -95,8 +95,7 @@ class LogRecovery {
     const [folder, log, segments] = [this.#folder, this.#log, this.#segments];
     if (log.lostFrom !== null) {
       const lost = folder.newSegment(log.lostFrom, this.#options.clock.now());
-      lost.endOffset = log.firstBase;
-      segments.unshift(await createLostSegment(folder, lost));
+      segments.unshift(await createLostSegment(folder, lost, log.firstBase));
     }
     if (log.mustRewrite) await this.#rewriteUnsynced();
     const evidence = await confirmedEpochs(folder, segments, epochCandidates(log));
@@ -213,7 +212,7 @@ class LogRecovery {
   /** The offsets up to the recovery point are not used again: appends go to a new segment. */
   async #keepDamagedEnd(end: Offset): Promise<void> {
     const last = this.#active;
-    if (!last.isOnDisk) await createLostSegment(this.#folder, last);
+    if (!last.isOnDisk) await createLostSegment(this.#folder, last, this.#log.trusted);
     last.endOffset = this.#log.trusted;
     const next = this.#folder.newSegment(this.#log.trusted, this.#options.clock.now());
     this.#segments.push(await createSegment(this.#folder, next));
@@ -299,7 +298,7 @@ class LogRecovery {
 
   async #storeTiers(tiers: Tiers): Promise<Tiers> {
     // Without `remote-state`, only the name of this file would show where an empty local log ends.
-    if (!this.#active.isOnDisk) await unlessFull(createSegment(this.#folder, this.#active).then(() => undefined));
+    if (!this.#active.isOnDisk) await unlessFull(createSegment(this.#folder, this.#active));
     return tiers === this.#log.tiers ? tiers : await writeTiersUnlessFull(this.#folder, tiers);
   }
 }

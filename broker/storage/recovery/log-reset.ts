@@ -35,8 +35,7 @@ export async function endReset(folder: LogFolder, offset: Offset): Promise<void>
 export async function removeLogFiles(folder: LogFolder, names: readonly string[]): Promise<void> {
   for (const name of names) {
     if (!isSegmentOrSnapshot(name) && name !== EPOCHS_NAME && name !== EPOCHS_NAME + CHECKED_SUFFIX) continue;
-    await folder.shared.files.forget(`${folder.path}/${name}`);
-    await folder.remove(name);
+    await folder.shared.removeFile(`${folder.path}/${name}`);
   }
   await folder.removeSuperseded();
 }

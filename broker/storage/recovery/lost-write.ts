@@ -1,7 +1,6 @@
 import type { DiskFile } from "#ports/disk.ts";
-import { orUnreadable } from "#ports/stored-file.ts";
 import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
-import { type Gap, PAGE_BYTES } from "../damage/segment-survey.ts";
+import { type Gap, readByPage } from "../damage/segment-survey.ts";
 import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
 import { retryingReads } from "./retried-reads.ts";
 
@@ -16,11 +15,7 @@ export async function mayBeLostWrite(file: DiskFile, { start, end }: Gap): Promi
   if (sizeBytes > BATCH_BYTES_MAX) return true;
   const bytes = Buffer.alloc(sizeBytes);
   // One gap can have both an unreadable page and a lost write.
-  for (let at = 0; at < sizeBytes; ) {
-    const page = bytes.subarray(at, at + PAGE_BYTES - ((start.position + at) % PAGE_BYTES));
-    if ((await orUnreadable(retryingReads(file).read(page, start.position + at), null)) === null) page.fill(0xff);
-    at += page.length;
-  }
+  await readByPage(retryingReads(file), bytes, { position: start.position, fill: 0xff });
   const head = bytes.subarray(0, SECTOR_BYTES - (start.position % SECTOR_BYTES));
   const tail = bytes.subarray(-(end.position % SECTOR_BYTES || SECTOR_BYTES));
   return (

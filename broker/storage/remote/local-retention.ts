@@ -22,12 +22,6 @@ export async function localRetentionEnd(log: LogCore, options: LocalRetentionOpt
   return higherOffset(higherOffset(end, remote.cleanedEnd), log.localStart);
 }
 
-/** See PartitionLog.localExpiryEnd. */
-export async function localExpiryEnd(log: LogCore, options: LocalRetentionOptions): Promise<Offset> {
-  const end = lowerOffset(await expiredEndOf(log, options), options.highWatermark);
-  return higherOffset(end, log.localStart);
-}
-
 /** The highest end of a segment that is at most `offset`. */
 const boundaryBelow = ({ ends, segments }: LogCore, offset: Offset): Offset =>
   offset >= ends.logEnd ? ends.logEnd : (segmentHolding(segments, offset)?.baseOffset ?? FIRST_OFFSET);

@@ -319,7 +319,7 @@ describe("local retention", () => {
   test("closes the expired active segment of a quiet partition, so that it is uploaded and dropped", async () => {
     const { log } = await filled({ tiering: { ...TIERING, localRetentionMs: 100 } });
     await log.setRemote(uploadedOf(log, 40));
-    expect([await log.localRetentionEnd(at(5000)), await log.localExpiryEnd(at(5000))]).toEqual([40, 50]);
+    expect(await log.localRetentionEnd(at(5000))).toBe(40);
     expect(basesOf(log).at(-1)).toBe(50);
     await log.setRemote(uploadedOf(log, 50));
     await log.dropLocalBelow(await log.localRetentionEnd(at(5000)));

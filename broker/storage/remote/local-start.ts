@@ -149,7 +149,7 @@ async function apply(log: LogCore, tiers: Tiers): Promise<void> {
     const first = log.segments[count]!;
     if (first.baseOffset === tiers.copyStart) await keepSnapshotAt(log, first.baseOffset);
     // Without `remote-state`, only the name of this file would show where the log ends.
-    if (!first.isOnDisk) await unlessFull(createSegment(folder, first).then(() => undefined));
+    if (!first.isOnDisk) await unlessFull(createSegment(folder, first));
   }
   log.tiers = await writeTiersUnlessFull(folder, tiers);
   // `correctLogStart` may have lowered the log start during the write.
@@ -161,7 +161,7 @@ async function apply(log: LogCore, tiers: Tiers): Promise<void> {
   }
   log.damage.keepWithin({ from: log.copyStart, to: log.ends.logEnd });
   for (const segment of leaving) await folder.removeSegment(segment);
-  await persistence.dropSnapshotsBelow(tiers.copyStart);
+  await persistence.dropSnapshots((at) => at < tiers.copyStart);
   if (log.tiers.isUnstored === true && count > 0) log.tiers = await writeTiersUnlessFull(folder, tiers);
   if (count > 0) keepEpochs(log, tiers);
 }

@@ -1,7 +1,7 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { LogCompaction } from "../compaction/log-compaction.ts";
-import { indexNames, logName } from "../files/file-names.ts";
+import { segmentNames } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import type { AbortedTransaction } from "../producers/producer-state.ts";
 import { createLostSegment } from "../recovery/log-files.ts";
@@ -93,17 +93,14 @@ export class LogPrefix {
       const range = { from: log.ends.logStart, to: log.copyStart };
       const { baseOffset } = log.segments[0]!;
       const lost = range.from < baseOffset ? [log.folder.newSegment(range.from, log.clock.now())] : [];
-      for (const segment of lost) {
-        segment.endOffset = baseOffset;
-        await createLostSegment(log.folder, segment);
-      }
+      for (const segment of lost) await createLostSegment(log.folder, segment, baseOffset);
       await removeTiers(log.folder);
       log.segments = [...lost, ...log.segments];
       log.tiers = null;
       log.damage.add(range, { foundBy: "restore" });
     };
     await log.turns.run(async () => {
-      if (!log.isClosed && log.tiers !== null) await log.turns.swap(() => this.#orFail(work()));
+      if (!log.isClosed && log.tiers !== null) await log.turns.swap(() => log.orFail(work));
     });
   }
 
@@ -124,7 +121,7 @@ export class LogPrefix {
     try {
       await this.#compaction.announce(lowerOffset(prefix.supersededEnd, log.persistence.recoveryPoint));
       if (adoptRemoteEpochs(log.epochs, remote, { from: baseOffset, to: prefix.to })) {
-        await this.#orFail(log.persistence.writeEpochs());
+        await log.orFail(() => log.persistence.writeEpochs());
       }
       for (const segment of segments) await this.#place(segment);
       if (prefix.producerSnapshot !== null && baseOffset === prefix.from) {
@@ -136,7 +133,7 @@ export class LogPrefix {
     } catch (error) {
       // After any other error it is unknown which `remote-state` a restart would find.
       if (!isTidemarkError(error) || error.code !== "DISK_FULL") log.fail(error);
-      else await this.#orFail(this.#remove(segments));
+      else await log.orFail(() => this.#remove(segments));
       throw error;
     }
     log.segments = [...segments, ...log.segments];
@@ -147,10 +144,7 @@ export class LogPrefix {
 
   async #place(segment: Segment): Promise<void> {
     const { folder } = this.#log;
-    for (const name of [logName(segment.baseOffset), ...indexNames(segment.baseOffset)]) {
-      await folder.shared.files.forget(`${folder.path}/${name}`);
-      await folder.remove(name);
-    }
+    for (const name of segmentNames(segment.baseOffset)) await folder.shared.removeFile(`${folder.path}/${name}`);
     segment.seal();
     await segment.syncIndexes();
     await folder.shared.disk.rename(stagedPathOf(segment), segment.path);
@@ -161,13 +155,6 @@ export class LogPrefix {
   async #remove(segments: readonly Segment[]): Promise<void> {
     const { folder, persistence } = this.#log;
     for (const segment of segments) await folder.removeSegment(segment);
-    await persistence.dropSnapshot(segments[0]!.baseOffset);
-  }
-
-  #orFail(work: Promise<void>): Promise<void> {
-    return work.catch((error: unknown) => {
-      this.#log.fail(error);
-      throw error;
-    });
+    await persistence.dropSnapshots((at) => at === segments[0]!.baseOffset);
   }
 }

@@ -2,14 +2,9 @@ import { assert } from "#base/assert.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { Offset } from "#base/ids.ts";
 import type { DiskFile } from "#ports/disk.ts";
-import {
-  baseOffsetOf,
-  batchPositions,
-  lastOffsetOf,
-  newestTimestampOf,
-  sizeBytesOf,
-} from "#protocol/records/record-batch.ts";
+import { baseOffsetOf, batchPositions } from "#protocol/records/record-batch.ts";
 import { TEMPORARY_SUFFIX } from "../files/file-names.ts";
+import { batchPlaceOf } from "../indexes/index-builder.ts";
 import type { LogCore } from "../log-core.ts";
 import type { Segment } from "../segment.ts";
 
@@ -41,8 +36,7 @@ export class PrefixWriter {
     const roll = { limits: config, nowMs: clock.now(), pendingBytes: 0 };
     let [start, end] = [0, 0];
     for (const at of batchPositions(bytes)) {
-      const sizeBytes = sizeBytesOf(bytes, at);
-      const place = { lastOffset: lastOffsetOf(bytes, at), maxTimestampMs: newestTimestampOf(bytes, at), sizeBytes };
+      const place = batchPlaceOf(bytes, at);
       if (place.lastOffset < from) continue;
       if (place.lastOffset >= to) break;
       const baseOffset = baseOffsetOf(bytes, at);
@@ -56,7 +50,7 @@ export class PrefixWriter {
         start = at;
       }
       this.segments.at(-1)!.note(place, config.indexIntervalBytes);
-      end = at + sizeBytes;
+      end = at + place.sizeBytes;
     }
     await this.#write(bytes.subarray(start, end));
   }

@@ -42,10 +42,7 @@ export async function removeDropped(
     .toSorted((one, other) => one - other)
     .slice(0, -1)
     .map(logName);
-  for (const name of dropped) {
-    await folder.shared.files.forget(`${folder.path}/${name}`);
-    await folder.remove(name);
-  }
+  for (const name of dropped) await folder.shared.removeFile(`${folder.path}/${name}`);
   if (dropped.length > 0) await folder.shared.disk.syncFolder(folder.path);
   return names.filter((name) => !dropped.includes(name));
 }

@@ -22,16 +22,11 @@ export function addLostPrefix(
     if (from >= to) return true;
     // Only the name of the next file shows recovery where the lost segment ends.
     if (!isOnDisk || !canPrecede(older, log.epochs, to)) return false;
-    const segment = log.folder.newSegment(from, log.clock.now());
-    segment.endOffset = to;
-    try {
+    const segment = await log.orFail(async () => {
       log.epochs.replaceBelow(to, older);
       await log.persistence.rewriteEpochs();
-      await createLostSegment(log.folder, segment);
-    } catch (error) {
-      log.fail(error);
-      throw error;
-    }
+      return await createLostSegment(log.folder, log.folder.newSegment(from, log.clock.now()), to);
+    });
     log.segments = [segment, ...log.segments];
     log.damage.add({ from, to }, { foundBy: "log start check" });
     return true;

@@ -4,8 +4,7 @@ import { baseOffsetOf, isPlaceholder, lastOffsetOf, producerIdOf } from "#protoc
 import { withoutRecords } from "#protocol/records/record-filter.ts";
 import { logName } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
-import { ProducerStates } from "../producers/producer-state.ts";
-import { firstReadable } from "../remote/tiers-state.ts";
+import { stateAtOrBelow } from "../producers/state-rebuild.ts";
 import type { Segment } from "../segment.ts";
 import { hasTransactionalRecords, type Outcome, outcomeOf, resolved, withoutDeadValues } from "./batch-merge.ts";
 import { askAll, copiesIn } from "./gap-fill.ts";
@@ -49,7 +48,7 @@ export async function rewritePrefix(job: PrefixRewrite): Promise<void> {
   // A replay from one of these snapshots would wait for a marker that never comes.
   await log.turns.run(async () => {
     job.editor.check();
-    await log.persistence.dropSnapshotsWithin({ from: plusRecords(firstOpen, 1), to: gap.to });
+    await log.persistence.dropSnapshots((at) => at > firstOpen && at < gap.to);
     await log.folder.shared.disk.syncFolder(log.folder.path);
   });
   const from = job.isFinal ? firstOpen : 0;
@@ -70,11 +69,7 @@ export async function rewritePrefix(job: PrefixRewrite): Promise<void> {
 
 /** By producer id, the first offset of the transaction. */
 async function openTransactionsAt({ log, local, gap: { from: end } }: PrefixRewrite): Promise<Map<number, Offset>> {
-  const { folder, persistence } = log;
-  const start = firstReadable(log);
-  const range = { from: start, to: end, supersededEnd: await folder.readSuperseded(), nowMs: 0 };
-  const { states = new ProducerStates(), upTo = start } =
-    (await folder.newestSnapshot(persistence.snapshots, range)) ?? {};
+  const { states, upTo } = await stateAtOrBelow(log, end);
   for (let from = upTo; from < end; ) {
     const found = await local.at({ from, to: end });
     if (found.kind === "copy") states.update(found.batch, 0, { lastOffset: plusRecords(found.end, -1), nowMs: 0 });

@@ -55,8 +55,7 @@ export class SegmentCopy {
     try {
       await work();
     } finally {
-      await this.#folder.shared.files.forget(this.#path);
-      await this.#folder.remove(this.name);
+      await this.#folder.shared.removeFile(this.#path);
     }
   }
 

@@ -12,6 +12,7 @@ import { sizeAt } from "../damage/segment-verification.ts";
 import { CLEANED_SUFFIX, indexNames, logName } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import type { AbortedTransaction } from "../producers/producer-state.ts";
+import { createSegment } from "../recovery/log-files.ts";
 import type { Segment } from "../segment.ts";
 import { keepAside } from "./quarantine.ts";
 import { SegmentCopy, SEGMENT_BYTES_MAX } from "./segment-copy.ts";
@@ -169,7 +170,7 @@ export class SegmentEditor {
       await log.whenWritten(segment.endOffset);
       await log.turns.run(async () => {
         this.check(next);
-        await this.#durably(() => log.folder.prepare(next).then(() => log.folder.syncEntries()));
+        await log.orFail(() => createSegment(log.folder, next));
       });
     }
     await log.whenWritten(segment.endOffset);
@@ -298,7 +299,7 @@ export class SegmentEditor {
       this.changed.add(segment);
       await log.indexes.check(segment);
       await log.turns.swap(async () => {
-        result = await this.#durably(work);
+        result = await log.orFail(work);
         // A verification in progress has read the old bytes.
         segment.truncations++;
         segment.resumes = NO_ITEMS;
@@ -313,16 +314,6 @@ export class SegmentEditor {
       });
     });
     return result;
-  }
-
-  /** After a failed write, fsync or rename the state of the files is unknown. */
-  async #durably<T>(work: () => Promise<T>): Promise<T> {
-    try {
-      return await work();
-    } catch (error) {
-      this.#log.fail(error);
-      throw error;
-    }
   }
 }
 

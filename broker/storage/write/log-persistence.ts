@@ -88,7 +88,7 @@ export class LogPersistence {
     await this.#forgetCut(target);
     if (what.snapshot === null) return;
     const bases = new Set(what.segments.map((segment) => segment.baseOffset));
-    await this.#dropSnapshots((at) => at < target && !bases.has(at));
+    await this.dropSnapshots((at) => at < target && !bases.has(at));
   }
 
   /** Writes `leader-epoch-checkpoint`, whatever it is believed to hold. */
@@ -219,27 +219,7 @@ export class LogPersistence {
     this.#snapshots = [...this.#snapshots.filter((one) => one !== at), at].sort((one, other) => one - other);
   }
 
-  async dropSnapshot(offset: Offset): Promise<void> {
-    await this.#dropSnapshots((at) => at === offset);
-  }
-
-  async dropSnapshotsAbove(end: Offset): Promise<void> {
-    await this.#dropSnapshots((at) => at > end);
-  }
-
-  async dropSnapshotsBelow(start: Offset): Promise<void> {
-    await this.#dropSnapshots((at) => at < start);
-  }
-
-  async dropSnapshotsWithin({ from, to }: { from: Offset; to: Offset }): Promise<void> {
-    await this.#dropSnapshots((at) => at >= from && at < to);
-  }
-
-  async dropAllSnapshots(): Promise<void> {
-    await this.#dropSnapshots(() => true);
-  }
-
-  async #dropSnapshots(mustGo: (at: Offset) => boolean): Promise<void> {
+  async dropSnapshots(mustGo: (at: Offset) => boolean): Promise<void> {
     const doomed = this.#snapshots.filter(mustGo);
     this.#snapshots = this.#snapshots.filter((at) => !mustGo(at)).slice();
     for (const at of doomed) await this.#folder.removeSnapshot(at);
