@@ -262,16 +262,7 @@ export class Group {
       protocol: this.#protocol,
       leader: isStable ? this.#roster.leader : null,
       currentStateTimestamp: this.#changedAt,
-      members: this.#roster.all().map((member) => ({
-        memberId: member.id,
-        groupInstanceId: member.parts.instanceId,
-        clientId: member.parts.clientId,
-        clientHost: member.parts.clientHost,
-        rebalanceTimeout: member.parts.rebalanceTimeoutMs,
-        sessionTimeout: member.parts.sessionTimeoutMs,
-        subscription: member.metadataFor(this.#protocol ?? ""),
-        assignment: member.assignment,
-      })),
+      members: this.#roster.all().map((member) => member.stored(this.#protocol)),
     };
   }
 

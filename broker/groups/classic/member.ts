@@ -1,6 +1,7 @@
 import { flatText } from "../../client-state/flat-text.ts";
 import { stringBytes } from "../../client-state/state-kinds.ts";
 import { protocolsBytes, withRecords } from "../group-memory.ts";
+import type { GroupMemberMetadata } from "./group-metadata.ts";
 
 /** A way to assign partitions that a member supports, with the member's metadata for the group's leader. */
 export interface Protocol {
@@ -90,6 +91,20 @@ export class Member {
 
   metadataFor(protocolName: string): Uint8Array {
     return this.parts.protocols.find(({ name }) => name === protocolName)?.metadata ?? NOTHING;
+  }
+
+  /** The member's part of the group's record. */
+  stored(protocol: string | null): GroupMemberMetadata {
+    return {
+      memberId: this.id,
+      groupInstanceId: this.parts.instanceId,
+      clientId: this.parts.clientId,
+      clientHost: this.parts.clientHost,
+      rebalanceTimeout: this.parts.rebalanceTimeoutMs,
+      sessionTimeout: this.parts.sessionTimeoutMs,
+      subscription: this.metadataFor(protocol ?? ""),
+      assignment: this.assignment,
+    };
   }
 
   offersAsBefore(protocols: readonly Protocol[]): boolean {

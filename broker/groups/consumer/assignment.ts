@@ -3,6 +3,14 @@ import type { TopicId } from "#base/ids.ts";
 /** Partitions by topic. A topic without partitions is left out. */
 export type Partitions = ReadonlyMap<TopicId, ReadonlySet<number>>;
 
+type TopicPartitions = { readonly topicId: TopicId; readonly partitions: readonly number[] };
+
+export const partitionsOf = (list: readonly TopicPartitions[]): Partitions =>
+  new Map(list.map((topic) => [topic.topicId, new Set(topic.partitions)]));
+
+export const listOf = (partitions: Partitions): TopicPartitions[] =>
+  [...partitions].map(([topic, numbers]) => ({ topicId: topic, partitions: [...numbers] }));
+
 /** What an assignor knows of a member. */
 export interface Subscriber {
   readonly id: string;

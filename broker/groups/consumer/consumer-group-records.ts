@@ -1,9 +1,8 @@
-import type { TopicId } from "#base/ids.ts";
 import type { StoredRecord } from "../../coordination/coordinator-log.ts";
 import { MalformedError } from "#protocol/malformed.ts";
 import { array, bytes, type Infer, int32, int64, int8, type Shape, string, struct, topicId } from "#protocol/schema.ts";
 import { TypedRecords } from "../typed-records.ts";
-import type { Partitions } from "./assignment.ts";
+import { listOf, partitionsOf } from "./assignment.ts";
 import type { ConsumerGroupChange, MemberMetadata } from "./group-changes.ts";
 import type { CurrentAssignment, HeldPartitions, MemberState } from "./reconciliation-state.ts";
 
@@ -127,11 +126,6 @@ function currentOf({ epoch, previousEpoch, state, ...held }: Infer<typeof values
   return { state: known, epoch, previousEpoch, assigned, pendingRevocation };
 }
 
-type TopicPartitions = { readonly topicId: TopicId; readonly partitions: readonly number[] };
-
-const partitionsOf = (list: readonly TopicPartitions[]): Partitions =>
-  new Map(list.map((topic) => [topic.topicId, new Set(topic.partitions)]));
-
 /** Records of earlier versions do not say since when a member has its partitions. */
 const heldOf = (list: Infer<{ held: typeof heldPartitions }>["held"], epoch: number): HeldPartitions =>
   new Map(
@@ -140,9 +134,6 @@ const heldOf = (list: Infer<{ held: typeof heldPartitions }>["held"], epoch: num
       new Map(partitions.map((partition, at) => [partition, assignmentEpochs?.[at] ?? epoch])),
     ]),
   );
-
-const listOf = (partitions: Partitions): object[] =>
-  [...partitions].map(([topic, numbers]) => ({ topicId: topic, partitions: [...numbers] }));
 
 const heldListOf = (held: HeldPartitions): object[] =>
   [...held].map(([topic, epochs]) => ({

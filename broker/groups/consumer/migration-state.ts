@@ -75,19 +75,10 @@ export function downgraded(group: ConsumerGroup, topicOf: Topic, nowMs: number):
     leader: all[0]!.id,
     currentStateTimestamp: nowMs,
     members: all.map((member) => {
-      const subscription = member.metadataFor(protocol ?? "");
+      const stored = member.stored(protocol);
       const held = group.currentOf(member.id)?.assigned ?? NO_PARTITIONS;
-      const version = readSubscription(subscription)?.version ?? 0;
-      return {
-        memberId: member.id,
-        groupInstanceId: member.parts.instanceId,
-        clientId: member.parts.clientId,
-        clientHost: member.parts.clientHost,
-        rebalanceTimeout: member.parts.rebalanceTimeoutMs,
-        sessionTimeout: member.parts.sessionTimeoutMs,
-        subscription,
-        assignment: assignmentBytes(version, namedPartitions(group, held, topicOf)),
-      };
+      const version = readSubscription(stored.subscription)?.version ?? 0;
+      return { ...stored, assignment: assignmentBytes(version, namedPartitions(group, held, topicOf)) };
     }),
   };
 }

@@ -3,7 +3,7 @@ import type { StoredRecord } from "../../../coordination/coordinator-log.ts";
 import { MalformedError } from "#protocol/malformed.ts";
 import { array, type Infer, int32, int64, int8, type Shape, string, topicId } from "#protocol/schema.ts";
 import { TypedRecords } from "../../typed-records.ts";
-import type { Partitions } from "../../consumer/assignment.ts";
+import { listOf, partitionsOf } from "../../consumer/assignment.ts";
 import type { KeptPartitions, NamedPartitions, ShareCurrent, ShareGroupChange } from "./share-group-changes.ts";
 
 /*
@@ -109,14 +109,8 @@ const keptOf = ({ initializing, initialized, deleting }: Infer<typeof values.kep
   deleting: new Map(deleting.map((topic) => [topic.topicId, topic.name])),
 });
 
-const partitionsOf = (list: Infer<typeof values.memberTarget>["partitions"]): Partitions =>
-  new Map(list.map((topic) => [topic.topicId, new Set(topic.partitions)]));
-
 const namedOf = (list: Infer<typeof values.kept>["initialized"]): ReadonlyMap<TopicId, NamedPartitions> =>
   new Map(list.map(({ topicId: id, name, partitions }) => [id, { name, partitions: new Set(partitions) }]));
-
-const listOf = (partitions: Partitions): object[] =>
-  Array.from(partitions, ([id, numbers]) => ({ topicId: id, partitions: [...numbers] }));
 
 const namedListOf = (topics: ReadonlyMap<TopicId, NamedPartitions>): object[] =>
   Array.from(topics, ([id, { name, partitions }]) => ({ topicId: id, name, partitions: [...partitions] }));
