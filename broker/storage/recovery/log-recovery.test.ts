@@ -338,3 +338,16 @@ describe("an interrupted write of the copy of the epochs is not reported as dama
     expect(await fixture.log.stateFiles.damagedOn(fixture.disk)).toEqual([]);
   });
 });
+
+test("producers forget a batch that becomes unreadable between two scans", async () => {
+  const fixture = await logOf(5);
+  await fixture.log.flush();
+  await append(fixture, 1);
+  flip(fixture, 5, EPOCH_BYTE);
+  fixture.disk.onStep = (step) => {
+    if (step === `truncate ${FOLDER}/${segment(0)} ${5 * BATCH_BYTES}`) flip(fixture, 4, RECORD_BYTE);
+  };
+  await afterKill(fixture, verified(5));
+  expect(stateOf(fixture)).toEqual({ end: 4, damaged: [], isIncomplete: true });
+  expect([...fixture.log.producers.describe()]).toMatchObject([{ lastSequence: 3 }]);
+});

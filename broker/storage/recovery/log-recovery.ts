@@ -175,7 +175,8 @@ class LogRecovery {
   }
 
   /** Rebuilds indexes and producer state from the batches that stay. */
-  async #rescan(from: Offset, { epochs, end, isEndDamaged }: TailPlan<LogEnd>): Promise<void> {
+  async #rescan(from: Offset, plan: TailPlan<LogEnd>): Promise<void> {
+    const { epochs, end, isEndDamaged } = plan;
     const evidence = { known: epochs, knownEnd: UNLIMITED, recorded: null };
     const snapshotEnd = isEndDamaged ? this.#log.trusted : lowerOffset(this.#log.trusted, end);
     const again = await this.#scan({ from, evidence, canKeep: () => true, confirms: () => true }, snapshotEnd);
@@ -186,6 +187,10 @@ class LogRecovery {
     await this.#noteIncomplete();
     await this.#keepStranded(lost);
     this.#cutBytes += await truncateFile(this.#folder, lost.segment, lost.position);
+    // The snapshot remembers batches that are gone now.
+    if (again.snapshotEnd > lost.from) {
+      await this.#rescan(lowerOffset(from, lost.from), { ...plan, end: lost.from, isEndDamaged: false });
+    }
   }
 
   /** An intact batch after the end of the log may be the last copy of committed records. */
