@@ -110,10 +110,7 @@ export class LeaderEpochCache {
   /** Notes that `epoch` begins at `start`, if it is newer than any known. True when the cache changed. */
   assign(epoch: LeaderEpoch, start: Offset): boolean {
     if (epoch <= this.latest) return false;
-    assert(
-      start >= (this.#starts.at(-1) ?? 0),
-      `the start offset ${start} of epoch ${epoch} is not below that of the previous epoch`,
-    );
+    assert(start >= (this.#starts.at(-1) ?? 0), "a leader epoch does not start below the previous epoch");
     // An epoch in which nothing was written names no record: the newer one takes its place.
     this.truncateFromEnd(start);
     this.#add(epoch, start);
@@ -121,6 +118,7 @@ export class LeaderEpochCache {
   }
 
   #add(epoch: LeaderEpoch, start: Offset): void {
+    assert(epoch > this.latest, "leader epochs rise");
     this.#version++;
     this.#epochs = this.#epochs.toSpliced(this.#epochs.length, 0, epoch);
     this.#starts = this.#starts.toSpliced(this.#starts.length, 0, start);

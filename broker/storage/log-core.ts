@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
@@ -58,13 +59,12 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   listener: LogListener | null = null;
   config: LogConfig;
   producers: ProducerStates;
-  /** Oldest first; the last is the active one. */
-  segments: Segment[];
   /** Null unless the object store has a part of the log. Changes only in a turn of the log. */
   tiers: Tiers | null;
   isClosed = false;
   /** What has broken the log; null while nothing has. */
   failure: unknown = null;
+  #segments!: Segment[];
   #syncer: LogSyncer | null = null;
   #schedule: SyncSchedule | null = null;
   #writtenWaiters: OffsetWaiters | null = null;
@@ -95,6 +95,30 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.indexes = new SegmentIndexes(this, loaded);
     this.aborted = new AbortedTransactions(this, this.ends.logEnd);
     if (this.ends.syncedEnd < this.ends.logEnd) folder.shared.backgroundSync.onWritten(this, this.clock);
+  }
+
+  /** Oldest first; the last is the active one. */
+  get segments(): Segment[] {
+    return this.#segments;
+  }
+
+  set segments(segments: Segment[]) {
+    assert(segments.length > 0, "a log has an active segment");
+    for (let at = 1; at < segments.length; at++) {
+      assert(segments[at]!.baseOffset === segments[at - 1]!.endOffset, "a segment starts where the previous one ends");
+    }
+    this.#segments = segments;
+  }
+
+  /** After a recovery or a truncation, which move the end of every part of the log. */
+  assertConsistent(): void {
+    const { logEnd, syncedEnd } = this.ends;
+    assert(this.active.endOffset === logEnd, "the active segment ends at the log end");
+    assert(this.localStart <= logEnd, "the local log start does not exceed the log end");
+    assert((this.tiers?.remote.endOffset ?? 0) <= logEnd, "the remote log does not end above the log end");
+    assert(this.persistence.recoveryPoint <= syncedEnd, "the recovery point does not exceed the synced end");
+    assert(this.epochs.epochAt(logEnd) === this.epochs.latest, "no leader epoch starts above the log end");
+    assert((this.persistence.snapshots.at(-1) ?? 0) <= logEnd, "no producer snapshot is above the log end");
   }
 
   get active(): Segment {
@@ -225,6 +249,8 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   }
 
   replaced(sources: readonly Segment[], next: Segment): void {
+    assert(this.segments.includes(sources[0]!), "only segments of the log are replaced");
+    assert(!sources.includes(this.active), "the active segment is never replaced");
     this.segments = this.segments.toSpliced(this.segments.indexOf(sources[0]!), sources.length, next);
     this.reader.reset();
     this.tail.forget(sources);
@@ -279,6 +305,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
       const changed = this.segments.filter((one) => one.endOffset > this.persistence.recoveryPoint);
       await this.persistence.flushTo(target, { segments: [...this.segments], snapshot });
       this.onSynced(target);
+      assert(this.persistence.recoveryPoint <= this.ends.syncedEnd, "a flush syncs up to its recovery point");
       this.ends.keepStart(logStart);
       await this.indexes.afterSync(changed);
     };

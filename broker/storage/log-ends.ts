@@ -22,14 +22,13 @@ export class LogEnds {
   #ackableEnd: Offset;
 
   constructor(open: LogEndsAtOpen) {
-    assert(open.logStart <= open.logEnd, "the log start offset does not exceed the log end offset");
-    assert(open.syncedEnd <= open.logEnd, "the synced offset does not exceed the log end offset");
     this.#logStart = open.logStart;
     this.#keptStart = open.logStart;
     this.#logEnd = open.logEnd;
     this.#writtenEnd = open.logEnd;
     this.#syncedEnd = open.syncedEnd;
     this.#ackableEnd = open.mustSync ? open.syncedEnd : open.logEnd;
+    this.#assertOrder();
   }
 
   get logStart(): Offset {
@@ -82,18 +81,21 @@ export class LogEnds {
     const end = mustSync ? this.#syncedEnd : this.#writtenEnd;
     if (end <= this.#ackableEnd) return false;
     this.#ackableEnd = end;
+    this.#assertOrder();
     return true;
   }
 
   /** Hides what lies below `start`. The log start never goes back, and never beyond the log's end. */
   hideBelow(start: Offset): void {
     this.#logStart = Math.max(this.#logStart, Math.min(start, this.#logEnd)) as Offset;
+    this.#assertOrder();
   }
 
   /** Everything that was appended before the log start moved to `start` is synced. */
   keepStart(start: Offset): void {
     // `showFrom` may have lowered the log start since.
     this.#keptStart = Math.max(this.#keptStart, Math.min(start, this.#logStart)) as Offset;
+    this.#assertOrder();
   }
 
   /** The log start was too high, because its checkpoint was damaged. */
@@ -101,6 +103,7 @@ export class LogEnds {
     assert(start <= this.#logStart, "a log start is corrected downwards only");
     this.#logStart = start;
     this.#keptStart = Math.min(this.#keptStart, start) as Offset;
+    this.#assertOrder();
   }
 
   /** The records at and above `end` are gone. No write was under way. */
@@ -113,6 +116,7 @@ export class LogEnds {
     this.#writtenEnd = end;
     this.#syncedEnd = least(this.#syncedEnd);
     this.#ackableEnd = least(this.#ackableEnd);
+    this.#assertOrder();
   }
 
   /** The log is empty, and its next record gets offset `start`. */
@@ -120,15 +124,24 @@ export class LogEnds {
     this.cutTo(start);
     this.#logStart = start;
     this.#keptStart = start;
+    this.#assertOrder();
   }
 
   /** The local log is empty, and the object store has the records from `logStart` to `logEnd`. */
   restartAbove({ logStart, logEnd }: { logStart: Offset; logEnd: Offset }): void {
-    assert(logStart <= logEnd, "the log start offset does not exceed the log end offset");
     this.cutTo(logEnd);
     this.#logStart = logStart;
     this.#keptStart = logStart;
     this.#syncedEnd = logEnd;
     this.#ackableEnd = logEnd;
+    this.#assertOrder();
+  }
+
+  #assertOrder(): void {
+    assert(this.#keptStart <= this.#logStart, "a checkpoint hides no record that the log serves");
+    assert(this.#logStart <= this.#logEnd, "the log start offset does not exceed the log end offset");
+    assert(this.#syncedEnd <= this.#writtenEnd, "only written records are synced");
+    assert(this.#ackableEnd <= this.#writtenEnd, "only written records are acknowledged");
+    assert(this.#writtenEnd <= this.#logEnd, "only appended records are written");
   }
 }

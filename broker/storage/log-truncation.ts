@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { LogCompaction } from "./compaction/log-compaction.ts";
@@ -51,6 +52,7 @@ export class LogTruncation {
     // The bytes before `end` may be a damaged range that was left to the store.
     const readable = firstReadable(log);
     if (readable > segment.baseOffset && end.offset <= readable) return await this.#emptyAt(readable);
+    assert(end.offset <= offset, "a truncation keeps no record at or above its offset");
     await this.#announce(end.offset);
     if (log.tiers !== null) await this.#cutTiers(end.offset);
     await this.#removeFrom(index + 1);

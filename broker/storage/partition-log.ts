@@ -80,6 +80,7 @@ export class PartitionLog {
     const restored = options.summary === undefined ? null : await restoreLog(folder, options.summary, options);
     const loaded = restored ?? (await recoverLog(folder, options));
     const log = new PartitionLog(options, { folder, loaded });
+    if (restored === null) log.#core.assertConsistent();
     const { ranges } = log.damage;
     if (ranges.length > 0) {
       const fields = { folder: folder.path, offsets: describeRanges(ranges), foundBy: "recovery" };
@@ -306,6 +307,7 @@ export class PartitionLog {
       const lastOffset = lastOffsets[index]!;
       const epoch = leaderEpochOf(bytes, at);
       if (epoch > this.#core.epochs.latest) this.#core.epochs.assign(epoch, baseOffsetOf(bytes, at));
+      assert(epoch === this.#core.epochs.latest, "a follower appends no batch of an outdated leader epoch");
       segment.note(
         { lastOffset, maxTimestampMs: newestTimestampOf(bytes, at), sizeBytes: end - at },
         this.#core.config.indexIntervalBytes,
@@ -321,6 +323,7 @@ export class PartitionLog {
       !this.#core.isClosed && !this.#core.turns.isCutting,
       "a log is appended to only while it is open and not being truncated",
     );
+    assert(this.#core.active.endOffset === this.#ends.logEnd, "an append continues the active segment");
     if (this.#isFirstTimestampKnown) return;
     this.#isFirstTimestampKnown = true;
     const { active } = this.#core;
@@ -422,7 +425,10 @@ export class PartitionLog {
     const core = this.#core;
     assert(!core.isClosed, "a log is truncated only while it is open");
     this.compaction.cutBegins();
-    const run = (): Promise<void> => work(new LogTruncation(core, this.compaction));
+    const run = async (): Promise<void> => {
+      await work(new LogTruncation(core, this.compaction));
+      core.assertConsistent();
+    };
     await core.turns.cut(() => core.idle(), run).finally(() => core.syncIfDue());
   }
 

@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import type { Offset } from "#base/ids.ts";
 import { scanAborted } from "../indexes/aborted-scan.ts";
 import type { SegmentIndexes } from "../indexes/segment-indexes.ts";
@@ -51,6 +52,7 @@ export class AbortedTransactions {
   /** Records the transaction that a marker just appended to `segment` has aborted; null if it aborted none. */
   note(segment: Segment, aborted: AbortedTransaction | null): void {
     if (aborted === null) return;
+    assert(aborted.lastOffset > (this.#recent.at(-1)?.lastOffset ?? -1), "abort markers are noted in log order");
     segment.noteAborted(aborted);
     this.#recent.push(aborted);
     this.forgetBelow(this.#log.tail.startOffset ?? this.#recentStart);

@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
 
 /** One transaction in one partition, from its first record to its marker. */
@@ -53,6 +54,7 @@ export class OpenTransactions {
   /** The marker of an open transaction was appended at `markerOffset`. */
   end(transaction: OpenTransaction, markerOffset: Offset): void {
     const { firstOffset, older, newer } = transaction as Link;
+    assert((older === null ? this.#oldest : older.newer) === transaction, "only an open transaction ends");
     if (older === null) this.#oldest = newer;
     else older.newer = newer;
     if (newer === null) this.#newest = older;

@@ -170,6 +170,7 @@ export class ProducerStates {
 
   /** The returned list receives every update until `stopRecording`. */
   recordUpdates(): readonly RecordedUpdate[] {
+    assert(this.#recorded === null, "only one rebuild of producer state runs at a time");
     this.#recorded = [];
     return this.#recorded;
   }

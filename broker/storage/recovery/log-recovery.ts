@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import {
   areSameRanges,
@@ -104,6 +105,7 @@ class LogRecovery {
     await this.#checkEnds(isReady ? segments.length - 1 : firstScanned(segments, knownEnd), known);
     if (isReady) await this.#replayAll(known);
     const epochs = isReady ? known : await this.#recoverTail(evidence);
+    assert(this.#producers.isBelow(this.#active.endOffset), "producer state has no batch above the log end");
     return await this.#applyState(planState(log, { logEnd: this.#active.endOffset, epochs, damaged: this.#damaged }));
   }
 

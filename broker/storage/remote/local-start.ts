@@ -144,6 +144,10 @@ function movedTo(log: LogCore, tiers: Tiers, { offset, isDamaged, compaction }: 
 /** Stores `tiers`, puts them into effect, and removes the segments below them. Runs in a turn of the log. */
 async function apply(log: LogCore, tiers: Tiers): Promise<void> {
   const { folder, persistence } = log;
+  assert(tiers.localStart >= (log.tiers?.localStart ?? 0), "an upload never lowers the local log start");
+  assert(tiers.localStart <= log.ends.logEnd, "the local log start does not exceed the log end");
+  assert(tiers.copyStart <= Math.max(log.copyStart, tiers.remote.endOffset), "only uploaded records are dropped");
+  assert(tiers.copyStart <= Math.max(log.copyStart, persistence.recoveryPoint), "only flushed records are dropped");
   const count = log.segments.findLastIndex(({ baseOffset }) => baseOffset <= tiers.copyStart);
   if (count > 0) {
     const first = log.segments[count]!;

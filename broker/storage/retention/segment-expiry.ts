@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import type { Offset } from "#base/ids.ts";
 import type { LogCore } from "../log-core.ts";
 import { type ExpiryOptions, retentionLimits } from "./retention.ts";
@@ -15,6 +16,7 @@ export async function hideExpired(log: LogCore, options: ExpiryOptions): Promise
   if (count === 0 || log.turns.isCutting || log.isClosed) return null;
   if (count === log.segments.length) log.roll();
   const end = log.segments[count]!.baseOffset;
+  assert(end <= options.highWatermark, "retention deletes only committed records");
   // No newer record replaces an expired one, so the records above this log start need not be synced first.
   const isKept = ends.keptStart === ends.logStart;
   ends.hideBelow(end);

@@ -167,6 +167,7 @@ export class Tail {
 
   #push(bytes: Uint8Array, place: { segment: Segment; baseOffset: Offset }, { isOpen }: { isOpen: boolean }): Chunk {
     const { segment, baseOffset } = place;
+    assert(baseOffset === (this.#chunks.at(-1)?.endOffset ?? baseOffset), "the batches in memory have no gap");
     const chunk = new Chunk(this, { bytes, segment, position: segment.sizeBytes, baseOffset });
     this.#chunks.push(chunk);
     this.#isOpen = isOpen;
