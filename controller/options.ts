@@ -1,4 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
+import { parseJson, isObject, textMap } from "#base/shape.ts";
 import { type BackupOptions, backupOptionsShape, NO_BACKUP_OPTIONS } from "#contract/backup-options.ts";
 import { DEFAULT_MOVE_OPTIONS, type MoveOptions } from "#contract/balancing.ts";
 import { validateStaticConfig } from "#contract/config-validation.ts";
@@ -77,14 +78,8 @@ export function parseControllerOptions(json: string, source: string): Controller
   const fail = (what: string): never => {
     throw new TidemarkError("BAD_INPUT", `${source}: ${what}`);
   };
-  const isObject = (value: unknown): value is Record<string, unknown> =>
-    typeof value === "object" && value !== null && !Array.isArray(value);
-  let root: unknown;
-  try {
-    root = JSON.parse(json);
-  } catch {
-    fail("is not valid JSON");
-  }
+  const root = parseJson(json);
+  if (root === undefined) return fail("is not valid JSON");
   if (!isObject(root)) return fail("must be an object");
   for (const key of Object.keys(root)) if (!KEYS.includes(key)) fail(`has an unknown field "${key}"`);
   const {
@@ -109,9 +104,7 @@ export function parseControllerOptions(json: string, source: string): Controller
   if (!Number.isInteger(port) || (port as number) < 0 || (port as number) > 65_535) {
     return fail("http.port must be an integer from 0 to 65535");
   }
-  if (!isObject(config) || !Object.values(config).every((value) => typeof value === "string")) {
-    return fail("config must be an object of strings");
-  }
+  if (!textMap(config)) return fail("config must be an object of strings");
   const problem = validateStaticConfig(config as ConfigMap);
   if (problem !== null) fail(`config: ${problem}`);
   if (typeof recover !== "boolean") return fail("recover must be true or false");

@@ -1,4 +1,17 @@
-import { type Check, flag, isObject, list, nullable, object, optional, text, textMap, whole } from "#base/shape.ts";
+import {
+  type Check,
+  flag,
+  isObject,
+  list,
+  nullable,
+  object,
+  optional,
+  parseJsonAs,
+  tagged,
+  text,
+  textMap,
+  whole,
+} from "#base/shape.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { AdminResponse, ControllerAnnouncement, ToBroker } from "#contract/control.ts";
 import {
@@ -75,10 +88,7 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
   failed: object(outcome),
 };
 
-const response: Check = (value) => {
-  if (!isObject(value) || typeof value["kind"] !== "string" || !Object.hasOwn(responses, value["kind"])) return false;
-  return responses[value["kind"] as AdminResponse["kind"]](value);
-};
+const response = tagged("kind", responses);
 
 const clusterEvent = object({
   controllerEpoch: whole(0),
@@ -153,10 +163,5 @@ export const parseAnnouncement = (value: unknown): ControllerAnnouncement | null
 
 /** The active controller's address, as another one answers it with status 421; null when the text has none. */
 export function parseRedirect(body: string): Address | null {
-  try {
-    const value: unknown = JSON.parse(body);
-    return controllerAddress(value) ? (value as Address) : null;
-  } catch {
-    return null;
-  }
+  return parseJsonAs<Address>(body, controllerAddress);
 }

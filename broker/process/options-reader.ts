@@ -1,4 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
+import { parseJson } from "#base/shape.ts";
 import type { Address } from "#ports/network.ts";
 
 /** Reads fields, and refuses with the one line that names the file, the field and what it must be. */
@@ -14,11 +15,8 @@ export class OptionsReader {
   }
 
   json(text: string): unknown {
-    try {
-      return JSON.parse(text);
-    } catch {
-      return this.fail("is not valid JSON");
-    }
+    const value = parseJson(text);
+    return value === undefined ? this.fail("is not valid JSON") : value;
   }
 
   object(value: unknown, path: string, keys: readonly string[]): Record<string, unknown> {

@@ -1,6 +1,6 @@
 import path from "node:path";
 import { crc32c } from "#base/crc32c.ts";
-import { type Check, isObject, list, nullable, object, optional, text, whole } from "#base/shape.ts";
+import { type Check, isObject, list, nullable, object, optional, parseJson, text, whole } from "#base/shape.ts";
 import type { BackupSettings, RestoreTarget } from "#contract/backup.ts";
 import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import type { SaslMechanism } from "#contract/users.ts";
@@ -100,14 +100,6 @@ export const TOKEN_FILE = "token";
 /** Settings for Kafka clients. Only a cluster that speaks TLS has the file. */
 export const CLIENT_FILE = "client.properties";
 
-function parse(content: string | null): unknown {
-  try {
-    return JSON.parse(content ?? "null");
-  } catch {
-    return null;
-  }
-}
-
 const url: Check = (value) => typeof value === "string" && URL.canParse(value);
 const entry = { pid: nullable(whole(1)), incarnation: nullable(text) };
 const isClusterFile = object({
@@ -120,7 +112,7 @@ const isClusterFile = object({
 
 /** Null when there is none, or nothing readable: then nothing of it is relied on. */
 export function readClusterFile(file: string): ClusterFile | null {
-  const value = parse(readText(file));
+  const value = parseJson(readText(file) ?? "");
   return isClusterFile(value) ? (value as ClusterFile) : null;
 }
 
@@ -143,7 +135,7 @@ const copyOf = (file: string): string => path.join(path.dirname(file), "run", ID
 function readStored(file: string): StoredIdentity | null | "unreadable" {
   const content = readText(file);
   if (content === null) return null;
-  const value = parse(content);
+  const value = parseJson(content);
   if (!isObject(value) || !isIdentity(value)) return "unreadable";
   const { checksum, ...checked } = value;
   if (checksum !== undefined && checksum !== checksumOf(checked)) return "unreadable";

@@ -1,7 +1,7 @@
 import { realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
-import { object, text, whole } from "#base/shape.ts";
+import { object, parseJsonAs, text, whole } from "#base/shape.ts";
 import { makeFolder, readText, writeSecretFile } from "./files.ts";
 import { isAlive } from "./process-table.ts";
 
@@ -37,13 +37,7 @@ export function writeConsoleFile(file: string, content: ConsoleFile): void {
 
 /** Null if the file is missing or damaged, its console has exited, or it was copied with another data directory. */
 export function readConsoleFile(file: string): ConsoleFile | null {
-  const content = readText(file);
-  let value: ConsoleFile & { file: string };
-  try {
-    value = JSON.parse(content ?? "null");
-  } catch {
-    return null;
-  }
-  const isValid = isConsoleFile(value) && URL.canParse(value.url);
+  const value = parseJsonAs<ConsoleFile & { file: string }>(readText(file) ?? "", isConsoleFile);
+  const isValid = value !== null && URL.canParse(value.url);
   return isValid && value.file === realPathOf(file) && isAlive(value.pid) ? value : null;
 }

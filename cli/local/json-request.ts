@@ -1,5 +1,6 @@
 import { ask } from "#adapters/http-question.ts";
 import type { Credentials } from "#adapters/tls/credentials.ts";
+import { parseJson } from "#base/shape.ts";
 
 const BODY_BYTES_MAX = 256 * 1024 * 1024;
 
@@ -21,13 +22,8 @@ export async function requestJson(
   const address = { host: hostname.replace(/^\[(.*)\]$/, "$1"), port: Number(port) };
   const question = { method, path: pathname + search, body: text, timeoutMs, token } as const;
   const reply = await ask(address, question, { credentials, bytesMax: BODY_BYTES_MAX });
-  return "errorCode" in reply ? null : parse(reply.status, reply.text);
-}
-
-function parse(status: number, text: string): JsonResponse | null {
-  try {
-    return { status, body: JSON.parse(text) as unknown };
-  } catch {
-    return status >= 400 ? { status, body: text } : null;
-  }
+  if ("errorCode" in reply) return null;
+  const value = parseJson(reply.text);
+  if (value !== undefined) return { status: reply.status, body: value };
+  return reply.status >= 400 ? { status: reply.status, body: reply.text } : null;
 }

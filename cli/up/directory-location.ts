@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
+import { object, parseJsonAs, text } from "#base/shape.ts";
 import { readText } from "../local/files.ts";
 
 /** `run/place.json`: which folder of this machine the data was last started in. A copy of it is another one. */
@@ -16,17 +17,8 @@ export const PLACE_FILE = "place.json";
 export function placeOf(folder: string, file: string): { readonly isSame: boolean; readonly now: DirectoryLocation } {
   const { dev, ino } = statSync(folder, { bigint: true });
   const [device, inode] = [String(dev), String(ino)];
-  const before = placeIn(readText(file));
+  const before = parseJsonAs<DirectoryLocation>(readText(file) ?? "", object({ copy: text }));
   const isSame = before?.device === device && before.inode === inode;
   const copy = before === null ? "" : isSame ? before.copy : randomUUID();
   return { isSame, now: { device, inode, copy } };
-}
-
-function placeIn(text: string | null): DirectoryLocation | null {
-  try {
-    const place = JSON.parse(text ?? "null") as Partial<DirectoryLocation> | null;
-    return typeof place?.copy === "string" ? (place as DirectoryLocation) : null;
-  } catch {
-    return null;
-  }
 }

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { isObject } from "#base/shape.ts";
+import { isObject, parseJson } from "#base/shape.ts";
 import type { CompiledSchema, SchemaTexts } from "./compiled-schema.ts";
 import { JsonWriter } from "./json-writer.ts";
 import { checkDepth, reject, VALUES_MAX } from "./limits.ts";
@@ -7,11 +7,8 @@ import { checkDepth, reject, VALUES_MAX } from "./limits.ts";
 const TITLE_LENGTH_MAX = 200;
 
 export function parsedJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return reject("it is not valid JSON");
-  }
+  const value = parseJson(text);
+  return value === undefined ? reject("it is not valid JSON") : value;
 }
 
 /** The payload is JSON already. It is not validated against the schema, so no `$ref` is followed. */

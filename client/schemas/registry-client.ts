@@ -1,7 +1,7 @@
 import type { Agent, IncomingMessage } from "node:http";
 import type { Clock } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { isObject, list, nullable, object, optional, text, whole } from "#base/shape.ts";
+import { isObject, list, nullable, object, optional, parseJson, text, whole } from "#base/shape.ts";
 import type { SchemaTexts } from "./compiled-schema.ts";
 import type { SchemaFormat } from "./decoding.ts";
 import { MEBIBYTE, SCHEMA_BYTES_MAX } from "./limits.ts";
@@ -155,7 +155,7 @@ class Download {
       const response = await this.#request(path);
       if (response.statusCode === 404 && fallback !== undefined) return await this.#get(fallback, what);
       if (response.statusCode !== 200) throw statusError(response.statusCode ?? 0, what);
-      body = jsonOrNull(await this.#body(response));
+      body = parseJson(await this.#body(response));
     } catch (cause) {
       if (isTidemarkError(cause)) throw cause;
       const code = isObject(cause) && typeof cause["code"] === "string" ? cause["code"] : "connection failed";
@@ -201,14 +201,6 @@ const CONTEXT = /^:\.[^:]*:/;
 /** A referenced subject without a context is in the context of the schema that references it. */
 const inContextOf = (parent: string, subject: string): string =>
   CONTEXT.test(subject) ? subject : (CONTEXT.exec(parent)?.[0] ?? "") + subject;
-
-function jsonOrNull(body: string): unknown {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return null;
-  }
-}
 
 /** The body is not quoted: a proxy's error page may repeat the request's headers. */
 function statusError(status: number, what: string): TidemarkError {

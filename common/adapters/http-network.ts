@@ -2,6 +2,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TidemarkError } from "../base/errors.ts";
+import { parseJson } from "../base/shape.ts";
 import { INCARNATION_PATH } from "../contract/control.ts";
 import { FEATURES, FEATURES_HEADER, featuresIn } from "../contract/features.ts";
 import type { Address, ExchangeResult, ExchangeServer, Network, ProbeResult } from "../ports/network.ts";
@@ -20,14 +21,6 @@ import { type PeerTls, tryTlsFirst } from "./tls/peer-tls.ts";
 
 /** A client whose exchange is refused has this long to read the answer and close the connection. */
 const REFUSED_MS_MAX = 5000;
-
-function parseJson(text: string): unknown {
-  try {
-    return text === "" ? null : JSON.parse(text);
-  } catch {
-    return null;
-  }
-}
 
 /**
  * The network between brokers and controller, over HTTP/1.1. Each request carries the internal token that is current
@@ -66,7 +59,7 @@ export function httpNetwork(
         token: "",
       });
       if ("errorCode" in answer) return answer.errorCode === "ECONNREFUSED" ? { kind: "refused" } : { kind: "silent" };
-      const body = parseJson(answer.text) as { incarnation?: unknown } | null;
+      const body = parseJson(answer.text) as { incarnation?: unknown } | null | undefined;
       if (typeof body?.incarnation !== "string") return { kind: "silent" };
       return { kind: "answered", incarnation: body.incarnation };
     },
@@ -74,7 +67,7 @@ export function httpNetwork(
     async post(address, path, body, { timeoutMs }) {
       const text = JSON.stringify(body);
       const answer = await question(address, { method: "POST", path, body: text, timeoutMs, token: tokens.current });
-      return "errorCode" in answer ? null : { status: answer.status, body: parseJson(answer.text) };
+      return "errorCode" in answer ? null : { status: answer.status, body: parseJson(answer.text) ?? null };
     },
   };
 }
@@ -114,7 +107,7 @@ async function handlePost(
     return sendJson(response, 415, { error: "content-type must be application/json" });
   }
   const text = await readBody(message);
-  const body = parseJson(text);
+  const body = parseJson(text) ?? null;
   if (text !== "" && body === null) return sendJson(response, 400, { error: "the body is not valid JSON" });
   const answer = await exchanges.onPost(message.url ?? "", body);
   sendJson(response, answer.status, answer.body);

@@ -1,5 +1,18 @@
 import { expect, test } from "@jest/globals";
-import { flag, list, nullable, object, oneOf, optional, text, textMap, whole } from "./shape.ts";
+import {
+  flag,
+  list,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  parseJson,
+  parseJsonAs,
+  tagged,
+  text,
+  textMap,
+  whole,
+} from "./shape.ts";
 
 const shape = object({
   name: text,
@@ -32,4 +45,18 @@ test.each([
 
 test.each([null, [], "text", undefined])("%j is no object", (value) => {
   expect(shape(value)).toBe(false);
+});
+
+test("text that is not valid JSON is distinguished from null", () => {
+  expect(["null", "0", "", "{"].map(parseJson)).toEqual([null, 0, undefined, undefined]);
+});
+
+test("parsed JSON is returned only if it has the shape", () => {
+  expect(['"a"', "1", "{"].map((json) => parseJsonAs(json, optional(text)))).toEqual(["a", null, null]);
+});
+
+test("a tag selects the shape, and an unknown or inherited name selects none", () => {
+  const check = tagged("kind", { topic: object({ name: text }) });
+  expect(check({ kind: "topic", name: "orders" })).toBe(true);
+  expect([{ kind: "topic" }, { kind: "group" }, { kind: "toString" }, {}, null].filter(check)).toEqual([]);
 });

@@ -55,3 +55,26 @@ export const object = (fields: Readonly<Record<string, Check>>): Check => {
 
 /** An object whose values are all strings. */
 export const textMap: Check = (value) => isObject(value) && Object.values(value).every(text);
+
+/** An object whose field `tag` selects its shape. */
+export const tagged =
+  (tag: string, shapes: Readonly<Record<string, Check>>): Check =>
+  (value) => {
+    const name = isObject(value) ? value[tag] : undefined;
+    return typeof name === "string" && Object.hasOwn(shapes, name) && shapes[name]!(value);
+  };
+
+/** Undefined if the text is not valid JSON. */
+export function parseJson(json: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Null if the text is not valid JSON, or its value does not have the shape. */
+export function parseJsonAs<T>(json: string, shape: Check): T | null {
+  const value = parseJson(json);
+  return value !== undefined && shape(value) ? (value as T) : null;
+}

@@ -1,4 +1,4 @@
-import { flag, list, nullable, object, oneOf, text, whole } from "../base/shape.ts";
+import { flag, list, nullable, object, oneOf, parseJsonAs, text, whole } from "../base/shape.ts";
 import { type PasswordMechanism, SYSTEM_PREFIX, scramMechanismNames } from "./users.ts";
 
 /* What the operator tells the console's pod. Both always come from the same image. */
@@ -67,10 +67,5 @@ const isSettings = object({
 
 /** Null unless every field is present: a missing `login` must not mean anonymous access. */
 export function parseConsoleSettings(json: string): ConsoleSettings | null {
-  try {
-    const value: unknown = JSON.parse(json);
-    return isSettings(value) ? (value as ConsoleSettings) : null;
-  } catch {
-    return null;
-  }
+  return parseJsonAs<ConsoleSettings>(json, isSettings);
 }

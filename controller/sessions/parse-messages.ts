@@ -7,6 +7,7 @@ import {
   object,
   oneOf,
   optional,
+  tagged,
   text,
   textMap,
   whole,
@@ -166,11 +167,7 @@ const amounts = list(whole(0));
 /** A later version may append numbers. */
 const partitionSample: Check = (value) => amounts(value) && (value as number[]).length >= 5;
 
-const admin: Check = (value) => {
-  if (!isObject(value) || typeof value["kind"] !== "string" || !Object.hasOwn(adminRequests, value["kind"]))
-    return false;
-  return adminRequests[value["kind"] as AdminRequest["kind"]](value);
-};
+const admin = tagged("kind", adminRequests);
 
 const messages: Readonly<Record<ToController["type"], Check>> = {
   register: object({
@@ -295,11 +292,11 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
   admin: object({ call: whole(0), request: admin }),
 };
 
+const message = tagged("type", messages);
+
 /** The message that a broker sent, or null when it is none of ours. */
-export function parseToController(value: unknown): ToController | null {
-  if (!isObject(value) || typeof value["type"] !== "string" || !Object.hasOwn(messages, value["type"])) return null;
-  return messages[value["type"] as ToController["type"]](value) ? (value as unknown as ToController) : null;
-}
+export const parseToController = (value: unknown): ToController | null =>
+  message(value) ? (value as ToController) : null;
 
 /** An administrative request, or null when it is none. */
 export const parseAdminRequest = (value: unknown): AdminRequest | null =>

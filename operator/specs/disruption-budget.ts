@@ -1,5 +1,5 @@
 import type { V1PodDisruptionBudget } from "@kubernetes/client-node";
-import { isObject } from "#base/shape.ts";
+import { isObject, parseJson } from "#base/shape.ts";
 import { fieldsOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
@@ -69,12 +69,8 @@ export function budgetIn(object: KubernetesObject): Budget {
 }
 
 function parseSharedNodes(text: string): SharedNodes {
-  try {
-    const parsed: unknown = JSON.parse(text);
-    const isValid =
-      isObject(parsed) && Object.values(parsed).every((ids) => Array.isArray(ids) && ids.every(Number.isInteger));
-    return isValid ? (parsed as SharedNodes) : {};
-  } catch {
-    return {};
-  }
+  const parsed = parseJson(text);
+  const isValid =
+    isObject(parsed) && Object.values(parsed).every((ids) => Array.isArray(ids) && ids.every(Number.isInteger));
+  return isValid ? (parsed as SharedNodes) : {};
 }

@@ -1,4 +1,4 @@
-import { isObject } from "#base/shape.ts";
+import { isObject, parseJson } from "#base/shape.ts";
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import type { TenantLimits } from "../resources/tenants.ts";
 import { listenersOf } from "./broker-json.ts";
@@ -19,14 +19,10 @@ export interface SecurityRecord {
 
 /** @param tokenSecret  the Secret with the internal token. @returns null if there is no valid record. */
 export function securityRecordIn(tokenSecret: KubernetesObject | null): SecurityRecord | null {
-  try {
-    const record: unknown = JSON.parse(tokenSecret?.metadata.annotations?.[SECURITY_RECORD_ANNOTATION] ?? "null");
-    const ports = isObject(record) && isObject(record["protection"]) ? record["protection"]["ports"] : null;
-    return Array.isArray(ports) && ports.every(isObject) ? (record as unknown as SecurityRecord) : null;
-  } catch {
-    // Edited by hand: the operator infers the record from the running configuration again.
-    return null;
-  }
+  // If the record was edited by hand and is not valid, the operator infers it from the running configuration again.
+  const record = parseJson(tokenSecret?.metadata.annotations?.[SECURITY_RECORD_ANNOTATION] ?? "null");
+  const ports = isObject(record) && isObject(record["protection"]) ? record["protection"]["ports"] : null;
+  return Array.isArray(ports) && ports.every(isObject) ? (record as SecurityRecord) : null;
 }
 
 /**

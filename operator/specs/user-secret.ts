@@ -1,3 +1,4 @@
+import { parseJson } from "#base/shape.ts";
 import { BINDING_FILES } from "#contract/client-access.ts";
 import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { secretNameOf } from "../resources/user.ts";
@@ -77,12 +78,8 @@ function changesOf(there: Texts, wanted: Texts, ours: readonly string[]): Record
 
 function askedBefore(secret: KubernetesObject): { labels: readonly string[]; annotations: readonly string[] } {
   const nothing = { labels: [], annotations: [] };
-  try {
-    const noted = secret.metadata.annotations?.[SECRET_METADATA_ANNOTATION] ?? "{}";
-    return { ...nothing, ...(JSON.parse(noted) as Partial<typeof nothing>) };
-  } catch {
-    return nothing;
-  }
+  const noted = secret.metadata.annotations?.[SECRET_METADATA_ANNOTATION] ?? "{}";
+  return { ...nothing, ...(parseJson(noted) as Partial<typeof nothing> | undefined) };
 }
 
 /** Another password is asked for than the one in the Secret. */

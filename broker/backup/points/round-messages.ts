@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { parseJson } from "#base/shape.ts";
 import type { Problem } from "#contract/backup.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import type { PartitionRef } from "../../remote/format/object-keys.ts";
@@ -84,10 +85,6 @@ export const encodeMessage = (message: object): Uint8Array => Buffer.from(JSON.s
 
 /** Null if the bytes are no JSON object. The fields are not checked: only brokers of the cluster send them. */
 export function decodeMessage(bytes: Uint8Array): object | null {
-  try {
-    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
-    return typeof value === "object" ? value : null;
-  } catch {
-    return null;
-  }
+  const value = parseJson(new TextDecoder().decode(bytes));
+  return typeof value === "object" ? value : null;
 }

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { subjectOf } from "#adapters/tls/distinguished-name.ts";
-import { isObject } from "#base/shape.ts";
+import { isObject, parseJson } from "#base/shape.ts";
 import { principalOf } from "#contract/users.ts";
 import type { ClientSecurity } from "../../../client/security.ts";
 
@@ -16,12 +16,8 @@ export interface Identity {
 
 /** The claims of a JWT, not verified; none for an opaque token. */
 export function claimsOf(token: string): Readonly<Record<string, unknown>> {
-  try {
-    const claims: unknown = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString());
-    return isObject(claims) ? claims : {};
-  } catch {
-    return {};
-  }
+  const claims = parseJson(Buffer.from(token.split(".")[1] ?? "", "base64url").toString());
+  return isObject(claims) ? claims : {};
 }
 
 /**

@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import { TidemarkError } from "#base/errors.ts";
 import { controllerEpoch } from "#base/ids.ts";
-import { type Check, isObject, list, nullable, object, text, whole } from "#base/shape.ts";
+import { type Check, isObject, list, nullable, object, parseJson, text, whole } from "#base/shape.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { backupRowsOf, hasSecurity, type State, type StoredState } from "../../../controller/machine/state.ts";
 import {
@@ -140,12 +140,7 @@ function isChecksumValid(data: string): boolean {
 
 function decoder<T>(hasShape: Check): (object: ShardObject) => T {
   return ({ metadata: { name }, spec }) => {
-    let value: unknown;
-    try {
-      value = JSON.parse(spec.data);
-    } catch {
-      throw unreadable(name);
-    }
+    const value = parseJson(spec.data);
     if (!isObject(value)) throw unreadable(name);
     // An older operator writes no checksum.
     if ("crc" in value && !isChecksumValid(spec.data)) throw unreadable(name);

@@ -1,3 +1,4 @@
+import { parseJson } from "#base/shape.ts";
 import { canonicalBrokerConfig, validateStaticConfig } from "#contract/config-validation.ts";
 import { effectiveBrokerConfig, NO_BROKER_CONFIG } from "#contract/config-values.ts";
 import type { ConfigChange } from "#contract/control.ts";
@@ -31,11 +32,7 @@ const annotation = (configMap: KubernetesObject | null, name: string): string =>
 /** What an annotation of the ConfigMap holds as JSON; null when it is not there, or was edited by hand into no JSON. */
 export function noted(configMap: KubernetesObject | null, name: string): unknown {
   const text = annotation(configMap, name);
-  try {
-    return text === "" ? null : (JSON.parse(text) as unknown);
-  } catch {
-    return null;
-  }
+  return text === "" ? null : (parseJson(text) ?? null);
 }
 
 function acceptedBefore(configMap: KubernetesObject | null): Config {

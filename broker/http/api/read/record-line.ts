@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { parseJson } from "#base/shape.ts";
 import { mapInSteps } from "#base/time-slices.ts";
 import type { OpenedRecord, RecordHeader } from "#protocol/records/record-batch-records.ts";
 import { isSyntaxError, LargeJson } from "../large-json.ts";
@@ -78,12 +79,7 @@ const JSON_START = /^[\s]*[{["\-0-9tfn]/;
 
 function isJson(text: string): boolean {
   if (!JSON_START.test(text)) return false;
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
+  return parseJson(text) !== undefined;
 }
 
 /** In valid JSON, line feeds stand between tokens only, where a blank means the same. */

@@ -1,4 +1,5 @@
 import type { V1PodTemplateSpec, V1StatefulSet } from "@kubernetes/client-node";
+import { parseJson } from "#base/shape.ts";
 import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
 import { fieldsOf, type Json, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import type { SpecContext } from "../../../specs/context.ts";
@@ -44,12 +45,8 @@ export const templateOf = (statefulSet: KubernetesObject | null): Template | nul
 export function previousTemplateOf(statefulSet: KubernetesObject | null): Template | null {
   const text = statefulSet?.metadata.annotations?.[PREVIOUS_TEMPLATE_ANNOTATION];
   if (text === undefined) return null;
-  try {
-    return JSON.parse(text) as Template;
-  } catch {
-    // Edited by hand: then there is nothing to go back to.
-    return null;
-  }
+  // If the annotation was edited by hand and is not valid JSON, there is no template to roll back to.
+  return (parseJson(text) ?? null) as Template | null;
 }
 
 /**
