@@ -1,4 +1,5 @@
 import type { BrokerId, StorageId } from "#base/ids.ts";
+import { addCount } from "#base/maps.ts";
 import type { BalancingStatus, MoveCause } from "#contract/balancing.ts";
 import type { Reassignment } from "#contract/control.ts";
 import type { WaitReason } from "#contract/election-wait.ts";
@@ -139,13 +140,10 @@ export function statusOf(state: State, at: Runtime): ControllerStatus {
   const leads = new Map<BrokerId, number>();
   const assigned = new Map<BrokerId, number>();
   const unconfirmed = new Map<BrokerId, number>();
-  const count = (counts: Map<BrokerId, number>, broker: BrokerId): void => {
-    counts.set(broker, (counts.get(broker) ?? 0) + 1);
-  };
   const partitions = [...allPartitions(state)].map(({ row }) => {
-    count(leads, row.leader);
-    for (const broker of row.replicas) count(assigned, broker);
-    for (const broker of row.removed) count(unconfirmed, broker);
+    addCount(leads, row.leader, 1);
+    for (const broker of row.replicas) addCount(assigned, broker, 1);
+    for (const broker of row.removed) addCount(unconfirmed, broker, 1);
     if (hasLeader(row)) return row;
     const { brokers, reason } = waitOf(row);
     return { ...row, waitingFor: brokers, waitReason: reason };

@@ -1,3 +1,4 @@
+import { getOrCreate } from "#base/maps.ts";
 import type { Counter, Gauge, Metrics } from "#base/metrics.ts";
 import type { BackupProgress, BackupWindow } from "#contract/backup.ts";
 
@@ -80,8 +81,6 @@ export class BackupFigures {
   }
 
   #failuresOf(reason: string): Counter {
-    const counter = this.#failures.get(reason) ?? this.#metrics.counter(FAILURES, FAILURES_HELP, { reason });
-    this.#failures.set(reason, counter);
-    return counter;
+    return getOrCreate(this.#failures, reason, () => this.#metrics.counter(FAILURES, FAILURES_HELP, { reason }));
   }
 }

@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
+import { getOrCreate } from "#base/maps.ts";
 import { canAll, CONSUMER_GROUPS, SHARE_GROUPS, TRANSACTIONS } from "#contract/abilities.ts";
 import type { BackupRow } from "#contract/backup.ts";
 import { type GroupConfigs, NO_GROUP_CONFIGS, withGroupConfigRows } from "#contract/group-settings.ts";
@@ -310,11 +311,7 @@ export class MetadataImage {
 
   #applyPartition(row: PartitionRow): boolean {
     if (this.#deletions.has(row.topicId)) return false;
-    let rows = this.#partitions.get(row.topicId);
-    if (rows === undefined) {
-      rows = [];
-      this.#partitions.set(row.topicId, rows);
-    }
+    const rows = getOrCreate(this.#partitions, row.topicId, () => []);
     const known = rows[row.partition];
     if (known !== undefined && known.partitionEpoch >= row.partitionEpoch) return false;
     rows[row.partition] = row;

@@ -1,4 +1,5 @@
 import type { TopicId } from "#base/ids.ts";
+import { getOrCreate } from "#base/maps.ts";
 import type { Replica } from "./replica.ts";
 
 /** The replicas of this broker, by topic id and by topic name. */
@@ -37,11 +38,7 @@ export class ReplicaTable {
 }
 
 function put<Key>(table: Map<Key, Map<number, Replica>>, key: Key, partition: number, replica: Replica): void {
-  let partitions = table.get(key);
-  if (partitions === undefined) {
-    partitions = new Map();
-    table.set(key, partitions);
-  }
+  const partitions = getOrCreate(table, key, () => new Map());
   partitions.set(partition, replica);
 }
 

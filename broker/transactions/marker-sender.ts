@@ -146,12 +146,7 @@ export class MarkerSender {
 }
 
 function requestOf(markers: readonly OwedMarker[]): WriteTxnMarkersRequest["markers"] {
-  const partitions = new Map<TxnMarker, OwedMarker[]>();
-  for (const marker of markers) {
-    const known = partitions.get(marker.txnMarker);
-    if (known === undefined) partitions.set(marker.txnMarker, [marker]);
-    else known.push(marker);
-  }
+  const partitions = Map.groupBy(markers, ({ txnMarker }) => txnMarker);
   return Array.from(partitions, ([txnMarker, owed]) => ({
     producerId: txnMarker.producerId,
     producerEpoch: txnMarker.producerEpoch,

@@ -1,4 +1,5 @@
 import type { BrokerId } from "../base/ids.ts";
+import { getOrCreate } from "../base/maps.ts";
 import type { MoveCause } from "../contract/balancing.ts";
 import type {
   ClusterModel,
@@ -130,11 +131,7 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
   }
 
   add(source: P): PartitionDraft<P> {
-    let topic = this.#topics.get(source.topic);
-    if (topic === undefined) {
-      topic = new TopicDraft();
-      this.#topics.set(source.topic, topic);
-    }
+    const topic = getOrCreate(this.#topics, source.topic, () => new TopicDraft());
     const replicas = source.replicas.map((id) => this.broker(id));
     const load = source.load === undefined ? NO_LOAD : rounded(source.load);
     const partition = {

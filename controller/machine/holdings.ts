@@ -1,4 +1,5 @@
 import { type BrokerId, NO_BROKER } from "#base/ids.ts";
+import { addCount } from "#base/maps.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 
 /** Sums over all partitions. They are kept up with every change, so that a new topic need not read all rows. */
@@ -28,13 +29,7 @@ export class HoldingsDraft implements Holdings {
   /** Counts a row in, or out. */
   count({ replicas, removing, leader }: PartitionRow, step: 1 | -1): void {
     this.partitionCount += step;
-    for (const broker of replicas) add(removing.includes(broker) ? this.removing : this.replicas, broker, step);
-    if (leader !== NO_BROKER) add(this.preferred, replicas[0] ?? leader, step);
+    for (const broker of replicas) addCount(removing.includes(broker) ? this.removing : this.replicas, broker, step);
+    if (leader !== NO_BROKER) addCount(this.preferred, replicas[0] ?? leader, step);
   }
-}
-
-function add(counts: Map<BrokerId, number>, broker: BrokerId, step: number): void {
-  const count = (counts.get(broker) ?? 0) + step;
-  if (count === 0) counts.delete(broker);
-  else counts.set(broker, count);
 }

@@ -139,15 +139,10 @@ export const FIRST_VERSION: MetadataVersion = { controllerEpoch: controllerEpoch
 export const collisionKey = (name: string): string => name.replaceAll(".", "_");
 
 export function stateOf(stored: StoredState, version: MetadataVersion, staticConfig: ConfigMap): State {
-  const partitions = new Map<TopicId, PartitionRow[]>();
+  const allRows = stored.partitions.map(wholeRow);
   const holdings = new HoldingsDraft();
-  for (const one of stored.partitions) {
-    const row = wholeRow(one);
-    holdings.count(row, 1);
-    const rows = partitions.get(row.topicId);
-    if (rows === undefined) partitions.set(row.topicId, [row]);
-    else rows.push(row);
-  }
+  for (const row of allRows) holdings.count(row, 1);
+  const partitions = Map.groupBy(allRows, ({ topicId }) => topicId);
   for (const rows of partitions.values()) rows.sort((a, b) => a.partition - b.partition);
   return {
     clusterId: stored.clusterId,

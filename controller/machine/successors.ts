@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { addCount, getOrCreate } from "#base/maps.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Move } from "./decision.ts";
@@ -23,7 +24,7 @@ export function successorsOf(state: State, departing: ReadonlySet<BrokerId>): Ma
   const affected: (readonly PartitionRow[])[] = [];
   for (const { topicId } of state.topics.values()) {
     const rows = state.partitions.get(topicId) ?? [];
-    for (const { leader } of rows) increment(totals, leader);
+    for (const { leader } of rows) addCount(totals, leader, 1);
     if (rows.some(({ leader }) => departing.has(leader))) affected.push(rows);
   }
   const successors = new Map<PartitionRow, BrokerId>();
@@ -52,10 +53,6 @@ function candidatesOf(state: State, row: PartitionRow, departing: ReadonlySet<Br
 const preferring = (brokers: BrokerId[], isPreferred: (broker: BrokerId) => boolean): BrokerId[] =>
   brokers.some(isPreferred) ? brokers.filter(isPreferred) : brokers;
 
-function increment(counts: Counts, broker: BrokerId): void {
-  counts.set(broker, (counts.get(broker) ?? 0) + 1);
-}
-
 /**
  * The leaders of one topic. A greedy choice can take the only candidate of a later partition, so earlier choices are
  * revised along augmenting paths, as in bipartite matching.
@@ -68,7 +65,7 @@ class TopicLeaders {
   readonly #alternatives = new Map<BrokerId, Map<BrokerId, Vacancy[]>>();
 
   constructor(rows: readonly PartitionRow[], shared: { totals: Counts; successors: Map<PartitionRow, BrokerId> }) {
-    for (const { leader } of rows) increment(this.#counts, leader);
+    for (const { leader } of rows) addCount(this.#counts, leader, 1);
     this.#totals = shared.totals;
     this.#successors = shared.successors;
   }
@@ -85,8 +82,8 @@ class TopicLeaders {
         if (vacancies.length > 0) reachedBy.set(other, vacancies.at(-1)!);
       }
     }
-    increment(this.#counts, best);
-    increment(this.#totals, best);
+    addCount(this.#counts, best, 1);
+    addCount(this.#totals, best, 1);
     let broker: BrokerId | undefined = best;
     while (broker !== undefined) broker = this.#assign(reachedBy.get(broker)!, broker);
   }
@@ -100,8 +97,7 @@ class TopicLeaders {
   #assign(vacancy: Vacancy, broker: BrokerId): BrokerId | undefined {
     const previous = this.#successors.get(vacancy.row);
     this.#successors.set(vacancy.row, broker);
-    const alternatives = this.#alternatives.get(broker) ?? new Map<BrokerId, Vacancy[]>();
-    this.#alternatives.set(broker, alternatives);
+    const alternatives = getOrCreate(this.#alternatives, broker, () => new Map<BrokerId, Vacancy[]>());
     for (const other of vacancy.candidates) {
       if (!alternatives.has(other)) alternatives.set(other, []);
       if (other !== broker) alternatives.get(other)!.push(vacancy);

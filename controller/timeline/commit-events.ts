@@ -1,4 +1,5 @@
 import type { TopicId } from "#base/ids.ts";
+import { getOrCreate } from "#base/maps.ts";
 import type { ClusterEvent, EventEffect, EventPosition, TopicChange } from "#contract/cluster-events.ts";
 import { changeBytes, EVENT_BYTES_MAX } from "#contract/event-history.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
@@ -25,11 +26,8 @@ class EventDraft {
 
   /** The list to which the caller appends the affected partitions. */
   partitions(effect: EventEffect, topic: string): number[] {
-    let topics = this.#effects.get(effect);
-    if (topics === undefined) this.#effects.set(effect, (topics = new Map()));
-    let partitions = topics.get(topic);
-    if (partitions === undefined) topics.set(topic, (partitions = []));
-    return partitions;
+    const topics = getOrCreate(this.#effects, effect, () => new Map());
+    return getOrCreate(topics, topic, () => []);
   }
 
   finish(): UntimedEvent {

@@ -1,9 +1,10 @@
 import type { BrokerId, TopicId } from "#base/ids.ts";
+import { addCount } from "#base/maps.ts";
 import { misplacedReplica, shareNode } from "#contract/failure-domains.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { RegisteredBroker } from "../../controller/status.ts";
 import type { StopLimit } from "../ports/cluster-overview.ts";
-import { Counts, mark, type Step } from "./counts.ts";
+import { mark, type Step } from "./counts.ts";
 import { isUnderReplicated, isUnsettled, targetFactor } from "./partition-health.ts";
 import { SharedNodeCensus } from "./shared-nodes.ts";
 
@@ -19,16 +20,16 @@ const locationsOf = (brokers: readonly RegisteredBroker[]): string =>
  */
 export class Census {
   partitionCount = 0;
-  readonly leads = new Counts<BrokerId>();
-  readonly assigned = new Counts<BrokerId>();
-  readonly unconfirmed = new Counts<BrokerId>();
-  readonly retained = new Counts<BrokerId>();
-  readonly factors = new Counts<number>();
+  readonly leads = new Map<BrokerId, number>();
+  readonly assigned = new Map<BrokerId, number>();
+  readonly unconfirmed = new Map<BrokerId, number>();
+  readonly retained = new Map<BrokerId, number>();
+  readonly factors = new Map<number, number>();
   readonly unsettled = new Set<PartitionRow>();
   readonly misplaced = new Set<PartitionRow>();
   readonly crowded = new Set<PartitionRow>();
   /** By their JSON. */
-  readonly #stopLimits = new Counts<string>();
+  readonly #stopLimits = new Map<string, number>();
   readonly #counted = new Map<TopicId, readonly PartitionRow[]>();
   readonly #brokers: ReadonlyMap<BrokerId, RegisteredBroker>;
   readonly #staying: readonly RegisteredBroker[];
@@ -71,13 +72,13 @@ export class Census {
 
   #step(row: PartitionRow, step: Step): void {
     this.partitionCount += step;
-    this.leads.step(row.leader, step);
-    for (const broker of row.replicas) this.assigned.step(broker, step);
-    for (const broker of row.removed) this.unconfirmed.step(broker, step);
+    addCount(this.leads, row.leader, step);
+    for (const broker of row.replicas) addCount(this.assigned, broker, step);
+    for (const broker of row.removed) addCount(this.unconfirmed, broker, step);
     if (row.lossyEpoch !== undefined || row.awaitsSync !== undefined) {
-      for (const broker of row.removed) this.retained.step(broker, step);
+      for (const broker of row.removed) addCount(this.retained, broker, step);
     }
-    this.factors.step(targetFactor(row), step);
+    addCount(this.factors, targetFactor(row), step);
     if (isUnsettled(row)) mark(this.unsettled, row, step);
     if (this.#locations !== "") this.#stepNodes(row, step);
     this.#shared?.census.step(row, step);
@@ -95,7 +96,7 @@ export class Census {
     if (spare > 0 && !shareNode(hosts)) return;
     for (const mates of Map.groupBy(hosts, ({ node, id }) => node ?? id).values()) {
       const limit: StopLimit = { brokers: mates.map(({ id }) => id).sort((a, b) => a - b), spare };
-      if (mates.length > spare) this.#stopLimits.step(JSON.stringify(limit), step);
+      if (mates.length > spare) addCount(this.#stopLimits, JSON.stringify(limit), step);
     }
   }
 }

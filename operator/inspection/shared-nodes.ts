@@ -1,6 +1,7 @@
+import { addCount } from "#base/maps.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { StopLimit } from "../ports/cluster-overview.ts";
-import { Counts, mark, type Step } from "./counts.ts";
+import { mark, type Step } from "./counts.ts";
 import { isUnderReplicated, targetFactor } from "./partition-health.ts";
 
 /** Counts the partitions that are affected because brokers share nodes. Updated per changed row, like the census. */
@@ -8,7 +9,7 @@ export class SharedNodeCensus {
   /** Partitions with two replicas on one node. */
   readonly crowded = new Set<PartitionRow>();
   /** By their JSON. */
-  readonly #limits = new Counts<string>();
+  readonly #limits = new Map<string, number>();
   readonly #groupOf: ReadonlyMap<number, number>;
 
   /** @param groups  the brokers of each node that has more than one. */
@@ -31,7 +32,7 @@ export class SharedNodeCensus {
     for (const brokers of this.#byNode(row.isr)) {
       if (brokers.length <= spare) continue;
       const limit: StopLimit = { brokers: brokers.sort((a, b) => a - b), spare };
-      this.#limits.step(JSON.stringify(limit), step);
+      addCount(this.#limits, JSON.stringify(limit), step);
     }
   }
 

@@ -1,3 +1,4 @@
+import { addCount } from "#base/maps.ts";
 import { keyOfObject, type ObjectName, objectKey } from "../ports/kubernetes.ts";
 import { clusterNameOf, type Referring } from "./cluster-reference.ts";
 
@@ -63,9 +64,7 @@ export class Claims<Resource extends Referring> {
   #count(resource: Resource, change: number): void {
     const [cluster, namespace] = [objectKey(clusterNameOf(resource)), resource.metadata.namespace ?? ""];
     const counts = this.#counts.get(cluster) ?? new Map<string, number>();
-    const count = (counts.get(namespace) ?? 0) + change;
-    if (count === 0) counts.delete(namespace);
-    else counts.set(namespace, count);
+    addCount(counts, namespace, change);
     if (counts.size === 0) this.#counts.delete(cluster);
     else this.#counts.set(cluster, counts);
   }

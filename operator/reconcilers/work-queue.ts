@@ -1,6 +1,7 @@
 import { backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
+import { addCount } from "#base/maps.ts";
 import type { Random } from "#base/random.ts";
 import type { ReconcileMeter } from "./ports.ts";
 
@@ -151,24 +152,18 @@ export class WorkQueue {
     };
     this.#running.add(key);
     this.#quick.add(key);
-    this.#countRunning(group, 1);
+    addCount(this.#runningByGroup, group, 1);
     const slow = this.#ports.clock.after(SLOW_MS, giveWay);
     const outcome = await this.#look(key);
     slow.cancel();
     this.#running.delete(key);
-    this.#countRunning(group, -1);
+    addCount(this.#runningByGroup, group, -1);
     this.#rest(key);
     this.#settle(key, outcome);
     if (this.#again.delete(key)) this.add(key);
     giveWay();
     if (this.#running.size > 0) return;
     for (const resolve of this.#onIdle.splice(0)) resolve();
-  }
-
-  #countRunning(group: string, step: number): void {
-    const count = (this.#runningByGroup.get(group) ?? 0) + step;
-    if (count === 0) this.#runningByGroup.delete(group);
-    else this.#runningByGroup.set(group, count);
   }
 
   #rest(key: string): void {

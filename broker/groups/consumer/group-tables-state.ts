@@ -1,5 +1,6 @@
 import { CompactMap } from "#base/compact-map.ts";
 import type { TopicId } from "#base/ids.ts";
+import { addCount, getOrCreate } from "#base/maps.ts";
 import { stringBytes } from "../../client-state/state-kinds.ts";
 import { assignmentBytes, memberBytes, topicNamesBytes } from "../group-memory.ts";
 import type { Partitions } from "./assignment.ts";
@@ -135,15 +136,15 @@ export class GroupTables {
     put(this.members, id, after);
     this.classicCount += (isClassic(after) ? 1 : 0) - (isClassic(before) ? 1 : 0);
     if (before !== null) {
-      for (const topic of before.topics) count(this.topicReaders, topic, -1);
-      if (before.topicRegex !== null) count(this.regexReaders, before.topicRegex, -1);
+      for (const topic of before.topics) addCount(this.topicReaders, topic, -1);
+      if (before.topicRegex !== null) addCount(this.regexReaders, before.topicRegex, -1);
       // Another member may be the instance by now.
       const { instanceId } = before;
       if (instanceId !== null && this.instances.get(instanceId) === id) this.instances.delete(instanceId);
     }
     if (after === null) return;
-    for (const topic of after.topics) count(this.topicReaders, topic, 1);
-    if (after.topicRegex !== null) count(this.regexReaders, after.topicRegex, 1);
+    for (const topic of after.topics) addCount(this.topicReaders, topic, 1);
+    if (after.topicRegex !== null) addCount(this.regexReaders, after.topicRegex, 1);
     if (after.instanceId !== null) this.instances.set(after.instanceId, id);
   }
 
@@ -165,8 +166,7 @@ export class GroupTables {
   #hold(member: string, parts: readonly HeldPartitions[]): void {
     for (const held of parts) {
       for (const [topic, partitions] of held) {
-        const holders = this.#holders.get(topic) ?? new Map<number, string>();
-        this.#holders.set(topic, holders);
+        const holders = getOrCreate(this.#holders, topic, () => new Map<number, string>());
         for (const partition of partitions.keys()) holders.set(partition, member);
       }
     }
@@ -191,10 +191,4 @@ const isClassic = (member: MemberMetadata | null): boolean => member !== null &&
 function put<T>(map: CompactMap<string, T>, key: string, value: T | null): void {
   if (value === null) map.delete(key);
   else map.set(key, value);
-}
-
-function count(counts: CompactMap<string, number>, key: string, change: number): void {
-  const next = (counts.get(key) ?? 0) + change;
-  if (next === 0) counts.delete(key);
-  else counts.set(key, next);
 }

@@ -9,6 +9,7 @@ import {
   type JWTVerifyOptions,
   jwtVerify,
 } from "jose";
+import { getOrCreate } from "#base/maps.ts";
 import { signatureAlgorithms } from "#contract/jwks.ts";
 import type { KeySet } from "./key-set.ts";
 
@@ -82,9 +83,7 @@ export class Jwt {
 const lookups = new WeakMap<KeySet, JWTVerifyGetKey>();
 
 function lookupOf(keySet: KeySet): JWTVerifyGetKey {
-  const lookup = lookups.get(keySet) ?? createLocalJWKSet({ keys: [...keySet.keys] });
-  lookups.set(keySet, lookup);
-  return lookup;
+  return getOrCreate(lookups, keySet, () => createLocalJWKSet({ keys: [...keySet.keys] }));
 }
 
 async function verifiedClaims(text: string, lookup: JWTVerifyGetKey, options: JWTVerifyOptions): Promise<JWTPayload> {

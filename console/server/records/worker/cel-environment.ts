@@ -11,6 +11,7 @@ import {
 } from "@bufbuild/cel";
 import { strings } from "@bufbuild/cel/ext";
 import { RE2JS } from "re2js";
+import { getOrCreate } from "#base/maps.ts";
 
 const PATTERNS_MAX = 64;
 const PATTERN_LENGTH_MAX = 2000;
@@ -69,9 +70,7 @@ export function celEnvironment(allowance: Allowance): CelEnv {
     if (pattern.length > PATTERN_LENGTH_MAX)
       throw new Error(`a pattern has more than ${PATTERN_LENGTH_MAX} characters`);
     if (patterns.size === PATTERNS_MAX) patterns.clear();
-    const compiled = patterns.get(pattern) ?? RE2JS.compile(pattern);
-    patterns.set(pattern, compiled);
-    return compiled;
+    return getOrCreate(patterns, pattern, () => RE2JS.compile(pattern));
   };
   const funcs = [...mixed, ...[...creating, ...extensions].map((one) => metered(one, allowance))];
   return celEnv({ funcs, re2: { compile } });
