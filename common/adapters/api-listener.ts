@@ -1,7 +1,7 @@
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { TidemarkError } from "../base/errors.ts";
 import type { Address } from "../ports/network.ts";
+import { listen } from "./listen.ts";
 import { nodeHttp } from "./node-http.ts";
 import type { StartTls } from "./tcp-listener.ts";
 import { acceptTls } from "./tls/http-over-tls.ts";
@@ -25,7 +25,7 @@ export interface ApiListener {
  * are closed. With `startTls` the port accepts TLS only.
  * @throws TidemarkError PORT_IN_USE, BAD_INPUT
  */
-export function listenApi(
+export async function listenApi(
   { host, port }: Address,
   handle: (request: IncomingMessage, response: ServerResponse) => void,
   { admit = () => true, startTls }: { admit?: (socket: Socket) => boolean; startTls?: StartTls | undefined } = {},
@@ -51,20 +51,22 @@ export function listenApi(
     if (code === "ECONNRESET" || !socket.writable) return void socket.destroy();
     socket.end(refusalOf(code));
   });
-  return new Promise((resolve, reject) => {
-    // Errors after the port is open concern a single connection that could not be accepted. The port stays open.
-    server.on("error", (cause: NodeJS.ErrnoException) => reject(listenError(cause, { host, port })));
-    server.listen({ port, ...(host === "" ? {} : { host }) }, () => {
-      const bound = server.address();
-      const actual = typeof bound === "object" && bound !== null ? bound.port : port;
-      const close = (graceMs: number): Promise<void> => {
-        const closed = closeServer(server, graceMs);
+  const where = host === "" ? `port ${port}` : `${host}:${port}`;
+  const name = host === "" ? `HTTP ${where}` : `HTTP port ${where}`;
+  const failure = ({ message }: Error): string => `cannot listen on ${where}: ${message}`;
+  return {
+    address: { host, port: await listen(server, { host, port }, { name, failure }) },
+    close: (graceMs) =>
+      new Promise((resolve) => {
+        const timer = setTimeout(() => server.closeAllConnections(), graceMs);
+        server.close(() => {
+          clearTimeout(timer);
+          resolve();
+        });
+        server.closeIdleConnections();
         closeUnknown?.();
-        return closed;
-      };
-      resolve({ address: { host, port: actual }, close });
-    });
-  });
+      }),
+  };
 }
 
 const refusals: ReadonlyMap<string | undefined, readonly [number, string]> = new Map([
@@ -80,24 +82,4 @@ function refusalOf(code: string | undefined): string {
     `HTTP/1.1 ${status} ${message}\r\nconnection: close\r\ncontent-type: application/vnd.kafka.v2+json\r\n` +
     `content-length: ${body.length}\r\n\r\n${body}`
   );
-}
-
-function listenError(cause: NodeJS.ErrnoException, { host, port }: Address): TidemarkError {
-  const where = host === "" ? `port ${port}` : `${host}:${port}`;
-  if (cause.code === "EADDRINUSE") {
-    const what = `HTTP ${host === "" ? where : `port ${where}`} is in use; stop its process or choose another port`;
-    return new TidemarkError("PORT_IN_USE", what, { cause });
-  }
-  return new TidemarkError("BAD_INPUT", `cannot listen on ${where}: ${cause.message}`, { cause });
-}
-
-function closeServer(server: Server, graceMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => server.closeAllConnections(), graceMs);
-    server.close(() => {
-      clearTimeout(timer);
-      resolve();
-    });
-    server.closeIdleConnections();
-  });
 }

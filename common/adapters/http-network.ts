@@ -1,7 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { TidemarkError } from "../base/errors.ts";
 import { parseJson } from "../base/shape.ts";
 import { INCARNATION_PATH } from "../contract/control.ts";
 import { FEATURES, FEATURES_HEADER, featuresIn } from "../contract/features.ts";
@@ -10,6 +9,7 @@ import type { Tokens } from "../ports/tokens.ts";
 import { dialExchange } from "./exchange-dial.ts";
 import { EXCHANGE_PROTOCOL, exchangeAccepted, exchangeRequest, featureFields } from "./exchange-request.ts";
 import { ask, bearer, type Question, readBody, type Reply } from "./http-question.ts";
+import { listen } from "./listen.ts";
 import { nodeHttp } from "./node-http.ts";
 import type { GuardedRequest, RequestGuard } from "./request-guard.ts";
 import { reusingSocket } from "./reusing-socket.ts";
@@ -184,40 +184,21 @@ function onUpgrade(
  * Listens for the other processes of the cluster.
  * @throws TidemarkError PORT_IN_USE
  */
-export function serveHttp(options: HttpServerOptions): Promise<HttpServer> {
+export async function serveHttp(options: HttpServerOptions): Promise<HttpServer> {
   const server: Server = nodeHttp.createServer((message, response) => onRequest(options, message, response));
   const closeUnknown = options.startTls === undefined ? null : acceptTls(server, options.startTls);
   const upgraded = new Set<Duplex>();
   server.on("upgrade", (message, accepted, head) => onUpgrade(options, message, { accepted, head, upgraded }));
-  return new Promise((resolve, reject) => {
-    // Errors after the port is open concern a single connection that could not be accepted. The port stays open.
-    server.on("error", (cause: NodeJS.ErrnoException) => {
-      const where = `${options.host}:${options.port}`;
-      reject(
-        cause.code === "EADDRINUSE"
-          ? new TidemarkError("PORT_IN_USE", `HTTP port ${where} is in use; stop its process or choose another port`, {
-              cause,
-            })
-          : new TidemarkError("BAD_INPUT", `cannot listen on ${where}: ${cause.message}`, { cause }),
-      );
-    });
-    server.listen(options.port, options.host, () => {
-      const bound = server.address();
-      const port = typeof bound === "object" && bound !== null ? bound.port : options.port;
-      const close = (): Promise<void> => {
-        const closed = closeServer(server, upgraded);
+  const { host, port } = options;
+  const failure = ({ message }: Error): string => `cannot listen on ${host}:${port}: ${message}`;
+  return {
+    address: { host, port: await listen(server, { host, port }, { name: `HTTP port ${host}:${port}`, failure }) },
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+        server.closeAllConnections();
+        for (const socket of upgraded) socket.destroy();
         closeUnknown?.();
-        return closed;
-      };
-      resolve({ address: { host: options.host, port }, close });
-    });
-  });
-}
-
-function closeServer(server: Server, upgraded: ReadonlySet<Duplex>): Promise<void> {
-  return new Promise((resolve) => {
-    server.close(() => resolve());
-    server.closeAllConnections();
-    for (const socket of upgraded) socket.destroy();
-  });
+      }),
+  };
 }

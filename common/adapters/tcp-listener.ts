@@ -1,6 +1,6 @@
-import { createServer, type Server, type Socket } from "node:net";
-import { TidemarkError } from "../base/errors.ts";
+import { createServer, type Socket } from "node:net";
 import type { Address, ByteStream } from "../ports/network.ts";
+import { listen } from "./listen.ts";
 import { reusingSocket } from "./reusing-socket.ts";
 
 /** Connections that the kernel queues while the broker is busy. */
@@ -25,7 +25,7 @@ export type StartTls = (accepted: Socket, onOpen: (socket: Socket, subject: stri
  * @throws TidemarkError PORT_IN_USE, or BAD_INPUT for a host or port that cannot be listened on.
  */
 export async function listenTcp(
-  address: Address,
+  { host, port }: Address,
   accept: (stream: ByteStream, subject: string | null) => void,
   { admit = () => true, startTls }: { admit?: (socket: Socket) => boolean; startTls?: StartTls | undefined } = {},
 ): Promise<TcpListener> {
@@ -44,11 +44,11 @@ export async function listenTcp(
     if (admit(socket)) accept(stream, null);
     else socket.destroy();
   });
-  await listen(server, address);
-  const bound = server.address();
-  const port = bound !== null && typeof bound === "object" ? bound.port : address.port;
+  const name = host === "" ? `port ${port}` : `${host}:${port}`;
+  const failure = ({ code }: NodeJS.ErrnoException): string =>
+    `cannot listen on ${name} (${code ?? "failed"}); check host and port`;
   return {
-    address: { host: address.host, port },
+    address: { host, port: await listen(server, { host, port, backlog: BACKLOG }, { name, failure }) },
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
@@ -56,29 +56,4 @@ export async function listenTcp(
         for (const socket of inHandshake) socket.destroy();
       }),
   };
-}
-
-function listen(server: Server, { host, port }: Address): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once("error", (cause: NodeJS.ErrnoException) => reject(listenError(cause, { host, port })));
-    server.listen({ port, backlog: BACKLOG, ...(host === "" ? {} : { host }) }, () => {
-      server.removeAllListeners("error");
-      server.on("error", () => {
-        // A single connection could not be accepted, for instance because too many files are open. The port stays open.
-      });
-      resolve();
-    });
-  });
-}
-
-function listenError(cause: NodeJS.ErrnoException, { host, port }: Address): TidemarkError {
-  const where = host === "" ? `port ${port}` : `${host}:${port}`;
-  if (cause.code === "EADDRINUSE") {
-    return new TidemarkError("PORT_IN_USE", `${where} is in use; stop its process or choose another port`, {
-      cause,
-    });
-  }
-  return new TidemarkError("BAD_INPUT", `cannot listen on ${where} (${cause.code ?? "failed"}); check host and port`, {
-    cause,
-  });
 }
