@@ -5,7 +5,7 @@ import { nodeClock } from "#adapters/node-clock.ts";
 import { openFolder } from "#adapters/node-disk.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { readOptionsFile } from "#adapters/options-file.ts";
-import { exitOnUncaughtErrors, reasonOf, stopOnSignals } from "#adapters/process-end.ts";
+import { type Die, dieAs, EXIT, exitOnUncaughtErrors, reasonOf, stopOnSignals } from "#adapters/process-end.ts";
 import { tokenGuard } from "#adapters/request-guard.ts";
 import { certificatesIn } from "#adapters/tls/certificate-folder.ts";
 import { ProcessTls } from "#adapters/tls/process-tls.ts";
@@ -29,9 +29,6 @@ import { Controller, type ControllerEnd } from "./controller.ts";
 import { type ControllerProcessOptions, isAmong, parseControllerOptions } from "./options.ts";
 import { FileStore, STORE_FILES } from "./store/file-store.ts";
 
-/** Exit codes of a controller process: the supervisor starts it again after any but a bad start. */
-const EXIT = { failed: 1, badStart: 2 } as const;
-
 /** The cluster as the controller sees it: all of it, and without its topics for those who ask often. */
 const pages = new Map<string, (controller: Controller) => object>([
   ["/v1/status", (controller) => controller.status()],
@@ -41,11 +38,7 @@ const pages = new Map<string, (controller: Controller) => object>([
 /** POST: `tidemark up --recover` beside a running cluster. */
 const RECOVER_PATH = "/v1/recover";
 
-/** One line for people on standard error, then the end. */
-function die(code: number, what: string): never {
-  process.stderr.write(`tidemark controller: ${what}\n`);
-  process.exit(code);
-}
+const die: Die = dieAs("controller");
 
 /** The controller as a process of its own, its state in a folder. */
 export async function runController(args: readonly string[]): Promise<void> {
@@ -53,7 +46,7 @@ export async function runController(args: readonly string[]): Promise<void> {
     const { text, file } = await readOptionsFile(args, "controller/main.ts");
     const options = parseControllerOptions(text, file);
     const logger = winstonLogger({ controller: options.http.port }, options.logLevel);
-    exitOnUncaughtErrors(logger, (reason) => die(EXIT.failed, reason));
+    exitOnUncaughtErrors(logger, die);
     await serve(options, logger);
   } catch (error) {
     die(EXIT.badStart, reasonOf(error));

@@ -3,7 +3,7 @@ import { processMetrics } from "#adapters/process-metrics.ts";
 import { type HttpServer, serveHttp } from "#adapters/http-network.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
-import { exitOnUncaughtErrors, reasonOf, stopOnSignals } from "#adapters/process-end.ts";
+import { type Die, dieAs, EXIT, exitOnUncaughtErrors, reasonOf, stopOnSignals } from "#adapters/process-end.ts";
 import { type RequestGuard, tokenGuard } from "#adapters/request-guard.ts";
 import { Handshakes } from "#adapters/tls/handshakes.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
@@ -27,28 +27,19 @@ import type { Election, ElectionHandlers } from "./ports/election.ts";
 import { CONTROLLERS, ReconcilerHost } from "./reconciler-host.ts";
 import { clusterHostOf } from "./specs/certificates.ts";
 
-const EXIT = { failed: 1, badStart: 2 } as const;
 /** A request to the API server that takes longer holds up nobody who waits for the next controller. */
 const RECONCILES_MS_MAX = 250;
 /** For controllers to leave their metadata as earlier releases read it. The pod is killed after 15 s. */
 const RETIRE_MS_MAX = 10_000;
 
-/** One line for people on standard error, then the end. */
-function die(code: number, what: string): never {
-  process.stderr.write(`tidemark operator: ${what}\n`);
-  process.exit(code);
-}
+const die: Die = dieAs("operator");
 
 /** The operator as a process: waits for the Lease, then has every Cluster's controller and reconciles. */
 export async function runOperator(env: NodeJS.ProcessEnv): Promise<void> {
   try {
     const options = operatorOptions(env);
     const logger = winstonLogger({ operator: options.podName }, options.logLevel);
-    exitOnUncaughtErrors(
-      logger,
-      (reason) => die(EXIT.failed, reason),
-      (error) => BugFence.claims(error),
-    );
+    exitOnUncaughtErrors(logger, die, (error) => BugFence.claims(error));
     await serve(options, { logger, config: await loadKubeConfig(env) });
   } catch (error) {
     die(EXIT.badStart, reasonOf(error));

@@ -1,12 +1,12 @@
 import { bindHostOf } from "#adapters/bind-host.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { readOptionsFile } from "#adapters/options-file.ts";
-import { exitOnUncaughtErrors, reasonOf } from "#adapters/process-end.ts";
+import { EXIT, exitOnUncaughtErrors, reasonOf } from "#adapters/process-end.ts";
 import { CertificateFolder, certificatesIn } from "#adapters/tls/certificate-folder.ts";
 import { TokenFiles } from "#adapters/token-files.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
 import { parseBrokerOptions } from "./options.ts";
-import { die, EXIT, serve } from "./serve.ts";
+import { die, serve } from "./serve.ts";
 
 /** The broker as a process on one machine: real ports, signals, exit codes. */
 export async function runBroker(args: readonly string[]): Promise<void> {
@@ -14,7 +14,7 @@ export async function runBroker(args: readonly string[]): Promise<void> {
     const { text, file } = await readOptionsFile(args, "broker/main.ts");
     const options = parseBrokerOptions(text, file);
     const logger = winstonLogger({ broker: options.brokerId }, options.logLevel);
-    exitOnUncaughtErrors(logger, (reason) => die(EXIT.failed, reason));
+    exitOnUncaughtErrors(logger, die);
     const tokens = new TokenFiles({ current: options.tokenFile }, () => nodeClock.monotonic());
     const { kafka, http, api, tlsFolder } = options;
     const certificates = certificatesIn(tlsFolder, { clock: nodeClock, logger });

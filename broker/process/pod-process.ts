@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { nodeClock } from "#adapters/node-clock.ts";
-import { exitOnUncaughtErrors, reasonOf } from "#adapters/process-end.ts";
+import { EXIT, exitOnUncaughtErrors, reasonOf } from "#adapters/process-end.ts";
 import { certificatesIn } from "#adapters/tls/certificate-folder.ts";
 import { TokenFiles } from "#adapters/token-files.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
 import { HTTP_API_CERTIFICATE, listenerCertificates, whenCertified } from "./pod-certificates.ts";
 import { podOptions } from "./pod-options.ts";
-import { die, EXIT, serve } from "./serve.ts";
+import { die, serve } from "./serve.ts";
 
 /** The pod's mounted directories: settings, token, certificates and the data volume. */
 export interface PodFolders {
@@ -29,7 +29,7 @@ export async function runPod(env: NodeJS.ProcessEnv, folders: PodFolders): Promi
     );
     const { listeners, http, api, ...options } = podOptions(text, env, file);
     const logger = winstonLogger({ broker: options.brokerId }, options.logLevel);
-    exitOnUncaughtErrors(logger, (reason) => die(EXIT.failed, reason));
+    exitOnUncaughtErrors(logger, die);
     const ports = { clock: nodeClock, logger };
     const files = { current: `${folders.token}/current`, previous: `${folders.token}/previous` };
     const tokens = new TokenFiles(files, () => nodeClock.monotonic());

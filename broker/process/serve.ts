@@ -11,7 +11,7 @@ import { openObjectStore } from "#adapters/object-store/open-store.ts";
 import { ProcessFiles } from "#adapters/process-files.ts";
 import { collectUnderPressure } from "#adapters/pressure-collection.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
-import { reasonOf } from "#adapters/process-end.ts";
+import { type Die, dieAs, EXIT, reasonOf } from "#adapters/process-end.ts";
 import { tokenGuard } from "#adapters/request-guard.ts";
 import { loadSystemCalls } from "#adapters/system-calls.ts";
 import { listenTcp, type TcpListener } from "#adapters/tcp-listener.ts";
@@ -43,16 +43,9 @@ import type { RestoreOptions } from "./store-options.ts";
 /** How long a shutdown waits for HTTP API requests in flight. */
 const API_GRACE_MS = 5000;
 
-/** Exit codes of a broker process. The supervisor restarts the broker, except after `badStart` and `banned`. */
-export const EXIT = { cleanStop: 0, failed: 1, badStart: 2, banned: 3 } as const;
-
 const COMPACTION_THREAD = new URL("../compaction-thread.ts", import.meta.url);
 
-/** Writes one line to standard error and exits. */
-export function die(code: number, what: string): never {
-  process.stderr.write(`tidemark broker: ${what}\n`);
-  process.exit(code);
-}
+export const die: Die = dieAs("broker");
 
 export interface Listener {
   readonly name: string;

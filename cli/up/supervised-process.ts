@@ -1,3 +1,4 @@
+import { EXIT } from "#adapters/process-end.ts";
 import { backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import { lastLines, sizeOf } from "../local/files.ts";
@@ -28,8 +29,6 @@ export interface ProcessExit {
 /** A life shorter than this counts as a failed start: the next one waits longer. */
 const STEADY_MS = 5000;
 const RESTART_BACKOFF = { minMs: 100, maxMs: 5000 };
-/** Exit code of a broker that the controller does not let join: starting it again changes nothing. */
-const BANNED = 3;
 
 /** What a process said last for people: its own last line, else the error that Node shows, else whatever came last. */
 function exitReasonIn(lines: readonly string[]): string {
@@ -122,7 +121,8 @@ export class SupervisedProcess {
   #onGone(child: Child, exit: Exit): void {
     this.#child = null;
     for (const wake of this.#whenDown.splice(0)) wake();
-    const isFinal = this.#isStopping || !this.options.restarts || exit.code === BANNED;
+    // The controller would reject a banned broker again.
+    const isFinal = this.#isStopping || !this.options.restarts || exit.code === EXIT.banned;
     if (!this.#isStopping) {
       const reason = exitReasonIn(lastLines(this.options.logFile, this.#logStart));
       this.options.onGone({ pid: child.pid, exit, reason, isFinal });

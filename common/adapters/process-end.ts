@@ -1,6 +1,19 @@
 import { isTidemarkError } from "../base/errors.ts";
 import type { Logger } from "../base/logging.ts";
 
+/** Exit codes of brokers, controllers, the operator and the console. `banned`: the controller rejects the broker. */
+export const EXIT = { cleanStop: 0, failed: 1, badStart: 2, banned: 3 } as const;
+
+/** Writes one line to standard error and exits. */
+export type Die = (code: number, reason: string) => never;
+
+export function dieAs(program: string): Die {
+  return (code, reason) => {
+    process.stderr.write(`tidemark ${program}: ${reason}\n`);
+    process.exit(code);
+  };
+}
+
 /**
  * Why a process ends, for people. A TidemarkError is told in one line; any other error is a bug and shows its stack.
  */
@@ -15,12 +28,12 @@ export const reasonOf = (error: unknown): string => {
  */
 export function exitOnUncaughtErrors(
   logger: Logger,
-  die: (reason: string) => never,
+  die: Die,
   isContained: (error: unknown) => boolean = () => false,
 ): void {
   const end = (error: unknown): void => {
     logger.error("internal error; exiting", { error: reasonOf(error) });
-    die(reasonOf(error));
+    die(EXIT.failed, reasonOf(error));
   };
   process.on("uncaughtException", end);
   process.on("unhandledRejection", (error) => isContained(error) || end(error));

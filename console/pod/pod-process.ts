@@ -1,4 +1,4 @@
-import { reasonOf, stopOnSignals } from "#adapters/process-end.ts";
+import { type Die, dieAs, EXIT, reasonOf, stopOnSignals } from "#adapters/process-end.ts";
 import { VERSION } from "#adapters/version.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
 import { CONSOLE_DIRECTORIES, CONSOLE_SETTINGS_VARIABLE, parseConsoleSettings } from "#contract/console-settings.ts";
@@ -6,15 +6,12 @@ import { startConsole } from "../server/console-server.ts";
 import { surviveUncaughtErrors } from "../server/uncaught-errors.ts";
 import { podOptions } from "./pod-options.ts";
 
-function die(reason: string): never {
-  process.stderr.write(`tidemark console: ${reason}\n`);
-  process.exit(1);
-}
+const die: Die = dieAs("console");
 
 /** Runs the console of a Cluster until SIGTERM. It reads its environment and mounted files, and writes no file. */
 export async function runPod(env: NodeJS.ProcessEnv): Promise<void> {
   const settings = parseConsoleSettings(env[CONSOLE_SETTINGS_VARIABLE] ?? "");
-  if (settings === null) die(`${CONSOLE_SETTINGS_VARIABLE} is missing or not valid; the operator sets it`);
+  if (settings === null) die(EXIT.failed, `${CONSOLE_SETTINGS_VARIABLE} is missing or not valid; the operator sets it`);
   const logger = winstonLogger({ cluster: `${settings.cluster.namespace}/${settings.cluster.name}` }, "info");
   surviveUncaughtErrors(logger);
   try {
@@ -25,12 +22,12 @@ export async function runPod(env: NodeJS.ProcessEnv): Promise<void> {
         logger.info("console stopping", { signal });
         await (await started).close();
       },
-      (error) => die(reasonOf(error)),
+      (error) => die(EXIT.failed, reasonOf(error)),
     );
     await started;
     const { port, basePath, bootstrap, login } = settings;
     logger.info("console started", { port, basePath, bootstrap, isAnonymous: login === null });
   } catch (error) {
-    die(reasonOf(error));
+    die(EXIT.failed, reasonOf(error));
   }
 }
