@@ -1,4 +1,4 @@
-import { type Clock, sleep } from "#base/clock.ts";
+import { type Clock, sleep, within } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
@@ -30,7 +30,7 @@ export async function askController<const R extends AdminRequest>(
   request: R,
   timeoutMs: number,
 ): Promise<Extract<AdminResponse, { kind: R["kind"] }> | Failed> {
-  const response = await within(access.deadlines, access.controller.admin(request), Math.max(0, timeoutMs));
+  const response = await within(access.deadlines, Math.max(0, timeoutMs), access.controller.admin(request));
   if (response === null) {
     const errorMessage = "the request to the controller timed out; the change may still be applied";
     return { kind: "failed", errorCode: kafkaErrors.REQUEST_TIMED_OUT, errorMessage };
@@ -43,23 +43,6 @@ export async function askController<const R extends AdminRequest>(
     errorCode: kafkaErrors.UNKNOWN_SERVER_ERROR,
     errorMessage: "the controller sent an unexpected response",
   };
-}
-
-/** Null when the promise took longer. */
-export function within<T>(deadlines: Deadlines, promise: Promise<T>, timeoutMs: number): Promise<T | null> {
-  return new Promise((resolve, reject) => {
-    const deadline = deadlines.after(timeoutMs, () => resolve(null));
-    promise.then(
-      (value) => {
-        deadline.cancel();
-        resolve(value);
-      },
-      (error: unknown) => {
-        deadline.cancel();
-        reject(Error.isError(error) ? error : new Error(String(error)));
-      },
-    );
-  });
 }
 
 /** Waits until this broker's metadata shows what the controller has decided, but at most a second. */

@@ -28,7 +28,7 @@ export const sleep = (clock: Clock, delayMs: number): Promise<void> =>
 export const nextTurn = (clock: Clock): Promise<void> => new Promise((resolve) => clock.soon(resolve));
 
 /** Settles as `work` does, or resolves to null after `limitMs`. The work goes on then. */
-export function within<Result>(clock: Clock, limitMs: number, work: Promise<Result>): Promise<Result | null> {
+export function within<T>(clock: Pick<Clock, "after">, limitMs: number, work: Promise<T>): Promise<T | null> {
   return new Promise((resolve, reject) => {
     const timer = clock.after(limitMs, () => resolve(null));
     void work.then(resolve, reject).finally(() => timer.cancel());

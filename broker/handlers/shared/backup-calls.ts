@@ -1,7 +1,7 @@
+import { within } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { BrokerContext } from "../../context/context.ts";
-import { within } from "../../context/controller-calls.ts";
 import { type DescribeBackupRequest, NO_TIME } from "#protocol/apis/32006-describe-backup.ts";
 
 /* What the handlers of DescribeBackup and AlterBackup share. */
@@ -44,5 +44,5 @@ export async function withBackupAdmin<Result extends object>(
   const consequence = isChange ? "; the change may still be applied" : "";
   const errorMessage = `the object store or the controller has not responded in time${consequence}`;
   const timedOut = { errorCode: kafkaErrors.REQUEST_TIMED_OUT, errorMessage };
-  return (await within(deadlines, attempt, Math.max(0, timeoutMs))) ?? failure(timedOut);
+  return (await within(deadlines, Math.max(0, timeoutMs), attempt)) ?? failure(timedOut);
 }

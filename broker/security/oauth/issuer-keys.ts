@@ -1,5 +1,5 @@
 import { backoffMs } from "#base/backoff.ts";
-import type { Clock, Timer } from "#base/clock.ts";
+import { type Clock, type Timer, within } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import { hasKey, type KeySet, keySetIn, NO_KEYS } from "./key-set.ts";
 import type { StoredKeys } from "./stored-keys.ts";
@@ -106,11 +106,7 @@ export class IssuerKeys {
     if (hasKey(this.#keys, keyId) || this.#at.kind === "text" || this.#isStopped) return this.#keys;
     const isDue = this.#clock.monotonic() - this.#readAtMs >= this.#pace.againMs;
     const reading = this.#reading ?? (isDue ? this.#readNow() : null);
-    if (reading === null) return this.#keys;
-    const { promise: isOver, resolve } = Promise.withResolvers<void>();
-    const timer = this.#clock.after(KEY_WAIT_MS_MAX, resolve);
-    await Promise.race([reading, isOver]);
-    timer.cancel();
+    if (reading !== null) await within(this.#clock, KEY_WAIT_MS_MAX, reading);
     return this.#keys;
   }
 
