@@ -8,13 +8,24 @@ import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import { objectStoreOf, type RestoreOptions, restoreOf } from "./store-options.ts";
 import type { Address } from "#ports/network.ts";
 
-/** The options file of a broker process, written by the local supervisor (`tidemark up`). */
-export interface BrokerOptions {
+/** The options that a local broker and a broker in a pod have in common. */
+export interface CommonOptions {
   readonly brokerId: BrokerId;
-  readonly dataFolder: string;
   /** "": with a new data folder the broker joins the cluster that the controller names. */
   readonly clusterId: string;
   readonly controller: Address;
+  /** The cluster's static configuration, by Kafka's keys. */
+  readonly config: Readonly<Record<string, string>>;
+  /** The ACL authorization settings; null if authorization is disabled. */
+  readonly authorization: AuthorizationRules | null;
+  readonly objectStore: ObjectStoreSettings | null;
+  readonly restore: RestoreOptions | null;
+  readonly logLevel: LogLevel;
+}
+
+/** The options file of a broker process, written by the local supervisor (`tidemark up`). */
+export interface BrokerOptions extends CommonOptions {
+  readonly dataFolder: string;
   /** Where it listens for clients; port 0 = any free one. */
   readonly kafka: Address & {
     readonly listener: string;
@@ -29,9 +40,6 @@ export interface BrokerOptions {
   /** Where the HTTP API listens; null: nowhere. */
   readonly api: (Address & { readonly tls: boolean; readonly mustLogIn: boolean }) | null;
   readonly rack: string | null;
-  /** The cluster's static configuration, by Kafka's keys. */
-  readonly config: Readonly<Record<string, string>>;
-  readonly authorization: AuthorizationRules | null;
   /** File with the cluster's internal token. */
   readonly tokenFile: string;
   /** Folder of the certificate; null: no TLS. */
@@ -41,9 +49,6 @@ export interface BrokerOptions {
    * original still had in the page cache.
    */
   readonly copy: string;
-  readonly objectStore: ObjectStoreSettings | null;
-  readonly restore: RestoreOptions | null;
-  readonly logLevel: LogLevel;
 }
 
 /**

@@ -1,14 +1,12 @@
 import { TidemarkError } from "#base/errors.ts";
-import { type BrokerId, brokerId } from "#base/ids.ts";
+import { brokerId } from "#base/ids.ts";
 import { type AddressParts, filledAddress } from "#contract/address-template.ts";
 import { validateStaticConfig } from "#contract/config-validation.ts";
-import type { ConfigMap } from "#contract/config-values.ts";
-import { isLogLevel, type LogLevel } from "#adapters/winston-logger.ts";
-import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
-import { objectStoreOf, type RestoreOptions, restoreOf } from "./store-options.ts";
+import { isLogLevel } from "#adapters/winston-logger.ts";
+import type { CommonOptions } from "./options.ts";
+import { objectStoreOf, restoreOf } from "./store-options.ts";
 import type { Address } from "#ports/network.ts";
 import { OptionsReader } from "./options-reader.ts";
-import type { AuthorizationRules } from "../security/access-control.ts";
 import type { ListenerLogins } from "../security/authentication.ts";
 import { authorizationOf, loginsOf } from "./security-options.ts";
 
@@ -38,20 +36,12 @@ export interface PodApi {
 }
 
 /** The options of a broker in a pod, from its mounted file and its environment. */
-export interface PodOptions {
-  readonly brokerId: BrokerId;
-  readonly clusterId: string;
-  readonly controller: Address;
+export interface PodOptions extends CommonOptions {
   readonly listeners: readonly PodListener[];
   /** Where other processes reach it: the pod's own address, never a Service's. */
   readonly http: Address;
   /** Null: it is not served. */
   readonly api: PodApi | null;
-  readonly config: ConfigMap;
-  readonly authorization: AuthorizationRules | null;
-  readonly objectStore: ObjectStoreSettings | null;
-  readonly restore: RestoreOptions | null;
-  readonly logLevel: LogLevel;
 }
 
 const KEYS = [

@@ -21,15 +21,12 @@ import { type ClientCertificates, clientCertificateOf, type HandshakeOptions } f
 import { ProcessTls } from "#adapters/tls/process-tls.ts";
 import { ThreadCompactor } from "#adapters/thread-compactor.ts";
 import { assert } from "#base/assert.ts";
-import type { BrokerId } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { effectiveBrokerConfig, NO_BROKER_CONFIG } from "#contract/config-values.ts";
-import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import { Broker } from "../broker.ts";
 import type { BrokerPorts, ClientSecurity } from "../broker-setup.ts";
 import { readKeys } from "#adapters/jwks-fetch.ts";
-import type { AuthorizationRules } from "../security/access-control.ts";
 import { type ListenerLogins, authenticatesAllClients } from "../security/authentication.ts";
 import { namesBy } from "../security/certificate-names.ts";
 import { httpCertificateRules } from "../security/http-logins.ts";
@@ -38,7 +35,7 @@ import type { HttpApi } from "../http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
 import { eventLoopBusyMs } from "#adapters/event-loop.ts";
-import type { RestoreOptions } from "./store-options.ts";
+import type { CommonOptions } from "./options.ts";
 
 /** How long a shutdown waits for HTTP API requests in flight. */
 const API_GRACE_MS = 5000;
@@ -60,11 +57,8 @@ export interface Listener {
   readonly logins: ListenerLogins | null;
 }
 
-export interface ServeOptions {
-  readonly brokerId: BrokerId;
+export interface ServeOptions extends CommonOptions {
   readonly dataFolder: string;
-  readonly clusterId: string;
-  readonly controller: Address;
   readonly listeners: readonly Listener[];
   /** The bind address and the advertised host of the internal HTTP server, which brokers and the controller call. */
   readonly http: { readonly at: Address; readonly host: string };
@@ -73,13 +67,8 @@ export interface ServeOptions {
     | (Address & { readonly certificates?: Certificates | undefined; readonly mustLogIn?: boolean | undefined })
     | null;
   readonly rack: string | null;
-  readonly config: Readonly<Record<string, string>>;
-  /** The ACL authorization settings; null if authorization is disabled. */
-  readonly authorization: AuthorizationRules | null;
   /** Set if the data directory is a copy of another one; see `BrokerOptions.copy`. Default: "". */
   readonly copy?: string;
-  readonly objectStore: ObjectStoreSettings | null;
-  readonly restore: RestoreOptions | null;
 }
 
 export interface ServePorts {
