@@ -1,6 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
+import type { ConfigResource } from "#contract/control.ts";
 import { withAdmin } from "./client/with-admin.ts";
-import { alterConfigs, type ConfigResource, configsOf } from "../client/admin/config-requests.ts";
+import { alterConfigs, configsOf } from "../client/admin/config-requests.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { assignments } from "./terminal/key-values.ts";

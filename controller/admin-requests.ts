@@ -3,29 +3,21 @@ import { type BrokerId, partitionIndex, type TopicId, topicId } from "#base/ids.
 import { below, type Random } from "#base/random.ts";
 import type { AdminRequest, AdminResponse, ToBroker } from "#contract/control.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
-import type { BackupReports } from "./backup/backup-reports.ts";
-import type { Balancer } from "./balancing/balancer.ts";
-import type { Previews } from "./balancing/previews.ts";
+import type { Components } from "./components.ts";
 import type { EventResult, Move } from "./machine/decision.ts";
 import type { Event, PartitionEnds } from "./machine/events.ts";
 import { preferredStanding } from "./machine/leader-moves.ts";
 import { partitionsWhere, type State, topicByName } from "./machine/state.ts";
-import { type AutomaticMoves, COPIES_MAX } from "./moves/automatic-moves.ts";
-import type { HandOvers } from "./moves/hand-overs.ts";
-import type { Reassigner } from "./moves/reassigner.ts";
+import { COPIES_MAX } from "./moves/automatic-moves.ts";
 import { type SkipLinks, skipDamaged } from "./recovery/skip-damaged.ts";
 
 type Elected = Extract<AdminResponse, { kind: "electLeaders" }>["partitions"][number];
 type Named = { readonly topic: string; readonly partition: number };
 
-export interface AdminLinks extends SkipLinks {
+export interface AdminLinks
+  extends SkipLinks,
+    Pick<Components, "handOvers" | "reassigner" | "automaticMoves" | "balancer" | "previews" | "backupReports"> {
   readonly random: Random;
-  readonly handOvers: HandOvers;
-  readonly reassigner: Reassigner;
-  readonly automaticMoves: AutomaticMoves;
-  readonly balancer: Balancer;
-  readonly previews: Previews;
-  readonly backupReports: BackupReports;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
   send(broker: BrokerId, message: ToBroker): boolean;
   review(): void;

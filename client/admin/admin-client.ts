@@ -12,7 +12,7 @@ import { offsetsOnLeader } from "../topic-metadata.ts";
 import { byTopic, type TopicPartition, topicPartitionKey } from "../topic-partition.ts";
 
 /** A partition as brokers see it. */
-interface PartitionView {
+export interface PartitionView {
   readonly partition: number;
   /** −1 without a leader. */
   readonly leader: number;

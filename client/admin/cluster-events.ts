@@ -1,6 +1,7 @@
 import type { ClusterEvent, EventPosition } from "#contract/cluster-events.ts";
 import { describeClusterEvents } from "#protocol/apis/32002-describe-cluster-events.ts";
 import { describeTopicDetails } from "#protocol/apis/32003-describe-topic-details.ts";
+import type { Infer } from "#protocol/schema.ts";
 import type { Connection } from "../network/connection.ts";
 
 /*
@@ -38,27 +39,8 @@ export async function clusterEvents(connection: Connection, after: EventCursor |
   return { events: events as ClusterEvent[], cursor };
 }
 
-export interface TopicDetails {
-  readonly name: string;
-  /** The Topic resource that manages the topic, as "namespace/name". Equal on all brokers. */
-  readonly owner: string | null;
-  /** The `min.insync.replicas` that applies: it is at most the number of replicas. Equal on all brokers. */
-  readonly minIsr: number;
-  /** The partitions with a damaged or failed replica. Equal on all brokers. */
-  readonly damagedPartitions: readonly number[];
-  /** The partitions that this broker leads. A topic's size is the sum over the responses of all brokers. */
-  readonly ledPartitions: readonly {
-    readonly partition: number;
-    readonly sizeBytes: number;
-    readonly remoteBytes: number;
-  }[];
-  /** Equal on all brokers. */
-  readonly isTiered: boolean;
-  /** The partitions that wait for the object store after an election outside ISR and ELR. Equal on all brokers. */
-  readonly awaitingStore: readonly number[];
-  /** What the offline partitions wait for. Equal on all brokers. */
-  readonly waits: readonly { readonly reason: string; readonly brokers: readonly number[] }[];
-}
+/** Equal on all brokers, except `ledPartitions`: a topic's size is the sum over the responses of all brokers. */
+export type TopicDetails = Infer<typeof describeTopicDetails.response>["topics"][number];
 
 /**
  * The details of one topic, or with null of all. A topic of which there is nothing to report is omitted.

@@ -1,4 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
+import type { ConfigResource } from "#contract/control.ts";
 import { describeConfigs } from "#protocol/apis/32-describe-configs.ts";
 import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
 import { resourceTypes } from "#protocol/resource-types.ts";
@@ -6,12 +7,6 @@ import type { Infer } from "#protocol/schema.ts";
 import type { Address } from "../network/dial.ts";
 import type { AdminClient } from "./admin-client.ts";
 import { explainMissing } from "./topic-requests.ts";
-
-export interface ConfigResource {
-  readonly kind: "topic" | "broker" | "group";
-  /** A broker's name is its id, or "" for the defaults of all brokers. */
-  readonly name: string;
-}
 
 export type ConfigEntry = Infer<typeof describeConfigs.response>["results"][number]["configs"][number];
 

@@ -1,15 +1,9 @@
 import type { PartitionDamage } from "#contract/partition-damage.ts";
-
-interface PartitionState {
-  /** −1 without a leader. */
-  readonly leader: number;
-  readonly isr: readonly number[];
-  readonly replicas: readonly number[];
-}
+import type { PartitionView } from "./admin-client.ts";
 
 /** Summarizes the problems of a topic's partitions in a word or two. */
 export function topicHealth(
-  partitions: readonly PartitionState[],
+  partitions: readonly Omit<PartitionView, "partition">[],
   damaged: readonly PartitionDamage[],
   awaitingStore: readonly number[] = [],
 ): string {

@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { BackupListing, PointReport, RemovalReport, RemovalRequest } from "#contract/backup-reports.ts";
+import type { Outcome } from "#contract/control.ts";
 import { restorePinName } from "#contract/restore.ts";
 import { putMarker } from "../../remote/store/marked-store.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";
@@ -8,7 +9,7 @@ import { rejectIfRestoring, removeFromBackup } from "../erasure/removal.ts";
 import { isPinName } from "../format/backup-keys.ts";
 import { catchUp } from "./catch-up.ts";
 import { type AdminHost, OwnBackups } from "./own-backups.ts";
-import { invalid, notFound, type Outcome, outcomeOf, Rejection } from "./rejection.ts";
+import { invalid, notFound, outcomeOf, Rejection } from "./rejection.ts";
 import { listingOf, pointReportOf } from "./reports.ts";
 import { restoreTopic, type TopicRestoreRequest } from "./topic-restore.ts";
 import { type VerificationState, Verifications } from "./verifications.ts";

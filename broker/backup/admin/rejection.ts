@@ -1,11 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import type { Outcome } from "#contract/control.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { failureOf, isBackupError } from "../catalog/backup-error.ts";
-
-export interface Outcome {
-  readonly errorCode: number;
-  readonly errorMessage: string | null;
-}
 
 /** An administrator's request is rejected, with Kafka's error code and one line. */
 export class Rejection extends Error {

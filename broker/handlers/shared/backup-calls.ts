@@ -1,17 +1,13 @@
 import { within } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
+import type { Outcome } from "#contract/control.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type DescribeBackupRequest, NO_TIME } from "#protocol/apis/32006-describe-backup.ts";
 
 /* What the handlers of DescribeBackup and AlterBackup share. */
 
 type BackupAdmin = NonNullable<NonNullable<BrokerContext["backup"]>["admin"]>;
-
-export interface Outcome {
-  readonly errorCode: number;
-  readonly errorMessage: string | null;
-}
 
 export const DONE: Outcome = { errorCode: kafkaErrors.NONE, errorMessage: null };
 

@@ -1,15 +1,11 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import type { Operation } from "#contract/acls.ts";
+import type { Outcome } from "#contract/control.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import type { Copy, SetAsideRecords } from "../../set-aside/set-aside-records.ts";
 import type { Call } from "../handler.ts";
 import { clusterDenial } from "./cluster-authorization.ts";
-
-export interface Outcome {
-  readonly errorCode: number;
-  readonly errorMessage: string | null;
-}
 
 export const SUCCESS: Outcome = { errorCode: kafkaErrors.NONE, errorMessage: null };
 export const NO_COPY: Outcome = {

@@ -21,6 +21,7 @@ const response = {
     owner: string.nullable(),
     /** The `min.insync.replicas` that applies: it is at most the number of replicas. */
     minIsr: int32,
+    /** The partitions with a damaged or failed replica. */
     damagedPartitions: array(int32),
     ledPartitions: array({
       partition: int32,
