@@ -14,6 +14,7 @@ import {
   type Delta,
   HEARTBEAT_INTERVAL_MS,
 } from "#contract/control.ts";
+import type { ControllerCondition, ControllerStatus, MetadataProblem } from "#contract/controller-status.ts";
 import { isNewer, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
 import type { Address, ByteStream, ExchangeServer } from "#ports/network.ts";
 import { answerAdmin } from "./admin-requests.ts";
@@ -39,13 +40,7 @@ import { Announcer } from "./sessions/announcer.ts";
 import { LOSS_REASONS, type LostBroker } from "./sessions/failure-detector.ts";
 import { MetadataFeed } from "./sessions/metadata-feed.ts";
 import { parseAdminRequest } from "./sessions/parse-messages.ts";
-import {
-  type ControllerCondition,
-  type ControllerStatus,
-  type MetadataProblem,
-  type Runtime,
-  statusOf,
-} from "./status.ts";
+import { type Runtime, statusOf } from "./status.ts";
 import { type TakenOver, Takeover } from "./takeover.ts";
 import { type ControllerView, viewOf } from "./view.ts";
 

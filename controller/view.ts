@@ -1,5 +1,6 @@
 import type { TopicId } from "#base/ids.ts";
 import type { Reassignment } from "#contract/control.ts";
+import type { ControllerCondition, ControllerStanding } from "#contract/controller-status.ts";
 import type { ElectionWait } from "#contract/election-wait.ts";
 import type { Quotas } from "#contract/quotas.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
@@ -15,7 +16,7 @@ import {
   topicByName,
 } from "./machine/state.ts";
 import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
-import { type ControllerCondition, type ControllerStanding, type Runtime, standingOf } from "./status.ts";
+import { type Runtime, standingOf } from "./status.ts";
 
 /** How the process that hosts a controller reads what is committed. It is valid until the next commit. */
 export interface ControllerView {

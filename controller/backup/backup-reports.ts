@@ -5,12 +5,13 @@ import type { Logger } from "#base/logging.ts";
 import type { BackupReport, RestoreProgress } from "#contract/backup-control.ts";
 import type { BackupProgress, Problem } from "#contract/backup.ts";
 import type { AdminResponse } from "#contract/control.ts";
+import type { BackupStatuses } from "#contract/controller-status.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
 import type { CopiedHistory } from "../machine/backup/restore-end.ts";
 import type { Event } from "../machine/events.ts";
 import type { SessionHolder } from "../sessions/session.ts";
 import { BackupFlushes } from "./backup-flushes.ts";
-import { type BackupStatuses, backupStatusOf, type Reported, restoreStatusOf } from "./backup-status.ts";
+import { backupStatusOf, type Reported, restoreStatusOf } from "./backup-status.ts";
 
 /** Receives the brokers' reports of backup and restore. It stores none of them: brokers repeat them. */
 export class BackupReports {

@@ -8,15 +8,6 @@ import { hasLeader, type State } from "../machine/state.ts";
 
 const LISTED_MAX = 20;
 
-export interface BackupStatuses {
-  /** Absent while backup is off. */
-  readonly backup?: BackupStatus;
-  /** Absent in a cluster that no restore concerns. */
-  readonly restore?: RestoreStatus;
-  /** Backup was turned off. The restore points of this generation no longer expire. */
-  readonly disabledBackup?: { readonly generation: string };
-}
-
 /** What the controller knows of backup and restore besides its state. */
 export interface Reported {
   readonly progress: BackupProgress | null;

@@ -1,8 +1,8 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { ControllerCondition } from "#contract/controller-status.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
-import type { ControllerCondition } from "../../controller/status.ts";
 import type { Breakdown, ClusterControlOptions, ClusterName, RecoverOutcome } from "../ports/cluster-control.ts";
 import type { ClusterUpdate, ClusterOverview, ClusterQuestions } from "../ports/cluster-overview.ts";
 

@@ -3,9 +3,9 @@ import { type Clock, sleep, type Timer, within } from "#base/clock.ts";
 import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { ControllerCondition } from "#contract/controller-status.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
-import type { ControllerCondition } from "../../controller/status.ts";
 import { blankOverview } from "../inspection/inspector.ts";
 import type {
   Breakdown,

@@ -1,8 +1,8 @@
 import type { BrokerId, TopicId } from "#base/ids.ts";
 import { addCount } from "#base/maps.ts";
+import type { RegisteredBroker } from "#contract/controller-status.ts";
 import { misplacedReplica, shareNode } from "#contract/failure-domains.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { RegisteredBroker } from "../../controller/status.ts";
 import type { StopLimit } from "../ports/cluster-overview.ts";
 import { mark, type Step } from "./counts.ts";
 import { isUnderReplicated, isUnsettled, targetFactor } from "./partition-health.ts";

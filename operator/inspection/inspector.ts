@@ -1,11 +1,11 @@
 import type { TopicId } from "#base/ids.ts";
 import type { AclRow } from "#contract/acls.ts";
+import type { ControllerCondition } from "#contract/controller-status.ts";
 import { relatedIdAcls } from "#contract/default-ids.ts";
 import type { CurrentUser } from "#contract/managed-user.ts";
 import { currentQuotasOf } from "#contract/tenant-quotas.ts";
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import { principalOf } from "#contract/users.ts";
-import type { ControllerCondition } from "../../controller/status.ts";
 import { type ControllerView, emptyView } from "../../controller/view.ts";
 import type { ClusterControlOptions } from "../ports/cluster-control.ts";
 import {

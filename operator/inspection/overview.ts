@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import type { BrokerId } from "#base/ids.ts";
 import { type BalancingOptions, DEFAULT_BALANCING, isExcludedTopic } from "#contract/balancing.ts";
+import type { RegisteredBroker } from "#contract/controller-status.ts";
 import { rangesOnlyOn } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { RegisteredBroker } from "../../controller/status.ts";
 import type { ControllerView } from "../../controller/view.ts";
 import {
   type BrokerOverview,

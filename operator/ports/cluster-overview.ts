@@ -1,11 +1,11 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
+import type { BrokerStatus, ControllerStanding } from "#contract/controller-status.ts";
 import type { ElectionWait } from "#contract/election-wait.ts";
 import type { CurrentUser } from "#contract/managed-user.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
-import type { BrokerStatus, ControllerStanding } from "../../controller/status.ts";
 
 /** Some partitions: how many, and the first few for a message. */
 export interface Tally {

@@ -303,7 +303,7 @@ const operator: readonly Layer[] = [
   },
   {
     path: "operator/ports",
-    may: [base, contract, "controller/machine", "controller/status", "operator/resources"],
+    may: [base, contract, "controller/machine", "operator/resources"],
     hint: "a port is an interface: the code that uses it belongs in another layer",
   },
   {
@@ -313,13 +313,12 @@ const operator: readonly Layer[] = [
   },
   {
     path: "operator/reconcilers",
-    // A cluster's controller exposes rows and accepts requests.
-    may: [base, contract, "controller/status", "operator/ports", "operator/resources", "operator/specs"],
+    may: [base, contract, "operator/ports", "operator/resources", "operator/specs"],
     hint: "declare a port in operator/ports; the entry point injects its adapters",
   },
   {
     path: "operator/inspection",
-    may: [base, contract, "controller/view", "controller/status", "operator/ports"],
+    may: [base, contract, "controller/view", "operator/ports"],
     hint: "what a controller has committed is read through controller/view.ts",
   },
   {

@@ -11,6 +11,7 @@ import {
 } from "#base/ids.ts";
 import { changeConfig } from "#contract/change-config.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { BrokerStatus, ControllerCondition, ControllerStatus } from "#contract/controller-status.ts";
 import { changeOfUser, removalOfUser } from "#contract/managed-user.ts";
 import { currentQuotasOf } from "#contract/tenant-quotas.ts";
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
@@ -18,7 +19,6 @@ import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { NO_SECURITY, type Security, type SecurityRows, withSecurityRows } from "#contract/security.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
 import { withOwner } from "../../../controller/machine/decide/topics-own-requested.ts";
-import type { BrokerStatus, ControllerCondition, ControllerStatus } from "../../../controller/status.ts";
 import type { ControllerView } from "../../../controller/view.ts";
 import { PendingUpdate } from "../../inspection/pending-update.ts";
 import { Inspector } from "../../inspection/inspector.ts";

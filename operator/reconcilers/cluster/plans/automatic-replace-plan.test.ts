@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { brokerId, type StorageId } from "#base/ids.ts";
+import type { BrokerStatus, ControllerStatus } from "#contract/controller-status.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { BrokerStatus, ControllerStatus } from "../../../../controller/status.ts";
 import { partitionWith, topicWith } from "../../testing/fake-controls.ts";
 import { World } from "../../testing/world.ts";
 
