@@ -1,6 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
 import { shellCommand } from "#base/shell-command.ts";
+import type { BrokerStatus, ControllerStatus, PartitionStatus } from "#contract/controller-status.ts";
 import { partitionDamageOf } from "#contract/partition-damage.ts";
 import { describeWait, END_WAIT_ADVICE, endWaitArguments, mergedWaits } from "#contract/wait-advice.ts";
 import { backupLines, disabledBackupLines, restoreLines } from "./backup/status-report.ts";
@@ -8,12 +9,7 @@ import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
 import { topicHealth } from "../client/admin/topic-health.ts";
 import { type DamagedPartition, damageLines } from "./damage/damage-report.ts";
 import type { ClusterFile } from "./local/cluster-file.ts";
-import {
-  type BrokerStatus,
-  type ControllerStatus,
-  controllerStatus,
-  type PartitionStatus,
-} from "./local/controller-client.ts";
+import { controllerStatus } from "./local/controller-client.ts";
 import { controllerLiveness } from "./local/process-liveness.ts";
 import { balancingLines, healingLines } from "./reassign/moves-report.ts";
 import { endWithReader } from "./terminal/exit.ts";

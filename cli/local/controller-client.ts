@@ -1,59 +1,9 @@
-import type { ElectionWait } from "#contract/election-wait.ts";
+import type { ControllerStanding, ControllerStatus } from "#contract/controller-status.ts";
 import type { Credentials } from "#adapters/tls/credentials.ts";
 import { TidemarkError } from "#base/errors.ts";
-import type { BackupStatus } from "#contract/backup.ts";
-import type { BalancingStatus } from "#contract/balancing.ts";
-import type { HealingStatus } from "#contract/healing.ts";
 import { MOVE_SETTINGS_PATH, type MoveSettings } from "#contract/move-settings.ts";
-import type { RestoreStatus } from "#contract/restore.ts";
-import type { AdminRequest, AdminResponse, Reassignment } from "#contract/control.ts";
-import type { PartitionRow, TopicRow } from "#contract/rows.ts";
-import type { TieringStatus } from "#contract/tiering.ts";
-import type { SetAsideSummary } from "#contract/set-aside.ts";
+import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import { requestJson } from "./json-request.ts";
-
-/** What the controller answers to GET /v1/standing, as far as it is used here. */
-interface ControllerStanding {
-  readonly clusterId: string;
-  /** `starting`, `active`, `storeUnreachable`, `blocked` or `ended`. */
-  readonly condition: string;
-  /** One line for people; null when all is well. */
-  readonly reason: string | null;
-  readonly brokers: readonly BrokerStatus[];
-  readonly backup?: BackupStatus;
-  readonly disabledBackup?: { readonly generation: string };
-  readonly restore?: RestoreStatus;
-  readonly healing?: HealingStatus;
-  readonly balancing?: BalancingStatus;
-}
-
-/** GET /v1/status has this besides: tens of megabytes in a large cluster. */
-export interface ControllerStatus extends ControllerStanding {
-  readonly topics: readonly TopicRow[];
-  readonly partitions: readonly PartitionStatus[];
-  readonly reassignments: readonly Reassignment[];
-  readonly tiering?: TieringStatus;
-}
-
-export interface BrokerStatus {
-  readonly id: number;
-  readonly incarnation: string;
-  readonly isFenced: boolean;
-  readonly isShuttingDown: boolean;
-  readonly isDraining: boolean;
-  /** Absent: the Cluster has no `brokersPerNode`. */
-  readonly node?: string;
-  /** Absent: the broker's disk has enough space. */
-  readonly diskShortage?: string;
-  readonly setAside?: SetAsideSummary;
-}
-
-export interface PartitionStatus extends PartitionRow {
-  /** Names the brokers without which no leader can be elected; absent when it has a leader. */
-  readonly waitingFor?: ElectionWait["brokers"];
-  /** Absent from controllers before 0.3.0. */
-  readonly waitReason?: ElectionWait["reason"];
-}
 
 const STANDING_TIMEOUT_MS = 2000;
 const STATUS_TIMEOUT_MS = 5000;

@@ -34,7 +34,7 @@ export async function whenRegistered(
       throw new TidemarkError("REFUSED", `${says}; ${remedy}`);
     }
     // After a restart the controller first knows the broker's earlier process, which may not count as lost yet.
-    const up = new Set(status?.brokers.filter(({ isFenced }) => !isFenced).map(({ incarnation }) => incarnation));
+    const up = new Set<string>(status?.brokers.filter(({ isFenced }) => !isFenced).map((one) => one.incarnation));
     const missing = members.filter(
       ({ id, incarnation }) => incarnation === null || (id !== null && !up.has(incarnation)),
     );

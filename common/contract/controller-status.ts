@@ -56,6 +56,7 @@ export interface ControllerStanding extends BackupStatuses {
   readonly startedMoves?: Readonly<Record<MoveCause, number>>;
 }
 
+/** The response to GET /v1/status: tens of megabytes in a large cluster. */
 export interface ControllerStatus extends ControllerStanding {
   readonly brokers: readonly BrokerStatus[];
   readonly topics: readonly TopicRow[];
@@ -70,6 +71,7 @@ export interface ControllerStatus extends ControllerStanding {
 export interface PartitionStatus extends PartitionRow {
   /** The brokers that the election waits for, and why. Absent while the partition has a leader. */
   readonly waitingFor?: readonly BrokerId[];
+  /** Also absent from controllers before 0.3.0. */
   readonly waitReason?: WaitReason;
 }
 

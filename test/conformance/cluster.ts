@@ -1,10 +1,11 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type Admin, Kafka, logLevel, type Producer } from "kafkajs";
+import type { PartitionStatus } from "#contract/controller-status.ts";
 import { batchPositions } from "#protocol/records/record-batch.ts";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
+import { controllerStatus } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { Site } from "../../cli/up/testing/site.ts";
 import { type Access, type Logins, loginsIn, resourcesFor, type Subject } from "./access.ts";

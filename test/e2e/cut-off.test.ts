@@ -4,12 +4,13 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { Kafka, logLevel, type Producer } from "kafkajs";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
+import type { PartitionStatus } from "#contract/controller-status.ts";
 import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { type IslandCluster, startOnIslands } from "../../bench/systems/island-system.ts";
 import { Islands } from "../../bench/systems/islands.ts";
 import { makeTopic } from "../../bench/systems/system.ts";
-import { controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
+import { controllerStatus } from "../../cli/local/controller-client.ts";
 
 const TOPIC = "written";
 // Network namespaces of its own take Linux and root; without them nothing can be cut off and harm nobody.

@@ -1,10 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { Kafka, logLevel } from "kafkajs";
+import type { PartitionStatus } from "#contract/controller-status.ts";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
 import { controllerOf } from "../../cli/client/running.ts";
-import { controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
+import { controllerStatus } from "../../cli/local/controller-client.ts";
 import { Site } from "../../cli/up/testing/site.ts";
 import { Lane } from "./lane.ts";
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import type { ControllerStatus, PartitionStatus } from "#contract/controller-status.ts";
 import { type Run, type CommandResult } from "#testing/tidemark.ts";
 import { controllerOf } from "../../cli/client/running.ts";
-import { type ControllerStatus, controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
+import { controllerStatus } from "../../cli/local/controller-client.ts";
 import { Site } from "../../cli/up/testing/site.ts";
 
 const START_ATTEMPTS = 3;

@@ -469,6 +469,7 @@ const around: readonly Layer[] = [
     may: [
       adapters,
       testing,
+      "common/contract/controller-status",
       "common/protocol/records/record-batch",
       "cli/client/running",
       "cli/local/controller-client",
