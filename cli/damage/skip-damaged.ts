@@ -1,16 +1,15 @@
-import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { commonRanges, describeRanges, type OffsetRanges } from "#base/offset-ranges.ts";
 import { offsetsArgument } from "#contract/partition-damage.ts";
+import { requestSkip } from "../../client/admin/skip-requests.ts";
 import { withAdmin } from "../client/with-admin.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { denialText } from "../../client/errors.ts";
 import { RetryBudget } from "../../client/retry-budget.ts";
 import type { TopicPartition } from "../../client/topic-partition.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { skipCommand } from "./damage-report.ts";
-import { damagedPartitions, requestSkip } from "../../client/admin/damage-requests.ts";
+import { damagedPartitions } from "../../client/admin/damage-requests.ts";
 
 interface SkipOptions extends ClientOptions {
   readonly output: Output;
@@ -27,7 +26,7 @@ export async function skipDamaged(topic: string, options: SkipOptions): Promise<
   const at = { topic, partition: options.partition };
   const name = `${topic}-${options.partition}`;
   await withAdmin(options, async (client) => {
-    const lost = await rangesOf(client, at, { validateOnly: true });
+    const lost = await requestSkip(client, at, { validateOnly: true });
     const found = `${name} has no intact copy of offsets ${describeRanges(lost)}`;
     const advice = `to skip these records permanently, run \`${skipCommand({ ...at, noIntactCopy: lost }, options)}\``;
     if (options.dryRun === true) {
@@ -36,27 +35,11 @@ export async function skipDamaged(topic: string, options: SkipOptions): Promise<
     if (options.offsets?.replaceAll(" ", "") !== offsetsArgument(lost)) {
       throw new TidemarkError("BAD_INPUT", `--offsets must name the lost offsets: ${found}; ${advice}`);
     }
-    const ranges = await rangesOf(client, at, { validateOnly: false });
+    const ranges = await requestSkip(client, at, { validateOnly: false });
     await untilSkipped(client, at, ranges);
     const text = `${name}: skipped offsets ${describeRanges(ranges)}`;
     print(options.output, { json: { ...at, ranges, skipped: true }, rows: [[text]] });
   });
-}
-
-async function rangesOf(
-  client: AdminClient,
-  at: TopicPartition,
-  how: { validateOnly: boolean },
-): Promise<OffsetRanges> {
-  const response = await requestSkip(client, at, how);
-  if (response === null) {
-    throw new TidemarkError("REFUSED", "the broker does not support skipping damaged offsets; upgrade all brokers");
-  }
-  const { errorCode, errorMessage, ranges } = response;
-  if (errorCode === kafkaErrors.NONE) return ranges;
-  const isDenied = errorCode === kafkaErrors.CLUSTER_AUTHORIZATION_FAILED;
-  const why = isDenied ? denialText("CLUSTER_AUTHORIZATION_FAILED") : (errorMessage ?? `error code ${errorCode}`);
-  throw new TidemarkError("REFUSED", `${at.topic}-${at.partition}: ${why}`);
 }
 
 function untilSkipped(client: AdminClient, { topic, partition }: TopicPartition, skipped: OffsetRanges): Promise<void> {

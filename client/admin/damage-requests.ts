@@ -1,22 +1,12 @@
-import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { PartitionDamage } from "#contract/partition-damage.ts";
 import type { Api } from "#protocol/api.ts";
 import { describeDamage } from "#protocol/apis/32000-describe-damage.ts";
-import { skipDamaged } from "#protocol/apis/32001-skip-damaged.ts";
 import type { Infer, Shape } from "#protocol/schema.ts";
 import type { AdminClient } from "./admin-client.ts";
 import type { RequestBody } from "../messages.ts";
 import type { TopicPartition } from "../topic-partition.ts";
 
 /* Tidemark's own Kafka APIs, which Apache Kafka and version 0.1.0 do not support. */
-
-const TIMEOUT_MS = 15_000;
-
-interface SkipResponse {
-  readonly errorCode: number;
-  readonly errorMessage: string | null;
-  readonly ranges: OffsetRanges;
-}
 
 export const sendIfSupported = <Q extends Shape, S extends Shape>(
   client: AdminClient,
@@ -38,11 +28,3 @@ export async function damagedPartitions(
   const response = await sendIfSupported(client, describeDamage, { topic });
   return (response?.partitions ?? []) as (TopicPartition & PartitionDamage)[];
 }
-
-/** Null if the broker does not support the request. */
-export const requestSkip = (
-  client: AdminClient,
-  { topic, partition }: TopicPartition,
-  { validateOnly }: { validateOnly: boolean },
-): Promise<SkipResponse | null> =>
-  sendIfSupported(client, skipDamaged, { topic, partition, validateOnly, timeoutMs: TIMEOUT_MS });
