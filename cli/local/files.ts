@@ -187,22 +187,23 @@ export function boundLog(file: string, bytesMax: number): void {
 
 /** The last lines of a file, at most 16 KiB of them; empty when there is none. */
 export function lastLines(file: string, from = 0): string[] {
+  const sizeBytes = sizeOf(file);
+  const position = Math.max(from, sizeBytes - 16_384);
+  const text = readAt(file, { position, length: Math.max(0, sizeBytes - position) }).toString("utf8");
+  return text.split("\n").filter((line) => line !== "");
+}
+
+/** Empty if the file cannot be read. The cluster reports a failed disk itself. */
+export function readAt(file: string, range: { position: number; length: number }): Buffer {
+  const buffer = Buffer.allocUnsafe(range.length);
+  let handle: number | null = null;
   try {
-    const sizeBytes = statSync(file).size;
-    const start = Math.max(from, sizeBytes - 16_384);
-    const buffer = Buffer.alloc(Math.max(0, sizeBytes - start));
-    const handle = openSync(file, "r");
-    try {
-      readSync(handle, buffer, 0, buffer.length, start);
-    } finally {
-      closeSync(handle);
-    }
-    return buffer
-      .toString("utf8")
-      .split("\n")
-      .filter((line) => line !== "");
+    handle = openSync(file, "r");
+    return buffer.subarray(0, readSync(handle, buffer, range));
   } catch {
-    return [];
+    return buffer.subarray(0, 0);
+  } finally {
+    if (handle !== null) closeSync(handle);
   }
 }
 

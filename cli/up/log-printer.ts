@@ -1,6 +1,5 @@
-import { closeSync, openSync, readSync } from "node:fs";
 import type { Writable } from "node:stream";
-import { sizeOf } from "../local/files.ts";
+import { readAt, sizeOf } from "../local/files.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 const NEWLINE = 10;
@@ -44,19 +43,5 @@ export class LogPrinter {
       position += length;
     }
     return position;
-  }
-}
-
-/** Empty if the file cannot be read. The cluster reports a failed disk itself. */
-function readAt(file: string, range: { position: number; length: number }): Buffer {
-  const buffer = Buffer.allocUnsafe(range.length);
-  let handle: number | null = null;
-  try {
-    handle = openSync(file, "r");
-    return buffer.subarray(0, readSync(handle, buffer, range));
-  } catch {
-    return buffer.subarray(0, 0);
-  } finally {
-    if (handle !== null) closeSync(handle);
   }
 }
