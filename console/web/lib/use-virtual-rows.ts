@@ -8,7 +8,6 @@ export interface VirtualRows {
   readonly end: number;
   readonly spaceBeforePx: number;
   readonly spaceAfterPx: number;
-  readonly scrollToRow: (index: number) => void;
 }
 
 /** The value of `--row` in pixels, which depends on the font size and the pointing device. */
@@ -43,6 +42,5 @@ export function useVirtualRows(scroller: RefObject<HTMLElement | null>, count: n
     end,
     spaceBeforePx: start * heightPx,
     spaceAfterPx: (count - end) * heightPx,
-    scrollToRow: (index) => virtualizer.scrollToIndex(index),
   };
 }
