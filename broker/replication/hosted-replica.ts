@@ -18,10 +18,10 @@ export type ReplicaLog = Pick<
   | "offsetOfMaxTimestamp"
 > & { readonly producers: Pick<Replica["log"]["producers"], "describe"> };
 
-/** The part of a term that coordinators use. */
+/** The part of a term that coordinators and share partitions use. */
 export type HeldTerm = Pick<Term, "epoch" | "isReady" | "may">;
 
-/** The part of a replica that handlers use. */
+/** The part of a replica that handlers, coordinators and share partitions use. */
 export type HostedReplica = Pick<
   Replica,
   | "role"

@@ -123,9 +123,17 @@ export class FakeReplica implements HostedReplica {
   }
 
   get term(): HeldTerm | null {
-    const { leaderEpoch: epoch, isReadyAsLeader: isReady } = this;
+    const epoch = this.leaderEpoch;
     const may = (): boolean => this.role === "leader" && this.leaderEpoch === epoch;
-    return may() ? { epoch, isReady, may } : null;
+    const isReady = (): boolean => may() && this.isReadyAsLeader;
+    if (!may()) return null;
+    return {
+      epoch,
+      may,
+      get isReady() {
+        return isReady();
+      },
+    };
   }
 
   get listenerCount(): number {

@@ -38,7 +38,7 @@ export class Term {
   }
 
   /** Whether the term continues, and the replica's state permits `operation`. */
-  may(operation: "write" | "prepare" | "tier" | "backUp"): boolean {
+  may(operation: "write" | "read" | "prepare" | "tier" | "backUp"): boolean {
     return this.#isCurrent && this.#replica.permits[operation];
   }
 

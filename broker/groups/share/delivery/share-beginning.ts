@@ -19,7 +19,7 @@ export interface Beginning {
   readonly toStore: { readonly startOffset: Offset; readonly batches: readonly StateBatch[] } | null;
 }
 
-export type ReadyReplica = Pick<Replica, "highWatermark"> &
+type ReadyReplica = Pick<Replica, "highWatermark"> &
   SearchedReplica & { readonly log: Pick<Replica["log"], "endOffsetFor"> };
 
 /**

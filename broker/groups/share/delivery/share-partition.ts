@@ -1,15 +1,16 @@
+import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import type { Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { stringBytes } from "../../../client-state/state-kinds.ts";
 import type { Deadline, Deadlines } from "../../../replication/deadlines.ts";
-import type { Replica } from "../../../replication/replica.ts";
+import type { HeldTerm, HostedReplica } from "../../../replication/hosted-replica.ts";
 import type { ReplicaListener } from "../../../replication/replica.ts";
 import type { ReadResult } from "../../../replication/replica-answers.ts";
 import { batchesOf, ReadBatches } from "./read-batches.ts";
-import { findBeginning, type ReadyReplica } from "./share-beginning.ts";
+import { findBeginning } from "./share-beginning.ts";
 import type { ShareCounts } from "./share-counts.ts";
 import {
   type Acknowledgement,
@@ -20,21 +21,6 @@ import {
 import type { ShareSettings } from "./share-settings.ts";
 import type { ShareKey, ShareStateStore, StateBatch } from "./share-state-store.ts";
 import { isVoid, StateWriter } from "./state-writer.ts";
-
-/** The part of a replica that share groups use. */
-export type SharedReplica = Pick<
-  Replica,
-  | "role"
-  | "leaderEpoch"
-  | "isReadyAsLeader"
-  | "mustAwaitStart"
-  | "highWatermark"
-  | "lastStableOffset"
-  | "read"
-  | "listen"
-  | "unlisten"
-> &
-  ReadyReplica;
 
 export interface SharePorts {
   readonly clock: Clock;
@@ -100,11 +86,11 @@ const NOTHING: ShareDelivery = { errorCode: 0, records: [], acquired: [] };
  */
 export class SharePartition implements ReplicaListener {
   readonly key: ShareKey;
-  readonly leaderEpoch: LeaderEpoch;
+  readonly #term: HeldTerm;
   /** Number of sessions that read it. */
   #readers = 0;
   readonly #ports: SharePorts;
-  readonly #replica: SharedReplica;
+  readonly #replica: HostedReplica;
   readonly #onOver: (partition: SharePartition) => void;
   readonly #waiters = new Set<ShareWaiter>();
   #state: SharePartitionState | null = null;
@@ -127,12 +113,13 @@ export class SharePartition implements ReplicaListener {
 
   constructor(
     ports: SharePorts,
-    of: { key: ShareKey; replica: SharedReplica; onOver: (partition: SharePartition) => void },
+    of: { key: ShareKey; replica: HostedReplica; onOver: (partition: SharePartition) => void },
   ) {
+    assert(of.replica.term !== null, "only a leader opens a share partition");
     this.#ports = ports;
     this.key = of.key;
     this.#replica = of.replica;
-    this.leaderEpoch = of.replica.leaderEpoch;
+    this.#term = of.replica.term;
     this.#onOver = of.onOver;
     this.#measure();
     of.replica.listen(this);
@@ -150,10 +137,10 @@ export class SharePartition implements ReplicaListener {
   }
 
   onReplicaChange(): void {
-    const { role, leaderEpoch, log } = this.#replica;
+    const { log } = this.#replica;
     this.#pendingOffset = null;
     this.#replicaChanges++;
-    if (role !== "leader" || leaderEpoch !== this.leaderEpoch) return this.end();
+    if (!this.#term.may("read")) return this.end();
     if (this.#state === null) return this.#load();
     if (log.logStart > this.#state.start) this.#state.moveStart(log.logStart);
     this.#storeStartLater();
@@ -162,7 +149,7 @@ export class SharePartition implements ReplicaListener {
 
   #load(): void {
     const isUnderWay = this.#isLoading || this.#retry !== null;
-    if (isUnderWay || this.#state !== null || this.#isOver || !this.#replica.isReadyAsLeader) return;
+    if (isUnderWay || this.#state !== null || this.#isOver || !this.#term.isReady) return;
     this.#isLoading = true;
     void this.#openOrRetry();
   }
@@ -187,7 +174,8 @@ export class SharePartition implements ReplicaListener {
   async #open(): Promise<number> {
     if (this.#replica.mustAwaitStart()) return kafkaErrors.OFFSET_NOT_AVAILABLE;
     const { store, clock } = this.#ports;
-    const { key, leaderEpoch } = this;
+    const { key } = this;
+    const leaderEpoch = this.#term.epoch;
     const read = await store.read(key, leaderEpoch);
     if (this.#isOver) return 0;
     // A later leader has read it, or the group has none yet. Should that last, this is asked again after a pause.
@@ -241,7 +229,7 @@ export class SharePartition implements ReplicaListener {
   async #check(): Promise<void> {
     this.#isChecking = true;
     try {
-      const { errorCode, state } = await this.#ports.store.read(this.key, this.leaderEpoch);
+      const { errorCode, state } = await this.#ports.store.read(this.key, this.#term.epoch);
       const isOther = errorCode === 0 && (state?.stateEpoch !== this.#stateEpoch || state.startOffset < 0);
       if (isOther || isVoid(errorCode)) this.end();
     } catch (error) {

@@ -1,7 +1,8 @@
 import { partitionKey, type PartitionIndex } from "#base/ids.ts";
 import { type StatePool, unlimitedPool } from "../../../client-state/state-pool.ts";
+import type { HostedReplica } from "../../../replication/hosted-replica.ts";
 import { ShareCounts } from "./share-counts.ts";
-import { SharePartition, type SharedReplica, type SharePorts, sharePartitionBytes } from "./share-partition.ts";
+import { SharePartition, type SharePorts, sharePartitionBytes } from "./share-partition.ts";
 import type { ShareKey } from "./share-state-store.ts";
 
 const nameOf = ({ group, topicId, partition }: ShareKey): string =>
@@ -45,7 +46,7 @@ export class SharePartitions {
   }
 
   /** For one more reader, until it calls `leave` of the partition. */
-  join(key: ShareKey, replica: SharedReplica): SharePartition {
+  join(key: ShareKey, replica: HostedReplica): SharePartition {
     const name = nameOf(key);
     let partition = this.#all.get(name);
     if (partition === undefined) {
