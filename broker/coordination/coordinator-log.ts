@@ -2,11 +2,11 @@ import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
-import type { HeldTerm } from "../replication/hosted-replica.ts";
+import type { HeldTerm, HostedReplica } from "../replication/hosted-replica.ts";
 import type { AppendResult, VerificationGuard } from "../replication/replica-answers.ts";
 import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
-import { COMMIT_MS_MAX, type CoordinatorReplica, termIn, whenCommitted } from "./coordinator-replica.ts";
+import { COMMIT_MS_MAX, termIn, whenCommitted } from "./coordinator-replica.ts";
 
 /** Concurrent writes share a batch up to this size. */
 const BATCH_BYTES_MAX = 512 * 1024;
@@ -62,7 +62,7 @@ interface OpenAppend {
 
 /** Writes a coordinator's records. Concurrent writes share one batch. */
 export class CoordinatorLog {
-  readonly #replica: CoordinatorReplica;
+  readonly #replica: HostedReplica;
   readonly #clock: Clock;
   /** Records are appended only in this term: the coordinator of a later term has loaded the log without them. */
   readonly #term: HeldTerm | null;
@@ -74,7 +74,7 @@ export class CoordinatorLog {
   #open: OpenAppend[] = [];
   #isWatching = false;
 
-  constructor(replica: CoordinatorReplica, clock: Clock, epoch: LeaderEpoch) {
+  constructor(replica: HostedReplica, clock: Clock, epoch: LeaderEpoch) {
     this.#replica = replica;
     this.#clock = clock;
     this.#term = termIn(replica, epoch);

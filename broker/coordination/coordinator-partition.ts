@@ -3,7 +3,8 @@ import type { LeaderEpoch } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { StatePool } from "../client-state/state-pool.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
-import { type CoordinatorReplica, whenNotReplaced } from "./coordinator-replica.ts";
+import type { HostedReplica } from "../replication/hosted-replica.ts";
+import { whenNotReplaced } from "./coordinator-replica.ts";
 import { type LoadMeter, loadWhenReady } from "./loading.ts";
 
 /** The dependencies that the partitions of all coordinators have. */
@@ -21,7 +22,7 @@ export interface CoordinatorTerm {
   readonly index: number;
   readonly epoch: LeaderEpoch;
   /** Undefined until the broker has opened the replica. */
-  readonly replica: () => CoordinatorReplica | undefined;
+  readonly replica: () => HostedReplica | undefined;
 }
 
 /**
@@ -102,7 +103,7 @@ export abstract class CoordinatorPartition<Ports extends CoordinatorPorts = Coor
   }
 
   /** Reads the state from the log, and calls `takeOverMemory`. Must leave no state behind if `meter` throws. */
-  protected abstract read(replica: CoordinatorReplica, meter: LoadMeter): Promise<void>;
+  protected abstract read(replica: HostedReplica, meter: LoadMeter): Promise<void>;
 
   /** Stops all work, and responds to the waiting requests with NOT_COORDINATOR. */
   protected abstract unload(): void;

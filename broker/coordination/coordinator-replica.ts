@@ -3,9 +3,6 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { HeldTerm, HostedReplica } from "../replication/hosted-replica.ts";
 
-/** Coordinators use the same part of a replica as handlers. */
-export type CoordinatorReplica = HostedReplica;
-
 /** Kafka's offsets.commit.timeout.ms. */
 export const COMMIT_MS_MAX = 5000;
 const READ_BYTES = 1024 * 1024;
@@ -13,29 +10,26 @@ const READ_BYTES = 1024 * 1024;
 const CHECK_MS_MAX = 1000;
 
 /** The replica's term, if it is of `epoch`. A coordinator starts with the row, which may reach the replica later. */
-export const termIn = ({ term }: CoordinatorReplica, epoch: LeaderEpoch): HeldTerm | null =>
+export const termIn = ({ term }: HostedReplica, epoch: LeaderEpoch): HeldTerm | null =>
   term?.epoch === epoch ? term : null;
 
 /**
  * Whether the coordinator of leader epoch `epoch` can read everything that earlier coordinators acknowledged: this
  * broker leads in that epoch, and has committed everything that was in the log when the epoch began.
  */
-export const isReadyToRead = (replica: CoordinatorReplica, epoch: LeaderEpoch): boolean =>
+export const isReadyToRead = (replica: HostedReplica, epoch: LeaderEpoch): boolean =>
   termIn(replica, epoch)?.isReady === true;
 
 /** Calls `done` with 0 once all in-sync replicas have the records up to `lastOffset`, otherwise with an error. */
-export const whenCommitted = (
-  replica: CoordinatorReplica,
-  lastOffset: Offset,
-  done: (errorCode: number) => void,
-): void => replica.writes.whenCommitted(lastOffset, { timeoutMs: COMMIT_MS_MAX }, done);
+export const whenCommitted = (replica: HostedReplica, lastOffset: Offset, done: (errorCode: number) => void): void =>
+  replica.writes.whenCommitted(lastOffset, { timeoutMs: COMMIT_MS_MAX }, done);
 
 /**
  * For answers that come from memory, without a record that followers take: calls `done` with 0 when no other broker was
  * the coordinator before this call, otherwise with NOT_COORDINATOR. Source: docs/adr/0029.
  */
 export function whenNotReplaced(
-  replica: CoordinatorReplica | undefined,
+  replica: HostedReplica | undefined,
   epoch: LeaderEpoch,
   done: (errorCode: number) => void,
 ): void {
@@ -51,7 +45,7 @@ export function whenNotReplaced(
  * false meanwhile. After each read `onProgress` gets the part of the log that was read, above 0 and up to 1.
  */
 export async function readCommitted(
-  replica: CoordinatorReplica,
+  replica: HostedReplica,
   to: {
     clock: Clock;
     isWanted: () => boolean;

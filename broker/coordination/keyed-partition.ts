@@ -1,6 +1,7 @@
 import { CoordinatorLog, type StoredRecord } from "./coordinator-log.ts";
 import { CoordinatorPartition, type CoordinatorPorts } from "./coordinator-partition.ts";
-import { type CoordinatorReplica, readCommitted } from "./coordinator-replica.ts";
+import type { HostedReplica } from "../replication/hosted-replica.ts";
+import { readCommitted } from "./coordinator-replica.ts";
 import type { KeyedRecords } from "./keyed-records.ts";
 import type { LoadMeter } from "./loading.ts";
 import { LogRewrite } from "./log-rewrite.ts";
@@ -46,7 +47,7 @@ export abstract class KeyedPartition<
   /** Responds to the waiting requests with NOT_COORDINATOR, and cancels the work that they started. */
   protected abstract abandonRequests(): void;
 
-  protected override async read(replica: CoordinatorReplica, meter: LoadMeter): Promise<void> {
+  protected override async read(replica: HostedReplica, meter: LoadMeter): Promise<void> {
     const { clock, logger, rewriteBytesMin: bytesMin } = this.ports;
     const stored = this.newStored();
     const isRead = await readCommitted(replica, {

@@ -1,6 +1,6 @@
 import type { BrokerId, LeaderEpoch } from "#base/ids.ts";
 import type { CoordinatorPartition, CoordinatorTerm } from "./coordinator-partition.ts";
-import type { CoordinatorReplica } from "./coordinator-replica.ts";
+import type { HostedReplica } from "../replication/hosted-replica.ts";
 import { partitionOfKey } from "./key-hash.ts";
 
 /** The metadata of one partition of a coordinator's topic. */
@@ -14,7 +14,7 @@ export interface CoordinatedRow {
 export interface CoordinatorTopic {
   /** The topic's partitions, in order. Empty while the topic does not exist. */
   rows(): readonly CoordinatedRow[];
-  replica(partition: number): CoordinatorReplica | undefined;
+  replica(partition: number): HostedReplica | undefined;
 }
 
 /** The partitions of a coordinator's topic that this broker leads, including those that are still loading. */

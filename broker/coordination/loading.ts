@@ -3,7 +3,8 @@ import type { Logger } from "#base/logging.ts";
 import { STATE_HEAP_SHARE } from "../client-state/state-kinds.ts";
 import type { StatePool } from "../client-state/state-pool.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
-import { type CoordinatorReplica, isReadyToRead } from "./coordinator-replica.ts";
+import type { HostedReplica } from "../replication/hosted-replica.ts";
+import { isReadyToRead } from "./coordinator-replica.ts";
 
 const READY_LOOK_MS = 10;
 const READ_AGAIN_MS = 1000;
@@ -32,9 +33,9 @@ interface Loading {
   readonly epoch: LeaderEpoch;
   /** False once another broker leads the partition. */
   isWanted(): boolean;
-  replica(): CoordinatorReplica | undefined;
+  replica(): HostedReplica | undefined;
   /** Must leave no state behind when `meter` throws. */
-  read(replica: CoordinatorReplica, meter: LoadMeter): Promise<void>;
+  read(replica: HostedReplica, meter: LoadMeter): Promise<void>;
 }
 
 /** Counts the memory of a partition while it is loaded. */

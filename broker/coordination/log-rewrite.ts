@@ -2,7 +2,7 @@ import type { Clock, Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import type { CoordinatorReplica } from "./coordinator-replica.ts";
+import type { HostedReplica } from "../replication/hosted-replica.ts";
 import { bytesOf, type CoordinatorLog, type StoredRecord } from "./coordinator-log.ts";
 
 /** So many bytes are written at once. In between, the broker serves other clients. */
@@ -49,7 +49,7 @@ export interface KeptRecords {
 export class LogRewrite {
   readonly #ports: RewritePorts;
   readonly #log: CoordinatorLog;
-  readonly #replica: CoordinatorReplica;
+  readonly #replica: HostedReplica;
   readonly #loadedStart: Offset;
   /** Bytes of all records in the log. */
   #bytes: number;
@@ -63,7 +63,7 @@ export class LogRewrite {
   #hasFailed = false;
   #nextLook: Timer | null = null;
 
-  constructor(ports: RewritePorts, log: CoordinatorLog, of: { replica: CoordinatorReplica; loadedBytes: number }) {
+  constructor(ports: RewritePorts, log: CoordinatorLog, of: { replica: HostedReplica; loadedBytes: number }) {
     this.#ports = ports;
     this.#log = log;
     this.#replica = of.replica;

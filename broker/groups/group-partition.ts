@@ -5,7 +5,7 @@ import {
   type CoordinatorPorts,
   type CoordinatorTerm,
 } from "../coordination/coordinator-partition.ts";
-import type { CoordinatorReplica } from "../coordination/coordinator-replica.ts";
+import type { HostedReplica } from "../replication/hosted-replica.ts";
 import type { LoadMeter } from "../coordination/loading.ts";
 import type { Deadline } from "../replication/deadlines.ts";
 import type { VerificationGuard } from "../replication/replica-answers.ts";
@@ -514,7 +514,7 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
     this.#settle(id);
   }
 
-  protected override async read(replica: CoordinatorReplica, meter: LoadMeter): Promise<void> {
+  protected override async read(replica: HostedReplica, meter: LoadMeter): Promise<void> {
     const { clock, logger, rewriteBytesMin: bytesMin } = this.ports;
     const stored = await readStoredGroups(replica, { clock, logger, meter, isWanted: () => !this.hasEnded });
     if (stored === null) return;

@@ -3,7 +3,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { CoordinatorLog, type ProducerSession, type StoredRecord } from "../coordination/coordinator-log.ts";
-import type { CoordinatorReplica } from "../coordination/coordinator-replica.ts";
+import type { HostedReplica } from "../replication/hosted-replica.ts";
 import { LogRewrite, type StandingRecord } from "../coordination/log-rewrite.ts";
 import type { VerificationGuard } from "../replication/replica-answers.ts";
 import type { TransactionEnd } from "#protocol/records/end-marker.ts";
@@ -65,7 +65,7 @@ export class GroupStore {
 
   constructor(
     ports: { readonly clock: Clock; readonly logger: Logger; readonly bytesMin: () => number },
-    of: { readonly replica: CoordinatorReplica; readonly epoch: LeaderEpoch; readonly stored: StoredGroups },
+    of: { readonly replica: HostedReplica; readonly epoch: LeaderEpoch; readonly stored: StoredGroups },
   ) {
     const { replica, epoch, stored } = of;
     this.offsets = stored.offsets;

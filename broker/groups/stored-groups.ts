@@ -2,7 +2,8 @@ import type { Clock } from "#base/clock.ts";
 import { type Offset, plusRecords } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
-import { type CoordinatorReplica, readCommitted } from "../coordination/coordinator-replica.ts";
+import type { HostedReplica } from "../replication/hosted-replica.ts";
+import { readCommitted } from "../coordination/coordinator-replica.ts";
 import type { LoadMeter } from "../coordination/loading.ts";
 import { readEndMarker } from "#protocol/records/end-marker.ts";
 import { isMalformed } from "#protocol/malformed.ts";
@@ -115,7 +116,7 @@ const stagerOf = (chunk: Uint8Array, at: number): number | null =>
 
 /** Reads everything that is committed in a partition of groups. Null when `isWanted` has become false meanwhile. */
 export async function readStoredGroups(
-  replica: CoordinatorReplica,
+  replica: HostedReplica,
   { clock, logger, isWanted, meter }: { clock: Clock; logger: Logger; isWanted: () => boolean; meter: LoadMeter },
 ): Promise<StoredGroups | null> {
   const stored = new StoredGroups(logger);

@@ -17,21 +17,18 @@ export interface PreparedReplica extends FollowedPartition {
   raiseHighWatermark(to: Offset): void;
 }
 
-interface PreparationPorts {
-  readonly keeper: RecordKeeper | undefined;
-  /** False once the term may no longer prepare the log. */
-  readonly isWanted: () => boolean;
-}
-
 /** The changes that an elected replica makes to its log before it leads. Only `Term.prepare` offers them. */
 export class LogPreparation {
   readonly #replica: PreparedReplica;
-  readonly #ports: PreparationPorts;
+  readonly #keeper: RecordKeeper | undefined;
+  /** False once the term may no longer prepare the log. */
+  readonly #isWanted: () => boolean;
   readonly #leaderEpoch: LeaderEpoch;
 
-  constructor(replica: PreparedReplica, ports: PreparationPorts) {
+  constructor(replica: PreparedReplica, keeper: RecordKeeper | undefined, isWanted: () => boolean) {
     this.#replica = replica;
-    this.#ports = ports;
+    this.#keeper = keeper;
+    this.#isWanted = isWanted;
     this.#leaderEpoch = replica.leaderEpoch;
   }
 
@@ -55,9 +52,9 @@ export class LogPreparation {
     // DeleteRecords may be newer than the manifest.
     const logStart = lowerOffset(higherOffset(point.logStart, lowerOffset(start.confirmed, commonEnd)), offset);
     if (offset !== remote.endOffset || !isValidPoint({ ...point, logStart })) return false;
-    const { keeper, isWanted } = this.#ports;
+    const isWanted = this.#isWanted;
     const mustKeep = mayBeCommitted(replica, replica.row, commonEnd);
-    if (mustKeep && (await keeper?.keep(replica, { from: commonEnd, isWanted })) === false) return false;
+    if (mustKeep && (await this.#keeper?.keep(replica, { from: commonEnd, isWanted })) === false) return false;
     replica.completeness.forget();
     await this.restartAt({ ...point, logStart });
     return true;
@@ -99,7 +96,7 @@ export class LogPreparation {
   /** Appends the last batches of a load, syncs the log, and lets the replica lead. False if the term has ended. */
   async finishLoad(batches: readonly Uint8Array[], nowMs: number): Promise<boolean> {
     await this.#appendSynced(batches, nowMs);
-    if (!this.#ports.isWanted()) return false;
+    if (!this.#isWanted()) return false;
     this.#replica.lifecycle.onLoaded();
     return true;
   }

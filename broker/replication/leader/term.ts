@@ -53,10 +53,9 @@ export class Term {
    */
   async prepare<Result>(work: (preparation: LogPreparation) => Promise<Result>): Promise<Result | undefined> {
     const isWanted = (): boolean => this.may("prepare");
-    const { keeper } = this.#host;
     let result: Result | undefined;
     await this.#replica.maintain(async () => {
-      if (isWanted()) result = await work(new LogPreparation(this.#replica, { keeper, isWanted }));
+      if (isWanted()) result = await work(new LogPreparation(this.#replica, this.#host.keeper, isWanted));
     });
     return result;
   }
