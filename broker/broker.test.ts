@@ -1,5 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
-import { brokerId, type LeaderEpoch, type TopicId } from "#base/ids.ts";
+import { brokerId, type LeaderEpoch, type PartitionEpoch, type TopicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { replaceFile } from "#ports/disk.ts";
@@ -208,6 +208,23 @@ describe("a broker whose controller went back to another history", () => {
 });
 
 describe("a broker that stops", () => {
+  test("applies new leader epochs until its replicas are closed", async () => {
+    const world = new PlayedController();
+    const rows = oneTopic();
+    const broker = await serving(world, rows);
+    // The scrub stores its progress before the replicas close.
+    world.disk.stall = new Promise(() => {});
+    void broker.stop();
+    world.say({ type: "shutdownReady" });
+    await world.clock.advance(1000);
+    expect(broker.isServing).toBe(false);
+    world.stream?.destroy();
+    await world.clock.advance(1000);
+    const row = { ...rows.partitions[0]!, leaderEpoch: 1 as LeaderEpoch, partitionEpoch: 1 as PartitionEpoch };
+    await world.register({ ...rows, partitions: [row] });
+    expect(broker.gateway?.broker.replicas.get(TOPIC, 0)?.leaderEpoch).toBe(1);
+  });
+
   test("asks the next controller, too, when the one that it asked is gone", async () => {
     const world = new PlayedController();
     const broker = await serving(world, EMPTY);

@@ -253,6 +253,8 @@ export class Broker {
   }
 
   #onChange(change: ImageChange, update: ImageUpdate): void {
+    // Replicas run on after the services have stopped, and must follow the metadata until their logs are closed.
+    this.#running?.replicas.applyRows(change.rows);
     this.#running?.services.onRows(change.rows, change.unmentioned);
     // Checked on every change, because the broker may be caught up only briefly, between two readiness probes.
     this.#noteIfCaughtUp();
@@ -262,10 +264,11 @@ export class Broker {
 
   #registered(clusterId: string): void {
     assert(this.#running !== null, "a session begins only after recovery");
-    const { folder, services } = this.#running;
+    const { folder, replicas, services } = this.#running;
     this.#running.earlierRows = null;
     folder.adopt(clusterId).catch((error: unknown) => this.#fail(error));
     this.#isServing = true;
+    replicas.onSession();
     services.onSession();
     this.#departure?.ask();
     const waiting = this.#onRegistered;

@@ -226,7 +226,7 @@ export class RunningBroker {
     }
   }
 
-  /** Replicas get their rows before the services that act on them. Connections are the first to be closed. */
+  /** Services stop in reverse order, so connections are the first to be closed. */
   #newServices({ backgroundSync }: LogFolders): Services {
     const { replicas, context, peers } = this;
     const { ports, metrics } = this.#base;
@@ -241,12 +241,7 @@ export class RunningBroker {
       // These two close after the replicas: a repair ends with its log, and a removal may still set records aside.
       this.repair,
       this.setAside,
-      {
-        start: () => replicas.start(),
-        onRows: (rows) => replicas.applyRows(rows),
-        onSession: () => replicas.onSession(),
-        close: () => undisturbed(disk, () => replicas.stop()),
-      },
+      { start: () => replicas.start(), close: () => undisturbed(disk, () => replicas.stop()) },
       {
         start: () => backgroundSync.start(clock, () => context.config().logUnsyncedAgeMsMax),
         stop: () => backgroundSync.stop(),
