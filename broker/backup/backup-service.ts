@@ -73,7 +73,6 @@ export class BackupService implements Service {
   /** Does not wait: a request in progress may still take effect, as after a crash. */
   stop(): void {
     this.#isActive = false;
-    this.admin?.stop();
     this.#endGeneration();
   }
 

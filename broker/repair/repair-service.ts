@@ -21,7 +21,7 @@ import type { Service } from "../tasks/services.ts";
 import type { StepResult, Task } from "../tasks/task.ts";
 import { extendLog, strandedSupply } from "./log-extension.ts";
 import type { RepairFetch } from "./messages.ts";
-import { QuarantineSweep, type SweepHost } from "./quarantine-sweep.ts";
+import { startQuarantineSweep, type SweepHost } from "./quarantine-sweep.ts";
 import { RepairTransport } from "./repair-transport.ts";
 import { checkStarts, suppliedStart } from "./start-checks.ts";
 
@@ -64,7 +64,6 @@ export class RepairService implements Service {
   readonly #logger: Logger;
   readonly #host: RepairHost;
   readonly #transport: RepairTransport;
-  readonly #sweep: QuarantineSweep;
   readonly #startChecks: Task;
   readonly #jobs = new Map<Replica, Job>();
   readonly #attempts: Pool;
@@ -76,7 +75,6 @@ export class RepairService implements Service {
     this.#logger = ports.logger;
     this.#host = host;
     this.#attempts = new Pool(ports.clock, ATTEMPTS_MAX);
-    this.#sweep = new QuarantineSweep(host);
     this.#startChecks = host.tasks.add({
       backoff: () => BACKOFF,
       step: () =>
@@ -104,8 +102,8 @@ export class RepairService implements Service {
 
   /** The broker has registered, so it knows the other replicas. */
   onSession(): void {
+    if (this.#state === "starting") startQuarantineSweep(this.#host);
     this.#state = "running";
-    this.#sweep.start();
     this.onBrokers();
   }
 

@@ -8,6 +8,7 @@ import { restorePinName } from "#contract/restore.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { chunkOf, entryOf, runOf, WrittenBackup } from "../catalog/testing/written-backup.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
+import { Scheduler } from "../../tasks/scheduler.ts";
 import { BackupAdmin } from "./backup-admin.ts";
 import type { AdminHost } from "./own-backups.ts";
 
@@ -56,6 +57,7 @@ beforeEach(async () => {
   };
   admin = new BackupAdmin({
     clock,
+    tasks: new Scheduler(clock),
     store,
     cluster,
     session,

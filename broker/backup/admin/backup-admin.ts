@@ -32,7 +32,7 @@ export class BackupAdmin {
   constructor(host: AdminHost) {
     this.#host = host;
     this.#backups = new OwnBackups(host);
-    this.#verifications = new Verifications(host.clock, this.#backups);
+    this.#verifications = new Verifications(host.tasks, this.#backups);
   }
 
   async list(): Promise<BackupListing[]> {
@@ -95,10 +95,6 @@ export class BackupAdmin {
   /** For the handlers, which must not load this directory in a broker without an object store. */
   outcomeOf(error: unknown): Outcome {
     return outcomeOf(error);
-  }
-
-  stop(): void {
-    this.#verifications.stop();
   }
 
   #checkRestorePin(name: string, { isForced }: { isForced: boolean }): void {

@@ -7,7 +7,7 @@ import { StoredBackup } from "../catalog/stored-backup.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import { invalid, notFound } from "./rejection.ts";
 
-export type AdminHost = Pick<BackupHost, "clock" | "random" | "cluster"> & {
+export type AdminHost = Pick<BackupHost, "clock" | "tasks" | "random" | "cluster"> & {
   readonly store: ObjectStore;
   readonly session: Pick<BackupHost["session"], "clusterId" | "admin">;
   /** Asks for a restore point now, and resolves after the attempt or a timeout. Null while backup is disabled. */

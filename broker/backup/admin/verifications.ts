@@ -1,7 +1,8 @@
-import { type Clock, sleep } from "#base/clock.ts";
+import { sleep } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { VerificationReport } from "#contract/backup-reports.ts";
+import type { Scheduler } from "../../tasks/scheduler.ts";
 import { qualifiedId, type ResolvedPoint } from "../catalog/resolve.ts";
 import { type Verification, verifyPoint } from "../catalog/verify.ts";
 import type { OwnBackups } from "./own-backups.ts";
@@ -30,22 +31,21 @@ interface Job {
  * at a time, which bounds the memory and the bandwidth that clients can take from the broker.
  */
 export class Verifications {
-  readonly #clock: Clock;
+  readonly #tasks: Scheduler;
   readonly #backups: OwnBackups;
   #job: Job | null = null;
-  #isStopped = false;
 
-  constructor(clock: Clock, backups: OwnBackups) {
-    this.#clock = clock;
+  constructor(tasks: Scheduler, backups: OwnBackups) {
+    this.#tasks = tasks;
     this.#backups = backups;
   }
 
   async poll(target: RestoreTarget, isQuick: boolean): Promise<VerificationState> {
     const job = this.#jobFor(target, isQuick) ?? this.#start(await this.#backups.resolve(target), isQuick);
     const { resolved, progress } = job;
-    progress.askedAtMs = this.#clock.monotonic();
+    progress.askedAtMs = this.#tasks.clock.monotonic();
     try {
-      const result = await Promise.race([job.result, sleep(this.#clock, WAIT_MS).then(() => null)]);
+      const result = await Promise.race([job.result, sleep(this.#tasks.clock, WAIT_MS).then(() => null)]);
       if (result !== null) return { isDone: true, verification: verificationReportOf(resolved, result) };
       const partial = { partitionCount: resolved.point.partitions.length, problems: [], ...progress };
       return { isDone: false, verification: verificationReportOf(resolved, partial) };
@@ -53,10 +53,6 @@ export class Verifications {
       // The result is delivered once: objects may be damaged or repaired before the next request.
       if (!progress.isRunning && this.#job === job) this.#job = null;
     }
-  }
-
-  stop(): void {
-    this.#isStopped = true;
   }
 
   #jobFor({ clusterId, name }: RestoreTarget, isQuick: boolean): Job | null {
@@ -67,7 +63,7 @@ export class Verifications {
   }
 
   #isAbandoned({ askedAtMs }: Job["progress"]): boolean {
-    return this.#isStopped || this.#clock.monotonic() - askedAtMs > ABANDONED_MS;
+    return this.#tasks.isStopped || this.#tasks.clock.monotonic() - askedAtMs > ABANDONED_MS;
   }
 
   #start(resolved: ResolvedPoint, isQuick: boolean): Job {
@@ -75,7 +71,7 @@ export class Verifications {
       const message = "the broker is verifying another restore point; retry later, or verify with --store";
       throw new Rejection(kafkaErrors.THROTTLING_QUOTA_EXCEEDED, message);
     }
-    const progress = { verifiedBytes: 0, askedAtMs: this.#clock.monotonic(), isRunning: true };
+    const progress = { verifiedBytes: 0, askedAtMs: this.#tasks.clock.monotonic(), isRunning: true };
     const onProgress = (verifiedBytes: number): void => {
       progress.verifiedBytes = verifiedBytes;
       if (this.#isAbandoned(progress)) throw new Rejection(kafkaErrors.REQUEST_TIMED_OUT, "the verification has ended");

@@ -212,7 +212,7 @@ export class BackupCoordinator {
     const { pauseMs, isFailing: allowsPartial } = this.#schedule;
     if (silent.length > 0 && !allowsPartial) return brokersUnreachable(silent);
     const attempt = this.#parts.newAttemptId();
-    const context = { host: this.#host, peers: this.#peers, chain, isStopped: () => this.#host.tasks.isStopped };
+    const context = { host: this.#host, peers: this.#peers, chain };
     // The restore point's own time is later than this after a clock was ahead.
     const atMs = Math.floor(clock.now());
     const outcome = await attemptPoint(context, { attempt, brokers, pauseMs, allowsPartial });

@@ -25,7 +25,6 @@ export interface AttemptContext {
   readonly host: BackupHost;
   readonly peers: RoundPeers;
   readonly chain: PointChain;
-  isStopped(): boolean;
 }
 
 export interface AttemptPlan {
@@ -59,7 +58,7 @@ export async function attemptPoint(context: AttemptContext, plan: AttemptPlan): 
   const ends = await takeEndOffsets(host, peers, plan);
   if (ends.kind === "failed") return ends;
   // The metadata is read after the end offsets, so it has the topics, ACLs and producer ids of every record.
-  if (context.isStopped() || cluster.backup === null) return failed(METADATA_CHANGED);
+  if (host.tasks.isStopped || cluster.backup === null) return failed(METADATA_CHANGED);
   const metadata = backupMetadataOf(host, cluster.backup);
   const rows = metadata.topics.flatMap(({ topicId }) => cluster.partitions(topicId));
   const absent = cluster.brokers().filter(({ id }) => !plan.brokers.includes(id));
@@ -84,7 +83,7 @@ export async function attemptPoint(context: AttemptContext, plan: AttemptPlan): 
   const problem = failures.length === 0 ? null : (coverProblem ?? partitionsOutdated(failures));
   if (problem !== null && !plan.allowsPartial) return failed(problem);
   assert(silent.length === 0 || problem !== null, "every unfenced broker takes part in a complete restore point");
-  if (context.isStopped()) return failed(METADATA_CHANGED);
+  if (host.tasks.isStopped) return failed(METADATA_CHANGED);
   const writers = Object.fromEntries(Array.from(responses.values(), (one) => [one.writer, one.lastSequence]));
   const outdated = failures.map(({ topicId, partition }) => ({ topicId, partition }));
   const [gap] = gapsOf({ partitions, outdated }, metadata);
@@ -100,14 +99,14 @@ function hasUnknownEpoch(previous: RestorePoint, rows: readonly PartitionRow[]):
 }
 
 async function coverAll(
-  { peers, chain, isStopped }: AttemptContext,
+  { host, peers, chain }: AttemptContext,
   { brokers, attempt }: AttemptPlan,
   previous: string | null,
 ): Promise<{ responses: Map<BrokerId, Covered>; coverProblem: Problem | null }> {
   const cover = async (broker: BrokerId): Promise<ResponseOf<"cover"> | null> => {
     for (;;) {
       const response = await peers.ask(broker, "cover", { attempt, previous });
-      if (response?.kind !== "pending" || isStopped()) return response;
+      if (response?.kind !== "pending" || host.tasks.isStopped) return response;
     }
   };
   const responses = await Promise.all(brokers.map(cover));

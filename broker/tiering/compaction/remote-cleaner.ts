@@ -73,7 +73,7 @@ export class RemoteCleaner {
     let most: { candidate: Candidate; need: Need } | null = null;
     let ratioMax = 0;
     for (const candidate of candidates) {
-      if (this.#context.tasks.isStopped || !this.#context.health.isUsable) return null;
+      if (!this.#context.health.isUsable) return null;
       if (this.#backoffs.isPaused(candidate)) continue;
       const need = await this.#attempt(candidate, () => candidate.need.find());
       if (need === undefined) continue;
