@@ -104,16 +104,13 @@ test("a pod uses its service account's rotated token and CA certificate without 
   const api = createTlsServer(rotate("one"), ({ headers }, response) => response.end(JSON.stringify(headers)));
   const address = { KUBERNETES_SERVICE_HOST: "127.0.0.1", KUBERNETES_SERVICE_PORT: String(await listen(api)) };
   jest.replaceProperty(process, "env", { PATH: process.env["PATH"], ...address, SERVICE_ACCOUNT_ROOT: root });
+  jest.useFakeTimers({ doNotFake: ["nextTick", "queueMicrotask", "setImmediate"] });
   client = new ApiClient(await loadKubeConfig(process.env));
-  expect((await client.request(GET)).body).toMatchObject({ authorization: "Bearer one" });
   const next = rotate("two");
+  expect((await client.request(GET)).body).toMatchObject({ authorization: "Bearer one" });
+  jest.advanceTimersByTime(61_000);
   expect((await client.request(GET)).message).toContain("self-signed certificate");
   api.setSecureContext(next);
-  jest.useFakeTimers({
-    now: Date.now() + 61_000,
-    advanceTimers: true,
-    doNotFake: ["nextTick", "queueMicrotask", "setImmediate"],
-  });
   expect((await client.request(GET)).body).toMatchObject({ authorization: "Bearer two" });
   rmSync(root, { recursive: true });
 });
@@ -199,6 +196,18 @@ test("a watch delivers an event with a large integer and Unicode line separators
   const api = await clientOf((_, response) => response.end('{"object":[9007199254740993,"\\u2028\\u2029"]}\n'));
   await watchOf(api, (event) => events.push(event)).done;
   expect(events).toEqual([{ object: ["9007199254740993", "\u2028\u2029"] }]);
+});
+
+test("a watch delivers a burst in order, also when chunks split characters", async () => {
+  const sent = Array.from({ length: 200 }, (_, at) => ({ type: "ADDED", object: `${at}${"€🌊".repeat(500)}` }));
+  const bytes = Buffer.from(sent.map((event) => `${JSON.stringify(event)}\n`).join("\n"));
+  const api = await clientOf((_, response) => {
+    for (let at = 0; at < bytes.length; at += 1000) response.write(bytes.subarray(at, at + 1000));
+    response.end();
+  });
+  const events: unknown[] = [];
+  await watchOf(api, (event) => events.push(event)).done;
+  expect(events).toEqual(sent);
 });
 
 test("an error in a watch's handler is an uncaught exception", async () => {

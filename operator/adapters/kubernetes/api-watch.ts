@@ -7,8 +7,11 @@ import { serverOf } from "./kube-config.ts";
 
 /** A line of a watch is one object, and the API server accepts none over 3 MiB. Escapes in JSON may multiply that. */
 const LINE_BYTES_MAX = 32 * 1024 * 1024;
-/** The type of an event that replaces an unreadable line, so that the watch fails after the events before it. */
-const UNREADABLE = "UNREADABLE";
+/**
+ * `Watch` silently skips a line that it cannot parse. An event of this type is inserted after every line, so two in a
+ * row reveal a skipped line, and no line has to be parsed twice. Its object is the start of the line.
+ */
+const END_OF_LINE = "END_OF_LINE";
 
 export interface WatchRequest {
   /** Of the collection. */
@@ -37,9 +40,13 @@ export function openWatch(config: KubeConfig, { path, query, silenceMsMax, onEve
     void connection?.destroy();
   };
   const onDone = (error: Error | null): void => end(reasonOf(error));
+  let previousType = END_OF_LINE;
   const deliver = (type: string, object: unknown): void => {
-    if (type === UNREADABLE) end(String(object));
-    else if (isOpen) onEvent(type, object);
+    if (!isOpen) return;
+    const isRepeated = type === previousType;
+    previousType = type;
+    if (type !== END_OF_LINE) onEvent(type, object);
+    else if (isRepeated) end(`received a line that is not valid JSON: ${String(object)}`);
   };
   const checked = {
     getCurrentCluster: () => ({ server: serverOf(config) }),
@@ -75,7 +82,7 @@ function reasonOf(error: Error | null): string {
   return Error.isError(error.cause) ? error.cause.message : error.message;
 }
 
-/** Passes only checked lines on to `Watch`, and reads the API server's message from a rejection. */
+/** Passes complete lines of a limited size on to `Watch`, and reads the API server's message from a rejection. */
 function checking(to: Dispatcher.DispatchHandler, end: (reason: string) => void): Dispatcher.DispatchHandler {
   const lines = new LineCutter();
   let rejection: { status: number; bytes: Buffer } | null = null;
@@ -88,7 +95,7 @@ function checking(to: Dispatcher.DispatchHandler, end: (reason: string) => void)
     },
     onResponseData(controller, chunk) {
       if (rejection === null) {
-        const text = Array.from(lines.push(chunk), (line) => checkedLine(line.toString())).join("");
+        const text = Array.from(lines.push(chunk), (line) => markedLine(line.toString())).join("");
         // `Watch` would also split lines at these two characters, which JSON allows in strings.
         const escaped = text.replaceAll("\u2028", "\\u2028").replaceAll("\u2029", "\\u2029");
         if (text !== "") to.onResponseData?.(controller, Buffer.from(escaped));
@@ -103,13 +110,16 @@ function checking(to: Dispatcher.DispatchHandler, end: (reason: string) => void)
   };
 }
 
-/** `Watch` would skip a line that is not valid JSON, and round integers above 2^53. */
-function checkedLine(line: string): string {
+const markedLine = (line: string): string =>
+  line === ""
+    ? ""
+    : `${quoteLargeIntegers(line)}\n${JSON.stringify({ type: END_OF_LINE, object: line.slice(0, 100) })}\n`;
+
+/** `Watch` would round integers above 2^53. */
+function quoteLargeIntegers(line: string): string {
   try {
-    const event = line === "" ? null : parsedJson(line);
-    return `${LONG_NUMBER.test(line) ? JSON.stringify(event) : line}\n`;
+    return LONG_NUMBER.test(line) ? JSON.stringify(parsedJson(line)) : line;
   } catch {
-    const object = `received a line that is not valid JSON: ${line.slice(0, 100)}`;
-    return `${JSON.stringify({ type: UNREADABLE, object })}\n`;
+    return line;
   }
 }
