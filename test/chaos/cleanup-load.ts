@@ -28,9 +28,14 @@ const TOPICS = {
     config: { "retention.bytes": String(RETENTION_BYTES) },
     check: (history: CleanupHistory) => retentionAnomalies(history, RETENTION_BYTES / BATCH_BYTES.max),
   },
+  /** Keeps every record on every replica, so that a run with tiered topics also compares whole logs. */
+  untiered: {
+    config: { "internal.segment.bytes": String(8 * SEGMENT_BYTES) },
+    check: (history: CleanupHistory) => retentionAnomalies(history, Number.POSITIVE_INFINITY),
+  },
 };
 
-/** Writes to a topic whose segments are compacted or deleted during the run; the history's topic must keep all. */
+/** Writes to a topic beside the history's, and checks that it keeps the records that its cleanup policy requires. */
 export class CleanupLoad {
   readonly #cluster: ChaosCluster;
   readonly #topic: keyof typeof TOPICS;
@@ -45,7 +50,8 @@ export class CleanupLoad {
   }
 
   async start(random: SeededRandom, pauseMs: number): Promise<void> {
-    const tiering = this.#cluster.options.store === null ? {} : tieredTopicConfig(SEGMENT_BYTES);
+    const isTiered = this.#cluster.options.store !== null && this.#topic !== "untiered";
+    const tiering = isTiered ? tieredTopicConfig(SEGMENT_BYTES) : {};
     const config = { ...SMALL_SEGMENTS, ...tiering, ...TOPICS[this.#topic].config };
     await makeTopic(this.#cluster.addresses[0]!, { name: this.#topic, partitions: 1, config });
     this.#running = this.#run(random.split(this.#topic), pauseMs);
@@ -89,7 +95,10 @@ export class CleanupLoad {
     const finalRead = await this.#cluster.records(this.#topic);
     const acknowledged = this.#acknowledged;
     const anomalies = TOPICS[this.#topic].check({ sent: this.#sent, acknowledged, finalRead });
-    if (finalRead.length >= acknowledged.length) anomalies.push("no record was removed, so cleanup was not tested");
+    if (acknowledged.length === 0) anomalies.push("no record was acknowledged");
+    if (this.#topic !== "untiered" && finalRead.length >= acknowledged.length) {
+      anomalies.push("no record was removed, so cleanup was not tested");
+    }
     return {
       summary: `topic ${this.#topic}: ${acknowledged.length} records acknowledged, ${finalRead.length} kept`,
       anomalies: anomalies.map((text) => `topic ${this.#topic}: ${text}`),

@@ -73,9 +73,15 @@ export async function run(cluster: ChaosCluster, { plan, random, client }: RunOp
   await makeTopic(cluster.addresses[0]!, { name: TOPIC, partitions: PARTITIONS, config });
   const loads = CLEANUP_TOPICS.map((topic) => new CleanupLoad(cluster, topic));
   for (const load of loads) await load.start(random, 10 + plan.pauseMs / 3);
+  if (isTiered) {
+    const untiered = new CleanupLoad(cluster, "untiered");
+    // At a low rate, or most damage would hit this topic's segments.
+    await untiered.start(random, 100 + 3 * plan.pauseMs);
+    loads.push(untiered);
+  }
 
   const damage = new Damage(cluster, plan.scrubIntervalMs);
-  const power = new PowerLoss(cluster, [TOPIC, ...CLEANUP_TOPICS]);
+  const power = new PowerLoss(cluster, [TOPIC, ...CLEANUP_TOPICS, ...(isTiered ? ["untiered"] : [])]);
   const watch = new ResourceWatch(cluster.members, path.join(directory, "resources.csv"));
   const longLived = plan.isLong ? [random.pick(cluster.brokers), cluster.controller] : [];
   const network = islands === null ? {} : networkFaults(cluster, islands);

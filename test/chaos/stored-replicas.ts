@@ -40,9 +40,11 @@ export async function storedReplicaFailures(
     const { code, out, err } = await verify(broker);
     if (code !== 0) failures.push(`tidemark verify rejects ${broker.options.name}: ${`${out}${err}`.trim()}`);
   }
-  for (const name of NAMES) {
+  const partitions = NAMES.map((name) => ({ name, ...topic }));
+  if (topic.isTiered) partitions.push({ name: "untiered-0", isTiered: false });
+  for (const { name, isTiered } of partitions) {
     const logs = brokers.map(({ options }) => bytesOfLog(path.join(options.directory, name)));
-    if (!areReplicasEqual(logs, topic)) failures.push(`the replicas of ${name} differ on disk`);
+    if (!areReplicasEqual(logs, { isTiered })) failures.push(`the replicas of ${name} differ on disk`);
   }
   return failures;
 }
