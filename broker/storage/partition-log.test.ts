@@ -1,4 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
+import { TidemarkError } from "#base/errors.ts";
 import { type LeaderEpoch, offset, type TimestampMs } from "#base/ids.ts";
 import { BATCH_HEADER_BYTES, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import { READ_BLOCK_BYTES } from "./shared-storage.ts";
@@ -417,4 +418,21 @@ describe("idle partitions", () => {
     await fixture.open({ checkpoint: fixture.checkpoint, isCleanStart: true });
     expect(fixture.disk.openCount).toBe(0);
   });
+});
+
+test("work that waits behind a failed truncation does not run", async () => {
+  const fixture = new LogFixture();
+  const log = await fixture.open();
+  fixture.append(["a"]);
+  await log.flush();
+  const error = new TidemarkError("DISK_FAILED", "I/O error");
+  const waiting = Promise.withResolvers<unknown>();
+  fixture.disk.onStep = (step) => {
+    if (!step.startsWith("remove") || !step.endsWith(".log")) return;
+    waiting.resolve(log.expireSegments({ highWatermark: offset(1), nowMs: 0 }));
+    throw error;
+  };
+  const results = await Promise.allSettled([log.resetTo(offset(5)), waiting.promise]);
+  expect(results).toMatchObject([{ reason: error }, { reason: error }]);
+  expect(fixture.failures).toEqual([error]);
 });

@@ -420,13 +420,13 @@ export class PartitionLog {
     await this.#cut((truncation) => truncation.restart(restart));
   }
 
-  /** Runs `work` while nothing is written, synced or flushed. */
+  /** Runs `work` while nothing is written, synced or flushed. An error fails the log before other work sees it. */
   async #cut(work: (truncation: LogTruncation) => Promise<void>): Promise<void> {
     const core = this.#core;
     assert(!core.isClosed, "a log is truncated only while it is open");
     this.compaction.cutBegins();
     const run = async (): Promise<void> => {
-      await work(new LogTruncation(core, this.compaction));
+      await core.orFail(() => work(new LogTruncation(core, this.compaction)));
       core.assertConsistent();
     };
     await core.turns.cut(() => core.idle(), run).finally(() => core.syncIfDue());
