@@ -542,3 +542,20 @@ test("the cleaner does not rest for the time that it has waited for the broker",
   expect(await fixture.compact({}, compactor)).toMatchObject({ outcome: "done" });
   expect(fixture.log.compaction.cleanedEnd).toBeGreaterThan(0);
 });
+
+test("a run that starts while a truncation waits does not compact the segment that becomes active", async () => {
+  const fixture = await opened();
+  for (const value of ["0", "1", "2"]) fixture.appendKeyed([["a", value]]);
+  await roll(fixture);
+  await fixture.log.flush();
+  const refilled = fixture.log.truncateTo(offset(2)).then(async () => {
+    fixture.appendKeyed([["a", "3"]]);
+    await fixture.written();
+  });
+  const cleaner = fixture.cleaner();
+  const findKeys = cleaner.findKeys.bind(cleaner);
+  cleaner.findKeys = (job) => refilled.then(() => findKeys(job));
+  expect(await fixture.compact({}, cleaner)).toMatchObject({ outcome: "overtaken" });
+  await refilled;
+  expect(await recordsIn(fixture)).toEqual(["0:a=0", "1:a=1", "2:a=3"]);
+});

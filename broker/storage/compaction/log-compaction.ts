@@ -175,7 +175,8 @@ export class LogCompaction {
     this.#runningSinceMs = request.nowMs;
     try {
       const cleanable = await this.#log.turns.runInterruptibly(() => this.#cleanable(request));
-      if (cleanable === null) return { ...run.result(), outcome: "overtaken" };
+      // A truncation that began before this run may get its turn only now.
+      if (cleanable === null || this.#log.turns.isCutting) return { ...run.result(), outcome: "overtaken" };
       // What supersedes is on the platter before what it supersedes goes.
       await this.#log.flush();
       const keysEnd = await run.findKeys(cleanable, this.#cleanedEnd);
