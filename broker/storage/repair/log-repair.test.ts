@@ -5,6 +5,7 @@ import { describeRanges } from "#base/offset-ranges.ts";
 import { logName } from "../files/file-names.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { FOLDER, seededRandom } from "../testing/log-fixture.ts";
+import { addLostPrefix } from "./lost-prefix.ts";
 import { QUARANTINE_NAME } from "./quarantine.ts";
 
 const CONFIG = { segmentBytes: 500, indexIntervalBytes: 100 };
@@ -176,15 +177,28 @@ test("deleted records that no replica has need no repair", async () => {
   expect([one.log.damage.ranges, await one.values(offset(0))]).toEqual([[], VALUES.toSpliced(2, 2)]);
 });
 
-test("a missing first segment is refetched from a log start inside a batch", async () => {
+async function withLostStartInsideBatch() {
   const [one, other] = await replicas(2);
   for (const { log } of [one, other]) log.advanceLogStart(offset(5));
   const checkpoint = { ...one.checkpoint, isVerified: true };
   await one.during(one.log.close());
   await one.disk.remove(pathOf(0));
   await one.reopen({ checkpoint, isCleanStart: true });
+  return [one, other] as const;
+}
+
+test("a missing first segment is refetched from a log start inside a batch", async () => {
+  const [one, other] = await withLostStartInsideBatch();
   await one.repairFrom([other]);
   expect([one.log.damage.ranges, one.log.logStart, await one.values()]).toEqual([[], 5, VALUES.slice(4)]);
+});
+
+test("repair does not extend the first segment into a prefix that was added meanwhile", async () => {
+  const [one, other] = await withLostStartInsideBatch();
+  const { core } = one.log.repair;
+  const prefix = { from: offset(0), logStart: offset(5), epochs: core.epochs.entries() };
+  await Promise.all([one.repairFrom([other]), addLostPrefix(core, prefix)]);
+  expect(one.log.segments.map(({ baseOffset }) => baseOffset)).toEqual([0, 5, 10, 20, 30]);
 });
 
 test("bytes after the last batch of a segment are removed without another replica", async () => {

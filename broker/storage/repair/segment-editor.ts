@@ -261,7 +261,9 @@ export class SegmentEditor {
     await copy.using(async () => {
       await copy.replace({ from: 0, to: gap.end.position }, to < gap.end.offset ? [...batches, holeAt(to)] : batches);
       const sizeBytes = await copy.finish();
-      await this.#edit(segment, async () => {
+      const isReplaced = await this.#edit(segment, async () => {
+        // The log may have been extended downwards since the batches were fetched.
+        if (segment !== log.segments[0]) return false;
         await log.folder.renameDurably(copy.name, logName(from) + CLEANED_SUFFIX);
         await log.folder.swapIn(from, [segment]);
         first.isOnDisk = true;
@@ -270,7 +272,9 @@ export class SegmentEditor {
         first.indexState = "incomplete";
         first.abortedState = "incomplete";
         log.replaced([segment], first);
+        return true;
       });
+      if (!isReplaced) throw new RepairOvertaken();
     });
     this.hasReshaped = true;
     this.changed.add(first);
