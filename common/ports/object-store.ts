@@ -18,8 +18,11 @@ export interface ByteRange {
 
 export interface ListOptions {
   readonly after?: string | undefined;
-  /** A key that the caller expects. A page with that key is not from an empty store in place of the cluster's. */
-  readonly witness?: string | undefined;
+  /**
+   * An object that the caller expects. A page with that object is not from an empty store in place of the cluster's.
+   * `modifiedMs` excludes a copy that a late put has left there.
+   */
+  readonly witness?: { readonly key: string; readonly modifiedMs?: number } | undefined;
 }
 
 export interface ListedObject {

@@ -44,6 +44,19 @@ test.each([true, false])("an empty store is unavailable until its objects return
   expect(await scene.consume()).toEqual(values(0, 12));
 });
 
+test("a manifest that a late put has left in an empty store does not confirm the next manifest", async () => {
+  const scene = await withRemoteRecords();
+  hide(
+    scene,
+    scene.bucket.keys().filter((key) => !key.includes("/manifests/")),
+  );
+  const { objects } = scene.bucket;
+  for (const [key, object] of objects) objects.set(key, { ...object, modifiedMs: scene.clock.now() });
+  await scene.produce(4);
+  await scene.run(2000);
+  expect(scene.replica().log.remote?.endOffset).toBe(8);
+});
+
 test("a broker without records learns from the other brokers' rows that the store must not be empty", async () => {
   const scene = new TieredScene();
   hide(scene);

@@ -88,7 +88,9 @@ export class MarkedStore implements ObjectStore {
   async list(prefix: string, { after, witness }: ListOptions = {}): Promise<ObjectPage> {
     const list = (): Promise<ObjectPage> => this.#store.list(prefix, { after });
     if (witness === undefined) return await this.#betweenChecks(list);
-    return await this.#read(list, ({ objects }) => objects.some(({ key }) => key === witness));
+    return await this.#read(list, ({ objects }) =>
+      objects.some(({ key, modifiedMs }) => key === witness.key && modifiedMs === (witness.modifiedMs ?? modifiedMs)),
+    );
   }
 
   delete(keys: readonly string[]): Promise<void> {

@@ -22,7 +22,7 @@ export async function sweep(
   { manifest, reserved }: { manifest: Manifest | null; reserved: ReadonlySet<string> },
 ): Promise<Findings> {
   const { context, replica, tiering, leaderEpoch } = term;
-  const witness = manifest === null ? undefined : context.keys.manifest(replica, manifest.id);
+  const witness = manifest === null ? undefined : { key: context.keys.manifest(replica, manifest.id) };
   const listed = await listAll(context, { prefix: context.keys.partitionPrefix(replica, tiering.generation), witness });
   term.check();
   // Rule 3: the objects of a higher epoch are never deleted.

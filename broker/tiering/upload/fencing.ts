@@ -1,6 +1,5 @@
 import type { LeaderEpoch } from "#base/ids.ts";
 import { ObjectStoreError } from "#ports/object-store.ts";
-import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import type { Manifest } from "../../remote/format/manifest.ts";
 import { encodeManifest } from "../../remote/format/manifest-codec.ts";
 import { bodyOf } from "../../remote/format/object-body.ts";
@@ -42,29 +41,29 @@ export function rejectRivals({ leaderEpoch, context }: LeaderTerm, listed: reado
 export async function claim(term: LeaderTerm): Promise<FoundObject[]> {
   const { context, replica, tiering } = term;
   const prefix = context.keys.manifestsPrefix(replica, tiering.generation);
+  const key = context.keys.manifest(replica, term.idOf(0));
   term.check();
-  await context.store.put(context.keys.manifest(replica, term.idOf(0)), bodyOf(CLAIM));
+  await context.store.put(key, bodyOf(CLAIM));
   const listed = await listAll(context, { prefix });
   rejectRivals(term, listed);
+  term.witness = listed.find((one) => one.key === key);
   return manifestsAmong(listed);
 }
 
-/**
- * Rule 2: puts a manifest, and then lists. The manifest is confirmed if this resolves.
- * @param previous  this leader's last confirmed manifest, or its claim.
- */
-export async function putAndConfirm(term: LeaderTerm, manifest: Manifest, previous: ManifestId): Promise<void> {
+/** Rule 2: puts a manifest, and then lists. The manifest is confirmed if this resolves. */
+export async function putAndConfirm(term: LeaderTerm, manifest: Manifest): Promise<void> {
   const { context, replica, tiering } = term;
   const prefix = context.keys.manifestsPrefix(replica, tiering.generation);
   const key = context.keys.manifest(replica, manifest.id);
   term.check();
   await context.store.put(key, bodyOf(encodeManifest(manifest)));
-  const witness = context.keys.manifest(replica, previous);
-  const listed = await listAll(context, { prefix, after: witness.slice(0, -1), witness });
+  const { witness } = term;
+  const listed = await listAll(context, { prefix, after: (witness?.key ?? key).slice(0, -1), witness });
   const later = listed.filter((one) => one.key >= key);
   // A rival of the same epoch whose names sort lower has claimed later, and has therefore seen this leader's claim.
   rejectRivals(term, later);
   if (later[0]?.key !== key) throw new ObjectStoreError("ContentMissing", `${key} is not listed after its upload`);
+  term.witness = later[0];
 }
 
 /**

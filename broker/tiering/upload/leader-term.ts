@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { LeaderEpoch } from "#base/ids.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
+import type { ListedObject } from "#ports/object-store.ts";
 import { type Term, TermEndedError } from "../../replication/leader/term.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
@@ -17,6 +18,8 @@ export class LeaderTerm {
   readonly leaderEpoch: LeaderEpoch;
   /** The leader was elected in a way that may have lost records, so its log need not continue the manifest. */
   readonly isLossy: boolean;
+  /** The last confirmed manifest, or the claim, as the store listed it. */
+  witness: ListedObject | undefined;
   #isEnded = false;
 
   constructor(context: UploadContext, replica: Replica, tiering: TopicTiering) {

@@ -126,7 +126,7 @@ export class ManifestSession {
       tieringEpoch: tiering.epoch,
     };
     try {
-      await putAndConfirm(this.#term, manifest, this.#confirmed ?? this.#term.idOf(0));
+      await putAndConfirm(this.#term, manifest);
     } catch (error) {
       this.#released.push(context.keys.manifest(replica, manifest.id));
       // The draft's new remote segments may have gone to an empty store in place of the cluster's.
