@@ -103,7 +103,11 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
     refreshLoads: () => loadQueries.refresh(),
   });
   const moveLinks = { ...links, planner, moveOptions, onStatusChange, onFatal };
-  const automaticMoves = new AutomaticMoves(ports, { ...moveLinks, reassigning: () => reassigner.rows() });
+  const automaticMoves = new AutomaticMoves(ports, {
+    ...moveLinks,
+    reassigning: () => reassigner.rows(),
+    mayReceive: (broker) => hasSession(broker) && (!loadQueries.reportsLoad(broker) || loads.broker(broker) !== null),
+  });
   const balancer = new Balancer(ports, {
     ...moveLinks,
     loads,

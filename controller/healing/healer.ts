@@ -23,7 +23,8 @@ export interface HealerLinks {
   readonly planner: MovePlanner;
   state(): State;
   moveOptions(): MoveOptions;
-  hasSession(broker: BrokerId): boolean;
+  /** The broker has a session, and has reported its disk usage in it, unless its version reports none. */
+  mayReceive(broker: BrokerId): boolean;
 }
 
 export interface HealingPlan {
@@ -107,7 +108,7 @@ export class Healer {
     const nowMs = this.#clock.monotonic();
     const stableSinceMs = nowMs - withinWait(state, STABLE_AFTER_MS_MAX);
     const stable = [...state.brokers.keys()].filter(
-      (broker) => this.#links.hasSession(broker) && this.#waits.returnedAtMs(broker) <= stableSinceMs,
+      (broker) => this.#links.mayReceive(broker) && this.#waits.returnedAtMs(broker) <= stableSinceMs,
     );
     return { healing: await this.#planHealing(state, stable), returns: await this.#planReturns(state, stable) };
   }

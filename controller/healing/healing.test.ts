@@ -306,6 +306,17 @@ describe("healing does not start, and reports", () => {
     expect(cluster.controller.status().healing).toMatchObject({ movingPartitions: 1, blocked });
   });
 
+  test("NoSpareBroker until the spare broker has reported its disk usage", async () => {
+    const cluster = await new LoadedCluster({ config }).startWith([[2, 1, 3]]);
+    await cluster.join(
+      Object.assign(new FakeBroker(4), { load: () => ({ type: "loadReport", periodMs: 0, topics: [] }) }),
+    );
+    cluster.broker(1).die();
+    await cluster.pass(2 * DUE_MS);
+    const blocked = [{ reason: "NoSpareBroker" }];
+    expect(cluster.controller.status().healing).toMatchObject({ movingPartitions: 0, blocked });
+  });
+
   test("a restore", async () => {
     const { state } = (await started(4)).metadata;
     expect(clusterGuard({ ...state, restore: { phase: "awaitingBrokers" } })).toBe("RestoreInProgress");
