@@ -80,6 +80,11 @@ export const corrected: readonly Corrected[] = [
     test: "broker/backup/expiry/needed-objects.test.ts",
   },
   {
+    title: "`remote.log.pending.max.bytes` limits tiered storage and backup together",
+    reason: "The limit is documented per broker, but each service had the full limit.",
+    test: "broker/backup/upload/pending-bytes.test.ts",
+  },
+  {
     title: "An unclean election elects the best running replica",
     reason: "It discarded records that a running replica had.",
     test: "controller/machine/scenarios.test.ts",
