@@ -139,7 +139,7 @@ test("what pods and people start runs with the image's own files and libraries o
     expect(said("broker/pod-main.ts")).toMatch(/^tidemark broker: cannot read [^\n]*broker\.json[^\n]*\n$/);
     expect(said("console/pod-main.ts")).toMatch(/^tidemark console: TIDEMARK_CONSOLE is missing[^\n]*\n$/);
     expect(said("operator/main.ts")).toMatch(/^tidemark operator: POD_NAME must be set[^\n]*\n$/);
-    expect(said("operator/chart-test.ts")).toMatch(/^helm test: FAILED: [^\n]*token[^\n]*\n$/);
+    expect(said("operator/chart-test.ts")).toMatch(/^helm test: FAILED: [^\n]*serviceaccount[^\n]*\n$/);
   });
 });
 
