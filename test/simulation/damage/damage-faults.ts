@@ -370,8 +370,10 @@ export class DamageFaults {
   #skipDestroyed(): void {
     for (const partition of this.#partitions) {
       const topic = this.#cluster.oracle.facts.nameOf(partition.topicId);
-      const isReported = partition.row?.damaged?.some(({ unavailable = [] }) => unavailable.length > 0) === true;
-      if (!isReported || isInternalTopic(topic)) continue;
+      const reported = partition.row?.damaged?.flatMap(({ unavailable = [] }) => unavailable) ?? [];
+      if (reported.length === 0) continue;
+      // No committed record of a coordinator may be skipped.
+      if (isInternalTopic(topic) && reported.some(({ from }) => from < partition.committed.length)) continue;
       noteDestroyed(partition);
       if (partition.destroyed.size === 0) continue;
       this.#client.admin({ kind: "skipDamaged", topic, partition: partition.partition as never, validateOnly: false });
