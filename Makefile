@@ -316,6 +316,10 @@ bench-counts: setup ## Count system calls, copies and allocations per request, a
 bench-start: setup ## Compare the time of a clean start with 10,000 partitions with the commit BASE
 	@$(NODE) bench/main.ts start "$(BASE)"
 
+.PHONY: bench-partitions
+bench-partitions: setup ## Compare idle cost, first writes and the stop of 10,000 partitions with the commit BASE
+	@$(NODE) bench/main.ts partitions "$(BASE)"
+
 .PHONY: bench-damage
 bench-damage: setup ## Measure consumer delay and repair time for a damaged batch, and produce latency during a scrub
 	@$(NODE) bench/main.ts damage

@@ -24,6 +24,11 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: "Compare a clean start with 10,000 partitions with another commit",
     usage: "COMMIT",
   },
+  partitions: {
+    program: "bench/against/many-partitions.ts",
+    summary: "Compare idle cost, first writes and the stop of 10,000 partitions with another commit",
+    usage: "COMMIT",
+  },
   counts: {
     program: "bench/cost/main.ts",
     summary: "Count system calls, copies and allocations, and check their budgets",

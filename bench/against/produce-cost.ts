@@ -4,7 +4,6 @@
  * bench/README.md describes the method.
  * Exit code 1 when this checkout is slower.
  */
-import { spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import path from "node:path";
 import { Argument, Command } from "commander";
@@ -18,7 +17,7 @@ import { meanRatio, summarise } from "../measurement/statistics.ts";
 import { root } from "../systems/jars.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { positive } from "../tiering/run-parts.ts";
-import { releasedCheckout } from "#testing/checkout.ts";
+import { baseCheckout } from "./base-checkout.ts";
 
 const DEFAULT_LOADS: readonly LoadName[] = ["batches", "unbatched", "backlog"];
 /** Without this minimum, one in seven runs of three loads would find a difference between a commit and itself. */
@@ -83,13 +82,10 @@ const command: Command = new Command("make bench-against")
   .parse();
 const options = command.opts<Options>();
 const [revision, ...loads] = command.args;
-const commit = spawnSync("git", ["rev-parse", "--verify", `${revision}^{commit}`], { cwd: root, encoding: "utf8" });
-if (commit.status !== 0 || !Number.isInteger(options.pairs) || options.pairs < 2) {
-  const usage = "name a commit of this clone and at least two pairs, as in: make bench-against BASE=main PAIRS=4";
-  command.error(usage, { exitCode: 2 });
-}
+const usage = "name a commit of this clone and at least two pairs, as in: make bench-against BASE=main PAIRS=4";
+if (!Number.isInteger(options.pairs) || options.pairs < 2) command.error(usage, { exitCode: 2 });
 killStartedAtExit();
-const checkout = releasedCheckout(commit.stdout.trim());
+const checkout = baseCheckout(revision, { usage });
 const held = options.pin ? await holdMemory(DIRECTORY) : null;
 say(held?.says ?? "free memory is not pinned");
 keepToOneCpu();

@@ -2,7 +2,6 @@
  * node bench/main.ts start COMMIT
  * Compares a clean start of one broker with 10,000 partitions in this checkout and at another commit.
  */
-import { spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import path from "node:path";
 import { untilEachEnds, writeToEach } from "../protocol/every-partition.ts";
@@ -12,7 +11,7 @@ import { nowMs } from "../measurement/machine.ts";
 import { summarise } from "../measurement/statistics.ts";
 import { end, killStartedAtExit, makeTopic, type Running } from "../systems/system.ts";
 import { tidemarkOf } from "../systems/tidemark-system.ts";
-import { releasedCheckout } from "#testing/checkout.ts";
+import { baseCheckout } from "./base-checkout.ts";
 
 const TOPICS = Array.from({ length: 10 }, (_, index) => `topic-${index}`);
 const PARTITIONS = 1000;
@@ -45,8 +44,7 @@ async function startMs(checkout: string, name: string): Promise<number> {
   return tookMs;
 }
 
-async function main(commit: string): Promise<void> {
-  const base = releasedCheckout(commit);
+async function main(base: string): Promise<void> {
   await fill(await start(base, "base"));
   await fill(await start(root, "here"));
   const pairs: { baseMs: number; hereMs: number }[] = [];
@@ -57,12 +55,9 @@ async function main(commit: string): Promise<void> {
   say(`  ${median.toFixed(2)} × (${PAIRS} pairs: ${least.toFixed(2)} … ${greatest.toFixed(2)})`);
 }
 
-const [, , revision = ""] = process.argv;
-const commit = spawnSync("git", ["rev-parse", "--verify", `${revision}^{commit}`], { cwd: root, encoding: "utf8" });
-if (commit.status !== 0) {
-  process.stderr.write("name a commit of this clone, as in: make bench-start BASE=main\n");
-  process.exit(2);
-}
+const checkout = baseCheckout(process.argv[2], {
+  usage: "name a commit of this clone, as in: make bench-start BASE=main",
+});
 killStartedAtExit();
 rmSync(FOLDER, { recursive: true, force: true });
-await main(commit.stdout.trim()).finally(() => rmSync(FOLDER, { recursive: true, force: true }));
+await main(checkout).finally(() => rmSync(FOLDER, { recursive: true, force: true }));
