@@ -19,10 +19,6 @@ export class Backoff {
     this.#limits = limits;
   }
 
-  get failures(): number {
-    return this.#failures;
-  }
-
   /** Counts a failure, and returns the delay before the retry. */
   nextMs(): number {
     return backoffMs(++this.#failures, this.#limits);
