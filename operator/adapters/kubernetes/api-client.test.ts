@@ -11,6 +11,7 @@ import { ApiClient } from "./api-client.ts";
 import { parsedJson } from "./api-request.ts";
 import { ApiShardObjects } from "./api-shard-objects.ts";
 import type { ApiWatch } from "./api-watch.ts";
+import { ConnectionPool } from "./connection-pool.ts";
 import { loadKubeConfig } from "./kube-config.ts";
 import { listPages } from "./list-pages.ts";
 import { testKubeConfig } from "./testing/kube-config.ts";
@@ -106,6 +107,7 @@ test("a pod uses its service account's rotated token and CA certificate without 
   jest.replaceProperty(process, "env", { PATH: process.env["PATH"], ...address, SERVICE_ACCOUNT_ROOT: root });
   jest.useFakeTimers({ doNotFake: ["nextTick", "queueMicrotask", "setImmediate"] });
   client = new ApiClient(await loadKubeConfig(process.env));
+  await client.request(GET);
   const next = rotate("two");
   expect((await client.request(GET)).body).toMatchObject({ authorization: "Bearer one" });
   jest.advanceTimersByTime(61_000);
@@ -328,4 +330,18 @@ test("a list of very large objects is read in smaller pages, and completely", as
 test("a watch ends when a line does not", async () => {
   const api = await clientOf((_, response) => void response.write(Buffer.alloc(33 * 1024 * 1024, "x")));
   expect(await watchOf(api).done).toContain("a line exceeds");
+});
+
+test.each([
+  { isReusable: true, sent: ["1", "1"] },
+  { isReusable: false, sent: ["1", "2"] },
+])("a pool asks again only for credentials that are not reusable: $isReusable", async ({ isReusable, sent }) => {
+  jest.spyOn(performance, "now").mockReturnValue(0);
+  const port = await listen(createServer(({ headers }, response) => response.end(JSON.stringify(headers))));
+  let asked = 0;
+  const pool = new ConnectionPool(() =>
+    Promise.resolve({ server: `http://127.0.0.1:${port}`, isReusable, headers: { authorization: `${++asked}` } }),
+  );
+  for (const authorization of sent) expect((await pool.request(GET)).body).toMatchObject({ authorization });
+  pool.close();
 });

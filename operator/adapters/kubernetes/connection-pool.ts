@@ -9,10 +9,13 @@ const nodeHttps: typeof import("node:https") = process.getBuiltinModule("node:ht
 
 const BODY_BYTES_MAX = 256 * 1024 * 1024;
 const CONNECTIONS_MAX = 32;
+/** Credentials cost a synchronous read of the CA certificate and, in a thread, a wait for the main thread. */
+const CREDENTIALS_TTL_MS = 10_000;
 
-/** The API server's URL, and the TLS settings and headers that the client library has prepared for one request. */
+/** The API server's URL, and the TLS settings and headers that the client library has prepared. */
 export type Credentials = RequestOptions & {
   readonly server: string;
+  readonly isReusable: boolean;
   readonly headers: Readonly<Record<string, string>>;
 };
 
@@ -24,6 +27,7 @@ export class ConnectionPool implements Requester {
   readonly #credentials: () => Promise<Credentials>;
   readonly #connectionsMax: number;
   #agent: Agent | undefined;
+  #last: { readonly credentials: Credentials; readonly expiresMs: number } | undefined;
 
   constructor(credentials: () => Promise<Credentials>, connectionsMax = CONNECTIONS_MAX) {
     this.#credentials = credentials;
@@ -33,7 +37,10 @@ export class ConnectionPool implements Requester {
   /** The deadline includes the wait for a connection and the whole body of the response. */
   async request(request: ApiRequest): Promise<ApiAnswer> {
     try {
-      const call = this.#send(request, await this.#credentials());
+      if (!this.#last?.credentials.isReusable || performance.now() >= this.#last.expiresMs) {
+        this.#last = { credentials: await this.#credentials(), expiresMs: performance.now() + CREDENTIALS_TTL_MS };
+      }
+      const call = this.#send(request, this.#last.credentials);
       const answer = await within(nodeClock, request.timeoutMs, readAnswer(call, request.bytesMax));
       if (answer === null) call.destroy();
       return answer ?? noAnswer(`no response within ${request.timeoutMs} ms`);
@@ -46,7 +53,7 @@ export class ConnectionPool implements Requester {
     this.#agent?.destroy();
   }
 
-  #send(request: ApiRequest, { server, ...options }: Credentials): ClientRequest {
+  #send(request: ApiRequest, { server, isReusable: _, ...options }: Credentials): ClientRequest {
     const { method, path, body, contentType = "application/json", accept = "application/json" } = request;
     const http = server.startsWith("http:") ? nodeHttp : nodeHttps;
     // The agent reuses a connection only for the same certificates, so a rotation takes effect at once.

@@ -2,10 +2,6 @@ import type { RequestOptions } from "node:https";
 import { KubeConfig } from "@kubernetes/client-node/dist/config.js";
 import type { Credentials } from "./connection-pool.ts";
 
-/** The library reads the CA certificate from its file at every call, synchronously. */
-const POD_CREDENTIALS_TTL_MS = 10_000;
-const podCredentials = new WeakMap<KubeConfig, { credentials: Credentials; expiresMs: number }>();
-
 /**
  * Loads the pod's service account or, outside a pod, the kubeconfig of KUBECONFIG or ~/.kube/config.
  * @throws if its credentials cannot be read.
@@ -25,10 +21,7 @@ export function serverOf(config: KubeConfig): string {
   return origin + pathname.replace(/\/$/, "");
 }
 
-/** For one request. Only a pod's credentials are cached, because its token is rotated long before it expires. */
 export async function credentialsOf(config: KubeConfig): Promise<Credentials> {
-  const cached = podCredentials.get(config);
-  if (cached !== undefined && performance.now() < cached.expiresMs) return cached.credentials;
   const options: RequestOptions & { headers: Record<string, string> } = { headers: {} };
   await config.applyToHTTPSOptions(options);
   const { agent, ca, cert, key, ...rest } = options;
@@ -38,9 +31,7 @@ export async function credentialsOf(config: KubeConfig): Promise<Credentials> {
   const pem = (file: unknown): string | undefined => (file as Buffer | undefined)?.toString();
   // The library's agent opens a connection for each request, so it is used only to reach a proxy.
   const proxy = config.getCurrentCluster()?.proxyUrl ? { agent } : {};
-  const credentials = { ...rest, ...proxy, server: serverOf(config), ca: pem(ca), cert: pem(cert), key: pem(key) };
-  if (config.getCurrentUser()?.authProvider?.name === "tokenFile") {
-    podCredentials.set(config, { credentials, expiresMs: performance.now() + POD_CREDENTIALS_TTL_MS });
-  }
-  return credentials;
+  // A pod's token is rotated long before it expires. A plugin's token may expire at any time.
+  const isReusable = config.getCurrentUser()?.authProvider?.name === "tokenFile";
+  return { ...rest, ...proxy, isReusable, server: serverOf(config), ca: pem(ca), cert: pem(cert), key: pem(key) };
 }
