@@ -87,14 +87,11 @@ async function tailLosses(
   const losses: Loss[] = [];
   const needsRead = (entry: PartitionBackup, run: BundleRun): boolean => {
     const { writer, firstSequence, lastSequence, from, to } = run;
-    const piece: Piece = { entry, part: "tail", from, to };
-    if (search.downloads?.(piece, costOf(run)) === true) return true;
-    const [first, last] = [firstSequence, lastSequence].map((sequence) => backup.keys.bundle({ writer, sequence }));
-    const missing = [first!, last!].find((key) => !positions.has(key));
-    // A bundle in between is also absent after a failed upload. Only the chunks show whether the run needs it.
-    if (missing === undefined) return positions.get(last!)! - positions.get(first!)! < lastSequence - firstSequence;
-    losses.push({ ...piece, message: `the object ${missing} is missing` });
-    return false;
+    if (search.downloads?.({ entry, part: "tail", from, to }, costOf(run)) === true) return true;
+    const positionOf = (sequence: number) => positions.get(backup.keys.bundle({ writer, sequence }));
+    const [first, last] = [positionOf(firstSequence), positionOf(lastSequence)];
+    // Only the chunks show whether the run needs an absent bundle: an upload may fail, and a run may be shortened.
+    return first === undefined || last === undefined || last - first < lastSequence - firstSequence;
   };
   const originals = new Map(entries.map((entry) => [partitionKey(entry), entry]));
   let open = entries.map((entry) => ({ ...entry, tail: runsOf(entry).filter((run) => needsRead(entry, run)) }));

@@ -86,3 +86,10 @@ test("a partial restore of a large history skips a damaged remote segment once i
   store.remove(partition.keyOf(1));
   expect((await check(written, { allowPartial: true })).lost).toMatchObject([{ from: 1, to: 2 }]);
 });
+
+test.each([0, 2])("a shortened run restores without bundle %i, which has none of its offsets", async (lost) => {
+  const written = new WrittenBackup();
+  for (const from of [0, 1, 2]) if (from !== lost) await written.bundle(from, [chunkOf(["a"], { from })]);
+  await written.point([entryOf([runOf([1, 2], [0, 2])], { logStart: 1 })]);
+  expect((await check(written)).lost).toBeUndefined();
+});

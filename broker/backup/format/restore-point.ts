@@ -8,7 +8,7 @@ export interface BundleRun {
   readonly writer: string;
   /** Chunks of any other leader epoch do not belong to the run. */
   readonly leaderEpoch: LeaderEpoch;
-  /** The first and the last bundle with chunks of the run. Bundles in between may lack them, or not exist. */
+  /** The range of bundles with the chunks of the run. Any of these bundles may lack such a chunk, or not exist. */
   readonly firstSequence: number;
   readonly lastSequence: number;
   /** Batch boundaries. The chunks may have batches outside of them, which a restore ignores. */
