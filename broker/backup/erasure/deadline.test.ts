@@ -48,6 +48,19 @@ test.each([false, true])("a deleted topic leaves the bucket of an idle cluster (
   expect(await scene.problems()).toEqual([]);
 });
 
+test.each([
+  ["fill", 4],
+  ["do not fill", 6],
+])("tiered storage replaces the history of an idle topic whose records %s a remote segment", async (_, logStart) => {
+  const scene = await ErasureScene.start({ isTiered: true, topic: { "remote.log.copy.disable": "true" } });
+  await scene.settle(RECORDS);
+  scene.deleteBelow(logStart);
+  await scene.setTopic({ config: { "remote.log.copy.disable": "false" } });
+  await scene.run(3 * WINDOW_MS);
+  expect(scene.bucket.keys("/b1/0/")).toEqual([]);
+  expect(await scene.problems()).toEqual([]);
+});
+
 test("a deleted user leaves the bucket of an idle cluster", async () => {
   const scene = await ErasureScene.start();
   await scene.changeUsers({ users: [{ name: "alice", verifiers: {} }] });

@@ -49,7 +49,7 @@ export class ErasureReview {
   }
 
   #review(): void {
-    const { clock } = this.#context;
+    const { clock, generation, tiering } = this.#context;
     const { all, endedCount } = this.#partitions;
     const ageMsMin = this.#context.windowMs() * AGE_FRACTION;
     this.#reviewedMs = clock.now();
@@ -60,7 +60,11 @@ export class ErasureReview {
       this.#deletedAtMs = this.#reviewedAtMs;
     this.#deletions = { endedCount, mark };
     this.#staleAtMs = Math.min(this.#deletedAtMs, this.#reviewedAtMs - ageMsMin);
-    for (const { writer } of all) writer.review(ageMsMin);
+    for (const { term, writer } of all) {
+      writer.review(ageMsMin);
+      // Backup no longer rewrites this history, so only a manifest of tiered storage can replace it.
+      if (!term.writesHistory && writer.newest?.manifest.generation === generation) tiering?.hurry(term.replica);
+    }
   }
 
   /** The age and the other chunks of an earlier leader's bundles are unknown. */

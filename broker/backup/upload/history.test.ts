@@ -133,7 +133,7 @@ describe("a tiered topic", () => {
     expect(scene.count("segments")).toBe(0);
   });
 
-  test("keeps the history from before it was tiered until tiered storage is ahead", async () => {
+  test("keeps the history from before it was tiered until tiered storage has caught up", async () => {
     const scene = await withHistory(await BackupScene.start());
     const outage = scene.store().fail({ key: "/a1/" });
     await scene.setTopic({ tiering: scene.tiering });

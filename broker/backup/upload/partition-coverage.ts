@@ -224,12 +224,12 @@ export class PartitionCoverage {
     return written !== null && (this.#history === null || !isSameManifest(written.manifest, this.#history.manifest));
   }
 
-  /** Whether the manifest of tiered storage replaces the history. It does only once it is ahead. */
+  /** Whether the manifest of tiered storage replaces the history. It does only once it has caught up. */
   #prefers(remote: RemoteState): boolean {
     const current = this.#history;
     if (remote.endOffset <= this.#logStart) return false;
     if (current === null) return true;
-    if (this.#isOwn(current)) return remote.endOffset > current.endOffset;
+    if (this.#isOwn(current)) return remote.endOffset >= current.endOffset;
     const { generation } = remote.manifest;
     if (generation === current.manifest.generation) return compareNames(remote.manifest, current.manifest) > 0;
     return generation === this.term.replica.tiering?.generation;
