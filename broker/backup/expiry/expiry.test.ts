@@ -185,6 +185,32 @@ test("the objects of a tiered partition expire also when retention has left it n
   expect(["/manifests/", "/segments/"].map(scene.count)).toEqual([1, 0]);
 });
 
+test("an earlier leader's claim and unlisted upload expire when retention has left no remote segment", async () => {
+  const scene = sceneOf("ee");
+  scene.state.topic = tiered();
+  const { partition, store, backup } = scene.written;
+  partition.publish({ logStart: offset(3), endOffset: offset(3) });
+  const kept = store.keys("/topics/");
+  const prefix = backup.historyKeys.partitionPrefix(partition, "aa");
+  for (const name of ["manifests/0000000000-0000000000-cc", "segments/0000000000-0000000001-cc"])
+    store.objects.set(prefix + name, { bytes: new Uint8Array(1), modifiedMs: 0 });
+  await scene.written.point([entryOf([], { logStart: 3 })]);
+  await scene.after(10 * WINDOW_MS);
+  expect(store.keys("/topics/")).toEqual(kept);
+});
+
+test("a dropped history expires with its abandoned uploads, but an upload after its last manifest stays", async () => {
+  const scene = sceneOf();
+  const { partition, store } = scene.written;
+  partition.append([batchOf(["a"])]);
+  partition.replace(0, [batchOf(["a"])]);
+  partition.append([batchOf(["b"])]);
+  for (const key of store.keys("/manifests/").toSpliced(1, 1)) store.remove(key);
+  await scene.written.point([entryOf([], { logStart: 1 })]);
+  await scene.after(10 * WINDOW_MS);
+  expect(store.keys("/topics/")).toEqual([partition.keyOf(1)]);
+});
+
 test("an unlisted remote segment is kept while the manifest has no object for undeleted offsets", async () => {
   const scene = sceneOf("ee");
   scene.state.topic = tiered();

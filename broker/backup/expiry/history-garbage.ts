@@ -35,7 +35,8 @@ export class HistoryGarbage {
   async among(objects: readonly FoundObject[], use: GenerationUse): Promise<string[]> {
     const partition = objects[0]!;
     const entry = this.#oldest.get(partitionKey(partition));
-    const anchor = entry?.history?.manifest.generation === partition.generation ? entry.history.manifest : null;
+    let anchor = entry?.history?.manifest.generation === partition.generation ? entry.history.manifest : null;
+    if (use === "tiering" && entry?.history === null) anchor = await this.#emptyManifest(objects);
     const kept = this.#named.manifestsOf(partition);
     if (anchor === null && use === "tiering")
       return entry === undefined ? [] : await this.#belowLogStart(objects, entry);
@@ -66,10 +67,21 @@ export class HistoryGarbage {
     const older = [...unnamed.values()].filter((one) => anchor === null || precedes(one));
     const ofLiveTerm = older.filter((one) => !isOfEndedTerm(one));
     // Backup has no rewrites beside its uploads, so a manifest names every earlier upload that was not abandoned.
-    const isSuperseded = use === "backup" && ofLiveTerm.every(({ writer }) => writer === anchor?.writer);
-    const dropped = isSuperseded ? ofLiveTerm : await this.#namedBy(expired, ofLiveTerm);
+    const last = use === "backup" ? (anchor ?? expired.at(-1)) : undefined;
+    const isSuperseded = (one: FoundObject): boolean => one.writer === last?.writer && compareNames(one, last) < 0;
+    const others = ofLiveTerm.filter((one) => !isSuperseded(one));
+    const dropped = [...ofLiveTerm.filter(isSuperseded), ...(await this.#namedBy(expired, others))];
     // The manifests before an unreadable one stay, because a later pass finds their remote segments only through them.
     return keysOf([...orphans, ...dropped, ...expired.filter((one) => !named.has(one))]);
+  }
+
+  /** The highest manifest, if it has no remote segments. No entry names it, but every later leader continues it. */
+  async #emptyManifest(objects: readonly FoundObject[]): Promise<ManifestId | null> {
+    const last = objects.findLast(({ kind }) => kind !== "segment");
+    if (last?.kind !== "manifest" || last.modifiedMs >= this.#settledMs) return null;
+    // Within one leader epoch, `#belowLogStart` finds everything, and downloads nothing for an idle partition.
+    if (objects.every(({ leaderEpoch }) => leaderEpoch === last.leaderEpoch)) return null;
+    return (await this.#readIfIntact(last))?.segments.length === 0 ? last : null;
   }
 
   async #readNamed(partition: FoundObject): Promise<NamedInPartition> {
