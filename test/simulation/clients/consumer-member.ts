@@ -132,7 +132,8 @@ export class ConsumerMember implements GroupMember {
       topicPartitions: saysAll || this.#hasChanged ? owned : null,
     };
     // The protocol cannot tell what a member owned before from what it owns now, so only the others come again.
-    if (request.topicPartitions === null && this.#client.random.chance(REPEATED_SHARE)) {
+    // A repeat has another client id, which the coordinator writes to its log. So repeats end with the commits.
+    if (request.topicPartitions === null && this.#client.random.chance(REPEATED_SHARE) && this.#commits) {
       repeats?.add({ kind: "group", key: group }, (other) => other.ask(consumerGroupHeartbeat, 1, request));
     }
     return connection.ask(consumerGroupHeartbeat, 1, request);

@@ -65,6 +65,7 @@ export class MemberCopier {
 
   stop(): void {
     this.#isStopped = true;
+    this.#member.stopCommitting();
   }
 
   kill(): void {
