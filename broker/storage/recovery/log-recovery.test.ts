@@ -351,3 +351,26 @@ test("producers forget a batch that becomes unreadable between two scans", async
   expect(stateOf(fixture)).toEqual({ end: 4, damaged: [], isIncomplete: true });
   expect([...fixture.log.producers.describe()]).toMatchObject([{ lastSequence: 3 }]);
 });
+
+test.each([0, 4])("damage during the second scan leaves no gap at the log end (recovery point %d)", async (point) => {
+  for (let goodReads = 0, reads = 1; goodReads < reads; goodReads++) {
+    const fixture = await logOf(4);
+    if (point > 0) await fixture.log.flush();
+    await append(fixture, 2);
+    flip(fixture, 5, EPOCH_BYTE);
+    const { disk } = fixture;
+    const turnOf = disk.turnOf.bind(disk);
+    reads = 0;
+    // The second scan finds a gap, and may lose the batch after the gap when it has already decided to continue there.
+    disk.onStep = (step) => {
+      if (step !== `truncate ${FOLDER}/${segment(0)} ${5 * BATCH_BYTES}`) return;
+      flip(fixture, 3, RECORD_BYTE);
+      disk.turnOf = (generation) => {
+        if (reads++ === goodReads) flip(fixture, 4, RECORD_BYTE);
+        return turnOf(generation);
+      };
+    };
+    await afterKill(fixture, verified(point));
+    expect(fixture.log.sizeBytes).toBe(fixture.log.logEnd * BATCH_BYTES);
+  }
+});

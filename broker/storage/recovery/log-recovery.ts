@@ -189,8 +189,8 @@ class LogRecovery {
     await this.#noteIncomplete();
     await this.#keepStranded(lost);
     this.#cutBytes += await truncateFile(this.#folder, lost.segment, lost.position);
-    // The snapshot remembers batches that are gone now.
-    if (again.snapshotEnd > lost.from) {
+    // The snapshot remembers batches that are gone now, or the file now ends with a gap.
+    if (again.snapshotEnd > lost.from || lost.segment.endOffset !== lost.from) {
       await this.#rescan(lowerOffset(from, lost.from), { ...plan, end: lost.from, isEndDamaged: false });
     }
   }
