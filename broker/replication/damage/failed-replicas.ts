@@ -60,10 +60,8 @@ export class FailedReplicas {
   readonly #host: FailureHost;
   readonly #logs: LogStore;
   readonly #failures = new Map<Replica, Failure>();
-  /** Oldest first, so that a disk with thousands of failed replicas does not cause a scan for each. */
-  readonly #backoffs = new Map<string, { failures: number; atMs: number }>();
-  /** By partition, the id of the last failure that this process knows of. The row still lists it after the reopen. */
-  readonly #lastIds = new Map<string, string>();
+  /** By partition, the last failure that this process knows of. The row still lists its id after the reopen. */
+  readonly #last = new Map<string, { id: string; reopens: number; atMs: number }>();
   #count = 0;
   #isStopped = false;
 
@@ -85,7 +83,7 @@ export class FailedReplicas {
    */
   adopt(replica: Replica, row: PartitionRow): void {
     const { failure: id } = damageOf(row, this.#host.me);
-    if (id === undefined || this.#failures.has(replica) || this.#lastIds.get(partitionKey(replica)) === id) return;
+    if (id === undefined || this.#failures.has(replica) || this.#last.get(partitionKey(replica))?.id === id) return;
     const error = new TidemarkError("DISK_FAILED", "a write or fsync failed before the broker restarted");
     this.#takeOffline(replica, { id, error, syncedEnd: syncedEndOf(id) });
   }
@@ -106,7 +104,7 @@ export class FailedReplicas {
       timer: clock.after(UNRECORDED_MS_MAX, () => this.#stopUnlessRecorded(failure)),
     };
     this.#failures.set(replica, failure);
-    this.#lastIds.set(partitionKey(replica), id);
+    this.#last.set(partitionKey(replica), { reopens: 0, atMs: 0, ...this.#last.get(partitionKey(replica)), id });
     closed.resolve(replica.fail({ id, error }));
   }
 
@@ -165,14 +163,9 @@ export class FailedReplicas {
   /** Each failure costs the partition a leader epoch, so a disk that keeps failing is retried less and less often. */
   #nextDelayMs(replica: Replica): number {
     const atMs = this.#host.clock.monotonic();
-    for (const [key, backoff] of this.#backoffs) {
-      if (atMs - backoff.atMs <= BACKOFF_RESET_MS) break;
-      this.#backoffs.delete(key);
-    }
-    const last = this.#backoffs.get(partitionKey(replica));
-    this.#backoffs.delete(partitionKey(replica));
-    const failures = (last?.failures ?? 0) + 1;
-    this.#backoffs.set(partitionKey(replica), { failures, atMs });
-    return backoffMs(failures, REOPEN_BACKOFF);
+    const last = this.#last.get(partitionKey(replica))!;
+    if (atMs - last.atMs > BACKOFF_RESET_MS) last.reopens = 0;
+    last.atMs = atMs;
+    return backoffMs(++last.reopens, REOPEN_BACKOFF);
   }
 }
