@@ -96,18 +96,9 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const reassigner = new Reassigner(ports, links);
   const damagedLeaders = new DamagedLeaders(ports, { ...links, silenceMs });
   const { moveOptions, onStatusChange, onFatal } = host;
-  const planner = new MovePlanner(ports, {
-    state,
-    moveOptions,
-    loads,
-    refreshLoads: () => loadQueries.refresh(),
-  });
+  const planner = new MovePlanner(ports, { state, moveOptions, hasSession, loads, loadQueries });
   const moveLinks = { ...links, planner, moveOptions, onStatusChange, onFatal };
-  const automaticMoves = new AutomaticMoves(ports, {
-    ...moveLinks,
-    reassigning: () => reassigner.rows(),
-    mayReceive: (broker) => hasSession(broker) && (!loadQueries.reportsLoad(broker) || loads.broker(broker) !== null),
-  });
+  const automaticMoves = new AutomaticMoves(ports, { ...moveLinks, reassigning: () => reassigner.rows() });
   const balancer = new Balancer(ports, {
     ...moveLinks,
     loads,

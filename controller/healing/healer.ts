@@ -23,8 +23,6 @@ export interface HealerLinks {
   readonly planner: MovePlanner;
   state(): State;
   moveOptions(): MoveOptions;
-  /** The broker has a session, and has reported its disk usage in it, unless its version reports none. */
-  mayReceive(broker: BrokerId): boolean;
 }
 
 export interface HealingPlan {
@@ -108,7 +106,7 @@ export class Healer {
     const nowMs = this.#clock.monotonic();
     const stableSinceMs = nowMs - withinWait(state, STABLE_AFTER_MS_MAX);
     const stable = [...state.brokers.keys()].filter(
-      (broker) => this.#links.mayReceive(broker) && this.#waits.returnedAtMs(broker) <= stableSinceMs,
+      (broker) => this.#links.planner.mayReceive(broker) && this.#waits.returnedAtMs(broker) <= stableSinceMs,
     );
     return { healing: await this.#planHealing(state, stable), returns: await this.#planReturns(state, stable) };
   }

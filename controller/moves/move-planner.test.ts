@@ -2,6 +2,7 @@ import { expect, jest, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import { Layout } from "#planner/layout.ts";
+import { FakeBroker } from "../testing/cluster.ts";
 import { BALANCING, LoadedCluster } from "../testing/loaded-cluster.ts";
 
 test.each<[string, (cluster: LoadedCluster) => unknown, object]>([
@@ -23,3 +24,18 @@ test.each<[string, (cluster: LoadedCluster) => unknown, object]>([
   await cluster.pass(11_000);
   expect(cluster.rows.map(({ moveCause }) => moveCause)).toContain(cause);
 });
+
+test.each([{ kind: "drainBroker", broker: brokerId(2), isDraining: true }, { kind: "rebalance" }] as const)(
+  "$kind moves replicas to a broker only after its first load report",
+  async (request) => {
+    const cluster = await new LoadedCluster().startWith(Array.from({ length: 4 }, () => [1, 2, 3]));
+    const partial = { type: "loadReport", periodMs: 0, topics: [] } as const;
+    await cluster.join(Object.assign(new FakeBroker(4), { load: () => partial }));
+    void cluster.admin(request);
+    await cluster.pass(3000);
+    expect(cluster.assignments.flat()).not.toContain(4);
+    cluster.broker(4).say({ ...partial, broker: { sizeBytes: 0, disk: null, bytesIn: 0, bytesOut: 0, busyMs: 0 } });
+    await cluster.pass(3000);
+    expect(cluster.assignments.flat()).toContain(4);
+  },
+);

@@ -7,12 +7,13 @@ import type { Loads } from "#contract/load.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ClusterModel, PlannerBroker, Planning } from "#planner/model.ts";
 import { planHealing } from "#planner/replacement.ts";
+import type { LoadQueries } from "../balancing/load-queries.ts";
 import { knownLoads, plannerLoads } from "../balancing/planner-loads.ts";
 import { type Blocked, type Replacement, ROWS_PER_STEP } from "../healing/due-replicas.ts";
-import { moveOf, type PlannedMove } from "../machine/planned-moves.ts";
+import { isDraining, moveOf, type PlannedMove } from "../machine/planned-moves.ts";
 import { type ModelOptions, modelOf, type RowPartition } from "../machine/planner-model.ts";
 import { balanceModel, drainMoves, rebalanceMoves } from "../machine/relocations.ts";
-import type { State } from "../machine/state.ts";
+import { isAlive, type State } from "../machine/state.ts";
 
 /** The time until a plan is repeated. It grows with the cost of a plan: 1 s, and 30 s for 100,000 partitions. */
 export const replanMs = (state: State): number => Math.max(1000, 0.3 * state.holdings.partitionCount);
@@ -25,7 +26,8 @@ export interface MovePlannerLinks {
   state(): State;
   moveOptions(): MoveOptions;
   readonly loads: Loads;
-  refreshLoads(): Promise<void>;
+  readonly loadQueries: LoadQueries;
+  hasSession(broker: BrokerId): boolean;
 }
 
 /** Replicas that may move only to `receivers`. */
@@ -58,7 +60,13 @@ export class MovePlanner {
   }
 
   refreshLoads(): Promise<void> {
-    return this.#links.refreshLoads();
+    return this.#links.loadQueries.refresh();
+  }
+
+  /** The broker has a session, and has reported its disk usage in it, unless its version reports none. */
+  mayReceive(broker: BrokerId): boolean {
+    const { hasSession, loadQueries, loads } = this.#links;
+    return hasSession(broker) && (!loadQueries.reportsLoad(broker) || loads.broker(broker) !== null);
   }
 
   drain(): Promise<PlannedMove[] | null> {
@@ -92,8 +100,11 @@ export class MovePlanner {
     purpose: Purpose,
     plan: (state: State, loads: ModelOptions, options: MoveOptions) => Planning<T>,
   ): Promise<T | null> {
-    await this.#links.refreshLoads();
+    await this.refreshLoads();
     const state = this.#links.state();
+    // These plans are retried. Omitting the broker, as healing does, would leave the cluster unbalanced.
+    const isAwaited = (id: BrokerId): boolean => isAlive(state, id) && !isDraining(state, id) && !this.mayReceive(id);
+    if ((purpose === "drain" || purpose === "rebalance") && state.brokers.keys().some(isAwaited)) return null;
     return this.#attempt(purpose, () => plan(state, plannerLoads(state, this.#links.loads), this.#links.moveOptions()));
   }
 
