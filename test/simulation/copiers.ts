@@ -148,6 +148,7 @@ export class SimulatedCopiers {
     const { name: input, partitionCount } = this.#input;
     const name = `${lane.transactionalId}-${this.#serial++}`;
     const client = this.#client.newClient(name, [input, topic]);
+    const maySleep = (): boolean => !this.#isOver;
     const options = {
       group: lane.group,
       partitions: Array.from({ length: partitionCount }, (_, partition) => partition),
@@ -161,7 +162,7 @@ export class SimulatedCopiers {
         repeats: this.#repeats as LateRepeats,
         observer: oracle.transactions,
       },
-      copier: { input, outputPartitions, keys, timeoutMs: plan.timeoutMs, observer: oracle.transactions },
+      copier: { input, outputPartitions, keys, timeoutMs: plan.timeoutMs, observer: oracle.transactions, maySleep },
       observer: oracle.transactions,
       groups: newShare === 0 ? oracle.groups : oracle.owners,
       isNew: lane.isMember && newShare > 0 && this.#random.chance(newShare),

@@ -41,6 +41,8 @@ export interface CopierOptions {
   /** After so long the coordinator aborts a transaction. */
   readonly timeoutMs: number;
   readonly observer: CopyObserver;
+  /** A sleep within a transaction is a fault, so none starts after the other faults have ended. */
+  readonly maySleep: () => boolean;
   /** Called when a transaction's outputs and offsets are written, and it is still open. */
   readonly onStaged?: () => Promise<Outcome>;
 }
@@ -183,7 +185,7 @@ export class Copier {
   /** Now and then for so long that the transaction is over when it wakes up. */
   async #maybeSleep(): Promise<void> {
     const { random, process } = this.#client;
-    if (!random.chance(ASLEEP_SHARE)) return;
+    if (!random.chance(ASLEEP_SHARE) || !this.#options.maySleep()) return;
     const sleepMs = this.#options.timeoutMs * (0.5 + random.next());
     this.#options.observer.said(() => `${process.name} falls asleep for ${Math.round(sleepMs)} ms`);
     await new Promise<void>((resolve) => void process.clock.after(sleepMs, resolve));
