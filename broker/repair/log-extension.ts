@@ -43,7 +43,8 @@ export async function extendLog(replica: ExtendedReplica, sources: readonly Sour
   return "done";
 }
 
-const isOffline = ({ rowOrNull, isClosed }: ExtendedReplica): boolean => !isClosed && rowOrNull?.leader === NO_BROKER;
+export const isOffline = ({ rowOrNull, isClosed }: ExtendedReplica): boolean =>
+  !isClosed && rowOrNull?.leader === NO_BROKER;
 
 /** @param runs  what each source has at the log end */
 async function append(replica: ExtendedReplica, runs: readonly (readonly Uint8Array[])[]): Promise<void> {

@@ -30,6 +30,7 @@ class Brokers {
   readonly services = new Map<number, RepairService>();
   /** `old`: a version without repair. `silent`: it accepts the exchange and never responds. */
   readonly faults = new Map<number, "old" | "silent">();
+  readonly logged: string[] = [];
   exchanges = 0;
 
   static async start({ without }: { without?: number } = {}): Promise<Brokers> {
@@ -84,8 +85,9 @@ class Brokers {
     const { cluster } = this;
     const replicas = cluster.manager(id);
     const topicByName = () => replicas.cluster.topic(TOPIC);
+    const logger = { ...silent, info: (message: string) => void this.logged.push(message) };
     const service = new RepairService(
-      { clock: cluster.clock, network: this.#network(), logger: silent },
+      { clock: cluster.clock, network: this.#network(), logger },
       {
         tasks: new Scheduler(cluster.clock),
         replicas,
@@ -236,4 +238,12 @@ test("a message with a flipped bit in its header, or without its end, is rejecte
   expect([decodeRequest(request), decodeResponse(response)?.kind]).toEqual([fetch, "batches"]);
   for (let at = 8; at < request.length; at++) expect(decodeRequest(request.with(at, request[at]! ^ 1))).toBeNull();
   expect(decodeResponse(response.subarray(0, -1))).toBeNull();
+});
+
+test("records that a leader appends during an extension are not logged as set-aside batches", async () => {
+  const { cluster, services, logged } = await Brokers.start();
+  const extension = services.get(1)!.extendLogs({ type: "queryLogEnds", query: 1, partitions: [cluster.row] });
+  cluster.replica(1).writes.append(batchOf(["e"]), { acks: -1, nowMs: 0 });
+  await extension;
+  expect([cluster.replica(1).log.logEnd, logged]).toEqual([5, []]);
 });

@@ -19,7 +19,7 @@ import type { Source, Supply } from "../storage/repair/supply.ts";
 import { Pool } from "../tasks/pool.ts";
 import type { Service } from "../tasks/services.ts";
 import type { StepResult, Task } from "../tasks/task.ts";
-import { extendLog, strandedSupply } from "./log-extension.ts";
+import { extendLog, isOffline, strandedSupply } from "./log-extension.ts";
 import type { RepairFetch } from "./messages.ts";
 import { startQuarantineSweep, type SweepHost } from "./quarantine-sweep.ts";
 import { RepairTransport } from "./repair-transport.ts";
@@ -150,7 +150,7 @@ export class RepairService implements Service {
         this.#logger.warn("cannot extend the log with set-aside batches", { topic, partition, why: error.message });
       }
       const to = log.logEnd;
-      if (to <= from || replica.isClosed) continue;
+      if (to <= from || !isOffline(replica)) continue;
       this.#logger.info("extended the log with set-aside batches", { topic, partition, from, to });
     }
   }
