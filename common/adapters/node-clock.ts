@@ -1,3 +1,5 @@
+// The global `performance` is a getter, which costs more than reading the time.
+import { performance } from "node:perf_hooks";
 import type { Clock, Timer } from "../base/clock.ts";
 
 /**

@@ -23,6 +23,7 @@ import {
 } from "node:fs";
 import { chmod, mkdir, readdir, readFile, rename, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
+import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { backoffMs } from "../base/backoff.ts";

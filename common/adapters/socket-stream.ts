@@ -9,6 +9,8 @@ function ignore(): void {}
 
 /** Chunks up to this size together are copied into one write. For more, the copy would cost as much as it saves. */
 const GATHERED_BYTES_MAX = 32 * 1024;
+/** V8 keeps arrays up to this size in its heap, and would allocate other memory to pass one to a system call. */
+const IN_HEAP_BYTES_MAX = 64;
 /** All sockets share this block: a stream fills it and hands it to the kernel in one synchronous step. */
 const gatherBlock: Uint8Array = Buffer.allocUnsafeSlow(GATHERED_BYTES_MAX);
 /** With TLS, Node would copy the chunks of one write into new memory each time. */
@@ -50,14 +52,14 @@ export function earlyFirst(stream: ByteStream, early: Uint8Array): (chunk: Uint8
   };
 }
 
-/** Copies the chunks into the block. @returns what it holds of them. */
-function gather(written: readonly Written[], block: Uint8Array): Uint8Array {
+/** Copies the chunks into the block. Returns their size in bytes. */
+function gather(written: readonly Written[], block: Uint8Array): number {
   let bytes = 0;
   for (const { chunk } of written) {
     block.set(chunk, bytes);
     bytes += chunk.length;
   }
-  return block.subarray(0, bytes);
+  return bytes;
 }
 
 const STREAM = Symbol("stream");
@@ -269,8 +271,10 @@ class PlainStream extends SocketStream<Chunk> {
 /** Returns how many bytes the kernel has taken. After an error that is 0: Node's write then waits or reports it. */
 function writeNow(descriptor: number, written: readonly Written[], sizeBytes: number): number {
   try {
+    if (sizeBytes <= (written.length === 1 ? IN_HEAP_BYTES_MAX : GATHERED_BYTES_MAX)) {
+      return writeSync(descriptor, gatherBlock, 0, gather(written, gatherBlock), null);
+    }
     if (written.length === 1) return writeSync(descriptor, written[0]!.chunk, 0, sizeBytes, null);
-    if (sizeBytes <= GATHERED_BYTES_MAX) return writeSync(descriptor, gather(written, gatherBlock), 0, sizeBytes, null);
     return writevSync(descriptor, written.map(chunkOf));
   } catch {
     return 0;
@@ -292,7 +296,7 @@ class TlsStream extends SocketStream<Uint8Array> {
     if (this.pendingBytes > this.socket.writableHighWaterMark) this.#owesDrain = true;
     if (this.written.length === 0 || this.socket.writableLength > 0 || !this.socket.writable) return;
     const written = this.#take(ENCRYPTED_BYTES_MAX);
-    const bytes = written.length === 1 ? written[0]!.chunk : gather(written, encryptBlock);
+    const bytes = written.length === 1 ? written[0]!.chunk : encryptBlock.subarray(0, gather(written, encryptBlock));
     this.socket.write(bytes, (error) => (error ? undefined : this.#encrypted()));
     for (const { onSent } of written) onSent?.();
   }
