@@ -303,7 +303,8 @@ export class PartitionLog {
     const segment = this.#core.active;
     this.#core.tail.add(bytes, { segment, baseOffset: this.logEnd, ends, lastOffsets });
     let at = 0;
-    for (const [index, end] of ends.entries()) {
+    for (let index = 0; index < ends.length; index++) {
+      const end = ends[index]!;
       const lastOffset = lastOffsets[index]!;
       const epoch = leaderEpochOf(bytes, at);
       if (epoch > this.#core.epochs.latest) this.#core.epochs.assign(epoch, baseOffsetOf(bytes, at));

@@ -35,6 +35,7 @@ export class OpenFiles {
   readonly #open = new Map<string, OpenFile>();
   /** Those of them that were opened to be read, and not written since. */
   readonly #onlyRead = new Set<OpenFile>();
+  #lastUsed: OpenFile | null = null;
   /** Being synced and closed. */
   readonly #closing = new Map<string, Promise<void>>();
   /** Failures to sync a file before it was closed, by path: the next use of the file gets the error. */
@@ -101,10 +102,8 @@ export class OpenFiles {
   held(path: string): DiskFile | null {
     const entry = this.#open.get(path);
     if (entry === undefined || entry.file === null) return null;
-    this.#open.delete(path);
-    this.#open.set(path, entry);
+    this.#markUsed(entry);
     this.#onlyRead.delete(entry);
-    entry.isRecent = true;
     return entry.file;
   }
 
@@ -170,16 +169,19 @@ export class OpenFiles {
   #acquire(path: string, options: { create: boolean }): OpenFile {
     let entry = this.#open.get(path);
     const isOnlyRead = (entry === undefined || this.#onlyRead.delete(entry)) && !options.create;
-    if (entry === undefined) {
-      entry = { path, opened: this.#openFile(path, options), file: null, users: 0, isRecent: true, isForgotten: false };
-    } else {
-      this.#open.delete(path);
-    }
-    this.#open.set(path, entry);
+    entry ??= { path, opened: this.#openFile(path, options), file: null, users: 0, isRecent: true, isForgotten: false };
+    this.#markUsed(entry);
     if (isOnlyRead) this.#onlyRead.add(entry);
     entry.users++;
-    entry.isRecent = true;
     return entry;
+  }
+
+  #markUsed(entry: OpenFile): void {
+    entry.isRecent = true;
+    if (entry === this.#lastUsed) return;
+    this.#lastUsed = entry;
+    this.#open.delete(entry.path);
+    this.#open.set(entry.path, entry);
   }
 
   #drop(entry: OpenFile): void {

@@ -38,7 +38,8 @@ export function splitRuns(
   let ends: number[] = [];
   let lastOffsets: Offset[] = [];
   const append = (end: number): void => {
-    if (ends.length > 0) log.append({ bytes: bytes.subarray(start, end), ends, lastOffsets });
+    if (ends.length === 0) return;
+    log.append({ bytes: end - start === bytes.length ? bytes : bytes.subarray(start, end), ends, lastOffsets });
   };
   for (let at = 0; at < bytes.length; ) {
     const end = batchEnd(bytes, at, bytes.length);

@@ -17,3 +17,14 @@ test("a buffer counts once and in full while a batch stands in it, and the oldes
   for (const name of ["d", "e"]) hold(name, new Uint8Array(1000));
   expect([[...held], budget.heldBytes]).toEqual([["d", "e"], 2000]);
 });
+
+test("a follower's unwritten bytes evict cached batches, and count until they are released", () => {
+  const budget = new TailBudget(1500);
+  const cached: Droppable = { bytes: new Uint8Array(1000), drop: () => budget.release(cached) };
+  const unwritten: Droppable = { bytes: new Uint8Array(800).subarray(0, 1), isTransient: true, drop: () => undefined };
+  budget.hold(cached);
+  budget.hold(unwritten);
+  expect(budget.heldBytes).toBe(800);
+  budget.release(unwritten);
+  expect(budget.heldBytes).toBe(0);
+});

@@ -7,6 +7,8 @@ const SHARED_BYTES_MAX = 16 * 1024;
 /** Memory that can be given back: a stretch of a log's tail. */
 export interface Droppable {
   readonly bytes: Uint8Array;
+  /** It is released once written, as on a follower. The budget only counts it: it cannot be dropped any sooner. */
+  readonly isTransient?: boolean;
   /** Gives the memory back, unless it is still needed (its write has not returned). */
   drop(): void;
 }
@@ -55,6 +57,7 @@ export class TailBudget {
 
   hold(stretch: Droppable): void {
     const { buffer } = stretch.bytes;
+    if (stretch.isTransient === true) return this.#count(buffer.byteLength);
     const holders = this.#holdersOf.get(buffer);
     if (holders !== undefined) {
       holders.stretches.push(stretch);
@@ -64,16 +67,22 @@ export class TailBudget {
     const first = { stretches: [stretch], left: 1 };
     this.#held.add(first);
     this.#holdersOf.set(buffer, first);
-    this.#bytes += buffer.byteLength;
+    this.#count(buffer.byteLength);
+  }
+
+  #count(sizeBytes: number): void {
+    this.#bytes += sizeBytes;
     if (this.#bytes > this.#bytesMax) this.#trim();
   }
 
   /** To be called once for each `hold`. */
-  release({ bytes: { buffer } }: Droppable): void {
-    const holders = this.#holdersOf.get(buffer)!;
-    if (--holders.left > 0) return;
-    this.#held.delete(holders);
-    this.#holdersOf.delete(buffer);
+  release({ bytes: { buffer }, isTransient }: Droppable): void {
+    if (isTransient !== true) {
+      const holders = this.#holdersOf.get(buffer)!;
+      if (--holders.left > 0) return;
+      this.#held.delete(holders);
+      this.#holdersOf.delete(buffer);
+    }
     this.#bytes -= buffer.byteLength;
   }
 

@@ -30,6 +30,7 @@ class Chunk implements Droppable {
   bytes: Uint8Array;
   length = 0;
   writtenLength = 0;
+  isTransient = false;
   readonly segment: Segment;
   /** Where the chunk's bytes begin in the segment. */
   readonly position: number;
@@ -139,7 +140,8 @@ export class Tail {
     // A tail that keeps nothing beyond its write gains nothing by a copy.
     const chunk = this.#take(bytes, place, this.#bytesMax === 0 ? 0 : ADOPT_RUN_BYTES_MIN);
     let start = 0;
-    for (const [index, end] of place.ends.entries()) {
+    for (let index = 0; index < place.ends.length; index++) {
+      const end = place.ends[index]!;
       chunk.note(end - start, place.lastOffsets[index]!);
       start = end;
     }
@@ -169,6 +171,7 @@ export class Tail {
     const { segment, baseOffset } = place;
     assert(baseOffset === (this.#chunks.at(-1)?.endOffset ?? baseOffset), "the batches in memory have no gap");
     const chunk = new Chunk(this, { bytes, segment, position: segment.sizeBytes, baseOffset });
+    chunk.isTransient = this.#bytesMax === 0 && !isOpen;
     this.#chunks.push(chunk);
     this.#isOpen = isOpen;
     this.#heldBytes += chunk.capacityBytes;
