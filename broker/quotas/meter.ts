@@ -14,12 +14,12 @@ export class Meter {
 
   /** No quota concerns the client. */
   get isFree(): boolean {
-    return this.#current === NO_LIMITS;
+    return this.#current() === NO_LIMITS;
   }
 
   /** What the client may use now without a wait; without a limit as much as it likes. */
   left(key: ClientQuotaKey): number {
-    const limit = this.#current[key];
+    const limit = this.#current()[key];
     return limit === undefined ? Number.POSITIVE_INFINITY : this.#quotas.usages.left(limit.sharedBy, limit);
   }
 
@@ -29,24 +29,24 @@ export class Meter {
    */
   portion(key: ClientQuotaKey): number {
     const left = this.left(key);
-    return left <= -1 ? 0 : Math.max(left, this.#current[key]?.perSecond ?? 0);
+    return left <= -1 ? 0 : Math.max(left, this.#current()[key]?.perSecond ?? 0);
   }
 
   /** How long the client has to wait, in milliseconds. */
   waitMs(key: ClientQuotaKey): number {
-    const limit = this.#current[key];
+    const limit = this.#current()[key];
     return limit === undefined ? 0 : this.#quotas.usages.waitMs(limit.sharedBy, limit);
   }
 
   /** Counts what the client has used, or gives it back when the amount is negative. */
   add(key: ClientQuotaKey, amount: number): void {
-    const limit = this.#current[key];
+    const limit = this.#current()[key];
     if (limit !== undefined) this.#quotas.usages.add(limit.sharedBy, limit, amount);
   }
 
   /** The same, and how long the client has to wait for it. The wait is counted in the metrics. */
   charge(key: ClientQuotaKey, amount: number): number {
-    if (this.#current[key] === undefined) return 0;
+    if (this.#current()[key] === undefined) return 0;
     this.add(key, amount);
     return this.tellWait(key);
   }
@@ -58,7 +58,7 @@ export class Meter {
     return waitMs;
   }
 
-  get #current(): Limits {
+  #current(): Limits {
     const { rows } = this.#quotas;
     if (rows !== this.#rows) {
       this.#rows = rows;

@@ -71,7 +71,7 @@ export class ReplicaStart implements CheckpointedStart {
     return this.#confirmed >= this.toStore;
   }
 
-  get #isDoubtful(): boolean {
+  #isDoubtful(): boolean {
     const { logStart } = this.#replica.log;
     return logStart === this.#recovered && this.#confirmed < logStart;
   }
@@ -79,7 +79,7 @@ export class ReplicaStart implements CheckpointedStart {
   /** Recovery may have taken the log start from a segment's name, after the segments before it were lost. */
   get isInferred(): boolean {
     const { log } = this.#replica;
-    return this.#isDoubtful && log.remote === null && log.segments.some((one) => one.baseOffset === log.logStart);
+    return this.#isDoubtful() && log.remote === null && log.segments.some((one) => one.baseOffset === log.logStart);
   }
 
   /** Whether a restart would find the log start that is in effect. */
@@ -124,7 +124,7 @@ export class ReplicaStart implements CheckpointedStart {
     const { log } = this.#replica;
     // A leader also sends 0 while its own log start is not confirmed.
     const isCorrection = offset > FIRST_OFFSET && offset >= this.#confirmed && offset < log.logStart;
-    if (!this.#isDoubtful || !isCorrection || log.logStart === lowestStart(log)) return this.advance(offset);
+    if (!this.#isDoubtful() || !isCorrection || log.logStart === lowestStart(log)) return this.advance(offset);
     this.correct(offset);
     return true;
   }

@@ -186,12 +186,12 @@ export class Connection implements RequestOwner {
   }
 
   /** Whether the request memory budget applies. Brokers are exempt; unauthenticated clients have a separate limit. */
-  get #isBudgeted(): boolean {
+  #isBudgeted(): boolean {
     return this.listener !== NO_LISTENER && this.session?.principal !== null;
   }
 
   reserveFrame(sizeBytes: number): boolean {
-    return !this.#isBudgeted || this.#account.takeFrame(sizeBytes);
+    return !this.#isBudgeted() || this.#account.takeFrame(sizeBytes);
   }
 
   onMemoryGranted(): void {
@@ -199,7 +199,7 @@ export class Connection implements RequestOwner {
   }
 
   expectResponse(answer: InFlightRequest, bytes: number): void {
-    if (this.#isBudgeted) answer.charge = this.#account.expectResponse(answer.charge, bytes);
+    if (this.#isBudgeted()) answer.charge = this.#account.expectResponse(answer.charge, bytes);
   }
 
   /**
@@ -375,7 +375,7 @@ export class Connection implements RequestOwner {
   }
 
   #takeMemory(key: number, decodedBytes: number): boolean {
-    if (!this.#isBudgeted) return true;
+    if (!this.#isBudgeted()) return true;
     const isFree = decodedBytes === 0 || (decodedBytes <= FREE_DECODED_BYTES && this.#answers.length === 0);
     if (!isFree && !this.#account.takeDecoded(decodedBytes)) return false;
     return hasSmallResponse(key) || this.#account.takeResponseTurn();

@@ -59,7 +59,7 @@ export class ResponseQueue {
   }
 
   #compact(): void {
-    if (this.length === 0) this.#answers.length = 0;
+    if (this.length === 0) this.#answers = [];
     else if (this.#first < LEFT_MAX) return;
     else this.#answers = this.#answers.slice(this.#first);
     this.#first = 0;

@@ -190,7 +190,7 @@ class ProduceOperation {
       const { name, topicId, partitionData } = topicData[this.#topicAt]!;
       if (this.#responses.length === this.#topicAt) this.#responses.push({ name, topicId, partitionResponses: [] });
       const answers = this.#responses[this.#topicAt]!.partitionResponses;
-      const target = this.#hasIds ? topicByIdFor(purpose, topicId) : topicByNameFor(purpose, name);
+      const target = this.#hasIds() ? topicByIdFor(purpose, topicId) : topicByNameFor(purpose, name);
       const problem = problemOf(target.topic?.name ?? name, target, this.#general);
       while (answers.length < partitionData.length) {
         if (bytesLeft < 0) return false;
@@ -247,10 +247,10 @@ class ProduceOperation {
 
   #finish(): void | Promise<void> {
     this.#settle();
-    return this.#recompressed.length > 0 || this.#isDelayed ? this.#appendRest() : undefined;
+    return this.#recompressed.length > 0 || this.#isDelayed() ? this.#appendRest() : undefined;
   }
 
-  get #hasIds(): boolean {
+  #hasIds(): boolean {
     return this.#call.header.apiVersion >= TOPIC_IDS_SINCE;
   }
 
@@ -275,7 +275,7 @@ class ProduceOperation {
     return areAcksKnown ? 0 : kafkaErrors.INVALID_REQUIRED_ACKS;
   }
 
-  get #isDelayed(): boolean {
+  #isDelayed(): boolean {
     const waiting = this.#transactional;
     return waiting !== null && waiting.unverified.length + waiting.held.length > 0;
   }
@@ -357,7 +357,7 @@ class ProduceOperation {
 
   async #appendRest(): Promise<void> {
     await this.#appendRecompressed();
-    while (this.#isDelayed) {
+    while (this.#isDelayed()) {
       const { transaction, unverified, held } = this.#transactional!;
       await Promise.all(held.splice(0));
       await this.#appendVerified(transaction, unverified.splice(0));
@@ -485,7 +485,7 @@ class ProduceOperation {
   #addHints(): ReturnType<LeaderHints["endpoints"]> {
     const hints = new LeaderHints(this.#broker, this.#call.listener);
     for (const { name, topicId, partitionResponses } of this.#responses) {
-      const { topic } = this.#hasIds ? topicById(this.#broker, topicId) : topicByName(this.#broker, name);
+      const { topic } = this.#hasIds() ? topicById(this.#broker, topicId) : topicByName(this.#broker, name);
       for (const answer of partitionResponses) {
         answer.currentLeader = hints.leaderFor(answer.errorCode, topic, answer.index);
       }

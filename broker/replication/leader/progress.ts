@@ -136,7 +136,9 @@ export function afterLogEnd(
   const isSampleReached = logEnd >= progress.sampleEnd;
   return {
     progress: {
-      ...progress,
+      broker: progress.broker,
+      brokerEpoch: progress.brokerEpoch,
+      isAligned: progress.isAligned,
       logEnd,
       isSynced,
       caughtUpAtMs: caughtUpAtMs > progress.caughtUpAtMs ? caughtUpAtMs : progress.caughtUpAtMs,

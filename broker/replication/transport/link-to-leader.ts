@@ -461,7 +461,8 @@ export class LinkToLeader {
     stream.cork();
     for (const channel of this.#moved) {
       this.#reuseBuffers(channel);
-      this.#write(encodeAck({ handle: channel.handle, ...channel.following.ack() }));
+      const { lastEpoch, logEnd, isSynced } = channel.following.ack();
+      this.#write(encodeAck({ handle: channel.handle, lastEpoch, logEnd, isSynced }));
     }
     this.#moved.clear();
     stream.uncork();
