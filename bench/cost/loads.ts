@@ -32,8 +32,10 @@ const RECORD: Batches = { count: 1, valueBytes: 1024 };
 /** The smallest batch that takes the same path through a broker as one of 128 KiB. */
 const MEDIUM: Batches = { count: 17, valueBytes: 1024 };
 const LARGE: Batches = { count: 127, valueBytes: 1024 };
-/** After so many requests V8 has optimized the code that runs once for each request. */
+/** After so many requests V8 has optimized the code that runs for each request, but partly only with Maglev. */
 const WARM_UP_REQUESTS = 12_000;
+/** Single records take so little disk space that the warm-up can last until TurboFan has compiled that code. */
+const WARM_UP_RECORDS = { alone: 30_000, pipelined: 96_000 };
 const FETCH_BYTES = 1024 * 1024;
 /** More than a leader keeps in memory, so that the fetches read the segment. */
 const BACKLOG_BYTES = 64 * 1024 * 1024;
@@ -95,6 +97,7 @@ async function newLanes(running: Running, topic: string, of: { partitions: numbe
 interface ProduceShape {
   readonly batches: Batches;
   readonly warmUp: Batches;
+  readonly warmUpRequests?: number;
   readonly partitions: number;
   /** Connections for each partition. */
   readonly each: number;
@@ -108,7 +111,8 @@ const producing =
   async (running, topic) => {
     const lanes = await newLanes(running, topic, shape);
     const producers = new Producers(lanes, topic);
-    await producers.send(shape.warmUp, { ...shape, requests: WARM_UP_REQUESTS / lanes.length });
+    const { warmUpRequests = WARM_UP_REQUESTS } = shape;
+    await producers.send(shape.warmUp, { ...shape, requests: warmUpRequests / lanes.length });
     return { slice: () => producers.send(shape.batches, shape), close: () => closeAll(lanes) };
   };
 
@@ -173,6 +177,7 @@ async function catchingUp({ brokers }: Running, topic: string): Promise<Driver> 
   return { slice, close: () => undefined, unmeasuredSlices: 5, slices: 12 };
 }
 
+const UNBATCHED = { batches: RECORD, warmUp: RECORD, requests: 10 };
 const BATCHED = { batches: LARGE, warmUp: MEDIUM, partitions: 6, each: 1, inFlight: 5, requests: 2 };
 const ALONE = { partitions: 1, each: 1, inFlight: 1 };
 
@@ -189,11 +194,11 @@ export const LOADS = {
   },
   unbatched: {
     description: "produce unbatched 1 KB records, 60 in flight",
-    start: producing({ batches: RECORD, warmUp: RECORD, partitions: 6, each: 2, inFlight: 5, requests: 10 }),
+    start: producing({ ...UNBATCHED, partitions: 6, each: 2, inFlight: 5, warmUpRequests: WARM_UP_RECORDS.pipelined }),
   },
   "one-record": {
     description: "produce one 1 KB record at a time",
-    start: producing({ ...ALONE, batches: RECORD, warmUp: RECORD, requests: 10 }),
+    start: producing({ ...UNBATCHED, ...ALONE, warmUpRequests: WARM_UP_RECORDS.alone }),
   },
   "one-batch": {
     description: "produce one 128 KiB batch at a time",
