@@ -324,6 +324,10 @@ bench-partitions: setup ## Compare idle cost, first writes and the stop of 10,00
 bench-damage: setup ## Measure consumer delay and repair time for a damaged batch, and produce latency during a scrub
 	@$(NODE) bench/main.ts damage
 
+.PHONY: bench-disk
+bench-disk: setup ## Measure tail latency on a slow disk, optionally beside the commit BASE (needs root; ARGS=--help)
+	@$(NODE) bench/main.ts disk $(if $(BASE),--base "$(BASE)") $(ARGS)
+
 .PHONY: bench-healing
 bench-healing: setup ## Measure produce latency while the replicas of a dead broker are re-created
 	@$(NODE) bench/main.ts healing $(ARGS)

@@ -43,6 +43,10 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: "Measure the repair of a batch, and the cost of a scrub",
     usage: "",
   },
+  disk: {
+    program: "bench/slow-disk/main.ts",
+    summary: "Measure tail latency on a slow disk, and what blocks the event loop",
+  },
   healing: {
     program: "bench/healing/main.ts",
     summary: "Measure produce latency while a dead broker's replicas are re-created",
