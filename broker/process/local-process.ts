@@ -3,6 +3,7 @@ import { nodeClock } from "#adapters/node-clock.ts";
 import { readOptionsFile } from "#adapters/options-file.ts";
 import { EXIT, exitOnUncaughtErrors, reasonOf } from "#adapters/process-end.ts";
 import { CertificateFolder, certificatesIn } from "#adapters/tls/certificate-folder.ts";
+import { sizeThreadPool } from "#adapters/thread-pool.ts";
 import { TokenFiles } from "#adapters/token-files.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
 import { parseBrokerOptions } from "./options.ts";
@@ -10,6 +11,7 @@ import { die, serve } from "./serve.ts";
 
 /** The broker as a process on one machine: real ports, signals, exit codes. */
 export async function runBroker(args: readonly string[]): Promise<void> {
+  sizeThreadPool(process.env);
   try {
     const { text, file } = await readOptionsFile(args, "broker/main.ts");
     const options = parseBrokerOptions(text, file);

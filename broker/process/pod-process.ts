@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { EXIT, exitOnUncaughtErrors, reasonOf } from "#adapters/process-end.ts";
 import { certificatesIn } from "#adapters/tls/certificate-folder.ts";
+import { sizeThreadPool } from "#adapters/thread-pool.ts";
 import { TokenFiles } from "#adapters/token-files.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
 import { HTTP_API_CERTIFICATE, listenerCertificates, whenCertified } from "./pod-certificates.ts";
@@ -22,6 +23,7 @@ export interface PodFolders {
 
 /** The broker as a pod. It reads a mounted file and its environment, and writes only to its volume. */
 export async function runPod(env: NodeJS.ProcessEnv, folders: PodFolders): Promise<void> {
+  sizeThreadPool(process.env);
   try {
     const file = `${folders.settings}/broker.json`;
     const text = await readFile(file, "utf8").catch((error: NodeJS.ErrnoException) =>

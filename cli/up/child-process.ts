@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { getCompileCacheDir } from "node:module";
 import path from "node:path";
+import { sizeThreadPool } from "#adapters/thread-pool.ts";
 import { isAlive, sendSignal } from "../local/process-table.ts";
 
 /** How a process ended; both null when it was not ours to wait for (it was adopted). */
@@ -44,7 +45,8 @@ export function startChild({ args, logFile, hasLifeline }: ChildOptions): Child 
     const started = spawn(process.execPath, args, {
       detached: true,
       windowsHide: true,
-      env: childEnvironment(),
+      // Node 22 starts its thread pool before a program can size it.
+      env: sizeThreadPool({ ...childEnvironment() }),
       stdio: [hasLifeline ? "pipe" : "ignore", log ?? "ignore", log ?? "ignore"],
     });
     // Writing to a process that has died is no fault of ours.

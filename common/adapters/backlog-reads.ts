@@ -2,14 +2,13 @@ import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { Semaphore } from "../base/semaphore.ts";
+import { DIRECT_READS_AT_ONCE } from "./thread-pool.ts";
 
 /** Direct reads begin and end at multiples of this, in the file and in memory. */
 const ALIGN_BYTES = 4096;
 /** Smaller reads need the kernel to read ahead. */
 const READ_BYTES_MIN = 128 * 1024;
 export const DIRECT_BYTES_MAX = 1024 * 1024;
-/** One thread of Node's four stays free for syncs. */
-const READS_AT_ONCE = 3;
 /** Old records may fill this part of the memory in each period. Several readers of a small backlog thus share it. */
 const CACHED_PART = 4;
 const PERIOD_MS = 600_000;
@@ -36,7 +35,7 @@ function alignedBlock(): Uint8Array {
  */
 export class BacklogReads {
   readonly #memoryBytes: number;
-  readonly #turns = new Semaphore(READS_AT_ONCE);
+  readonly #turns = new Semaphore(DIRECT_READS_AT_ONCE);
   readonly #blocks: Uint8Array[] = [];
   #isSupported = process.platform === "linux";
   #periodEndsAtMs = 0;

@@ -96,6 +96,15 @@ describe("a folder", () => {
     expect(await disk.list("")).toEqual([]);
   });
 
+  test("is removed without what its symbolic links point to", async () => {
+    await disk.makeFolder("a");
+    await disk.makeFolder("kept");
+    await writeFile(join(root, "kept/f"), "x");
+    await symlink(join(root, "kept"), join(root, "a/link"));
+    await disk.remove("a");
+    expect([await disk.list(""), await contentOf("kept/f")]).toEqual([["kept"], "x"]);
+  });
+
   test("that cannot be used rejects in one line, as the disk's failure or as the path's", async () => {
     await (await create("file")).close();
     await expect(disk.open("file/below", { create: true })).rejects.toMatchObject({ code: "FILE_REFUSED" });

@@ -2,7 +2,6 @@ import {
   close,
   closeSync,
   constants,
-  fdatasync,
   fstat,
   fstatSync,
   ftruncate,
@@ -21,7 +20,7 @@ import {
   writev,
   writevSync,
 } from "node:fs";
-import { chmod, mkdir, readdir, readFile, rename, rm, stat, statfs } from "node:fs/promises";
+import { chmod, mkdir, readdir, readFile, rename, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -36,12 +35,12 @@ import { lockFolder } from "./folder-lock.ts";
 import { freeBlocksOf } from "./free-blocks.ts";
 import { SlowWrites } from "./slow-writes.ts";
 import type { SystemCalls } from "./system-calls.ts";
+import { removing, syncing } from "./thread-pool.ts";
 
 const opening = promisify(openFile);
 const stating = promisify(fstat);
 const truncating = promisify(ftruncate);
 const closing = promisify(close);
-const syncing = promisify(fdatasync);
 
 /** The most chunks that `writev` accepts in one call on every system. */
 const WRITE_PARTS_MAX = 1024;
@@ -193,7 +192,7 @@ export class NodeDisk implements Disk {
     if (this.#blocking.did(() => removeFile(this.#full(path)))) return;
     await failing(
       path,
-      this.#patiently(() => rm(this.#full(path), { recursive: true, force: true })),
+      this.#patiently(() => removing(this.#full(path))),
     );
   }
 

@@ -3,7 +3,7 @@ import { type Clock, every, type Timer } from "#base/clock.ts";
 const ROUND_MS = 1000;
 /** The fsync budget of one round. It keeps up to 15,000 busy logs within 30 s, if the disk is fast enough. */
 export const SYNCS_PER_ROUND_MAX = 500;
-/** Half of Node's thread pool stays available for reads and writes. */
+/** More would delay the fsyncs that clients wait for. */
 const SYNCS_AT_ONCE = 2;
 /** A log is due at this fraction of the maximum age, because many logs may be due together. */
 const DUE_FRACTION = 0.8;
