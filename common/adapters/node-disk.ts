@@ -343,7 +343,7 @@ class NodeFile implements DiskFile {
     let rest = chunks.every((chunk) => chunk.length > 0) ? chunks : chunks.filter((chunk) => chunk.length > 0);
     let at = position;
     while (rest.length > 0) {
-      const count = await this.#writeSome(rest, at);
+      const count = await this.#slowWrites.watchPoolWrite(this.#writeSome(rest, at));
       at += count;
       rest = without(rest, count);
     }
@@ -363,7 +363,7 @@ class NodeFile implements DiskFile {
   async sync(): Promise<void> {
     // Set before the sync: a write during the sync may not be covered by it, and sets the flag again.
     this.isUnsynced = false;
-    await failing(this.#path, syncing(this.#descriptor));
+    await failing(this.#path, this.#slowWrites.watchSync(syncing(this.#descriptor)));
   }
 
   async truncate(sizeBytes: number): Promise<void> {

@@ -1,4 +1,5 @@
-import { expect, test } from "@jest/globals";
+import { performance } from "node:perf_hooks";
+import { expect, jest, test } from "@jest/globals";
 import { cpuWaitMs } from "./cpu-waits.ts";
 import { SlowWrites } from "./slow-writes.ts";
 
@@ -26,6 +27,31 @@ test("on a busy machine, time without a processor does not count as the disk's",
   write(0, { waitMs: 10 });
   expect(write(1000, { diskMs: 1, waitMs: 30 })).toBe(true);
   expect(write(2000, { diskMs: 10, waitMs: 30 })).toBe(false);
+});
+
+test.each([
+  ["stalls keeps writes in the pool", 500, false],
+  ["leaves the event loop no idle time lets writes return", 0, true],
+])("a write in the pool that %s", async (_, stallMs, isAllowed) => {
+  let idleMs = 0;
+  const writes = new SlowWrites(() => 0, () => idleMs);
+  const now = jest.spyOn(performance, "now").mockReturnValue(100);
+  writes.note(0, 10);
+  await writes.watchPoolWrite(Promise.resolve().then(() => (idleMs += stallMs)));
+  now.mockRestore();
+  expect([writes.allows(10_099), writes.allows(10_100)]).toEqual([isAllowed, true]);
+});
+
+test("after stalls during an fsync, the pool writes during the fsyncs of the next ten minutes", async () => {
+  const { writes, write } = disk();
+  const first = writes.watchSync(Promise.resolve());
+  write(0, { diskMs: 30 });
+  write(1000, { diskMs: 30 });
+  await first;
+  expect(writes.allows(30_000)).toBe(true);
+  const second = writes.watchSync(Promise.resolve());
+  expect([writes.allows(30_000), writes.allows(602_000)]).toEqual([false, true]);
+  await second;
 });
 
 test("what a thread has waited for a processor never falls", () => {

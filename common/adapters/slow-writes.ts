@@ -1,9 +1,14 @@
+import { performance } from "node:perf_hooks";
 import { cpuWaitMs } from "./cpu-waits.ts";
 
 const SLOW_WRITE_MS = 5;
 /** After a slow write the disk uses the pool for so many times as long, at most for `SLOW_PERIOD_MS`. */
 const SLOW_TIMES = 20;
-const SLOW_PERIOD_MS = 1000;
+const SLOW_PERIOD_MS = 10_000;
+/** A wait of this length is rarely the scheduler's doing. */
+const STALL_MS = 20;
+/** After a stall during an fsync, the pool writes during all fsyncs for this long. */
+const SYNC_PERIOD_MS = 600_000;
 /** Asking the system costs as much as a small write. So an answer serves for this long, and may excuse as much. */
 const ANSWER_MS = 10;
 /** The system is asked only for so long after a write that seemed slow. */
@@ -19,18 +24,22 @@ const WATCH_MS = 60_000;
  */
 export class SlowWrites {
   readonly #waitedMs: () => number;
+  readonly #idleMs: () => number;
   #untilMs = 0;
+  #syncs = 0;
+  #avoidSyncsUntilMs = 0;
   #watchUntilMs = 0;
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #waitedBeforeMs = 0;
 
-  constructor(waitedMs = cpuWaitMs) {
+  constructor(waitedMs = cpuWaitMs, idleMs = (): number => performance.nodeTiming.idleTime) {
+    this.#idleMs = idleMs;
     this.#waitedMs = waitedMs;
   }
 
   /** Whether a write may begin in the calling thread. If so, `note` is to be called after it. */
   allows(nowMs: number): boolean {
-    if (nowMs < this.#untilMs) return false;
+    if (nowMs < this.#untilMs || (this.#syncs > 0 && nowMs < this.#avoidSyncsUntilMs)) return false;
     if (nowMs < this.#watchUntilMs && nowMs - this.#askedAtMs > ANSWER_MS) {
       this.#askedAtMs = nowMs;
       this.#waitedBeforeMs = this.#waitedMs();
@@ -40,9 +49,38 @@ export class SlowWrites {
 
   note(startedAtMs: number, endedAtMs: number): void {
     if (endedAtMs - startedAtMs <= SLOW_WRITE_MS) return;
-    const waitedMs = startedAtMs < this.#watchUntilMs ? this.#waitedMs() - this.#waitedBeforeMs : 0;
+    const isWatched = startedAtMs < this.#watchUntilMs;
+    const waitedMs = isWatched ? this.#waitedMs() - this.#waitedBeforeMs : 0;
     const tookMs = endedAtMs - startedAtMs - waitedMs;
     this.#watchUntilMs = endedAtMs + WATCH_MS;
-    if (tookMs > SLOW_WRITE_MS) this.#untilMs = endedAtMs + Math.min(SLOW_PERIOD_MS, tookMs * SLOW_TIMES);
+    if (tookMs > SLOW_WRITE_MS) this.#usePool({ nowMs: endedAtMs, tookMs });
+    if (tookMs > STALL_MS && isWatched && this.#syncs > 0) this.#avoidSyncsUntilMs = endedAtMs + SYNC_PERIOD_MS;
+  }
+
+  /**
+   * Keeps writes in the pool while they stall there, so that the event loop need not try the disk. Only the event
+   * loop's idle time counts: a busy event loop sees every completion late.
+   */
+  async watchPoolWrite<T>(write: Promise<T>): Promise<T> {
+    const isSlow = performance.now() < this.#untilMs;
+    const idleBeforeMs = this.#idleMs();
+    const result = await write;
+    const tookMs = this.#idleMs() - idleBeforeMs;
+    if (isSlow && tookMs > STALL_MS) this.#usePool({ nowMs: performance.now(), tookMs });
+    return result;
+  }
+
+  /** An fsync holds locks on pages and on the journal, which a write may need. */
+  async watchSync(sync: Promise<void>): Promise<void> {
+    this.#syncs++;
+    try {
+      await sync;
+    } finally {
+      this.#syncs--;
+    }
+  }
+
+  #usePool({ nowMs, tookMs }: { nowMs: number; tookMs: number }): void {
+    this.#untilMs = Math.max(this.#untilMs, nowMs + Math.min(SLOW_PERIOD_MS, tookMs * SLOW_TIMES));
   }
 }
