@@ -23,6 +23,7 @@ export function cpuSeconds(pids: readonly number[]): number {
 /** The CPU time of the threads that some processes have now, to the nanosecond, and cheap enough to read often. */
 export class ThreadClock implements Disposable {
   readonly #files: readonly number[];
+  readonly #timesNs: number[] = [];
   readonly #text = Buffer.alloc(64);
 
   constructor(pids: readonly number[]) {
@@ -32,8 +33,15 @@ export class ThreadClock implements Disposable {
 
   microseconds(): number {
     const text = this.#text;
-    const read = (file: number): string => text.toString("latin1", 0, readSync(file, text, 0, text.length, 0));
-    return this.#files.reduce((sum, file) => sum + Number.parseInt(read(file), 10), 0) / 1000;
+    for (const [index, file] of this.#files.entries()) {
+      try {
+        this.#timesNs[index] = Number.parseInt(text.toString("latin1", 0, readSync(file, text, 0, text.length, 0)), 10);
+      } catch (error) {
+        // A thread that has exited keeps its last time.
+        if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+      }
+    }
+    return this.#timesNs.reduce((sum, timeNs) => sum + timeNs, 0) / 1000;
   }
 
   [Symbol.dispose](): void {

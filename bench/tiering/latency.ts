@@ -6,7 +6,15 @@ import { digits } from "../report/report.ts";
 import { run } from "../systems/jars.ts";
 import { makeTopic, type Running } from "../systems/system.ts";
 import { p99Of, SteadyProducer } from "../workloads/steady-batches.ts";
-import { clusterMetricOf, DIRECTORY, report, type Sizes, STORE_DELAY_MS, withBothClusters, withStore } from "./bench.ts";
+import {
+  clusterMetricOf,
+  DIRECTORY,
+  report,
+  type Sizes,
+  STORE_DELAY_MS,
+  withBothClusters,
+  withStore,
+} from "./bench.ts";
 import {
   BATCH_RECORDS,
   COLD,
