@@ -178,6 +178,7 @@ export class RunningBroker {
       ask: (broker, question) => this.peers.ask(broker, question),
       access: this.#accessControl(),
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
+      limitReservations: ports.disk.limitReservations?.bind(ports.disk),
       onDiskShortage: () => session.hurryHeartbeat(),
       onSpaceChecked: (result) => replicas.onSpaceChecked(result),
       keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,

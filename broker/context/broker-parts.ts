@@ -38,6 +38,8 @@ export interface BrokerParts {
   readonly access?: AccessControl | null;
   /** Space on the disk with the broker's data; null, or left out: nobody can tell. */
   readonly lookAtDisk?: () => Promise<Space | null>;
+  /** See Disk.limitReservations. */
+  readonly limitReservations?: ((spareBytes: number) => Promise<void>) | undefined;
   /** This broker's disk is nearly full, or is not any more. */
   readonly onDiskShortage?: () => void;
   /** See DiskSpaceOptions.onChecked. */

@@ -100,6 +100,7 @@ export class BrokerContext {
     this.space = new DiskSpace(parts, this.quotas, {
       me: parts.brokerId,
       look: parts.lookAtDisk ?? (async () => null),
+      limitReservations: parts.limitReservations,
       freeBytesMin: () => this.config().logMinFreeBytes,
       others: () => parts.image.diskShortages,
       onChange: parts.onDiskShortage ?? (() => {}),

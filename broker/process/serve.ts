@@ -13,6 +13,7 @@ import { collectUnderPressure } from "#adapters/pressure-collection.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { type Die, dieAs, EXIT, reasonOf } from "#adapters/process-end.ts";
 import { tokenGuard } from "#adapters/request-guard.ts";
+import { isExt4, SpaceReservations } from "#adapters/space-reservations.ts";
 import { loadSystemCalls } from "#adapters/system-calls.ts";
 import { listenTcp, type TcpListener } from "#adapters/tcp-listener.ts";
 import { addCertificateMetrics } from "#adapters/tls/certificate-metrics.ts";
@@ -94,7 +95,8 @@ const backgroundPorts = async (
 function openDataDirectory({ dataFolder, config }: ServeOptions, { onShortage }: ProcessFiles): Promise<OwnedFolder> {
   const { logSendfileEnable } = effectiveBrokerConfig({ ...NO_BROKER_CONFIG, static: config });
   const systemCalls = logSendfileEnable ? loadSystemCalls() : null;
-  return openFolder(dataFolder, { secretFiles: METADATA_FILES, onShortage, systemCalls });
+  const reservations = systemCalls !== null && isExt4(dataFolder) ? new SpaceReservations(nodeClock) : null;
+  return openFolder(dataFolder, { secretFiles: METADATA_FILES, onShortage, systemCalls, reservations });
 }
 
 /** Runs a broker on the real clock, disk and network until a signal stops it. Resolves once it serves clients. */

@@ -16,6 +16,7 @@ class Disk {
   looks = 0;
   changes = 0;
   isShort = false;
+  onLimit: (spareBytes: number) => Promise<void> = async () => undefined;
   freeBytesMin = -1;
   readonly watch: DiskSpace;
   space: Space | null;
@@ -29,6 +30,7 @@ class Disk {
         this.looks++;
         return this.space;
       },
+      limitReservations: (spareBytes) => this.onLimit(spareBytes),
       freeBytesMin: () => this.freeBytesMin,
       others: () => this.others,
       onChange: () => void this.changes++,
@@ -43,6 +45,17 @@ class Disk {
     return this.watch.shortage;
   }
 }
+
+test("reserved space is released before a shortage is reported, also with a high log.min.free.bytes", async () => {
+  const disk = new Disk({ freeBytes: 50 * GIB, sizeBytes: 100 * GIB });
+  disk.freeBytesMin = 20 * GIB;
+  const released = Promise.withResolvers<void>();
+  disk.onLimit = async (spareBytes) => (spareBytes > 0 ? undefined : released.promise);
+  await disk.watch.start();
+  expect([await disk.with(19 * GIB), disk.isShort]).toEqual([null, false]);
+  released.resolve();
+  expect([await disk.with(19 * GIB), disk.isShort]).toEqual(["slowed", true]);
+});
 
 test.each([
   ["a laptop with 2 % left", { freeBytes: 5 * GIB, sizeBytes: 250 * GIB }],

@@ -16,6 +16,8 @@ export interface DiskSpaceOptions {
   readonly me: BrokerId;
   /** Null when the system cannot tell. */
   look(): Promise<Space | null>;
+  /** See Disk.limitReservations. */
+  readonly limitReservations?: ((spareBytes: number) => Promise<void>) | undefined;
   /** `log.min.free.bytes` */
   freeBytesMin(): number;
   /** Brokers that have little space left, as the controller says. */
@@ -119,6 +121,9 @@ export class DiskSpace {
     const leastBytes = space === null ? 0 : this.#leastBytes(space);
     const marginBytes = Math.min(MARGIN_BYTES, MARGIN_SHARE * (space?.sizeBytes ?? 0));
     const shortBelow = leastBytes * ENDING_SHARE + marginBytes;
+    const { limitReservations } = this.#options;
+    if (limitReservations !== undefined) await limitReservations((space?.freeBytes ?? 0) - shortBelow);
+    if (this.#isStopped) return;
     this.#options.onChecked?.({ isShort: space !== null && space.freeBytes < shortBelow });
     this.#judge(space, leastBytes);
     const spareMs = space === null ? LOOK_MS_MAX : (space.freeBytes - leastBytes) / BYTES_A_MS_MAX;

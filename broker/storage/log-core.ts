@@ -303,6 +303,9 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
       if (producers !== this.producers) return await this.#flushOfNow()();
       await this.whenWritten(target);
       const changed = this.segments.filter((one) => one.endOffset > this.persistence.recoveryPoint);
+      for (const { path, endOffset } of changed) {
+        if (endOffset <= target) this.folder.shared.files.peek(path)?.releaseSpace?.();
+      }
       await this.persistence.flushTo(target, { segments: [...this.segments], snapshot });
       this.onSynced(target);
       assert(this.persistence.recoveryPoint <= this.ends.syncedEnd, "a flush syncs up to its recovery point");

@@ -14,6 +14,7 @@ import {
   readFileSync,
   readSync,
   renameSync,
+  type Stats,
   statSync,
   unlinkSync,
   writeSync,
@@ -34,6 +35,13 @@ import { CachedReads } from "./cached-reads.ts";
 import { lockFolder } from "./folder-lock.ts";
 import { freeBlocksOf } from "./free-blocks.ts";
 import { SlowWrites } from "./slow-writes.ts";
+import {
+  BUSY_BYTES,
+  freeSurplusBlocks,
+  type GrowingFile,
+  hasSurplusBlocks,
+  type SpaceReservations,
+} from "./space-reservations.ts";
 import type { SystemCalls } from "./system-calls.ts";
 import { removing, syncing } from "./thread-pool.ts";
 
@@ -67,6 +75,8 @@ interface DiskOptions {
   readonly systemCalls?: SystemCalls | null;
   /** For a worker thread: its calls block, at the thread's own priority, instead of using the process's pool. */
   readonly isBlocking?: boolean;
+  /** Lets busy files reserve space. */
+  readonly reservations?: SpaceReservations | null;
   /** See NodeDisk. */
   readonly onShortage?: (code: string) => void;
 }
@@ -96,6 +106,7 @@ export class NodeDisk implements Disk {
   readonly #onShortage: (code: string) => void;
   readonly #secretFiles: ReadonlySet<string>;
   readonly #access: number;
+  readonly #reservations: SpaceReservations | null;
 
   constructor(root: string, options: DiskOptions = {}) {
     const { secretFiles = [], onShortage = () => undefined, memoryBytes, isReadOnly = false } = options;
@@ -105,6 +116,7 @@ export class NodeDisk implements Disk {
     this.#blocking = new BlockingCalls({ isAlways: options.isBlocking === true });
     this.#root = root;
     this.#onShortage = onShortage;
+    this.#reservations = options.reservations ?? null;
     // A file that is replaced is written under its temporary name first.
     this.#secretFiles = new Set(secretFiles.flatMap((name) => [name, `${name}.tmp`]));
   }
@@ -120,7 +132,7 @@ export class NodeDisk implements Disk {
   async #patiently<T>(work: () => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await work();
+        return await withSpace(this.#reservations, work);
       } catch (error) {
         const { code = "" } = error as NodeJS.ErrnoException;
         if (!SHORT.has(code)) throw error;
@@ -145,9 +157,13 @@ export class NodeDisk implements Disk {
     if (descriptor === null) return null;
     try {
       // The kernel has an open file's size in memory.
-      const sizeBytes = fstatSync(descriptor).size;
+      let stats = fstatSync(descriptor);
+      const reservations = this.#reservations;
+      // A later release by another handle could cut off this handle's appends.
+      const releasing = reservations?.release(stats.ino);
+      if (releasing !== undefined) stats = await releasing.then(() => fstatSync(descriptor));
       const ofDisk = { blocking: this.#blocking, backlog: this.#backlog, slowWrites: this.#slowWrites };
-      return new NodeFile(descriptor, { path: full, sizeBytes, cached: this.#cached, ...ofDisk });
+      return new NodeFile(descriptor, { path: full, stats, reservations, cached: this.#cached, ...ofDisk });
     } catch (error) {
       throw failure(path, error as NodeJS.ErrnoException);
     }
@@ -176,11 +192,19 @@ export class NodeDisk implements Disk {
 
   async space(): Promise<{ freeBytes: number; sizeBytes: number }> {
     const disk = await failing(this.#root, statfs(this.#root));
-    return { freeBytes: freeBlocksOf(disk) * disk.bsize, sizeBytes: disk.blocks * disk.bsize };
+    const freeBytes = freeBlocksOf(disk) * disk.bsize + (this.#reservations?.reservedBytes ?? 0);
+    return { freeBytes, sizeBytes: disk.blocks * disk.bsize };
+  }
+
+  async limitReservations(spareBytes: number): Promise<void> {
+    await this.#reservations?.limit(spareBytes);
   }
 
   async makeFolder(path: string): Promise<void> {
-    await failing(path, mkdir(this.#full(path), { recursive: true }));
+    await failing(
+      path,
+      withSpace(this.#reservations, () => mkdir(this.#full(path), { recursive: true })),
+    );
   }
 
   async rename(from: string, to: string): Promise<void> {
@@ -219,33 +243,59 @@ function removeFile(path: string): void {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) unlinkSync(path);
 }
 
+const isFull = (error: unknown): boolean =>
+  isTidemarkError(error) ? error.code === "DISK_FULL" : FULL.has((error as NodeJS.ErrnoException).code ?? "");
+
+/** If `work` finds the disk full, releases all reserved space and repeats it once. */
+async function withSpace<T>(reservations: SpaceReservations | null, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    if (reservations === null || !isFull(error)) throw error;
+    await reservations.limit(0);
+    return await work();
+  }
+}
+
 interface OpenedFile {
   readonly path: string;
-  readonly sizeBytes: number;
+  readonly stats: Stats;
+  readonly reservations: SpaceReservations | null;
   readonly blocking: BlockingCalls;
   readonly backlog: BacklogReads;
   readonly cached: CachedReads | null;
   readonly slowWrites: SlowWrites;
 }
 
-class NodeFile implements DiskFile {
+class NodeFile implements DiskFile, GrowingFile {
+  readonly inode: number;
   readonly #descriptor: number;
   readonly #path: string;
   readonly #blocking: BlockingCalls;
   readonly #backlog: BacklogReads;
   readonly #cached: CachedReads | null;
   readonly #slowWrites: SlowWrites;
+  readonly #reservations: SpaceReservations | null;
   #sizeBytes: number;
+  /** The size at which `reserveSpace` next reports the file's growth. */
+  #reportAtBytes = BUSY_BYTES;
+  /** The file had reserved blocks when it was opened. */
+  #hasSurplus: boolean;
+  /** Resolves after the last of the queued changes; null if there is none. */
+  #changes: Promise<void> | null = null;
   isUnsynced = false;
 
-  constructor(descriptor: number, { path, sizeBytes, blocking, backlog, cached, slowWrites }: OpenedFile) {
+  constructor(descriptor: number, { path, stats, reservations, blocking, backlog, cached, slowWrites }: OpenedFile) {
     this.#cached = cached;
     this.#blocking = blocking;
     this.#backlog = backlog;
     this.#slowWrites = slowWrites;
     this.#descriptor = descriptor;
     this.#path = path;
-    this.#sizeBytes = sizeBytes;
+    this.#sizeBytes = stats.size;
+    this.inode = stats.ino;
+    this.#reservations = reservations;
+    this.#hasSurplus = reservations !== null && hasSurplusBlocks(stats);
   }
 
   get sizeBytes(): number {
@@ -299,13 +349,37 @@ class NodeFile implements DiskFile {
     });
   }
 
+  exclusively(change: (descriptor: number) => Promise<void>): Promise<void> {
+    const result = this.#changes?.then(() => change(this.#descriptor)) ?? change(this.#descriptor);
+    const onSettled = (): void => {
+      if (this.#changes === settled) this.#changes = null;
+    };
+    const settled = result.then(onSettled, onSettled);
+    this.#changes = settled;
+    return result;
+  }
+
+  reserveSpace(sizeBytesMax: number): void {
+    if (this.#sizeBytes < this.#reportAtBytes) return;
+    this.#reportAtBytes = this.#sizeBytes + BUSY_BYTES;
+    if (this.#slowWrites.allows(performance.now())) this.#reservations?.onGrown(this, sizeBytesMax);
+  }
+
+  releaseSpace(): void {
+    if (this.#hasSurplus) void this.exclusively(freeSurplusBlocks);
+    this.#hasSurplus = false;
+    void this.#reservations?.release(this.inode);
+  }
+
   writeNow(chunks: readonly Uint8Array[], position: number): boolean {
+    if (this.#changes !== null) return false;
     const startedAtMs = performance.now();
     if (!this.#slowWrites.allows(startedAtMs) || chunks.length > WRITE_PARTS_MAX) return false;
     let rest = chunks;
     let at = position;
     while (rest.length > 0) {
       const count = this.#writeSomeNow(rest, at);
+      if (count === null) return false;
       at += count;
       rest = without(rest, count);
     }
@@ -315,18 +389,24 @@ class NodeFile implements DiskFile {
     return true;
   }
 
-  #writeSomeNow(chunks: readonly Uint8Array[], position: number): number {
+  /** Null if the disk is full, but `write` may free reserved space. */
+  #writeSomeNow(chunks: readonly Uint8Array[], position: number): number | null {
     try {
       const [first] = chunks;
       if (first === undefined || chunks.length > 1) return writevSync(this.#descriptor, chunks, position);
       return writeSync(this.#descriptor, first, 0, first.length, position);
     } catch (error) {
+      if (this.#reservations !== null && isFull(error)) return null;
       throw failure(this.#path, error as NodeJS.ErrnoException);
     }
   }
 
   async write(chunks: readonly Uint8Array[], position: number): Promise<void> {
     if (this.#blocking.isAllowed && this.writeNow(chunks, position)) return;
+    await withSpace(this.#reservations, () => this.exclusively(() => this.#writeInPool(chunks, position)));
+  }
+
+  async #writeInPool(chunks: readonly Uint8Array[], position: number): Promise<void> {
     let at = position;
     if (chunks.length <= WRITE_PARTS_MAX) at = await this.#writeAll(chunks, at);
     else {
@@ -361,12 +441,19 @@ class NodeFile implements DiskFile {
   }
 
   async sync(): Promise<void> {
+    if (this.#changes !== null) await this.#changes;
     // Set before the sync: a write during the sync may not be covered by it, and sets the flag again.
     this.isUnsynced = false;
     await failing(this.#path, this.#slowWrites.watchSync(syncing(this.#descriptor)));
   }
 
-  async truncate(sizeBytes: number): Promise<void> {
+  truncate(sizeBytes: number): Promise<void> {
+    void this.#reservations?.release(this.inode);
+    this.#reportAtBytes = sizeBytes + BUSY_BYTES;
+    return this.exclusively(() => this.#truncate(sizeBytes));
+  }
+
+  async #truncate(sizeBytes: number): Promise<void> {
     this.#cached?.detachFrom(this.#descriptor);
     const isDone = this.#blocking.did(() => ftruncateSync(this.#descriptor, sizeBytes));
     if (!isDone) await failing(this.#path, truncating(this.#descriptor, sizeBytes));
@@ -380,6 +467,8 @@ class NodeFile implements DiskFile {
   }
 
   async close(): Promise<void> {
+    void this.#reservations?.release(this.inode);
+    if (this.#changes !== null) await this.#changes;
     this.#cached?.detachFrom(this.#descriptor);
     // A network file system writes back before it closes, and the last close of a removed file frees its blocks.
     if (this.isUnsynced || !this.#blocking.isAllowed) return await failing(this.#path, closing(this.#descriptor));

@@ -34,7 +34,10 @@ test.each([
   ["leaves the event loop no idle time lets writes return", 0, true],
 ])("a write in the pool that %s", async (_, stallMs, isAllowed) => {
   let idleMs = 0;
-  const writes = new SlowWrites(() => 0, () => idleMs);
+  const writes = new SlowWrites(
+    () => 0,
+    () => idleMs,
+  );
   const now = jest.spyOn(performance, "now").mockReturnValue(100);
   writes.note(0, 10);
   await writes.watchPoolWrite(Promise.resolve().then(() => (idleMs += stallMs)));

@@ -40,11 +40,18 @@ export interface DiskFile {
   /** Writes all of `chunks`, in order, from `position` on (one `writev`). */
   write(chunks: readonly Uint8Array[], position: number): Promise<void>;
   /**
-   * Writes before it returns: the page cache takes the bytes in about the time of a copy. False, and nothing is
-   * written, while the disk is slow: the caller has to use `write`. Throws the errors with which `write` rejects. Disks
+   * Writes before it returns: the page cache takes the bytes in about the time of a copy. False if the write would
+   * have to wait: the caller must then pass all of it to `write`. Throws the errors with which `write` rejects. Disks
    * on which every write takes long do not have this method.
    */
   writeNow?(chunks: readonly Uint8Array[], position: number): boolean;
+  /**
+   * After an append, by the only handle that appends: the disk may reserve space for more, up to a file size of
+   * `sizeBytesMax`. That changes neither the size nor the content, and never fails a write.
+   */
+  reserveSpace?(sizeBytesMax: number): void;
+  /** Frees the reserved space, also that of a crashed process, before a later `sync` or `close` resolves. */
+  releaseSpace?(): void;
   /**
    * `fdatasync`. After a failure the kernel may have dropped the bytes, so a successful retry proves nothing.
    */
@@ -78,6 +85,11 @@ export interface Disk {
   remove(path: string): Promise<void>;
   /** What is free for this process, and the size of the disk. Disks that cannot tell do not have this method. */
   space?(): Promise<{ readonly freeBytes: number; readonly sizeBytes: number }>;
+  /**
+   * Lets files reserve a fraction of `spareBytes`, and resolves when any excess is released. Nothing is reserved before
+   * the first call. `space` counts reserved bytes as free.
+   */
+  limitReservations?(spareBytes: number): Promise<void>;
   /** Makes creations, renames and removals in this folder survive a power cut. */
   syncFolder(path: string): Promise<void>;
   /**

@@ -107,6 +107,11 @@ export class OpenFiles {
     return entry.file;
   }
 
+  /** Like `held`, but does not count as a use. */
+  peek(path: string): DiskFile | null {
+    return this.#open.get(path)?.file ?? null;
+  }
+
   /** Like `held`, for a read. */
   heldToRead(path: string): DiskFile | null {
     const entry = this.#open.get(path);

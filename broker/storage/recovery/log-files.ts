@@ -1,4 +1,5 @@
 import type { Offset } from "#base/ids.ts";
+import type { DiskFile } from "#ports/disk.ts";
 import { abortedIndexName, DELETED_SUFFIX, logName, offsetOfName, TEMPORARY_SUFFIX } from "../files/file-names.ts";
 import type { LogFolder } from "../log-folder.ts";
 import { Segment } from "../segment.ts";
@@ -8,6 +9,12 @@ export interface LogFiles {
   /** Each ends where the next begins. The end of the last is not known yet. */
   readonly segments: Segment[];
   readonly snapshots: Offset[];
+}
+
+/** A crashed broker may have left reserved space. */
+async function releaseAndMeasure(file: DiskFile): Promise<number> {
+  file.releaseSpace?.();
+  return file.sizeBytes;
 }
 
 /** Also removes the files that belong to nothing any more. */
@@ -23,7 +30,7 @@ export async function loadLogFiles(folder: LogFolder, names: ReadonlySet<string>
       const hasAborted = names.has(abortedIndexName(baseOffset));
       const place = { folder: folder.path, baseOffset, endOffset: baseOffset };
       const segment = new Segment(folder.shared, { ...place, isNew: false, nowMs, hasAborted });
-      segment.found(await folder.shared.files.useExisting(segment.path, async (file) => file.sizeBytes));
+      segment.found(await folder.shared.files.useExisting(segment.path, releaseAndMeasure));
       segments.push(segment);
     }
     const snapshot = offsetOfName(name, ".snapshot");

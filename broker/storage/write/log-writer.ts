@@ -20,6 +20,7 @@ export interface WrittenLog {
   readonly folder: LogFolder;
   readonly tail: Tail;
   readonly clock: Clock;
+  readonly config: { readonly segmentBytes: number };
   readonly persistence: { readonly mustCopyEpochs: boolean; copyEpochs(): Promise<void> };
   /** Everything below `endOffset` is in the page cache. */
   onWritten(endOffset: Offset): void;
@@ -103,6 +104,7 @@ export class LogWriter {
     this.#log.tail.wrote(write);
     const { segment, position, sizeBytes } = write;
     segment.writtenBytes = position + sizeBytes;
+    this.#log.folder.shared.files.peek(segment.path)?.reserveSpace?.(this.#log.config.segmentBytes);
     // Batches are verified before they are appended.
     segment.verifiedAtWrite ??= new VerifiedRange();
     segment.verifiedAtWrite.extend(position, segment.writtenBytes, this.#log.clock.monotonic());
