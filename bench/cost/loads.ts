@@ -180,6 +180,8 @@ async function catchingUp({ brokers }: Running, topic: string): Promise<Driver> 
 const UNBATCHED = { batches: RECORD, warmUp: RECORD, requests: 10 };
 const BATCHED = { batches: LARGE, warmUp: MEDIUM, partitions: 6, each: 1, inFlight: 5, requests: 2 };
 const ALONE = { partitions: 1, each: 1, inFlight: 1 };
+/** Every read takes the path of data that is older than ten minutes (docs/adr/0020). */
+const VERIFYING: StartOptions = { config: { "log.verify.all.reads.enable": "true" } };
 
 export const LOADS = {
   batches: { description: "produce 1 KB records in 128 KiB batches", start: producing(BATCHED) },
@@ -210,6 +212,16 @@ export const LOADS = {
     start: readingBacklog({ ...RECORD, count: 16 }),
   },
   "backlog-large": { description: "fetch 1 MiB of a backlog in 128 KiB batches", start: readingBacklog(LARGE) },
+  "old-backlog": {
+    description: "fetch and verify 1 MiB of a backlog in 16 KiB batches",
+    options: VERIFYING,
+    start: readingBacklog({ ...RECORD, count: 16 }),
+  },
+  "old-backlog-large": {
+    description: "fetch and verify 1 MiB of a backlog in 128 KiB batches",
+    options: VERIFYING,
+    start: readingBacklog(LARGE),
+  },
   "catch-up": { description: "a new follower copies 1 MiB in 128 KiB batches", start: catchingUp },
 } as const satisfies Record<string, CostLoad>;
 
