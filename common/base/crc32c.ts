@@ -8,45 +8,81 @@ import { STRIDE_BYTES, type XorKernel, xorKernel } from "./xor-kernel.ts";
  * x^5275 + x^4508 + x^2751 + 1 is a multiple of the CRC's polynomial, and so is its eighth power, which has the same
  * terms with bytes in place of bits. Adding a multiple does not change a CRC. So a byte can be removed from the front
  * of the input if it is XORed into three later bytes.
+ *
+ * The second fold does the same with x^209 + x^144 + x^54 + x^39 + x^14 + 1 and words of four bytes. It costs more
+ * for each byte, but leaves fewer. Folding less than `inputBytesMin` saves less than it costs.
  */
-const DEGREE = 5275;
-const LOWER_EXPONENTS = [4508, 2751, 0];
-const FOLDED_BYTES = Math.ceil(DEGREE / STRIDE_BYTES) * STRIDE_BYTES;
-/** Folding a shorter input saves less than it costs. */
-const INPUT_BYTES_MIN = 24 * 1024;
-const INPUT_BYTES_MAX = 128 * 1024;
-/** The kernel's memory holds the result, then zeros, then the input. */
-const INPUT_AT = 2 * FOLDED_BYTES;
+const FOLDS = [
+  { degree: 5275, lowerExponents: [4508, 2751, 0], inputBytesMin: 32 * 1024 },
+  { degree: 836, lowerExponents: [576, 216, 156, 56, 0], inputBytesMin: 8 * 1024 },
+] as const;
+/** The loop without offsets moves bytes. */
+const LOOPS = [...FOLDS.map(({ lowerExponents }) => lowerExponents), []];
+
+/** The scratch space has zeros, the result of each fold, the end of the previous window, and the window. */
+const PART_BYTES = 6 * 1024;
+const ZEROS_AT = 0;
+const RESULTS_AT = PART_BYTES;
+const WINDOW_AT = 4 * PART_BYTES;
+/** The input is folded through a window, so that it stays unchanged and the writes stay in the processor's cache. */
+const WINDOW_BYTES = 32 * 1024;
+/** The start of every memory from `crcMemory` is reserved. */
+export const SCRATCH_BYTES = 64 * 1024;
 /** The library inverts its seed, so this one starts the CRC register at zero. */
 const ZERO_REGISTER = 0xffff_ffff;
 
-/** Created for the first long input. Null where WebAssembly is unavailable. */
-let kernel: XorKernel | null | undefined;
+const kernels = new WeakMap<ArrayBufferLike, XorKernel>();
+/** For inputs in ordinary memory; created for the first long one. Null where WebAssembly is unavailable. */
+let copyingKernel: XorKernel | null | undefined;
 
-/** The length of `input` is a multiple of STRIDE_BYTES, above FOLDED_BYTES. */
-function foldedCrc({ memory, run }: XorKernel, input: Uint8Array, seed: number): number {
-  const end = INPUT_AT + input.length;
-  const restAt = end - FOLDED_BYTES;
-  memory.set(input, INPUT_AT);
+/** Memory whose bytes from SCRATCH_BYTES on `crc32c` reads without a copy. Ordinary memory without WebAssembly. */
+export function crcMemory(sizeBytes: number): Uint8Array {
+  // The last stride of an input may reach beyond the input.
+  const kernel = xorKernel(LOOPS, sizeBytes + STRIDE_BYTES);
+  if (kernel === null) return new Uint8Array(sizeBytes);
+  kernels.set(kernel.memory.buffer, kernel);
+  return kernel.memory.subarray(0, sizeBytes);
+}
+
+/** Returns a view on the scratch space. Its CRC with ZERO_REGISTER is the CRC of `input` with `seed`. */
+function fold(kernel: XorKernel, index: 0 | 1, input: Uint8Array, seed: number): Uint8Array {
+  const { memory, loops } = kernel;
+  const { degree } = FOLDS[index];
+  const xor = loops[index]!;
+  const move = loops[FOLDS.length]!;
+  const keptBytes = Math.ceil(degree / STRIDE_BYTES) * STRIDE_BYTES;
+  const removedBytes = input.length - keptBytes - (input.length % STRIDE_BYTES);
+  const previousAt = WINDOW_AT - keptBytes;
+  const resultAt = RESULTS_AT + index * PART_BYTES;
+  const isInside = kernel !== copyingKernel;
+  move(previousAt, ZEROS_AT, 0, keptBytes);
   // The register's initial value acts like an XOR into the first four bytes.
-  for (let index = 0; index < 4; index++) memory[INPUT_AT + index]! ^= ~seed >>> (8 * index);
-  run(INPUT_AT, INPUT_AT - DEGREE, restAt - INPUT_AT);
+  for (let at = 0; at < 4; at++) memory[WINDOW_AT - degree + at] = ~seed >>> (8 * at);
+  for (let at = 0; at < removedBytes; at += WINDOW_BYTES) {
+    const sizeBytes = Math.min(WINDOW_BYTES, removedBytes - at);
+    if (!isInside) memory.set(input.subarray(at, at + sizeBytes), WINDOW_AT);
+    xor(WINDOW_AT, isInside ? input.byteOffset + at : WINDOW_AT, WINDOW_AT - degree, sizeBytes);
+    move(previousAt, previousAt + sizeBytes, 0, keptBytes);
+  }
   // The last bytes stay: they receive from the removed bytes, but not from each other.
-  memory.copyWithin(0, restAt, end).fill(0, restAt, end);
-  run(0, restAt - DEGREE, FOLDED_BYTES);
-  return native(memory.subarray(0, FOLDED_BYTES) as Buffer, ZERO_REGISTER);
+  move(WINDOW_AT, ZEROS_AT, 0, keptBytes);
+  if (!isInside) memory.set(input.subarray(removedBytes), resultAt);
+  xor(resultAt, isInside ? input.byteOffset + removedBytes : resultAt, WINDOW_AT - degree, keptBytes + STRIDE_BYTES);
+  return memory.subarray(resultAt, resultAt + input.length - removedBytes);
+}
+
+function kernelFor(input: Uint8Array): XorKernel | null {
+  const own = kernels.get(input.buffer);
+  if (own !== undefined) return own;
+  if (copyingKernel === undefined) copyingKernel = xorKernel(LOOPS, SCRATCH_BYTES);
+  return copyingKernel;
 }
 
 /** CRC-32C (Castagnoli), unsigned. `seed` is the sum of the bytes before. Source: RFC 3720 appendix B.4. */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
-  if (bytes.length < INPUT_BYTES_MIN) return native(bytes as Buffer, seed);
-  if (kernel === undefined) kernel = xorKernel(LOWER_EXPONENTS, INPUT_AT + INPUT_BYTES_MAX);
-  let crc = seed;
-  let at = 0;
-  while (kernel !== null && bytes.length - at >= INPUT_BYTES_MIN) {
-    const sizeBytes = Math.min(INPUT_BYTES_MAX, (bytes.length - at) & -STRIDE_BYTES);
-    crc = foldedCrc(kernel, bytes.subarray(at, at + sizeBytes), crc);
-    at += sizeBytes;
-  }
-  return at === bytes.length ? crc : native(bytes.subarray(at) as Buffer, crc);
+  const kernel = bytes.length < FOLDS[1].inputBytesMin ? null : kernelFor(bytes);
+  if (kernel === null) return native(bytes as Buffer, seed);
+  const isLong = bytes.length >= FOLDS[0].inputBytesMin;
+  const folded = isLong ? fold(kernel, 1, fold(kernel, 0, bytes, seed), ZERO_REGISTER) : fold(kernel, 1, bytes, seed);
+  return native(folded as Buffer, ZERO_REGISTER);
 }
