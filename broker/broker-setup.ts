@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
+import type { SlabPool } from "#base/slab-pool.ts";
 import type { Endpoint } from "#contract/rows.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import type { Disk } from "#ports/disk.ts";
@@ -26,6 +27,8 @@ export interface BrokerPorts {
   readonly logger: Logger;
   /** Left out: compaction shares the broker's own thread. */
   readonly newCompactor?: () => Compactor;
+  /** If omitted, every batch is in ordinary memory. */
+  readonly slabs?: SlabPool;
   /** Called around large requests, so that the process can collect garbage early. */
   readonly relieveMemory?: () => void;
   /** The total time for which the event loop has been busy. If omitted, the broker reports a utilization of 0. */

@@ -184,6 +184,7 @@ export class RunningBroker {
       keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
       heapLimitBytes: setup.heapLimitBytes,
       relieveMemory: ports.relieveMemory,
+      slabs: ports.slabs,
     });
     this.context.quotas.addMetrics(metrics);
     this.context.space.addMetrics(metrics);
@@ -297,7 +298,7 @@ export class RunningBroker {
       static: setup.config,
     });
     return new ReplicaManager(
-      { clock: ports.clock, network: ports.network, logger: peerLogger },
+      { clock: ports.clock, network: ports.network, slabs: ports.slabs, logger: peerLogger },
       {
         me: setup.brokerId,
         cluster: image,

@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
+import type { SlabPool } from "#base/slab-pool.ts";
 import type { BackupService } from "../backup/backup-service.ts";
 import type { StateMemory } from "../client-state/state-memory.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
@@ -51,4 +52,5 @@ export interface BrokerParts {
   /** The memory budget follows from it. Default: the heap of a pod with the default resources. */
   readonly heapLimitBytes?: number | undefined;
   readonly relieveMemory?: (() => void) | undefined;
+  readonly slabs?: SlabPool | undefined;
 }

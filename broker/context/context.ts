@@ -91,8 +91,8 @@ export class BrokerContext {
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
     this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas, parts.stateMemory.pools.quota_usage);
     this.slices = new TimeSlices(parts.clock);
-    const { heapLimitBytes = DEFAULT_HEAP_BYTES, relieveMemory } = parts;
-    this.memory = new RequestMemory(heapLimitBytes, relieveMemory && (() => this.slices.defer(relieveMemory)));
+    const { heapLimitBytes = DEFAULT_HEAP_BYTES, relieveMemory, slabs } = parts;
+    this.memory = new RequestMemory(heapLimitBytes, relieveMemory && (() => this.slices.defer(relieveMemory)), slabs);
     this.audit = new AuditLog(parts.logger, () => this.config().auditLogEnable);
     this.#random = parts.random;
     this.#clusterId = parts.clusterId;

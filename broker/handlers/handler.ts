@@ -44,6 +44,8 @@ export interface Call<Response> {
   readonly atDisconnect: Set<() => void>;
   /** Whether the response may contain file ranges. */
   readonly acceptsRanges: boolean;
+  /** The response may have views on slabs: `answer` leases or copies them before it returns. */
+  readonly acceptsSlabs?: true;
   /** Whether the client is still waiting for a response. */
   readonly isOpen: boolean;
   answer(response: Response): void;

@@ -3,6 +3,7 @@ import { isRefusal, isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset, type TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { TimeSlices } from "#base/time-slices.ts";
+import type { SlabPool } from "#base/slab-pool.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
 import type {
@@ -42,6 +43,7 @@ const TRANSIENT_MS_MAX = 10_000;
 export interface LogFoldersPorts {
   readonly disk: Disk;
   readonly fileRoom?: FileRoom;
+  readonly slabs?: SlabPool | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly setAside?: Pick<SetAsideRecords, "keepRemoved" | "pending">;
@@ -84,6 +86,7 @@ export class LogFolders implements LogStore {
     this.#mayLeaveOut = mayLeaveOut;
     this.#shared = new SharedStorage(ports.disk, {
       fileRoom: ports.fileRoom,
+      slabs: ports.slabs,
       slices: new TimeSlices(ports.clock),
       verifiesAllReads,
     });

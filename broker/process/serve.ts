@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
 import { hostIdentity } from "#adapters/host-identity.ts";
 import { type HttpServer, httpNetwork, serveHttp } from "#adapters/http-network.ts";
-import { collectWhenIdle } from "#adapters/idle-collection.ts";
+import { collectWhenIdle, processWith } from "#adapters/idle-collection.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { type OwnedFolder, openFolder } from "#adapters/node-disk.ts";
 import { openObjectStore } from "#adapters/object-store/open-store.ts";
@@ -36,6 +36,7 @@ import type { HttpApi } from "../http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
 import { eventLoopBusyMs } from "#adapters/event-loop.ts";
+import { slabPoolFor } from "../quotas/request-memory.ts";
 import type { CommonOptions } from "./options.ts";
 
 /** How long a shutdown waits for HTTP API requests in flight. */
@@ -121,6 +122,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
           startTls: tls.startClientTls(options.api.certificates, apiHandshakeOf(options)),
         });
   const { dataFolder } = options;
+  const slabs = slabPoolFor(getHeapStatistics().heap_size_limit);
   const http = await listenForProcesses(options.http.at, { broker: () => broker, logger, tokens, tls, dataFolder });
   const started = new Broker(
     {
@@ -128,6 +130,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
       random: nodeRandom,
       disk: folder.disk,
       fileRoom: files,
+      slabs,
       network: httpNetwork(tokens, tls),
       logger,
       ...(await backgroundPorts(options)),
@@ -157,7 +160,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
   addCertificateMetrics(started.metrics, certificatesOf(options, certificates), () => nodeClock.now());
   const stopApi = (): Promise<void> => closeApi(api, apiListener);
   stopOnSignals(started, { kafka, http, stopApi, logger });
-  collectWhenIdle(nodeClock);
+  collectWhenIdle(nodeClock, processWith(slabs));
   await started.start();
   if (apiListener !== null) api = await apiOf(started, options, logger);
   await started.registered();

@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { Metrics } from "#base/metrics.ts";
+import { SlabPool } from "#base/slab-pool.ts";
 
 const MEBIBYTE = 1024 * 1024;
 /** The heap of a broker pod with the default resources. */
@@ -10,6 +11,10 @@ const POOL_BYTES_MAX = 128 * MEBIBYTE;
 const LARGE_SHARE = 1 / 8;
 /** More than ordinary producers send in one request. */
 const NOTICED_BYTES = 2 * MEBIBYTE;
+
+/** A broker's slabs have a quarter of its heap limit. They take the place of other buffers outside the heap. */
+export const slabPoolFor = (heapLimitBytes: number): SlabPool =>
+  new SlabPool({ limitBytes: Math.min(POOL_BYTES_MAX, Math.floor(heapLimitBytes / 4)) });
 
 /** A place in the queue of a pool. */
 export interface MemoryWaiter {
@@ -110,6 +115,8 @@ export class RequestMemory {
   readonly responses: BytePool;
   /** Bodies of HTTP produce requests. */
   readonly http: BytePool;
+  /** No request waits for slabs. A request or response in a slab also counts in its own pool. */
+  readonly slabs: SlabPool | undefined;
   /** The most records in a fetch response, apart from its first batch: a slow consumer must not fill the pool. */
   readonly fetchBytesMax: number;
   /** The most that one connection's responses count for, so that one client alone never makes others wait. */
@@ -117,7 +124,8 @@ export class RequestMemory {
   readonly #largeBytes: number;
 
   /** `onLarge` is called when a request takes or gives back several megabytes. */
-  constructor(heapLimitBytes: number, onLarge?: () => void) {
+  constructor(heapLimitBytes: number, onLarge?: () => void, slabs?: SlabPool) {
+    this.slabs = slabs;
     const poolBytes = Math.min(POOL_BYTES_MAX, Math.floor(heapLimitBytes / 8));
     this.#largeBytes = poolBytes * LARGE_SHARE;
     this.fetchBytesMax = Math.floor(poolBytes / 4);
@@ -147,15 +155,19 @@ export class RequestMemory {
   addMetrics(metrics: Metrics): void {
     const byPool = (value: (pool: BytePool) => number) => () =>
       this.pools.map((pool) => ({ labels: { pool: pool.name }, value: value(pool) }));
+    const withSlabs = (field: "usedBytes" | "limitBytes") => () => [
+      ...byPool((pool) => pool[field])(),
+      ...(this.slabs === undefined ? [] : [{ labels: { pool: "slabs" }, value: this.slabs[field] }]),
+    ];
     metrics.gauge(
       "tidemark_request_memory_bytes",
       "Memory held by requests and responses in flight.",
-      byPool((pool) => pool.usedBytes),
+      withSlabs("usedBytes"),
     );
     metrics.gauge(
       "tidemark_request_memory_limit_bytes",
       "Limit of the memory for requests and responses in flight. Above it, new requests wait.",
-      byPool((pool) => pool.limitBytes),
+      withSlabs("limitBytes"),
     );
     metrics.gauge(
       "tidemark_request_memory_waiting_connections",

@@ -1,5 +1,6 @@
 import type { Offset } from "#base/ids.ts";
 import type { FileRange } from "#base/file-range.ts";
+import type { Lease } from "#base/slab-pool.ts";
 
 /**
  * Stands for a question to a transaction's coordinator, about the first batch that a partition gets of it. It holds for
@@ -61,6 +62,8 @@ export interface ReadOptions {
   readonly skipsRecentCrc?: boolean;
   /** The reader can send a file range, so the result may have `range`. It skips recent CRCs like `skipsRecentCrc`. */
   readonly acceptsRange?: boolean;
+  /** See ReadLimits. */
+  readonly leases?: Lease[] | undefined;
   /** Consumers read below the high watermark; with read committed, below the last stable offset. */
   readonly upTo: "highWatermark" | "stable" | "logEnd";
 }

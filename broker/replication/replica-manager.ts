@@ -6,6 +6,7 @@ import { concernsOneFolder } from "#base/errors.ts";
 import { type BrokerEpoch, type BrokerId, type Offset, type TopicId, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
+import type { SlabPool } from "#base/slab-pool.ts";
 import type {
   CopyProgress,
   HandOver,
@@ -75,6 +76,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly clock: Clock;
   readonly logger: Logger;
   readonly network: Network;
+  readonly slabs: SlabPool | undefined;
   readonly deadlines: Deadlines;
   readonly copyThrottle: CopyThrottle;
   readonly cluster: ClusterView;
@@ -113,11 +115,15 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   #hasFailed = false;
   #isStopped = false;
 
-  constructor(ports: { clock: Clock; network: Network; logger: Logger }, options: ReplicaManagerOptions) {
+  constructor(
+    ports: { clock: Clock; network: Network; slabs?: SlabPool | undefined; logger: Logger },
+    options: ReplicaManagerOptions,
+  ) {
     this.me = options.me;
     this.clock = ports.clock;
     this.logger = ports.logger;
     this.network = ports.network;
+    this.slabs = ports.slabs;
     this.deadlines = new Deadlines(ports.clock);
     const { me, cluster: view, copyRates } = options;
     this.copyThrottle = new CopyThrottle({ clock: ports.clock, me, view }, copyRates);

@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { FileRange } from "#base/file-range.ts";
+import type { Lease } from "#base/slab-pool.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { beginsEmpty, hasTransactional, readRecords, withoutEmptyHead } from "../storage/read/record-read.ts";
 import { offsetAfter } from "./batch-walk.ts";
@@ -32,6 +33,7 @@ interface Bounds {
   readonly endOffset: Offset;
   readonly maxBytes: number;
   readonly verify?: boolean | undefined;
+  readonly leases?: Lease[] | undefined;
 }
 
 const NONE: readonly AbortedTransaction[] = [];
@@ -95,7 +97,8 @@ export class ReplicaReads {
     if (from >= endOffset) return this.#records([]);
     const maxBytes = Math.min(options.maxBytes, options.diskBytesMax ?? options.maxBytes);
     if (from < log.localStart) return this.#readRemote(from, { endOffset, maxBytes }, options);
-    const chunks = log.readTail(from, { endOffset, maxBytes: isLeading ? options.maxBytes : maxBytes });
+    const { leases } = options;
+    const chunks = log.readTail(from, { endOffset, maxBytes: isLeading ? options.maxBytes : maxBytes, leases });
     if (chunks === null && options.acceptsRange === true) {
       const range = log.reader.readRange(from, { endOffset, maxBytes, excludesTransactions: isStable });
       if (range !== null) return this.#range(range);
@@ -103,7 +106,7 @@ export class ReplicaReads {
     const last = isStable ? chunks?.at(-1) : undefined;
     const aborted = last === undefined ? NONE : log.aborted.inMemory(from, () => offsetAfter(last));
     if (chunks === null || aborted === null || beginsEmpty(chunks)) {
-      return this.#readDisk(from, { endOffset, maxBytes, verify: options.skipsRecentCrc !== true }, options);
+      return this.#readDisk(from, { endOffset, maxBytes, verify: options.skipsRecentCrc !== true, leases }, options);
     }
     return this.#records(isLeading ? chunks : copied(chunks), aborted);
   }

@@ -2,8 +2,18 @@ import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { BrokerContext } from "../context/context.ts";
 import type { Handler } from "../handlers/handler.ts";
+import type { SaslSession } from "../security/sasl-session.ts";
 import type { AccountShared } from "./memory-account.ts";
 import type { ServerMetrics } from "./server-metrics.ts";
+
+/** The client of a connection. */
+export interface ConnectionClient {
+  readonly listener: string;
+  /** Null if the listener does not require SASL authentication. */
+  readonly session: SaslSession | null;
+  /** The principal before SASL authentication, such as "User:CN=billing". */
+  readonly principal: string;
+}
 
 /** What one connection may keep in memory. While it has more, the broker does not read from the client. */
 export interface ConnectionLimits {

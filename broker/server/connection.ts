@@ -15,7 +15,7 @@ import { Reader } from "#protocol/reader.ts";
 import { decodedBytesOf, limitRequest } from "#protocol/request-limits.ts";
 import { InFlightRequest, type RequestOwner, type StartedRequest } from "./in-flight-request.ts";
 import { ResponseQueue } from "./response-queue.ts";
-import type { ConnectionShared } from "./connection-shared.ts";
+import type { ConnectionClient, ConnectionShared } from "./connection-shared.ts";
 import { type FrameProblem, ownBytes, VIEW_BYTES_MAX } from "#protocol/frames.ts";
 import { handleInParts } from "./handle-in-parts.ts";
 import { Inbox } from "./inbox.ts";
@@ -31,15 +31,6 @@ import {
   weightOf,
 } from "./request-kinds.ts";
 import { type Cut, cutFor, PART_ENTRIES } from "./request-parts.ts";
-
-/** The client of a connection. */
-interface ConnectionClient {
-  readonly listener: string;
-  /** Null if the listener does not require SASL authentication. */
-  readonly session: SaslSession | null;
-  /** The principal before SASL authentication, such as "User:CN=billing". */
-  readonly principal: string;
-}
 
 /**
  * A connection's only request in flight is exempt from the memory budget up to this decoded size, so that heartbeats
@@ -114,7 +105,8 @@ export class Connection implements RequestOwner {
     this.remoteHost = `/${this.host}`;
     this.#shared = shared;
     const { requestBytesMax } = shared.limits;
-    this.#inbox = new Inbox(client.session === null ? requestBytesMax : LOGIN_BYTES_MAX, this);
+    this.#inbox = new Inbox(client.session === null ? requestBytesMax : LOGIN_BYTES_MAX, this, shared.memory.slabs);
+    stream.readPlanner = this.#inbox;
     this.#account = new MemoryAccount(shared, this);
     if (client.session !== null) {
       this.#loginLimit = shared.broker.deadlines.after(LOGIN_MS_MAX, () => this.#endLogin());
@@ -314,7 +306,15 @@ export class Connection implements RequestOwner {
     if (this.session?.principal === null) this.#refuse("client did not authenticate in time", {});
   }
 
+  /** A frame in a slab stays valid until its handler has returned, or until the handler's promise has settled. */
   #begin(frame: Uint8Array): void {
+    const lease = this.#inbox.takeLease();
+    this.#decode(frame);
+    if (this.#running === null) lease?.release();
+    else this.#running.frameLease = lease;
+  }
+
+  #decode(frame: Uint8Array): void {
     const isOwn = this.#parked !== null || !this.#inbox.isView;
     this.#parked = null;
     this.#account.onFrameComplete();
@@ -455,6 +455,7 @@ export class Connection implements RequestOwner {
       .catch((error: unknown) => this.#handlerThrew(handler, error))
       .finally(() => {
         this.#running = null;
+        answer.frameLease?.release();
         if (!answer.isOpen || waitsForRebalance(handler.api.key)) this.#release(answer);
         // An authenticated client gets the normal request size limit.
         if (this.session !== null && this.session.principal !== null) {
@@ -523,6 +524,7 @@ export class Connection implements RequestOwner {
         if (isInMemory(chunk)) writeAndRelease(this.#stream, chunk);
         else this.#stream.writeRange!(chunk);
       }
+      answer.releaseChunks();
       isLast = answer.state === "closing";
     }
     this.#stream.uncork();
@@ -580,8 +582,8 @@ export class Connection implements RequestOwner {
 }
 
 /**
- * Copies a request that is a view on the socket's buffer into memory that its handler may keep. Produce needs no copy,
- * because it copies what it keeps before it returns. Other handlers may read their requests asynchronously.
+ * Copies a request that is a view on reused memory into memory that its handler may keep. Produce needs no copy,
+ * because it copies or leases what it keeps. Other handlers may read their requests asynchronously.
  */
 const retained = (reader: Reader, { api }: Handler): Reader =>
   api.hasViewsInRequest && api.key !== PRODUCE_KEY ? new Reader(ownBytes(reader.bytes), reader.at) : reader;

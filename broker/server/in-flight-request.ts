@@ -1,6 +1,7 @@
 import { NO_ITEMS } from "#base/empty.ts";
 import type { Operation, ResourceType } from "#contract/acls.ts";
-import type { Chunk } from "#base/file-range.ts";
+import { type Chunk, isInMemory } from "#base/file-range.ts";
+import { type Lease, leaseOf, outsideSlabs, releaseAll } from "#base/slab-pool.ts";
 import type { Call, Handler } from "../handlers/handler.ts";
 import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
 import type { Client } from "../security/access-control.ts";
@@ -66,6 +67,10 @@ export class InFlightRequest implements Call<unknown> {
   readonly #owner: RequestOwner;
   state: State = "waiting";
   chunks: readonly Chunk[] = NO_ITEMS;
+  /** The leases on the slabs of `chunks`. */
+  #leases: Lease[] | undefined;
+  /** The lease on the request's bytes, while its handler's promise is pending. */
+  frameLease: Lease | null = null;
   /** The first error code in the response; 0 when there is none. */
   errorCode = 0;
   onGone: () => void = ignore;
@@ -95,6 +100,27 @@ export class InFlightRequest implements Call<unknown> {
 
   get acceptsRanges(): boolean {
     return this.#owner.acceptsRanges;
+  }
+
+  get acceptsSlabs(): true {
+    return true;
+  }
+
+  /** Keeps the response's bytes valid until `releaseChunks`. A response that may wait for long gets copies. */
+  keepChunks(mustWait: boolean): void {
+    for (let index = 0; index < this.chunks.length; index++) {
+      const chunk = this.chunks[index]!;
+      const lease = isInMemory(chunk) ? leaseOf(chunk) : null;
+      if (lease === null) continue;
+      (this.#leases ??= []).push(lease);
+      if (!mustWait || lease.tryWait()) continue;
+      this.chunks = this.chunks.map((one) => (isInMemory(one) ? outsideSlabs(one) : one));
+      return this.releaseChunks();
+    }
+  }
+
+  releaseChunks(): void {
+    releaseAll(this.#leases);
   }
 
   throttleFor(ms: number): void {
@@ -147,6 +173,7 @@ export class InFlightRequest implements Call<unknown> {
 
   /** The client has disconnected: notifies the handler, if it is still waiting. */
   abandon(): void {
+    this.releaseChunks();
     if (!this.isOpen) return;
     this.state = "abandoned";
     const tell = this.onGone;

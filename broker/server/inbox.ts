@@ -1,14 +1,18 @@
+import type { Lease, SlabPool } from "#base/slab-pool.ts";
+import { type ReadPlanner, SlabReceiver } from "#base/slab-receiver.ts";
 import { type FrameBudget, FrameCutter, type FrameProblem, ownBytes } from "#protocol/frames.ts";
 
 /** What a client has sent and the broker has not begun yet: chunks, cut into requests one at a time. */
-export class Inbox {
+export class Inbox implements ReadPlanner {
+  readonly #slabs: SlabReceiver | null;
   readonly #frames: FrameCutter;
   #chunks: Uint8Array[] = [];
   /** The cutter has the first chunk. It stays in `#chunks` until it is used up, so that later ones queue behind it. */
   #isCutting = false;
 
-  constructor(requestBytesMax: number, budget: FrameBudget) {
-    this.#frames = new FrameCutter(requestBytesMax, budget);
+  constructor(requestBytesMax: number, budget: FrameBudget, slabs?: SlabPool) {
+    this.#slabs = slabs === undefined ? null : new SlabReceiver(slabs);
+    this.#frames = new FrameCutter(requestBytesMax, budget, this.#slabs);
   }
 
   /** Larger requests are a problem, from the next one on. */
@@ -25,7 +29,7 @@ export class Inbox {
     return this.#frames.problem;
   }
 
-  /** Whether the last request that `next` gave lies in a chunk, whose memory the stream uses again. */
+  /** Whether the last request that `next` gave lies in memory that is reused: a chunk or a slab. */
   get isView(): boolean {
     return this.#frames.isView;
   }
@@ -47,6 +51,15 @@ export class Inbox {
     return frame;
   }
 
+  /** The lease of the request that `next` has just given, if it is in a slab. The caller releases it. */
+  takeLease(): Lease | null {
+    return this.#slabs?.end() ?? null;
+  }
+
+  nextRead(): Uint8Array | number | null {
+    return this.isEmpty ? this.#frames.nextRead() : null;
+  }
+
   /** Copies what is left of the first chunk. Others were copied when they came. */
   keep(): void {
     const [chunk] = this.#chunks;
@@ -55,7 +68,9 @@ export class Inbox {
     else this.#chunks[0] = ownBytes(chunk);
   }
 
+  /** No request is cut afterwards. */
   clear(): void {
+    this.takeLease()?.release();
     this.#chunks = [];
   }
 }

@@ -32,8 +32,9 @@ export class ResponseQueue {
     this.requestBytes += answer.requestBytes;
   }
 
-  /** Counts the bytes of a response that has become ready. */
+  /** Keeps and counts the bytes of a response that has become ready. */
   countReady(answer: InFlightRequest): void {
+    answer.keepChunks(answer !== this.next);
     for (const chunk of answer.chunks) this.readyBytes += chunk.length;
   }
 

@@ -327,6 +327,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
       else if (this.failure === null) await this.#saveAll();
     } finally {
       if (this.failure === null) this.tail.clear();
+      else this.tail.discard();
       await this.folder.closeFiles(this.segments);
     }
   }

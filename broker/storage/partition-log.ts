@@ -373,7 +373,7 @@ export class PartitionLog {
    * or starts there if it has no records. Empty when `from` ≥ `endOffset` or `from` < `copyStart`; null when `from` is
    * not in memory.
    */
-  readTail(from: Offset, options: { endOffset: Offset; maxBytes: number }): Uint8Array[] | null {
+  readTail(from: Offset, options: ReadLimits): Uint8Array[] | null {
     if (from < this.copyStart) return [];
     const views = this.#core.tail.read(from, options);
     return views === null ? null : beginningAt(views, from);

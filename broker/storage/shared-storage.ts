@@ -4,6 +4,7 @@ import { DONE } from "#base/empty.ts";
 import type { Offset } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { runAtOnce, type TimeSlices } from "#base/time-slices.ts";
+import type { SlabPool } from "#base/slab-pool.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
 import { BriefDisk } from "./files/brief-disk.ts";
@@ -30,6 +31,7 @@ export class SharedStorage {
   readonly quarantine: Quarantine;
   /** Blocks for reads from segments. The caller that sends the records gives the block back (`writeAndRelease`). */
   readonly blocks = new MemoryPool(READ_BLOCK_BYTES, READ_BLOCKS_KEPT);
+  readonly slabs: SlabPool | undefined;
   /** For searches in large batches. */
   readonly slices: Pick<TimeSlices, "run">;
   /** After a failover all logs save their leader epochs. One at a time leaves the disk to the records. */
@@ -45,8 +47,14 @@ export class SharedStorage {
 
   constructor(
     disk: Disk,
-    limits: { fileRoom?: FileRoom | undefined; slices?: TimeSlices; verifiesAllReads?: boolean } = {},
+    limits: {
+      fileRoom?: FileRoom | undefined;
+      slabs?: SlabPool | undefined;
+      slices?: TimeSlices;
+      verifiesAllReads?: boolean;
+    } = {},
   ) {
+    this.slabs = limits.slabs;
     this.slices = limits.slices ?? { run: runAtOnce };
     this.verifiesAllReads = limits.verifiesAllReads ?? false;
     this.disk = new BriefDisk(disk);

@@ -8,6 +8,7 @@ import {
 } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
+import type { SlabPool } from "#base/slab-pool.ts";
 import type { Network } from "#ports/network.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
@@ -33,6 +34,7 @@ const NOWHERE: Network = {
 interface AloneOptions {
   readonly partitions?: number;
   readonly heapBytes?: number;
+  readonly slabs?: SlabPool;
   readonly servesTransactions?: boolean;
   readonly servesConsumerGroups?: boolean;
   readonly servesShareGroups?: boolean;
@@ -78,7 +80,7 @@ export class Alone {
         tasks: new Scheduler(clock),
         cluster: this.broker.image,
         controller: { send: () => {}, hasFeature: () => false },
-        logs: new LogFolders({ disk, clock, logger: silent }, this.#folder),
+        logs: new LogFolders({ disk, clock, logger: silent, slabs: options.slabs }, this.#folder),
         clusterId: () => "c",
         brokerEpoch: () => 1 as BrokerEpoch,
         logConfig: () => defaultLogConfig,

@@ -12,6 +12,7 @@ import type {
 import type { Logger } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import type { Random } from "#base/random.ts";
+import type { SlabPool } from "#base/slab-pool.ts";
 import { type Able, CONSUMER_GROUPS, SHARE_GROUPS, SYNCED_TRANSACTIONS, TRANSACTIONS } from "#contract/abilities.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { BrokerRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
@@ -89,6 +90,7 @@ interface TestBrokerOptions extends Abilities {
   handlers?: readonly Handler[];
   limits?: Partial<ConnectionLimits>;
   heapLimitBytes?: number;
+  slabs?: SlabPool;
   /** Whose rights count; left out: nobody's. */
   authorization?: AuthorizationRules;
   /** How clients of listener SASL log in. */
@@ -165,6 +167,7 @@ export class TestBroker {
       ask: (broker, question) => this.ask(broker, question),
       keepsFirstUser: true,
       heapLimitBytes: options.heapLimitBytes,
+      slabs: options.slabs,
       ...(options.shareStore === undefined ? {} : { shareStore: options.shareStore }),
       config: new EffectiveConfig(1 as BrokerId, image, options.config ?? {}),
       access:

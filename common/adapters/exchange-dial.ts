@@ -1,3 +1,4 @@
+import type { ReadPlanner } from "../base/slab-receiver.ts";
 import type { Socket } from "node:net";
 import { nodeClock } from "./node-clock.ts";
 import { FEATURES_HEADER, featuresIn } from "../contract/features.ts";
@@ -29,7 +30,10 @@ export function dialExchange(
       timer.cancel();
       resolve(result);
     });
-    const onread = intoOneBuffer((chunk) => dial.receive(chunk));
+    const onread = intoOneBuffer((chunk) => {
+      dial.receive(chunk);
+      return dial.stream?.nextRead() ?? null;
+    });
     const timer = nodeClock.after(options.timeoutMs, () => dial.fail(`no response in ${options.timeoutMs} ms`));
     const socket = openSocket(address, { credentials: options.credentials, onread }, () => socket.write(head));
     dial.socket = socket;
@@ -40,6 +44,7 @@ export function dialExchange(
 
 class Dial {
   socket: Socket | null = null;
+  stream: ReadPlanner | null = null;
   readonly #settle: (result: DialResult) => void;
   #isSettled = false;
   /** Receives the bytes that arrive after the exchange was accepted; null until then. */
@@ -52,7 +57,7 @@ class Dial {
     this.#settle = settle;
   }
 
-  receive(chunk: Buffer): void {
+  receive(chunk: Uint8Array): void {
     if (this.#deliver !== null) return this.#deliver(chunk);
     this.#early = Buffer.concat([this.#early, chunk]);
     if (this.#answer === null) this.#readHead();
@@ -114,6 +119,7 @@ class Dial {
     if (this.#isSettled || socket === null) return;
     this.#isSettled = true;
     const stream = socketStream(socket, features);
+    this.stream = stream;
     // `earlyFirst` delivers in a later turn. By then the caller has its stream and has set the handlers.
     this.#deliver = earlyFirst(stream, this.#early);
     this.#settle({ kind: "accepted", stream });

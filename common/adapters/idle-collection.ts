@@ -45,6 +45,12 @@ const thisProcess: CollectedProcess = {
   },
 };
 
+/** This process with its WebAssembly memory, which Node's statistics omit. */
+export const processWith = (memory: { readonly sizeBytes: number }): CollectedProcess => ({
+  ...thisProcess,
+  heldBytes: () => thisProcess.heldBytes() + memory.sizeBytes,
+});
+
 /**
  * Gives back the memory that work has left behind, once the process is idle. V8 would wait until the heap has grown
  * fourfold, which that of an idle process never does (docs/adr/0009).
@@ -53,10 +59,14 @@ export function collectWhenIdle(clock: Clock, collected = thisProcess): Timer {
   let usedMs = collected.usedMs();
   let leastBytes = collected.heldBytes();
   let idleLooks = 0;
+  let hasCollected = false;
   return every(clock, LOOK_MS, () => {
+    // Finalizers report some of the freed memory only after the collection.
+    if (hasCollected) leastBytes = Math.min(leastBytes, collected.heldBytes());
     idleLooks = collected.usedMs() - usedMs < IDLE_SHARE * LOOK_MS ? idleLooks + 1 : 0;
     const worthBytes = idleLooks === IDLE_LOOKS ? WORTH_BYTES.afterWork : WORTH_BYTES.whileIdle;
-    if (idleLooks >= IDLE_LOOKS && collected.heldBytes() - leastBytes >= worthBytes) {
+    hasCollected = idleLooks >= IDLE_LOOKS && collected.heldBytes() - leastBytes >= worthBytes;
+    if (hasCollected) {
       collected.collect();
       leastBytes = collected.heldBytes();
     }

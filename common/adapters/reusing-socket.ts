@@ -51,7 +51,11 @@ export function reusingSocket(
   handle.reading = false;
   owner._handle = null;
   // The first read happens in a later turn. `deliver` is set by then.
-  const onread = intoOneBuffer((chunk) => (deliver === null ? stream.onData(chunk) : deliver(chunk)));
+  const onread = intoOneBuffer((chunk) => {
+    if (deliver === null) stream.onData(chunk);
+    else deliver(chunk);
+    return stream.nextRead();
+  });
   const socket = new Socket({ handle, onread } as unknown as ConstructorParameters<typeof Socket>[0]);
   if (isEncrypted(accepted)) moveTls(handle, { from: owner, to: socket });
   accepted.destroy();

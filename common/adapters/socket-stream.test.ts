@@ -1,9 +1,12 @@
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, test } from "@jest/globals";
 import { isTidemarkError } from "../base/errors.ts";
+import { isInSlab, SlabPool } from "../base/slab-pool.ts";
+import { SlabReceiver } from "../base/slab-receiver.ts";
 import type { ByteStream } from "../ports/network.ts";
+import { FrameCutter } from "../protocol/frames.ts";
 import { socketStream } from "./socket-stream.ts";
 import { listenTcp } from "./tcp-listener.ts";
 
@@ -196,4 +199,58 @@ test("what was written may change once the stream says that it is sent, and a br
     throw new Error("nothing was sent");
   });
   await new Promise((resolve) => server.close(resolve));
+});
+
+const MEBIBYTE = 1024 * 1024;
+const newSlabs = (): SlabPool => new SlabPool({ limitBytes: 16 * MEBIBYTE, poisons: true });
+
+test("large frames are read into slabs, and no slab is held between frames or after the end", async () => {
+  const { server, client, stop } = await pair();
+  const pool = newSlabs();
+  const slabs = new SlabReceiver(pool);
+  const cutter = new FrameCutter(MEBIBYTE, null, slabs);
+  const bodies = [300_000, 70_000, 10, 900_000, 900_000, 20_000, 70_000].map((size) => randomBytes(size));
+  const frames = bodies.map((body) => Buffer.concat([Buffer.from(Int32Array.of(body.length).buffer).reverse(), body]));
+  const results: boolean[] = [];
+  const [received, closed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let directBytes = 0;
+  server.readPlanner = cutter;
+  server.onClose = closed.resolve;
+  server.onData = (chunk) => {
+    if (isInSlab(chunk)) directBytes += chunk.length;
+    cutter.push(chunk);
+    for (let frame = cutter.next(); frame !== null; frame = cutter.next()) {
+      if (results.push(bodies[results.length]!.equals(frame)) === bodies.length) received.resolve();
+      slabs.end()?.release();
+    }
+  };
+  client.write(Buffer.concat(frames));
+  await received.promise;
+  expect([results, directBytes > MEBIBYTE, pool.usedBytes]).toEqual([bodies.map(() => true), true, 0]);
+  client.write(frames[0]!.subarray(0, 50_000));
+  client.close();
+  await closed.promise;
+  slabs.end()!.release();
+  expect(pool.usedBytes).toBe(0);
+  await stop();
+});
+
+test.each(["reads", "is disconnected"])("a slow peer holds only its share of the slabs, until it %s", async (end) => {
+  const { server, client, stop } = await pair();
+  const pool = newSlabs();
+  const [sent, received] = [createHash("sha1"), createHash("sha1")];
+  const closed = [server, client].map((stream) => new Promise<void>((resolve) => (stream.onClose = resolve)));
+  client.onData = (chunk) => received.update(chunk);
+  for (let index = 0; index < 32; index++) {
+    const lease = pool.take(MEBIBYTE)!;
+    sent.update(lease.bytes.fill(index));
+    server.write(lease.bytes);
+    lease.release();
+  }
+  expect(pool.usedBytes).toBe(2 * MEBIBYTE);
+  if (end === "reads") server.close();
+  else server.destroy();
+  await Promise.all(closed);
+  expect([received.digest().equals(sent.digest()), pool.usedBytes]).toEqual([end === "reads", 0]);
+  await stop();
 });

@@ -3,6 +3,8 @@ import type { Socket } from "node:net";
 import { releaseBlock } from "../base/memory-pool.ts";
 import { NO_FEATURES } from "../contract/features.ts";
 import { type Chunk, type FileRange, isInMemory } from "../base/file-range.ts";
+import { type Lease, leaseOf } from "../base/slab-pool.ts";
+import type { ReadPlanner } from "../base/slab-receiver.ts";
 import type { ByteStream } from "../ports/network.ts";
 
 function ignore(): void {}
@@ -24,6 +26,21 @@ export const isEncrypted = (socket: Socket): boolean => "encrypted" in socket;
 interface Written<Part = Uint8Array> {
   readonly chunk: Part;
   readonly onSent: (() => void) | undefined;
+  readonly lease: Lease | null;
+}
+
+function onWritten({ onSent, lease }: Written): void {
+  lease?.release();
+  onSent?.();
+}
+
+/** A chunk that has to wait for the peer. It is copied if slow peers hold their share of the slabs already. */
+function waiting(written: Written): Written {
+  const { chunk, onSent, lease } = written;
+  if (lease === null || lease.tryWait()) return written;
+  const copy = new Uint8Array(chunk);
+  lease.release();
+  return { chunk: copy, onSent, lease: null };
 }
 
 /**
@@ -31,7 +48,7 @@ interface Written<Part = Uint8Array> {
  * an error of the socket as its end: it calls `onClose` exactly once. It calls `onDrain` when the kernel has taken all
  * pending bytes, if more than the socket's own limit (64 KiB) were pending.
  */
-export const socketStream = (socket: Socket, features = NO_FEATURES): ByteStream =>
+export const socketStream = (socket: Socket, features = NO_FEATURES): ByteStream & ReadPlanner =>
   isEncrypted(socket) ? new TlsStream(socket, features) : new PlainStream(socket, features);
 
 /**
@@ -99,6 +116,7 @@ abstract class SocketStream<Part extends Chunk> implements ByteStream {
   onData: (chunk: Uint8Array) => void = ignore;
   onDrain: () => void = ignore;
   onClose: () => void = ignore;
+  readPlanner: ReadPlanner | null = null;
 
   constructor(socket: Socket, features: ReadonlySet<string>) {
     this.socket = socket;
@@ -125,13 +143,13 @@ abstract class SocketStream<Part extends Chunk> implements ByteStream {
   }
 
   write(chunk: Uint8Array, onSent?: () => void): void {
-    this.add(chunk as Part, onSent);
+    this.add({ chunk: chunk as Part, onSent, lease: leaseOf(chunk) });
   }
 
-  protected add(chunk: Part, onSent: (() => void) | undefined): void {
-    if (!this.socket.writable) return;
-    this.written.push({ chunk, onSent });
-    this.writtenBytes += chunk.length;
+  protected add(written: Written<Part>): void {
+    if (!this.socket.writable) return written.lease?.release();
+    this.written.push(written);
+    this.writtenBytes += written.chunk.length;
     if (this.corks === 0) this.send();
   }
 
@@ -143,9 +161,10 @@ abstract class SocketStream<Part extends Chunk> implements ByteStream {
   }
 
   /** Leaves a chunk to Node, which sends it when the kernel has room. */
-  protected queue(chunk: Uint8Array, onSent: (() => void) | undefined): void {
-    if (onSent === undefined) this.socket.write(chunk);
-    else this.socket.write(chunk, (error) => (error ? undefined : onSent()));
+  protected queue(written: Written): void {
+    const kept = waiting(written);
+    if (kept.onSent === undefined && kept.lease === null) this.socket.write(kept.chunk);
+    else this.socket.write(kept.chunk, (error) => (error ? kept.lease?.release() : onWritten(kept)));
   }
 
   cork(): void {
@@ -189,7 +208,7 @@ abstract class SocketStream<Part extends Chunk> implements ByteStream {
   ended(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.takeAll();
+    for (const { lease } of this.takeAll()) lease?.release();
     this.onClose();
   }
 }
@@ -201,6 +220,8 @@ abstract class SocketStream<Part extends Chunk> implements ByteStream {
 class PlainStream extends SocketStream<Chunk> {
   /** Negative until it is known, and on Windows. */
   #descriptor = -1;
+  /** The slab that Node reads into next. Node keeps its address until that read, or until the socket has closed. */
+  #target: Lease | null = null;
 
   constructor(socket: Socket, features: ReadonlySet<string>) {
     super(socket, features);
@@ -208,7 +229,19 @@ class PlainStream extends SocketStream<Chunk> {
   }
 
   writeRange(range: FileRange): void {
-    this.add(range, undefined);
+    this.add({ chunk: range, onSent: undefined, lease: null });
+  }
+
+  nextRead(): Uint8Array | number | null {
+    const next = this.readPlanner?.nextRead() ?? null;
+    this.#target?.release();
+    this.#target = next === null || typeof next === "number" ? null : leaseOf(next);
+    return next;
+  }
+
+  override ended(): void {
+    this.#target?.release();
+    super.ended();
   }
 
   protected sendAll(): void {
@@ -227,10 +260,11 @@ class PlainStream extends SocketStream<Chunk> {
         at++;
       }
     }
-    if (at === written.length || !this.socket.writable) return;
+    if (at === written.length) return;
     this.socket.cork();
-    for (const { chunk, onSent } of written.slice(at)) {
-      if (isInMemory(chunk)) this.queue(chunk, onSent);
+    for (const { chunk, onSent, lease } of written.slice(at)) {
+      if (!this.socket.writable) lease?.release();
+      else if (isInMemory(chunk)) this.queue({ chunk, onSent, lease });
       else this.#queueRest(chunk.sendTo(null));
     }
     this.socket.uncork();
@@ -253,9 +287,10 @@ class PlainStream extends SocketStream<Chunk> {
     let sentBytes = writeNow(this.#descriptor, written, sizeBytes);
     const isPartial = sentBytes < sizeBytes;
     if (isPartial) this.socket.cork();
-    for (const { chunk, onSent } of written) {
-      if (sentBytes >= chunk.length) onSent?.();
-      else this.queue(chunk.subarray(Math.max(0, sentBytes)), onSent);
+    for (const one of written) {
+      const { chunk, onSent, lease } = one;
+      if (sentBytes >= chunk.length) onWritten(one);
+      else this.queue({ chunk: chunk.subarray(Math.max(0, sentBytes)), onSent, lease });
       sentBytes -= chunk.length;
     }
     if (isPartial) this.socket.uncork();
@@ -264,7 +299,7 @@ class PlainStream extends SocketStream<Chunk> {
 
   #queueRest(rest: Uint8Array | null): void {
     if (rest === null) this.destroy();
-    else if (rest.length > 0) this.queue(rest, () => releaseBlock(rest));
+    else if (rest.length > 0) this.queue({ chunk: rest, onSent: () => releaseBlock(rest), lease: null });
   }
 }
 
@@ -287,6 +322,16 @@ class TlsStream extends SocketStream<Uint8Array> {
   /** So much was pending that the writer waits for `onDrain`. */
   #owesDrain = false;
 
+  /** Node decrypts one record at a time, and copies it wherever the read goes. */
+  nextRead(): null {
+    return null;
+  }
+
+  protected override add(written: Written): void {
+    const mustWait = this.socket.writableLength > 0 || this.writtenBytes + written.chunk.length > ENCRYPTED_BYTES_MAX;
+    super.add(mustWait ? waiting(written) : written);
+  }
+
   /**
    * Encrypts what is written in one step. A TLS socket is done with a write only in the next turn. Until then further
    * chunks wait here: the socket would copy them into new memory. Chunks and block are free at once, because their
@@ -298,12 +343,12 @@ class TlsStream extends SocketStream<Uint8Array> {
     const written = this.#take(ENCRYPTED_BYTES_MAX);
     const bytes = written.length === 1 ? written[0]!.chunk : encryptBlock.subarray(0, gather(written, encryptBlock));
     this.socket.write(bytes, (error) => (error ? undefined : this.#encrypted()));
-    for (const { onSent } of written) onSent?.();
+    for (const one of written) onWritten(one);
   }
 
   protected sendAll(): void {
     this.socket.cork();
-    for (const { chunk, onSent } of this.takeAll()) this.queue(chunk, onSent);
+    for (const written of this.takeAll()) this.queue(written);
     this.socket.uncork();
   }
 

@@ -1,4 +1,5 @@
 import type { FileRange } from "../base/file-range.ts";
+import type { ReadPlanner } from "../base/slab-receiver.ts";
 
 /**
  * A reliable, ordered, two-way stream of bytes: a socket, or a stream of the simulator. A chunk may hold several
@@ -17,6 +18,7 @@ export interface ByteStream {
   /**
    * Writes a chunk, which must not change before `onSent`. A stream need not call `onSent`, and does not when it
    * breaks. `onSent` must not write to the stream. Does nothing after `close`, or when the stream has ended.
+   * The stream takes its own lease or copy of a chunk in a slab.
    */
   write(chunk: Uint8Array, onSent?: () => void): void;
   /** Writes a part of a file, and destroys the stream if it cannot be read. Only plaintext sockets have this method. */
@@ -33,6 +35,8 @@ export interface ByteStream {
   destroy(): void;
   /** The receiver may read a chunk only until `onData` returns: the next chunk uses the same memory. */
   onData: (chunk: Uint8Array) => void;
+  /** Set by a receiver that wants large frames read into slabs. */
+  readPlanner?: ReadPlanner | null;
   onDrain: () => void;
   /** Called exactly once, when the stream has ended for any reason, also after `close` and `destroy`. */
   onClose: () => void;

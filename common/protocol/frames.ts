@@ -1,3 +1,4 @@
+import type { SlabReceiver } from "../base/slab-receiver.ts";
 import { SIZE_BYTES } from "./frame.ts";
 
 /** A frame up to this size may be a view on the chunk it came in: the log copies the records of so small a frame. */
@@ -22,6 +23,7 @@ export interface FrameBudget {
  * Cuts chunks into frames, each without its size prefix. A small frame that lies within one chunk is a view on that
  * chunk (`isView`), and valid for as long as the chunk is. Any other frame is gathered in a buffer of its own, which
  * grows as its bytes arrive. With a budget, a frame above 16 KiB is reserved and allocated in one piece instead.
+ * With `slabs`, a large frame is a view on a slab, whose lease the caller takes from `slabs` before the next frame.
  */
 export class FrameCutter {
   /** A larger frame is a problem. A change counts for frames whose size was not read yet. */
@@ -38,14 +40,17 @@ export class FrameCutter {
   /** The last frame that was gathered was a large one. Over TLS no chunk alone shows that a client sends much. */
   #wasLarge = false;
   problem: FrameProblem | null = null;
-  /** Whether the frame that `next` gave last is a view on the chunk. */
+  /** Whether the frame that `next` gave last is a view on the chunk or on a slab. */
   isView = false;
 
   /** `next` returned null because the budget has no memory for the frame. The chunk is not used up. */
   isBlocked = false;
   readonly #budget: FrameBudget | null;
+  readonly #slabs: SlabReceiver | null;
+  #isInSlab = false;
 
-  constructor(frameBytesMax: number, budget: FrameBudget | null = null) {
+  constructor(frameBytesMax: number, budget: FrameBudget | null = null, slabs: SlabReceiver | null = null) {
+    this.#slabs = slabs;
     this.sizeMax = frameBytesMax;
     this.#budget = budget;
   }
@@ -54,6 +59,11 @@ export class FrameCutter {
   push(chunk: Uint8Array): void {
     this.#chunk = chunk;
     this.#at = 0;
+  }
+
+  /** See ReadPlanner. The chunk must be used up. */
+  nextRead(): Uint8Array | number | null {
+    return this.#isInSlab ? this.#slabs!.nextRead(this.#gatheredBytes) : null;
   }
 
   /** Copies what is left of the chunk, before the stream uses the chunk's memory again. */
@@ -98,7 +108,8 @@ export class FrameCutter {
   #viewOrGather(): Uint8Array | null {
     const chunk = this.#chunk;
     const size = this.#frameBytes;
-    if (chunk === null || chunk.length - this.#at < size || size > VIEW_BYTES_MAX) {
+    this.#isInSlab = false;
+    if (chunk === null || chunk.length - this.#at < size || size > VIEW_BYTES_MAX || this.#slabs?.accepts(size)) {
       const hasSentMuch = this.#wasLarge || (chunk !== null && chunk.length - this.#at >= FIRST_CAPACITY_BYTES);
       this.#gathered = this.#allocate(hasSentMuch ? CAPACITY_BYTES : FIRST_CAPACITY_BYTES);
       if (this.#gathered === null) return null;
@@ -117,9 +128,12 @@ export class FrameCutter {
   #allocate(wantedBytes: number): Uint8Array | null {
     const size = this.#frameBytes;
     const capacity = Math.min(size, wantedBytes);
-    if (this.#budget === null || capacity <= FIRST_CAPACITY_BYTES) return Buffer.allocUnsafeSlow(capacity);
-    this.isBlocked = !this.#budget.reserveFrame(size);
-    return this.isBlocked ? null : Buffer.allocUnsafeSlow(size);
+    if (this.#budget !== null && capacity > FIRST_CAPACITY_BYTES) this.isBlocked = !this.#budget.reserveFrame(size);
+    else if (capacity < size) return Buffer.allocUnsafeSlow(capacity);
+    if (this.isBlocked) return null;
+    const slab = this.#slabs?.begin(size) ?? null;
+    this.#isInSlab = slab !== null;
+    return slab ?? Buffer.allocUnsafeSlow(size);
   }
 
   #gather(gathered: Uint8Array): Uint8Array | null {
@@ -136,7 +150,8 @@ export class FrameCutter {
       target.set(gathered.subarray(0, this.#gatheredBytes));
       this.#gathered = target;
     }
-    target.set(taken === chunk.length ? chunk : chunk.subarray(this.#at, this.#at + taken), this.#gatheredBytes);
+    if (this.#slabs?.isInPlace(chunk, this.#gatheredBytes) !== true)
+      target.set(taken === chunk.length ? chunk : chunk.subarray(this.#at, this.#at + taken), this.#gatheredBytes);
     this.#at += taken;
     this.#gatheredBytes = needed;
     if (needed < size) {
@@ -145,7 +160,7 @@ export class FrameCutter {
     }
     this.#gathered = null;
     this.#frameBytes = -1;
-    this.isView = false;
+    this.isView = this.#isInSlab;
     return target;
   }
 }

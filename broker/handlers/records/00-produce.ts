@@ -9,6 +9,7 @@ import {
   type TimestampMs,
   type TopicId,
 } from "#base/ids.ts";
+import { outsideSlabs } from "#base/slab-pool.ts";
 import { RECORD_BYTES_MAX } from "#contract/keys/constants.ts";
 import type { TopicConfig } from "#contract/config-values.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
@@ -420,7 +421,8 @@ class ProduceOperation {
     const result = replica.writes.append(batch, { acks, nowMs: this.#nowMs, guard, transactionVersion });
     switch (result.kind) {
       case "held":
-        return this.#hold({ ...incoming, batch: retained(batch) }, guard);
+        // A held append may outlast the handler, and with it the request's slab.
+        return this.#hold({ ...incoming, batch: outsideSlabs(retained(batch)) }, guard);
       case "unverified":
         assert(this.#transactional !== null, "only transactional batches begin a transaction");
         return void this.#transactional.unverified.push({

@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { NO_OFFSET, type Offset, type PartitionIndex } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { type Chunk, isInMemory } from "#base/file-range.ts";
+import { type Lease, releaseAll } from "#base/slab-pool.ts";
 import type { Deadline } from "../../replication/deadlines.ts";
 import type { AbortedTransaction, ReadResult } from "../../replication/replica-answers.ts";
 import { type FetchRequest, type FetchResponse, fetch } from "#protocol/apis/01-fetch.ts";
@@ -98,6 +99,8 @@ class FetchOperation implements PartitionOwner, SessionUser {
   readonly #answers: PartitionAnswer[] = [];
   /** The replica of each of `#wanted`. */
   readonly #replicas: (HostedReplica | undefined)[] = [];
+  /** The leases on the records in `#answers`. They are released only between polls, when no read is in flight. */
+  readonly #leases: Lease[] | undefined;
   #bytes = 0;
   #diskBytes = 0;
   #hasErrors = false;
@@ -123,6 +126,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
     this.#call = call;
     this.#broker = broker;
     this.#session = session;
+    this.#leases = call.acceptsSlabs ? [] : undefined;
     const quotaBytes = call.quotaCharge?.bytesToFetch() ?? Number.POSITIVE_INFINITY;
     const ownMax = Math.min(broker.config().fetchMaxBytes, broker.memory.fetchBytesMax);
     this.#bytesMax = Math.max(0, Math.min(request.maxBytes, ownMax, quotaBytes));
@@ -134,7 +138,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
 
   start(): void {
     // An arrow function here would keep the response until the whole heap is collected (docs/adr/0009).
-    this.#call.onGone = this.#end.bind(this);
+    this.#call.onGone = this.#abandon.bind(this);
     this.#poll();
   }
 
@@ -165,6 +169,8 @@ class FetchOperation implements PartitionOwner, SessionUser {
   }
 
   #poll(): void {
+    // Every partition that had records is read again.
+    releaseAll(this.#leases);
     this.#bytes = 0;
     this.#diskBytes = 0;
     this.#isImmediate = this.#request.maxWaitMs <= 0 || (this.#session === null && this.#wanted.length === 0);
@@ -203,7 +209,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
     if (!slices.isUsedUp) return this.#pollFrom(next);
     slices
       .wait()
-      .then(() => this.#phase === "over" || this.#pollFrom(next))
+      .then(() => (this.#phase === "over" ? releaseAll(this.#leases) : this.#pollFrom(next)))
       .catch((error: unknown) => this.#fail(error));
   }
 
@@ -240,6 +246,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
       // Brokers fetch for HTTP clients, which cannot check CRCs.
       skipsRecentCrc: this.#call.listener !== NO_LISTENER,
       acceptsRange: this.#call.acceptsRanges,
+      leases: this.#leases,
       upTo: this.#readsCommitted ? "stable" : "highWatermark",
     });
     const limits = { room, isFirst };
@@ -380,7 +387,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
 
   /** After a poll: responds, or waits for more records. */
   #decide(): void {
-    if (this.#phase === "over") return;
+    if (this.#phase === "over") return releaseAll(this.#leases);
     const isFirst = this.#phase === "firstLook";
     const isDue = this.#isHurried || (!isFirst && this.#deadline === null);
     const isEnough = this.#bytes >= this.#bytesMin || this.#session?.isClosed === true;
@@ -422,6 +429,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
     const nodeEndpoints = this.#hasErrors ? this.#hints() : NO_ENDPOINTS;
     this.#call.quotaCharge?.fetched(this.#bytes);
     this.#call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId, responses, nodeEndpoints });
+    releaseAll(this.#leases);
     if (session?.isClosed === false) session.settle(this.#answers);
     this.#end();
   }
@@ -450,6 +458,13 @@ class FetchOperation implements PartitionOwner, SessionUser {
     return hints.endpoints();
   }
 
+  /** The client has disconnected. A poll in progress releases the leases when it ends. */
+  #abandon(): void {
+    if (this.#phase === "waiting") releaseAll(this.#leases);
+    this.#end();
+  }
+
+  /** The leases leak: after a bug, the disk may still be reading into their slabs. */
   #fail(error: unknown): void {
     this.#end();
     this.#call.fail(error);

@@ -1,5 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
 import type { Offset } from "#base/ids.ts";
+import type { SlabPool } from "#base/slab-pool.ts";
+import { type ReadPlanner, SlabReceiver } from "#base/slab-receiver.ts";
 import {
   DATA_HEADER_BYTES,
   type DataFrame,
@@ -17,10 +19,11 @@ import { decodeRemoteFrame } from "./remote-frames.ts";
 const KIND_AT = 4;
 
 /**
- * Cuts chunks into frames. A chunk is not kept beyond `push`: the batches of a data frame are copied, once, into one
- * buffer that belongs to the receiver.
+ * Cuts chunks into frames. A chunk is not kept beyond `push`: the batches of a data frame are either in a slab, which
+ * is leased until `onFrame` returns, or in one buffer that belongs to the receiver.
  */
-export class FrameDecoder {
+export class FrameDecoder implements ReadPlanner {
+  readonly #slabs: SlabReceiver | null;
   readonly #onFrame: (frame: FromFollower | FromLeader) => void;
   readonly #allocate: ((sizeBytes: number) => Uint8Array) | null;
   /** Start of a frame whose header, or whose whole if it is small, is not complete yet. */
@@ -34,10 +37,11 @@ export class FrameDecoder {
 
   /** `allocate` gives memory for records; null where none may come, as from a follower. */
   constructor(
-    options: { allocate: ((sizeBytes: number) => Uint8Array) | null },
+    options: { allocate: ((sizeBytes: number) => Uint8Array) | null; slabs?: SlabPool | undefined },
     onFrame: (frame: FromFollower | FromLeader) => void,
   ) {
     this.#allocate = options.allocate;
+    this.#slabs = options.slabs === undefined ? null : new SlabReceiver(options.slabs);
     this.#onFrame = onFrame;
   }
 
@@ -45,6 +49,11 @@ export class FrameDecoder {
   stop(): void {
     this.#isStopped = true;
     this.#open = null;
+    this.#slabs?.end()?.release();
+  }
+
+  nextRead(): Uint8Array | number | null {
+    return this.#openKind === FrameKind.data ? (this.#slabs?.nextRead(this.#filledBytes) ?? null) : null;
   }
 
   /** @throws TidemarkError PEER_MALFORMED; the stream must be destroyed then. */
@@ -106,7 +115,8 @@ export class FrameDecoder {
     const highWatermark = reader.long(0) as Offset;
     const logStart = reader.long(0) as Offset;
     const batchesBytes = sizeBytes - DATA_HEADER_BYTES;
-    const batches = allocate(batchesBytes);
+    const slab = this.#openKind === FrameKind.data ? this.#slabs?.begin(batchesBytes) : null;
+    const batches = slab ?? allocate(batchesBytes);
     this.#open = { kind: "data", handle, highWatermark, logStart, batches };
     this.#filledBytes = 0;
     return at < chunk.length ? this.#fill(this.#open, chunk, at) : at;
@@ -114,11 +124,14 @@ export class FrameDecoder {
 
   #fill(frame: DataFrame, chunk: Uint8Array, at: number): number {
     const taken = Math.min(frame.batches.length - this.#filledBytes, chunk.length - at);
-    frame.batches.set(taken === chunk.length && at === 0 ? chunk : chunk.subarray(at, at + taken), this.#filledBytes);
+    if (this.#slabs?.isInPlace(chunk, this.#filledBytes) !== true)
+      frame.batches.set(taken === chunk.length && at === 0 ? chunk : chunk.subarray(at, at + taken), this.#filledBytes);
     this.#filledBytes += taken;
     if (this.#filledBytes === frame.batches.length) {
       this.#open = null;
+      const lease = this.#slabs?.end();
       this.#onFrame(this.#openKind === FrameKind.data ? frame : decodeRemoteFrame(this.#openKind, frame));
+      lease?.release();
     }
     return at + taken;
   }

@@ -3,6 +3,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerId, type Offset, type PartitionIndex, type TopicId, NO_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { writeAndRelease } from "#base/memory-pool.ts";
+import { type Lease, releaseAll } from "#base/slab-pool.ts";
 import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE, SYNC_FEATURE, TIERING_FEATURE } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { baseOffsetOf } from "#protocol/records/record-batch.ts";
@@ -85,6 +86,8 @@ export class LinkToFollower {
   readonly #marks = new Set<Channel>();
   /** Follower log end offsets that fall inside a batch. Such a follower must replicate again from this log's start. */
   readonly #misaligned = new WeakMap<Replica, Offset>();
+  /** The leases of the push in progress. */
+  readonly #leases: Lease[] = [];
   #markTimer: Timer | null = null;
   /** Runs while a channel waits for the replication throttle. */
   #budgetTimer: Timer | null = null;
@@ -402,13 +405,15 @@ export class LinkToFollower {
     }
     if (channel.unackedBytes >= CHANNEL_WINDOW_BYTES) return "done";
     if (this.#mustWait(channel)) return "blocked";
-    const chunks = log.readTail(channel.pushedEnd, { endOffset: log.logEnd, maxBytes: PUSH_BYTES_MAX });
+    const leases = this.#leases;
+    const chunks = log.readTail(channel.pushedEnd, { endOffset: log.logEnd, maxBytes: PUSH_BYTES_MAX, leases });
     if (chunks === null) {
       if (this.#diskReads >= DISK_READS_MAX) return "blocked";
       void this.#readDisk(channel);
       return "done";
     }
     this.#send(channel, chunks);
+    releaseAll(leases);
     return channel.pushedEnd < log.logEnd ? "more" : "done";
   }
 
@@ -438,9 +443,10 @@ export class LinkToFollower {
     const { log } = channel.replica;
     channel.isReading = true;
     this.#diskReads++;
+    const leases: Lease[] = [];
     try {
       // The follower would reject a damaged batch, but this broker has to notice it too.
-      const limits = { endOffset: log.logEnd, maxBytes: diskReadBytesOf(channel), verify: true };
+      const limits = { endOffset: log.logEnd, maxBytes: diskReadBytesOf(channel), verify: true, leases };
       const chunks = await log.read(channel.pushedEnd, limits);
       channel.isReading = false;
       channel.hasReadFailed = false;
@@ -448,6 +454,7 @@ export class LinkToFollower {
     } catch (error) {
       if (channel.isLive && !this.#isClosed) this.#readLater(channel, error);
     } finally {
+      releaseAll(leases);
       this.#diskReads--;
       if (channel.isLive) this.queue(channel);
       this.#scheduleFlush();

@@ -4,6 +4,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
+import { isInSlab, type SlabPool } from "#base/slab-pool.ts";
 import { REPLICATION_PATH } from "#contract/control.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { Following } from "../follower/following.ts";
@@ -43,6 +44,7 @@ export interface LinkToLeaderHost {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly network: Network;
+  readonly slabs?: SlabPool | undefined;
   clusterId(): string;
   /** Broker epoch of this process. */
   brokerEpoch(): BrokerEpoch;
@@ -203,12 +205,13 @@ export class LinkToLeader {
   }
 
   #connect(stream: ByteStream): void {
-    const { me: follower } = this.#host;
+    const { me: follower, slabs } = this.#host;
     this.#stream = stream;
     this.#heardAtMs = this.#host.clock.monotonic();
-    const decoder = new FrameDecoder({ allocate: (sizeBytes) => this.#buffers.take(sizeBytes) }, (frame) =>
+    const decoder = new FrameDecoder({ allocate: (sizeBytes) => this.#buffers.take(sizeBytes), slabs }, (frame) =>
       this.#onFrame(frame),
     );
+    stream.readPlanner = decoder;
     stream.onData = (chunk) => this.#onData(decoder, chunk);
     stream.onClose = () => {
       decoder.stop();
@@ -352,7 +355,8 @@ export class LinkToLeader {
     if (!following.isCopying) return;
     const result = following.append(frame.batches);
     if (result === "appended") {
-      channel.unwritten.push({ end: following.partition.log.logEnd, buffer: frame.batches });
+      if (!isInSlab(frame.batches))
+        channel.unwritten.push({ end: following.partition.log.logEnd, buffer: frame.batches });
       following.partition.onLeaderMarks(frame);
       following.storeOffered();
       return this.#confirmStart(channel);

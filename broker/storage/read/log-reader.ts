@@ -3,6 +3,7 @@ import { TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { NO_ITEMS } from "#base/empty.ts";
 import type { FileRange } from "#base/file-range.ts";
+import type { Lease } from "#base/slab-pool.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
 import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
 import { READ_BYTES_MIN, type TakeLimits, takeBatches } from "./batch-take.ts";
@@ -40,6 +41,11 @@ export interface ReadLimits {
   readonly maxBytes: number;
   /** Computes the CRC of every batch, however recently it was verified (docs/adr/0020). */
   readonly verify?: boolean | undefined;
+  /**
+   * Allows views on slabs in the result. The read adds their leases to this list, and the caller releases them after
+   * the read has ended, even if it failed. Without the list, the result is in ordinary memory.
+   */
+  readonly leases?: Lease[] | undefined;
 }
 
 /** Where a read starts. An index entry gives the last offset of the batch there; everything else its base offset. */
@@ -163,7 +169,7 @@ export class LogReader {
     let { position, offset, isLastOffset = false } = start;
     let needBytes = firstReadBytes(wanted.maxBytes, start.batchBytes ?? 0);
     while (position < writtenBytes) {
-      const block = this.#block(Math.min(needBytes, writtenBytes - position));
+      const block = this.#block(Math.min(needBytes, writtenBytes - position), wanted.leases);
       const length = await file.read(block, position);
       const limits: TakeLimits = { wanted, epochs, nowMs, position, offset, isLastOffset };
       const found = takeBatches(block.subarray(0, length), limits);
@@ -197,8 +203,13 @@ export class LogReader {
     return bytes;
   }
 
-  /** Of the pool where most of its block is used. */
-  #block(sizeBytes: number): Uint8Array {
+  /** A slab if the reader takes leases. Otherwise a pooled block, if most of it is used. */
+  #block(sizeBytes: number, leases: Lease[] | undefined): Uint8Array {
+    const lease = leases && this.#shared.slabs?.take(sizeBytes);
+    if (lease) {
+      leases.push(lease);
+      return lease.bytes;
+    }
     if (sizeBytes * KEEP_BLOCK_PART < READ_BLOCK_BYTES || sizeBytes > READ_BLOCK_BYTES)
       return new Uint8Array(sizeBytes);
     return this.#shared.blocks.take().subarray(0, sizeBytes);
@@ -249,7 +260,7 @@ export class LogReader {
   }
 }
 
-type Wanted = TakeLimits["wanted"] & { readonly start: Start };
+type Wanted = TakeLimits["wanted"] & ReadLimits & { readonly start: Start };
 
 function ignoreDamage(error: unknown): void {
   if (!isDamageError(error)) throw error;

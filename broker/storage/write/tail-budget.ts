@@ -1,4 +1,5 @@
 import { NO_BYTES } from "#base/empty.ts";
+import type { Slab } from "#base/slab-pool.ts";
 
 /** Small stretches of all logs are cut out of blocks of this size: memory of their own would cost more than a copy. */
 const BLOCK_BYTES = 256 * 1024;
@@ -7,6 +8,8 @@ const SHARED_BYTES_MAX = 16 * 1024;
 /** Memory that can be given back: a stretch of a log's tail. */
 export interface Droppable {
   readonly bytes: Uint8Array;
+  /** The slab that the bytes arrived in. It counts in place of their buffer. */
+  readonly slab?: Slab | undefined;
   /** It is released once written, as on a follower. The budget only counts it: it cannot be dropped any sooner. */
   readonly isTransient?: boolean;
   /** Gives the memory back, unless it is still needed (its write has not returned). */
@@ -31,7 +34,7 @@ export class TailBudget {
    * A Map leaves its keys in the tables that it outgrows. Once one of these is in V8's old generation, they keep the
    * buffers alive until a full collection, and V8 needs many more of those.
    */
-  readonly #holdersOf = new WeakMap<ArrayBufferLike, Holders>();
+  readonly #holdersOf = new WeakMap<ArrayBufferLike | Slab, Holders>();
   #bytes = 0;
   #block: Uint8Array = NO_BYTES;
   #blockUsedBytes = 0;
@@ -56,7 +59,7 @@ export class TailBudget {
   }
 
   hold(stretch: Droppable): void {
-    const { buffer } = stretch.bytes;
+    const buffer = stretch.slab ?? stretch.bytes.buffer;
     if (stretch.isTransient === true) return this.#count(buffer.byteLength);
     const holders = this.#holdersOf.get(buffer);
     if (holders !== undefined) {
@@ -76,7 +79,8 @@ export class TailBudget {
   }
 
   /** To be called once for each `hold`. */
-  release({ bytes: { buffer }, isTransient }: Droppable): void {
+  release({ bytes, slab, isTransient }: Droppable): void {
+    const buffer = slab ?? bytes.buffer;
     if (isTransient !== true) {
       const holders = this.#holdersOf.get(buffer)!;
       if (--holders.left > 0) return;

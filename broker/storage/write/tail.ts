@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { type Offset, plusRecords } from "#base/ids.ts";
 import { NO_BYTES } from "#base/empty.ts";
+import { Lease, leaseOf, type Slab, slabBytesMinOf } from "#base/slab-pool.ts";
 import { lastOffsetOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import type { Segment } from "../segment.ts";
 import type { Droppable, TailBudget } from "./tail-budget.ts";
@@ -16,7 +17,7 @@ const ADOPT_BYTES_MIN = 16 * 1024;
 const ADOPT_RUN_BYTES_MIN = 4 * 1024;
 const MARK_BYTES = 4096;
 
-/** What the writer hands to the disk in one call: bytes of one segment. */
+/** What the writer hands to the disk in one call: bytes of one segment. They are valid until `wrote`. */
 export interface TailWrite {
   readonly segment: Segment;
   readonly position: number;
@@ -28,6 +29,9 @@ export interface TailWrite {
 /** Whole batches that stand one behind the other in memory and in one segment. Bytes once put in never change. */
 class Chunk implements Droppable {
   bytes: Uint8Array;
+  /** Null unless `bytes` is in a slab. */
+  lease: Lease | null;
+  readonly slab: Slab | undefined;
   length = 0;
   writtenLength = 0;
   isTransient = false;
@@ -45,6 +49,8 @@ class Chunk implements Droppable {
   constructor(tail: Tail, options: { bytes: Uint8Array; segment: Segment; position: number; baseOffset: Offset }) {
     this.#tail = tail;
     this.bytes = options.bytes;
+    this.lease = leaseOf(options.bytes);
+    this.slab = this.lease?.slab;
     this.capacityBytes = options.bytes.length;
     this.segment = options.segment;
     this.position = options.position;
@@ -86,6 +92,22 @@ class Chunk implements Droppable {
     return at;
   }
 
+  /** Bytes for a reader; see ReadLimits. Readers without leases share one copy, which replaces the slab. */
+  view(start: number, end: number, leases: Lease[] | undefined): Uint8Array {
+    if (this.lease === null) return this.bytes.subarray(start, end);
+    if (leases !== undefined) leases.push(new Lease(this.lease.slab, this.bytes));
+    else if (this.isWritten) this.replaceBytes(new Uint8Array(this.bytes));
+    // The disk may be reading the slab.
+    else return new Uint8Array(this.bytes.subarray(start, end));
+    return this.bytes.subarray(start, end);
+  }
+
+  replaceBytes(bytes: Uint8Array): void {
+    this.bytes = bytes;
+    this.lease?.release();
+    this.lease = null;
+  }
+
   drop(): void {
     this.#tail.dropThrough(this);
   }
@@ -94,7 +116,7 @@ class Chunk implements Droppable {
 /**
  * The newest batches of one log, in memory: what still has to be written, and behind it what readers are likely to ask
  * for. Small batches are copied together, so that no slice of 200 bytes pins the 64 KB it came in with and a write has
- * few parts; large ones are kept as they came. Views handed out stay valid for ever.
+ * few parts; large ones are kept as they came. A chunk in a slab has a lease until it is dropped.
  */
 export class Tail {
   readonly #budget: TailBudget;
@@ -129,7 +151,7 @@ export class Tail {
 
   /** Adds one batch, which the tail may keep as it is from 16 KiB on. `segment.sizeBytes` is where it goes. */
   addOne(batch: Uint8Array, place: { segment: Segment; baseOffset: Offset; lastOffset: Offset }): void {
-    this.#take(batch, place, ADOPT_BYTES_MIN).note(batch.length, place.lastOffset);
+    this.#take(batch, place, slabBytesMinOf(batch) ?? ADOPT_BYTES_MIN).note(batch.length, place.lastOffset);
   }
 
   /** Adds batches in one piece of memory, which the tail may keep: `ends` and `lastOffsets` have one entry a batch. */
@@ -210,7 +232,10 @@ export class Tail {
   }
 
   /** See PartitionLog.readTail. */
-  read(from: Offset, options: { endOffset: Offset; maxBytes: number }): Uint8Array[] | null {
+  read(
+    from: Offset,
+    options: { endOffset: Offset; maxBytes: number; leases?: Lease[] | undefined },
+  ): Uint8Array[] | null {
     if (from >= options.endOffset) return [];
     let index = this.#indexOf(from);
     if (index < 0) return null;
@@ -222,7 +247,7 @@ export class Tail {
       if (chunk.baseOffset >= options.endOffset) break;
       const atLeastOne = views.length === 0;
       const end = chunk.cut(at, { endOffset: options.endOffset, bytesMax: bytesLeft, atLeastOne });
-      if (end > at) views.push(chunk.bytes.subarray(at, end));
+      if (end > at) views.push(chunk.view(at, end, options.leases));
       bytesLeft -= end - at;
       if (end < chunk.length) break;
     }
@@ -265,7 +290,7 @@ export class Tail {
     if (this.#cursor > 0) this.#cursor--;
     this.#heldBytes -= first.capacityBytes;
     this.#budget.release(first);
-    first.bytes = NO_BYTES;
+    first.replaceBytes(NO_BYTES);
     return true;
   }
 
@@ -284,6 +309,13 @@ export class Tail {
     while (this.#chunks.length > 0) if (!this.#dropFirst()) return;
     this.#chunks = [];
     this.#nextChunkBytes = CHUNK_BYTES_FIRST;
+  }
+
+  /** Forgets everything of a log that has failed. No write may be in flight. */
+  discard(): void {
+    for (const chunk of this.#chunks) chunk.writtenLength = chunk.length;
+    this.#unwrittenBytes = 0;
+    this.clear();
   }
 
   /** Forgets everything; nothing may be waiting to be written. */

@@ -73,7 +73,10 @@ function closingDeniedTunnels(agent: https.Agent): https.Agent {
 function withOneBuffer<Agent extends http.Agent>(agent: Agent): Agent {
   const connect = agent.createConnection.bind(agent);
   agent.createConnection = (options, callback) => {
-    const onread = intoOneBuffer((chunk) => socket?.emit("data", chunk));
+    const onread = intoOneBuffer((chunk) => {
+      socket?.emit("data", chunk);
+      return null;
+    });
     const socket = connect({ ...options, onread } as typeof options, callback);
     return socket;
   };

@@ -1,3 +1,4 @@
+import { outsideSlabs } from "../../base/slab-pool.ts";
 import { FEATURES } from "../../contract/features.ts";
 import type { ByteStream } from "../network.ts";
 import { lend } from "./lend.ts";
@@ -26,7 +27,7 @@ class PairedStream implements ByteStream {
   write(chunk: Uint8Array): void {
     if (this.#isClosed || this.#isEnding || this.other === null) return;
     this.pendingBytes += chunk.length;
-    this.other.#inbox.push(chunk);
+    this.other.#inbox.push(outsideSlabs(chunk));
     this.other.#schedule();
   }
 
