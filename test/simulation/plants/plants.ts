@@ -44,6 +44,11 @@ export const injectedBugs: readonly InjectedBug[] = [
     story: "a log end counts as soon as it is in memory",
   },
   {
+    name: "slab-released-early",
+    replaces: "broker/storage/write/tail-budget.ts",
+    story: "a log releases a batch's slab before the batch is written",
+  },
+  {
     name: "accept-stale-leader-epoch",
     replaces: "broker/replication/leader-epochs.ts",
     story: "a stale leader epoch is taken for the current one",

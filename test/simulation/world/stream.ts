@@ -1,6 +1,8 @@
+import { type Lease, leaseOf, releaseAll } from "#base/slab-pool.ts";
+import type { ReadPlanner } from "#base/slab-receiver.ts";
 import { EVENTS_FEATURE, FEATURES } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
-import { lend } from "#ports/testing/lend.ts";
+import { PlannedReads } from "#ports/testing/planned-reads.ts";
 import type { SeededRandom } from "./random.ts";
 import type { Owner, Scheduler } from "./scheduler.ts";
 
@@ -47,12 +49,15 @@ export class StreamHalf implements ByteStream {
   onData: (chunk: Uint8Array) => void = () => {};
   onDrain: () => void = () => {};
   onClose: () => void = () => {};
+  readPlanner: ReadPlanner | null = null;
   tap: Tap | null = null;
   /** The machine is off: nothing is sent, not even an end. */
   isMute = false;
   readonly #wire: Wire;
   #peer: StreamHalf | null = null;
   #written: Uint8Array[] = [];
+  readonly #leases: Lease[] = [];
+  readonly #reads = new PlannedReads(this);
   /** Sent and not yet taken by the other end. */
   #way: Segment[] = [];
   #wayBytes = 0;
@@ -93,6 +98,13 @@ export class StreamHalf implements ByteStream {
     if (this.#isEnded || this.#isClosed || chunk.length === 0) return;
     if (this.#written.length === 0) this.#wire.flushAtTurnEnd(this);
     this.#written.push(chunk);
+    const lease = leaseOf(chunk);
+    if (lease !== null) this.#leases.push(lease);
+  }
+
+  #dropWritten(): void {
+    this.#written = [];
+    releaseAll(this.#leases);
   }
 
   cork(): void {}
@@ -117,14 +129,14 @@ export class StreamHalf implements ByteStream {
 
   destroy(): void {
     if (this.#isEnded) return;
-    this.#written = [];
+    this.#dropWritten();
     this.#dropTail();
     this.#end();
   }
 
   /** The process at this end is gone. Its kernel sends some of what was written, then the end; or nothing at all. */
   abandon(): void {
-    this.#written = [];
+    this.#dropWritten();
     this.#isClosed = true;
     if (this.#isEnded || this.isMute) return;
     this.#dropTail();
@@ -139,7 +151,7 @@ export class StreamHalf implements ByteStream {
   }
 
   #breakHere(): void {
-    this.#written = [];
+    this.#dropWritten();
     this.#way = [];
     this.#wayBytes = 0;
     if (this.#isEnded) return;
@@ -151,8 +163,8 @@ export class StreamHalf implements ByteStream {
   flush(): void {
     const chunks = this.#written;
     if (chunks.length === 0) return;
-    this.#written = [];
     const bytes = joinedCopy(chunks);
+    this.#dropWritten();
     this.#wire.scheduler.note(bytes.length);
     this.tap?.(bytes);
     const { random } = this.#wire;
@@ -189,7 +201,7 @@ export class StreamHalf implements ByteStream {
     if (this.#mustDrain && this.#wayBytes <= WINDOW_BYTES / 2) this.#drainSoon();
     if (peer.#isClosed) return;
     if (head.bytes === null) peer.#receiveEnd();
-    else lend(head.bytes, peer.onData);
+    else peer.#reads.deliver(head.bytes);
   }
 
   #send(bytes: Uint8Array | null): void {
@@ -217,7 +229,7 @@ export class StreamHalf implements ByteStream {
 
   #receiveEnd(): void {
     this.#isEnded = true;
-    this.#written = [];
+    this.#dropWritten();
     this.#close();
   }
 
@@ -229,6 +241,7 @@ export class StreamHalf implements ByteStream {
   #close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#reads.close();
     this.onClose();
   }
 
