@@ -27,7 +27,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   partitions: {
     program: "bench/against/many-partitions.ts",
     summary: "Compare idle cost, first writes and the stop of 10,000 partitions with another commit",
-    usage: "COMMIT",
+    usage: "COMMIT [--topics 10] [--brokers 3] [--runs 4] [--restarts 0] [--burst] [--no-idle]",
   },
   counts: {
     program: "bench/cost/main.ts",
