@@ -243,7 +243,7 @@ export class RunningBroker {
       // These two close after the replicas: a repair ends with its log, and a removal may still set records aside.
       this.repair,
       this.setAside,
-      { start: () => replicas.start(), close: () => undisturbed(disk, () => replicas.stop()) },
+      { start: () => replicas.start(), close: () => undisturbed(disk, () => replicas.stop(), { isShutdown: true }) },
       {
         start: () => backgroundSync.start(clock, () => context.config().logUnsyncedAgeMsMax),
         stop: () => backgroundSync.stop(),

@@ -368,6 +368,10 @@ export class LogFolders implements LogStore {
     await this.#shared.files.closeUnused();
   }
 
+  beginShutdown(logsAtOnce: number): void {
+    this.#shared.beginShutdown(logsAtOnce);
+  }
+
   /** Closes every file. */
   async close(): Promise<void> {
     await this.#shared.close();

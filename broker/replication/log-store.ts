@@ -83,6 +83,8 @@ export interface LogStore {
   setAside(name: StoredName): Promise<void>;
   /** Closes the files that nobody has used since the last call. */
   closeUnused(): Promise<void>;
+  /** Lets so many logs sync their files at the same time, as far as the open file limit allows. */
+  beginShutdown?(logsAtOnce: number): void;
   /** Writes the checkpoints of all partitions. */
   checkpoint(partitions: readonly CheckpointSource[]): Promise<void>;
 }

@@ -45,6 +45,8 @@ const COPY_PROGRESS_MS = 2000;
 const OPEN_BACKOFF = { minMs: 1000, maxMs: 30_000 };
 /** Directories that are created, closed or removed concurrently. Thousands at once would only use up memory. */
 const FOLDERS_AT_ONCE = 128;
+/** At a shutdown the disk can serve concurrent fsyncs together (docs/adr/0071). */
+const CLOSED_AT_ONCE = 512;
 
 export interface ReplicaManagerOptions extends UpkeepOptions {
   readonly me: BrokerId;
@@ -337,7 +339,9 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const replicas = [...this.#table.all()];
     for (const replica of replicas) replica.lifecycle.apply("close");
     await this.#failed.stop();
-    await Promise.all(replicas.map((replica) => this.#folderTurns.pass(() => replica.close())));
+    this.#options.logs.beginShutdown?.(CLOSED_AT_ONCE);
+    const closing = new Semaphore(CLOSED_AT_ONCE);
+    await Promise.all(replicas.map((replica) => closing.pass(() => replica.close())));
     // A log that is being removed was not synced: its directory must be gone before the shutdown is marked clean.
     await Promise.all([...this.#folders.values()].map((queue) => new Promise<void>((resolve) => queue.run(resolve))));
     // Checkpoints continued until here, so that the syncs are not wasted if a kill interrupts the shutdown.

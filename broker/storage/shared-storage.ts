@@ -19,11 +19,13 @@ const TAIL_BYTES_MAX = 48 * 1024 * 1024;
 const INDEX_BYTES_MAX = 16 * 1024 * 1024;
 export const READ_BLOCK_BYTES = 1024 * 1024;
 const READ_BLOCKS_KEPT = 4;
+/** A log that is closing has its segment, two indexes and one state file open. */
+const FILES_PER_CLOSING_LOG = 4;
 
 /** What all logs of a broker share, so that a thousand idle partitions hold neither files nor memory. */
 export class SharedStorage {
   /** For files that are opened, done with and closed. */
-  readonly disk: Disk;
+  readonly disk: BriefDisk;
   /** Files of segments, which are come back to. */
   readonly files: OpenFiles;
   readonly tails: TailBudget;
@@ -75,6 +77,11 @@ export class SharedStorage {
     const covered = this.#foldersNoted;
     await this.#rootSync.run();
     this.#foldersSynced = Math.max(this.#foldersSynced, covered);
+  }
+
+  /** See LogStore.beginShutdown. */
+  beginShutdown(logsAtOnce: number): void {
+    this.disk.raiseLimit(Math.min(logsAtOnce, Math.floor(this.files.freeCount / FILES_PER_CLOSING_LOG)));
   }
 
   /** Removes a file that `files` may hold open. */

@@ -1,3 +1,5 @@
+import type { GroupSync } from "./group-sync.ts";
+
 /** A call that takes longer has waited for the disk. */
 const QUICK_MS = 0.25;
 /** The event loop gets a turn after so long: probes must be answered. */
@@ -18,6 +20,8 @@ function resultOf<T>(call: () => T): T | undefined {
  * the way through Node's thread pool. It is for a process that starts or stops, and serves nobody (docs/adr/0006).
  */
 export class BlockingCalls {
+  /** Set during a shutdown on a local file system. Calls then block without a time limit, as its `syncfs` does. */
+  groupSync: GroupSync | null = null;
   readonly #isAlways: boolean;
   #isAllowed = false;
   /** Null before the first call of this turn. */
@@ -34,19 +38,22 @@ export class BlockingCalls {
     return this.#isAllowed || this.#isAlways;
   }
 
-  /** Allows blocking calls until `work` has settled. */
-  async during<T>(work: () => Promise<T>): Promise<T> {
+  /** Allows blocking calls until `work` has settled, and then closes `groupSync`. */
+  async during<T>(work: () => Promise<T>, groupSync: GroupSync | null = null): Promise<T> {
     this.#isAllowed = true;
+    this.groupSync = groupSync;
     try {
       return await work();
     } finally {
       this.#isAllowed = false;
+      this.groupSync = null;
+      groupSync?.close();
     }
   }
 
   /** Undefined when the call is not made, or fails. The caller then takes the usual way, which knows each error. */
   attempt<T>(call: () => T): T | undefined {
-    if (this.#isAlways) return resultOf(call);
+    if (this.#isAlways || this.groupSync !== null) return resultOf(call);
     if (!this.#isAllowed || this.#isTurnUsedUp) return undefined;
     const startMs = performance.now();
     if (this.#turnEndsAtMs === null) setImmediate(() => this.#nextTurn());

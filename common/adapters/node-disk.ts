@@ -21,7 +21,7 @@ import {
   writev,
   writevSync,
 } from "node:fs";
-import { chmod, mkdir, readdir, readFile, rename, stat, statfs } from "node:fs/promises";
+import { chmod, mkdir, readdir, readFile, rename, stat, statfs, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -34,6 +34,7 @@ import { BlockingCalls } from "./blocking-calls.ts";
 import { CachedReads } from "./cached-reads.ts";
 import { lockFolder } from "./folder-lock.ts";
 import { freeBlocksOf } from "./free-blocks.ts";
+import { GroupSync } from "./group-sync.ts";
 import { SlowWrites } from "./slow-writes.ts";
 import {
   BUSY_BYTES,
@@ -102,6 +103,7 @@ export class NodeDisk implements Disk {
   readonly #slowWrites = new SlowWrites();
   readonly #backlog: BacklogReads;
   readonly #cached: CachedReads | null;
+  readonly #systemCalls: SystemCalls | null;
   readonly #root: string;
   readonly #onShortage: (code: string) => void;
   readonly #secretFiles: ReadonlySet<string>;
@@ -114,6 +116,7 @@ export class NodeDisk implements Disk {
     this.#backlog = new BacklogReads(memoryBytes);
     this.#cached = options.systemCalls ? new CachedReads(options.systemCalls) : null;
     this.#blocking = new BlockingCalls({ isAlways: options.isBlocking === true });
+    this.#systemCalls = options.systemCalls ?? null;
     this.#root = root;
     this.#onShortage = onShortage;
     this.#reservations = options.reservations ?? null;
@@ -121,8 +124,18 @@ export class NodeDisk implements Disk {
     this.#secretFiles = new Set(secretFiles.flatMap((name) => [name, `${name}.tmp`]));
   }
 
-  undisturbed<T>(work: () => Promise<T>): Promise<T> {
-    return this.#blocking.during(work);
+  undisturbed<T>(work: () => Promise<T>, { isShutdown = false } = {}): Promise<T> {
+    const calls = isShutdown ? this.#systemCalls : null;
+    return this.#blocking.during(work, calls && GroupSync.open(this.#root, calls));
+  }
+
+  /**
+   * Whether a path exists; undefined unless a shutdown blocks without a time limit. The error for a missing file is
+   * expensive. Removing or replacing a file frees blocks, which can wait for the device, so the thread pool does that.
+   */
+  #existsAtShutdown(path: string): boolean | undefined {
+    if (this.#blocking.groupSync === null) return undefined;
+    return this.#blocking.attempt(() => lstatSync(this.#full(path), { throwIfNoEntry: false }) !== undefined);
   }
 
   #full(path: string): string {
@@ -170,6 +183,7 @@ export class NodeDisk implements Disk {
   }
 
   async readFile(path: string): Promise<Uint8Array | null> {
+    if (this.#existsAtShutdown(path) === false) return null;
     const full = this.#full(path);
     return this.#blocking.attempt(() => readFileSync(full)) ?? (await this.#found(path, () => readFile(full)));
   }
@@ -208,12 +222,17 @@ export class NodeDisk implements Disk {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    if (this.#blocking.did(() => renameSync(this.#full(from), this.#full(to)))) return;
+    const mayBlock = this.#existsAtShutdown(to) !== true;
+    if (mayBlock && this.#blocking.did(() => renameSync(this.#full(from), this.#full(to)))) return;
     await failing(from, rename(this.#full(from), this.#full(to)));
   }
 
   async remove(path: string): Promise<void> {
-    if (this.#blocking.did(() => removeFile(this.#full(path)))) return;
+    const exists = this.#existsAtShutdown(path);
+    if (exists === false) return;
+    if (exists === undefined && this.#blocking.did(() => removeFile(this.#full(path)))) return;
+    // `rm` needs three calls for a file.
+    if (exists === true && (await unlink(this.#full(path)).catch(() => false)) !== false) return;
     await failing(
       path,
       this.#patiently(() => removing(this.#full(path))),
@@ -231,6 +250,7 @@ export class NodeDisk implements Disk {
         this.#patiently(() => opening(full, constants.O_RDONLY)),
       ));
     try {
+      if ((await this.#blocking.groupSync?.sync(descriptor, path)) === true) return;
       await failing(path, syncing(descriptor));
     } finally {
       closeSync(descriptor);
@@ -444,6 +464,8 @@ class NodeFile implements DiskFile, GrowingFile {
     if (this.#changes !== null) await this.#changes;
     // Set before the sync: a write during the sync may not be covered by it, and sets the flag again.
     this.isUnsynced = false;
+    const { groupSync } = this.#blocking;
+    if (groupSync !== null && (await groupSync.sync(this.#descriptor, this.#path))) return;
     await failing(this.#path, this.#slowWrites.watchSync(syncing(this.#descriptor)));
   }
 
@@ -471,7 +493,8 @@ class NodeFile implements DiskFile, GrowingFile {
     if (this.#changes !== null) await this.#changes;
     this.#cached?.detachFrom(this.#descriptor);
     // A network file system writes back before it closes, and the last close of a removed file frees its blocks.
-    if (this.isUnsynced || !this.#blocking.isAllowed) return await failing(this.#path, closing(this.#descriptor));
+    const mayBlock = this.#blocking.groupSync !== null || (this.#blocking.isAllowed && !this.isUnsynced);
+    if (!mayBlock) return await failing(this.#path, closing(this.#descriptor));
     try {
       closeSync(this.#descriptor);
     } catch (error) {

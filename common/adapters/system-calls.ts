@@ -5,17 +5,22 @@ export interface FilePart {
   readonly sizeBytes: number;
 }
 
-/** Linux system calls that `node:fs` lacks (docs/adr/0050). None reports errors: the ordinary calls do that. */
+/** Linux system calls that `node:fs` lacks (docs/adr/0050). None has error codes: the ordinary calls do. */
 export interface SystemCalls {
   /** Whether the page cache has all of a part that is not empty. Always false before Linux 6.5. */
   isCached(part: FilePart): boolean;
   /** Sends as much as the socket accepts without blocking. Returns the number of bytes, or 0 after an error. */
   sendFile(socket: number, part: FilePart): number;
+  /** Syncs the whole file system of an open file, and blocks meanwhile. False after an error. */
+  syncFileSystem(descriptor: number): boolean;
+  /** Whether a writeback of the file has failed. A later fsync of this descriptor does not report that error again. */
+  hasWriteError(descriptor: number): boolean;
 }
 
 /** The C library has no function for cachestat(2). Its number is the same on x64 and arm64. */
 const CACHESTAT = 451n;
 const RWF_NOWAIT = 8;
+const SYNC_FILE_RANGE_WAIT_BEFORE = 1;
 const TWO_32 = 2 ** 32;
 
 const DEFINITIONS = {
@@ -23,10 +28,12 @@ const DEFINITIONS = {
   syscall: { arguments: ["i64", "i32", "pointer", "pointer", "i32"], return: "i32" },
   preadv2: { arguments: ["i32", "pointer", "i32", "i64", "i32"], return: "i32" },
   sendfile: { arguments: ["i32", "i32", "pointer", "u64"], return: "i32" },
+  syncfs: { arguments: ["i32"], return: "i32" },
+  sync_file_range: { arguments: ["i32", "i64", "i64", "u32"], return: "i32" },
 } as const;
 
 function bind(ffi: typeof import("node:ffi")): SystemCalls {
-  const { getpagesize, syscall, preadv2, sendfile } = ffi.dlopen(null, DEFINITIONS).functions;
+  const { getpagesize, syscall, preadv2, sendfile, syncfs, sync_file_range } = ffi.dlopen(null, DEFINITIONS).functions;
   const pageBytes = getpagesize();
   // The structures of all calls, as 64-bit fields: a file range, five page counts, one byte, and its iovec.
   const fields = new DataView(new ArrayBuffer(80));
@@ -51,6 +58,8 @@ function bind(ffi: typeof import("node:ffi")): SystemCalls {
       setRange(part);
       return Math.max(0, sendfile(socket, part.descriptor, range!, BigInt(part.sizeBytes)));
     },
+    syncFileSystem: (descriptor) => syncfs(descriptor) === 0,
+    hasWriteError: (descriptor) => sync_file_range(descriptor, 0n, 0n, SYNC_FILE_RANGE_WAIT_BEFORE) !== 0,
   };
 }
 

@@ -94,12 +94,14 @@ export interface Disk {
   syncFolder(path: string): Promise<void>;
   /**
    * Runs `work`, during which the process serves nobody. The disk may then block the event loop, where that is faster.
+   * With `isShutdown` it may block for seconds, and serve many concurrent syncs together.
    */
-  undisturbed?<T>(work: () => Promise<T>): Promise<T>;
+  undisturbed?<T>(work: () => Promise<T>, options?: { isShutdown: boolean }): Promise<T>;
 }
 
 /** See {@link Disk.undisturbed}. */
-export const undisturbed = <T>(disk: Disk, work: () => Promise<T>): Promise<T> => disk.undisturbed?.(work) ?? work();
+export const undisturbed = <T>(disk: Disk, work: () => Promise<T>, options?: { isShutdown: boolean }): Promise<T> =>
+  disk.undisturbed?.(work, options) ?? work();
 
 /** Replaces a file, a large one piece by piece. After a crash it has either the old or the new content. */
 export async function replaceFile(disk: Disk, path: string, content: Uint8Array | Iterable<Uint8Array>): Promise<void> {

@@ -279,9 +279,10 @@ export class DataFolder {
     else await replaceFile(this.#disk, NOT_OPENED_NAME, new TextEncoder().encode(notOpened));
     await replaceFile(this.#disk, CLEAN_STOP_NAME, new TextEncoder().encode(`${incarnation}\n`));
     const closedLogs = new ClosedLogs(this.#disk);
-    await undisturbed(this.#disk, async () => {
+    const summarize = async (): Promise<void> => {
       for (const log of logs) await closedLogs.add(log);
-    });
+    };
+    await undisturbed(this.#disk, summarize, { isShutdown: true });
     await closedLogs.save(incarnation);
   }
 

@@ -16,6 +16,11 @@ export class BriefDisk implements Disk {
     this.#disk = disk;
   }
 
+  /** Allows `count` more files at a time from now on. */
+  raiseLimit(count: number): void {
+    for (let added = 0; added < count; added++) this.#giveBack();
+  }
+
   async open(path: string, options?: { create?: boolean }): Promise<DiskFile | null> {
     await this.#take();
     let file: DiskFile | null = null;

@@ -54,6 +54,11 @@ export class OpenFiles {
     return this.#taken;
   }
 
+  /** How many more files may be open now. */
+  get freeCount(): number {
+    return Math.max(0, this.#room.logFilesMax - this.#taken);
+  }
+
   /**
    * Runs `work` on the file, and opens it if need be; `missing` when it does not exist and is not to be created. Waits
    * for room while all open files are in use. Of all callers, only one at a time may use further files within `work`,

@@ -15,7 +15,12 @@ import { batchOf, FOLDER, TOPIC_ID } from "../testing/log-fixture.ts";
 const DAMAGED = 10;
 const CORRUPT = { code: "LOG_CORRUPT" };
 const newBatch = (): Uint8Array => batchOf(["v".repeat(20_000)]);
-const pageCache = (isCached: () => boolean): SystemCalls => ({ isCached, sendFile: () => 0 });
+const pageCache = (isCached: () => boolean): SystemCalls => ({
+  isCached,
+  sendFile: () => 0,
+  syncFileSystem: () => false,
+  hasWriteError: () => false,
+});
 const WARM = pageCache(() => true);
 
 let root = "";
