@@ -10,6 +10,8 @@ import { readTimeEntry, TIME_ENTRY_BYTES, type TimeEntry } from "./time-index.ts
 import type { IndexContents } from "./index-builder.ts";
 
 const FORMAT = 1;
+/** One block. A larger file tears more easily, and its loss causes more rebuilds. */
+const IN_PLACE_BYTES_MAX = 4096;
 
 export const EMPTY_CHECKSUM: Checksum = [0, 0];
 
@@ -62,7 +64,7 @@ export async function loadIndexChecksums(
   }
 }
 
-/** Not synced, and a failure is ignored: a lost or outdated file only causes indexes to be rebuilt. */
+/** Not synced, and a failure is ignored: a lost, torn or outdated file only causes indexes to be rebuilt. */
 export async function storeIndexChecksums(
   disk: Disk,
   folder: string,
@@ -70,10 +72,18 @@ export async function storeIndexChecksums(
 ): Promise<void> {
   const path = `${folder}/${INDEX_CHECKSUMS_NAME}`;
   const content = encodeCheckedFile(FORMAT, checksums);
+  // A new file would cost an inode and free the old file's block, for every log at a shutdown.
+  if (content.length <= IN_PLACE_BYTES_MAX && (await succeeds(overwriteFile(disk, path, content)))) return;
+  const temporary = path + TEMPORARY_SUFFIX;
+  if (await succeeds(overwriteFile(disk, temporary, content))) await succeeds(disk.rename(temporary, path));
+}
+
+async function succeeds(work: Promise<void>): Promise<boolean> {
   try {
-    await overwriteFile(disk, path + TEMPORARY_SUFFIX, content);
-    await disk.rename(path + TEMPORARY_SUFFIX, path);
+    await work;
+    return true;
   } catch (error) {
     if (!isTidemarkError(error)) throw error;
+    return false;
   }
 }
