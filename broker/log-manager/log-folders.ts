@@ -91,6 +91,7 @@ export class LogFolders implements LogStore {
       verifiesAllReads,
     });
     this.#shared.lowerSyncedEnd = (path, end) => folder.lowerSyncedEnd(path, end);
+    this.#shared.hasStoredTopicId = (path, topicId) => folder.hasStoredTopicId(path, topicId);
     this.#shared.files.onFailure = (error, path) => onFailure(path.slice(0, path.indexOf("/")), error);
   }
 

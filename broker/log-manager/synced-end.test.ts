@@ -7,6 +7,7 @@ import type { CheckpointSource } from "../replication/log-store.ts";
 import { CHECKPOINTS_NAME } from "../storage/directory/checkpoint-format.ts";
 import { DataFolder } from "../storage/directory/data-folder.ts";
 import { logName } from "../storage/files/file-names.ts";
+import { encodePartitionMetadata } from "../storage/files/partition-metadata.ts";
 import { defaultLogConfig } from "../storage/log-config.ts";
 import { putFile } from "../storage/testing/file-damage.ts";
 import { batchOf, FOLDER, seededRandom, TOPIC_ID } from "../storage/testing/log-fixture.ts";
@@ -34,6 +35,7 @@ async function start(disk = new MemoryDisk(), { losesPageCache = true } = {}) {
   return {
     disk,
     clock,
+    logs,
     log,
     missingEnd: stored.missingEnd,
     found: { end: log.logEnd, damaged: log.damage.ranges.map(({ from, to }) => [from, to]), isDamaged },
@@ -54,6 +56,53 @@ async function withFiveSynced() {
   await broker.checkpoint();
   return broker;
 }
+
+describe("the first write to a partition", () => {
+  const METADATA = `${FOLDER}/partition.metadata`;
+
+  async function firstWrite({ isCheckpointed }: { isCheckpointed: boolean }) {
+    const { disk, logs, checkpoint } = await start();
+    const { log } = await logs.open({ ...NAME, topic: "new" }, defaultLogConfig);
+    if (isCheckpointed) await checkpoint();
+    const steps: string[] = [];
+    disk.onStep = (step) => void steps.push(step);
+    log.appendAsLeader(batchOf(["abc"]), { leaderEpoch: leaderEpoch(0), nowMs: 0 });
+    await log.flush();
+    const writtenAt = steps.findIndex((step) => /^write .*\.log/.test(step));
+    return steps.slice(0, writtenAt).filter((step) => step.startsWith("sync"));
+  }
+
+  /** Leaves a record in the page cache, and kills the process at its next fsync. */
+  async function killedAfterFirstWrite(): Promise<MemoryDisk> {
+    const { disk, clock, append } = await start();
+    disk.onStep = (step) => {
+      if (step.startsWith("sync")) throw new Error("killed");
+    };
+    await append(1);
+    await clock.advance(0);
+    disk.onStep = () => undefined;
+    return disk;
+  }
+
+  test("waits for an fsync only if no checkpoint has the topic id yet", async () => {
+    expect(await firstWrite({ isCheckpointed: true })).toEqual([]);
+    expect(await firstWrite({ isCheckpointed: false })).toContain("sync new-0/partition.metadata");
+  });
+
+  test("is recovered if a power loss keeps the segment but not partition.metadata", async () => {
+    const disk = await killedAfterFirstWrite();
+    for (const path of [SEGMENT, `${FOLDER}/leader-epoch-checkpoint.checked`]) await (await disk.open(path))!.sync();
+    await disk.syncFolder(FOLDER);
+    expect((await start(disk)).found).toEqual({ end: 1, damaged: [], isDamaged: false });
+  });
+
+  test("is synced together with partition.metadata, also by the next process", async () => {
+    const disk = await killedAfterFirstWrite();
+    await (await start(disk, { losesPageCache: false })).log.sync();
+    disk.crash({ losesPageCache: true });
+    expect(disk.contentOf(METADATA)).toEqual(encodePartitionMetadata(TOPIC_ID));
+  });
+});
 
 describe("the background sync", () => {
   test("syncs only the segment, within the maximum age", async () => {

@@ -20,7 +20,7 @@ import {
 } from "./files/file-names.ts";
 import { overwriteFile } from "./files/overwrite.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
-import { decodePartitionMetadata, encodePartitionMetadata } from "./files/partition-metadata.ts";
+import { decodePartitionMetadata, encodePartitionMetadata, hasSyncedId } from "./files/partition-metadata.ts";
 import type { KnownProducers } from "./producers/producer-rebuild.ts";
 import { decodeSnapshot } from "./producers/producer-snapshot.ts";
 import type { ProducerStates } from "./producers/producer-state.ts";
@@ -44,8 +44,10 @@ export class LogFolder {
   readonly topicId: TopicId;
   /** The last write of `damaged-ranges` has failed, so the file may lack a range. */
   hasUnstoredDamage = false;
-  /** Whether the topic id is known to be durable: a folder with a segment got there only after that. */
-  #isPrepared = false;
+  /** Whether `partition.metadata` is known to be synced. */
+  #isIdSynced = false;
+  /** The directory has no segment, and a power loss cannot bring one back. */
+  #isUnused = false;
   #areEntriesDirty = true;
   #entriesSync: Promise<void> = DONE;
   /** See SharedStorage.noteFolder. */
@@ -75,13 +77,14 @@ export class LogFolder {
       );
     }
     if (found === null) await this.#create();
-    this.found({ holdsRecords });
+    this.found({ isIdSynced: hasSyncedId(names), isUnused: names.every((name) => name === METADATA_NAME) });
     return names;
   }
 
   /** In the place of `open`, for a folder that is known to be there with its topic id. */
-  found({ holdsRecords }: { holdsRecords: boolean }): void {
-    this.#isPrepared = holdsRecords;
+  found({ isIdSynced, isUnused }: { isIdSynced: boolean; isUnused: boolean }): void {
+    this.#isIdSynced = isIdSynced;
+    this.#isUnused = isUnused;
     this.#noted = this.shared.noteFolder();
   }
 
@@ -108,30 +111,29 @@ export class LogFolder {
   }
 
   /**
-   * Creates a segment's file. The topic id is synced before that, so that records never lie in a folder without one.
+   * Creates a segment's file. The topic id is durable before that, so that records never lie in a folder without one.
+   * For the first segment, the copy in the broker's checkpoint is enough (docs/adr/0071).
    */
   async prepare(segment: Segment): Promise<void> {
-    if (!this.#isPrepared) {
-      const { disk } = this.shared;
-      const file = await disk.open(this.#at(METADATA_NAME), { create: true });
-      if (file === null) throw new TidemarkError("DISK_FAILED", `${this.#at(METADATA_NAME)} no longer exists`);
-      try {
-        // Written again: the disk may have lost it since, without an error.
-        await file.write([encodePartitionMetadata(this.topicId)], 0);
-        await file.sync();
-      } finally {
-        await file.close();
-      }
-      this.#areEntriesDirty = true;
-      await this.shared.syncFolderName(this.#noted);
-      this.#isPrepared = true;
+    const needsNoSync = this.#isUnused && this.shared.hasStoredTopicId(this.path, this.topicId);
+    this.#isUnused = false;
+    if (!needsNoSync) {
+      if (!this.#isIdSynced) await this.#syncTopicId();
+      // No segment is begun before those in front of it can be found again: a power cut never leaves a hole.
+      await this.syncEntries();
     }
-    // No segment is begun before those in front of it can be found again: a power cut never leaves a hole.
-    await this.syncEntries();
     await this.shared.files.use(segment.path, { create: true }, async () => undefined);
     // Only now: a sync of the folder before the file was there would have said nothing of it.
     this.#areEntriesDirty = true;
     segment.isOnDisk = true;
+  }
+
+  async #syncTopicId(): Promise<void> {
+    // Written again: the disk may have lost it since, without an error.
+    await this.#write(METADATA_NAME, encodePartitionMetadata(this.topicId));
+    await this.shared.syncFolderName(this.#noted);
+    this.#isIdSynced = true;
+    this.#isUnused = false;
   }
 
   /** Files may have been created. */
@@ -269,7 +271,9 @@ export class LogFolder {
     return null;
   }
 
+  /** No record counts as synced before this has run, so synced records always have a synced `partition.metadata`. */
   async writeEpochs(epochs: LeaderEpochCache): Promise<void> {
+    if (!this.#isIdSynced) await this.#syncTopicId();
     await swapFile(this.shared.disk, this.#at(EPOCHS_NAME), epochs.encode());
     this.#areEntriesDirty = true;
     await this.syncEntries();

@@ -1,7 +1,7 @@
 import { MemoryPool } from "#base/memory-pool.ts";
 import { CoalescedTask } from "#base/coalesced-task.ts";
 import { DONE } from "#base/empty.ts";
-import type { Offset } from "#base/ids.ts";
+import type { Offset, TopicId } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { runAtOnce, type TimeSlices } from "#base/time-slices.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
@@ -41,6 +41,8 @@ export class SharedStorage {
   readonly backgroundSync = new BackgroundSync();
   /** Resolves when the broker's checkpoint records no synced end above `end` for this partition directory. */
   lowerSyncedEnd: (folder: string, end: Offset) => Promise<void> = () => DONE;
+  /** Whether recovery could restore this directory's topic id from the broker's checkpoint after a power loss. */
+  hasStoredTopicId: (folder: string, topicId: TopicId) => boolean = () => false;
   /** `log.verify.all.reads.enable`. */
   readonly verifiesAllReads: boolean;
   readonly #rootSync = new CoalescedTask(() => this.disk.syncFolder(""));

@@ -38,6 +38,10 @@ export class Checkpoints {
   /** Of Kafka's files that are up to date; null for one that need not exist. */
   readonly #crcs: Map<Mark, number | null>;
   readonly #saves = new CoalescedTask(() => this.#write());
+  /** The directories whose topic id no completed write has, each with the first generation that will. */
+  readonly #unsavedIds = new Map<string, number>();
+  /** This process has written the files, and has seen no failure or damage since. */
+  #isSaved = false;
   #state: DirectoryState;
   #generation: number;
   #isChanged = true;
@@ -70,10 +74,16 @@ export class Checkpoints {
     return this.#known.get(folder);
   }
 
+  /** The topic id that the files hold durably; null if that is not certain. */
+  storedTopicId(folder: string): TopicId | null {
+    return this.#isSaved && !this.#unsavedIds.has(folder) ? (this.#known.get(folder)?.topicId ?? null) : null;
+  }
+
   set(folder: string, checkpoint: PartitionCheckpoint): void {
     const before = this.#known.get(folder);
     if (before !== undefined && isSame(before, checkpoint)) return;
     this.#known.set(folder, checkpoint);
+    if (before?.topicId !== checkpoint.topicId) this.#unsavedIds.set(folder, this.#generation + 1);
     this.#isChanged = true;
     for (const mark of MARKS) if (before?.[mark] !== checkpoint[mark]) this.#crcs.delete(mark);
   }
@@ -87,6 +97,7 @@ export class Checkpoints {
   /** The next save writes every file. */
   invalidate(): void {
     this.#isChanged = true;
+    this.#isSaved = false;
     this.#hasCanary = false;
     this.#crcs.clear();
   }
@@ -118,6 +129,8 @@ export class Checkpoints {
       await swapFile(disk, CHECKSUMS_NAME, checksums);
       await disk.syncFolder("");
       if (!this.#hasCanary) await this.#writeCanary();
+      this.#isSaved = true;
+      for (const [folder, first] of this.#unsavedIds) if (first <= head.generation) this.#unsavedIds.delete(folder);
     } catch (error) {
       this.invalidate();
       throw error;

@@ -33,7 +33,7 @@ import { readOrDamaged, readStored } from "#ports/stored-file.ts";
 import { isDamagedCopy } from "./decide/topic-id.ts";
 import { DAMAGE_NAME, METADATA_NAME } from "../files/file-names.ts";
 import type { LogSummary } from "../recovery/log-summary.ts";
-import { decodePartitionMetadata, encodePartitionMetadata } from "../files/partition-metadata.ts";
+import { decodePartitionMetadata, encodePartitionMetadata, hasSyncedId } from "../files/partition-metadata.ts";
 
 const IO_ERROR_NAME = "io-error";
 const STRAY_SUFFIX = ".stray";
@@ -345,9 +345,9 @@ export class DataFolder {
         this.#noteLost([folder]);
         return { topicId, refusal: null };
       }
-      // The file is synced only before the first record, so a power failure may leave an empty log without it.
-      const hasRecords = (await this.#disk.list(folder)).some((name) => name.endsWith(".log"));
-      if (hasRecords) this.#logger.warn(DAMAGED_FILE, { file: path, problem: "the topic id is damaged or missing" });
+      // The file is synced only with the first records, so a power failure may leave a new log without it.
+      const wasSynced = hasSyncedId(await this.#disk.list(folder));
+      if (wasSynced) this.#logger.warn(DAMAGED_FILE, { file: path, problem: "the topic id is damaged or missing" });
       await replaceFile(this.#disk, path, encodePartitionMetadata(expected));
       return { topicId: expected, refusal: null };
     } catch (error) {
@@ -375,6 +375,11 @@ export class DataFolder {
   /** Null when the checkpoint files do not name the folder. */
   checkpointOf(folder: string): PartitionCheckpoint | null {
     return this.#checkpoints.get(folder) ?? null;
+  }
+
+  /** See SharedStorage.hasStoredTopicId. */
+  hasStoredTopicId(folder: string, topicId: TopicId): boolean {
+    return this.#checkpoints.storedTopicId(folder) === topicId;
   }
 
   /** The partitions may lack records that this broker has acknowledged. Stored until a registration has reported it. */

@@ -1,4 +1,5 @@
 import { type TopicId, topicId } from "#base/ids.ts";
+import { EPOCHS_NAME } from "./file-names.ts";
 
 const utf8 = new TextDecoder();
 
@@ -9,6 +10,10 @@ const utf8 = new TextDecoder();
 export function encodePartitionMetadata(id: TopicId): Uint8Array {
   return new TextEncoder().encode(`version: 0\ntopic_id: ${Buffer.from(id, "hex").toString("base64url")}\n`);
 }
+
+/** Whether the files of a partition directory show that its `partition.metadata` was synced. */
+export const hasSyncedId = (names: readonly string[]): boolean =>
+  names.includes(EPOCHS_NAME) && names.some((name) => name.endsWith(".log"));
 
 /** Null when the content is none. */
 export function decodePartitionMetadata(content: Uint8Array): TopicId | null {

@@ -95,7 +95,7 @@ export async function restoreLog(
     summary.producers === null ? await folder.readSnapshot(logEnd, nowMs) : producersOf(summary.producers, nowMs);
   if (producers === null) return null;
   const holdsRecords = summary.segments.length > 0;
-  folder.found({ holdsRecords });
+  folder.found({ isIdSynced: holdsRecords && logEnd > 0, isUnused: !holdsRecords && logEnd === 0 });
   const segments = holdsRecords ? segmentsOf(folder, summary, nowMs) : [folder.newSegment(logEnd, nowMs)];
   const epochs = new LeaderEpochCache();
   for (const [epoch, start] of summary.epochs) epochs.assign(epoch, start);
