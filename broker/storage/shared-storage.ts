@@ -1,6 +1,7 @@
 import { MemoryPool } from "#base/memory-pool.ts";
 import { CoalescedTask } from "#base/coalesced-task.ts";
 import { DONE } from "#base/empty.ts";
+import { FairSemaphore } from "#base/fair-semaphore.ts";
 import type { Offset, TopicId } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { runAtOnce, type TimeSlices } from "#base/time-slices.ts";
@@ -19,6 +20,8 @@ const TAIL_BYTES_MAX = 48 * 1024 * 1024;
 const INDEX_BYTES_MAX = 16 * 1024 * 1024;
 export const READ_BLOCK_BYTES = 1024 * 1024;
 const READ_BLOCKS_KEPT = 4;
+/** Enough to keep the thread pool busy, and few enough to keep its queue short. */
+export const COLD_WRITES_AT_ONCE = 32;
 /** A log that is closing has its segment, two indexes and one state file open. */
 const FILES_PER_CLOSING_LOG = 4;
 
@@ -38,6 +41,8 @@ export class SharedStorage {
   readonly slices: Pick<TimeSlices, "run">;
   /** After a failover all logs save their leader epochs. One at a time leaves the disk to the records. */
   readonly epochSaves = new Semaphore(1);
+  /** Writes that must first create or open files, by topic: thousands of them must not delay other topics. */
+  readonly coldWrites = new FairSemaphore(Number.POSITIVE_INFINITY, { places: COLD_WRITES_AT_ONCE });
   readonly backgroundSync = new BackgroundSync();
   /** Resolves when the broker's checkpoint records no synced end above `end` for this partition directory. */
   lowerSyncedEnd: (folder: string, end: Offset) => Promise<void> = () => DONE;

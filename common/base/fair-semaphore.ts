@@ -1,27 +1,28 @@
 /**
- * Lets one piece of work run at a time. The groups of those that wait have their turns one after another, so that a
+ * Limits how much work runs at a time. The groups of those that wait have their turns one after another, so that a
  * group with much work holds the others up by one piece each.
  */
 export class FairSemaphore {
   readonly #waitingMax: number;
-  #isBusy = false;
+  #free: number;
   /** By group. The next turn is that of the first one. No list is empty. */
   readonly #waiting = new Map<string, (() => void)[]>();
 
   /** @param waitingMax  how much of one group may wait. */
-  constructor(waitingMax: number) {
+  constructor(waitingMax: number, { places = 1 } = {}) {
+    this.#free = places;
     this.#waitingMax = waitingMax;
   }
 
   /** Runs `work` when its turn has come, and settles with it. Null: it is not run, as too much of its group waits. */
   async pass<T>(group: string, work: () => Promise<T>): Promise<T | null> {
-    if (this.#isBusy) {
+    if (this.#free > 0) this.#free--;
+    else {
       const waiting = this.#waiting.get(group) ?? [];
       if (waiting.length === this.#waitingMax) return null;
       this.#waiting.set(group, waiting);
       await new Promise<void>((resolve) => waiting.push(resolve));
     }
-    this.#isBusy = true;
     try {
       return await work();
     } finally {
@@ -33,7 +34,7 @@ export class FairSemaphore {
   #next(): void {
     const [first] = this.#waiting;
     if (first === undefined) {
-      this.#isBusy = false;
+      this.#free++;
       return;
     }
     const [group, waiting] = first;

@@ -1,6 +1,8 @@
 import type { Clock } from "#base/clock.ts";
 import type { Offset } from "#base/ids.ts";
+import { topicOfFolder } from "../directory/checkpoint-format.ts";
 import type { LogFolder } from "../log-folder.ts";
+import type { Segment } from "../segment.ts";
 import type { Tail, TailWrite } from "./tail.ts";
 import { VerifiedRange } from "../read/verified-range.ts";
 
@@ -115,6 +117,14 @@ export class LogWriter {
     const { folder, tail } = this.#log;
     const segment = tail.nextWrite(1)?.segment;
     if (segment === undefined) return false;
+    // A busy log does not queue at a segment roll.
+    const isClosed = segment.isOnDisk && folder.shared.files.peek(segment.path) === null;
+    if (!isClosed && !this.#log.persistence.mustCopyEpochs) return await this.#writeTo(segment);
+    return (await folder.shared.coldWrites.pass(topicOfFolder(folder.path), () => this.#writeTo(segment))) === true;
+  }
+
+  async #writeTo(segment: Segment): Promise<boolean> {
+    const { folder, tail } = this.#log;
     if (!segment.isOnDisk) await folder.prepare(segment);
     while (this.#log.persistence.mustCopyEpochs) await this.#log.persistence.copyEpochs();
     const write = tail.nextWrite(WRITE_BYTES_MAX);

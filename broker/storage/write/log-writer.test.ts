@@ -1,0 +1,23 @@
+import { expect, test } from "@jest/globals";
+import { leaderEpoch } from "#base/ids.ts";
+import { silent } from "#base/logging.ts";
+import { FakeClock } from "#base/testing/fake-clock.ts";
+import { defaultLogConfig } from "../log-config.ts";
+import { PartitionLog } from "../partition-log.ts";
+import { COLD_WRITES_AT_ONCE, SharedStorage } from "../shared-storage.ts";
+import { batchOf, TOPIC_ID } from "../testing/log-fixture.ts";
+import { MemoryDisk } from "../testing/memory-disk.ts";
+
+test("a topic's first write does not wait for all earlier first writes of another topic", async () => {
+  const [disk, clock] = [new MemoryDisk(), new FakeClock()];
+  const ports = { disk, clock, logger: silent, shared: new SharedStorage(disk) };
+  const options = { ...ports, topicId: TOPIC_ID, config: defaultLogConfig, checkpoint: null, isCleanStart: false };
+  const folders = [...Array.from({ length: 6 * COLD_WRITES_AT_ONCE }, (_, index) => `wide-${index}`), "other-0"];
+  const written: string[] = [];
+  for (const { log } of await Promise.all(folders.map((folder) => PartitionLog.open({ ...options, folder })))) {
+    log.listen({ onAckable: () => void written.push(log.folder) });
+    log.appendAsLeader(batchOf(["a"]), { leaderEpoch: leaderEpoch(0), nowMs: 0 });
+  }
+  while (written.length < folders.length) await clock.advance(0);
+  expect(written.indexOf("other-0")).toBeLessThan(2 * COLD_WRITES_AT_ONCE);
+});
