@@ -114,6 +114,18 @@ describe("a leader and its followers", () => {
     ).toEqual([1, 2, 3]);
   });
 
+  test("a follower's lag time starts when the leader has written the record", async () => {
+    await started([1, 2, 3], 2);
+    for (const broker of [1, 3]) cluster.log(broker).isStalled = true;
+    cluster.produce(1, "a");
+    await cluster.clock.advance(60_000);
+    cluster.log(1).write();
+    await cluster.clock.advance(29_000);
+    expect(cluster.proposals()).toEqual([]);
+    await cluster.clock.advance(2000);
+    expect(cluster.proposals()[0]?.isr.map((one) => one.broker)).toEqual([1, 2]);
+  });
+
   test("a follower of a partition that was idle for long has the full lag time for the next record", async () => {
     await started([1, 2, 3], 2);
     await cluster.clock.advance(60_000);

@@ -441,7 +441,9 @@ export class Leadership {
 
   /** Called a few times a second unless `isSettled`, because followers fall behind as time passes. */
   tick(): void {
-    this.noteCaughtUp();
+    // Records are pushed before they are written. A follower does not lag by records that its leader has yet to write.
+    const written = { nowMs: this.#ports.clock.monotonic(), logEnd: this.#partition.log.writtenEnd };
+    for (const follower of this.#followers) follower.progress = afterQuiet(follower.progress, written);
     this.#proposals.resendIfOverdue();
     this.#proposals.propose();
     this.advance();
