@@ -318,7 +318,7 @@ bench-start: setup ## Compare the time of a clean start with 10,000 partitions w
 
 .PHONY: bench-partitions
 bench-partitions: setup ## Compare idle cost, first writes and the stop of 10,000 partitions with the commit BASE
-	@$(NODE) bench/main.ts partitions "$(BASE)"
+	@$(NODE) bench/main.ts partitions "$(BASE)" $(ARGS)
 
 .PHONY: bench-damage
 bench-damage: setup ## Measure consumer delay and repair time for a damaged batch, and produce latency during a scrub
