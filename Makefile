@@ -293,11 +293,11 @@ bench: setup ## Measure all details of docs/reference/benchmarks.md, which takes
 	@$(NODE) bench/main.ts details $(ARGS)
 
 .PHONY: bench-headlines
-bench-headlines: setup ## Measure the headline figures against Apache Kafka within an hour (ARGS=--smoke tests the run)
+bench-headlines: setup ## Measure the headline figures against Apache Kafka in two hours (ARGS=--smoke tests the run)
 	@$(NODE) bench/main.ts headlines $(ARGS)
 
 .PHONY: bench-aims
-bench-aims: setup ## Measure the headline figures and all performance aims in one run, within two hours (ARGS=--help)
+bench-aims: setup ## Measure the headline figures and all performance aims in one run of over three hours (ARGS=--help)
 	@$(NODE) bench/main.ts headlines --aims $(ARGS)
 
 .PHONY: bench-limits

@@ -12,7 +12,7 @@ interface Benchmark {
 const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   headlines: {
     program: "bench/headlines/main.ts",
-    summary: "Measure the headline figures beside Apache Kafka, in an hour",
+    summary: "Measure the headline figures beside Apache Kafka, in two hours",
   },
   details: { program: "bench/figures/main.ts", summary: "Measure the details of the benchmarks page, in many hours" },
   against: {

@@ -2,6 +2,7 @@ import path from "node:path";
 import type { Client } from "../workloads/client.ts";
 import { root } from "../systems/jars.ts";
 import type { Row } from "../report/report.ts";
+import type { Disturbance } from "../measurement/disturbance.ts";
 import { summarise } from "../measurement/statistics.ts";
 import type { Running, StartOptions, System } from "../systems/system.ts";
 import type { WarmUp, WarmUpRule } from "../measurement/warm-up.ts";
@@ -24,6 +25,7 @@ export interface Context {
   readonly client: Client;
   readonly extent: Extent;
   readonly onWarmUp: (warmUp: WarmUp) => void;
+  readonly onDisturbance?: (disturbance: Disturbance) => void;
   /** Warm-ups end by this value of `nowMs()`, unless they have not had their minimum. */
   readonly warmUpUntilMs?: number;
   /** Stops a workload before its next round. */

@@ -13,7 +13,7 @@ import { plotsOf } from "../report/plots.ts";
 import { renewedDetails } from "../report/renewal.ts";
 import { tableOf } from "../report/report.ts";
 import { killStartedAtExit } from "../systems/system.ts";
-import { tidemarkSystem } from "../systems/tidemark-system.ts";
+import { packagedTidemark } from "../systems/tidemark-system.ts";
 import { FULL_WARM_UP, type WarmUp } from "../measurement/warm-up.ts";
 
 const help = `Usage: node bench/main.ts details [--quick] [--figures LIST] [--system NAME] [--out FILE] [--renew]
@@ -44,7 +44,7 @@ const quick: Extent = {
   runs: 2,
   windowMs: 10_000,
   coldWindowMs: 20_000,
-  warmUp: { roundMs: 3000, kafkaMinimumMs: 0 },
+  warmUp: { roundMs: 3000, kafkaMinimumMs: 0, tidemarkMinimumMs: 0 },
   clientWarmUpMs: 5000,
   backlogRecords: 300_000,
   oldBacklogMs: 0,
@@ -113,7 +113,7 @@ async function main(): Promise<number> {
   const warmUps: WarmUp[] = [];
   const jars = await kafkaJars();
   if (!jars.ok) say(`measuring Tidemark only, because Apache Kafka is unavailable: ${jars.reason}`);
-  const systems = jars.ok ? [tidemarkSystem, kafkaSystem(jars.folder)] : [tidemarkSystem];
+  const systems = jars.ok ? [packagedTidemark, kafkaSystem(jars.folder)] : [packagedTidemark];
   const context: Context = {
     systems: systems.filter(({ name }) => values.system === undefined || name.toLowerCase().endsWith(values.system)),
     client: jars.ok ? javaClient(jars.folder) : nodeClient,

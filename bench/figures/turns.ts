@@ -1,9 +1,10 @@
 import type { WindowTimes } from "../workloads/load.ts";
+import { type Disturbance, isDisturbed, lastWarmUpRounds, publishedAttempt } from "../measurement/disturbance.ts";
 import { cpuSeconds, nowMs } from "../measurement/machine.ts";
 import { digits } from "../report/report.ts";
 import type { Running } from "../systems/system.ts";
 import { hasSettled, needsRound, ROUNDS_MIN } from "../measurement/warm-up.ts";
-import { type Context, type Pair, say } from "./context.ts";
+import { type Context, type Figures, note, type Pair, say } from "./context.ts";
 
 /** A workload that is measured in rounds. */
 export interface Turn<W> {
@@ -13,7 +14,7 @@ export interface Turn<W> {
   /** The work per broker CPU-second, which shows whether a system is warm. */
   figureOf(window: W): number;
   describe(pair: Pair, window: W): string;
-  /** Called with each measured round. */
+  /** Called with each round that counts, after the last round. */
   seen(pair: Pair, window: W): void;
 }
 
@@ -40,12 +41,18 @@ export const repeating =
 
 /**
  * Warms up each system on one workload, and reports each warm-up to the context. Kafka goes first: if time runs short,
- * it is Tidemark that is measured too early.
+ * it is Tidemark that is measured too early. Resolves to the last rounds of each system.
  */
-export async function warmUp(context: Context, pairs: readonly Pair[], workload: string, round: Round): Promise<void> {
-  const { roundMs, kafkaMinimumMs } = context.extent.warmUp;
+export async function warmUp(
+  context: Context,
+  pairs: readonly Pair[],
+  workload: string,
+  round: Round,
+): Promise<Figures> {
+  const { roundMs, kafkaMinimumMs, tidemarkMinimumMs } = context.extent.warmUp;
   const { warmUpUntilMs = Number.POSITIVE_INFINITY } = context;
   const ordered = pairs.toSorted((one, other) => Number(isKafka(other)) - Number(isKafka(one)));
+  const last: Figures = {};
   for (const [index, pair] of ordered.entries()) {
     const [rounds, startMs] = [[] as number[], nowMs()];
     // This round, and the fewest rounds that the remaining systems need.
@@ -54,7 +61,7 @@ export async function warmUp(context: Context, pairs: readonly Pair[], workload:
     const progress = () => {
       const neededMs = (neededRounds * (nowMs() - startMs)) / Math.max(1, rounds.length);
       const hasTimeLeft = rounds.length < ROUNDS_MAX && nowMs() + neededMs <= warmUpUntilMs;
-      return { rounds, lackingMs: isKafka(pair) ? kafkaMinimumMs - loaded() : 0, hasTimeLeft };
+      return { rounds, lackingMs: (isKafka(pair) ? kafkaMinimumMs : tidemarkMinimumMs) - loaded(), hasTimeLeft };
     };
     while (needsRound(progress())) {
       context.signal?.throwIfAborted();
@@ -65,7 +72,9 @@ export async function warmUp(context: Context, pairs: readonly Pair[], workload:
     }
     const seconds = Math.round((nowMs() - startMs) / 1000);
     context.onWarmUp({ workload, system: pair.system.name, rounds, seconds, isSettled: hasSettled(rounds) });
+    last[pair.system.name] = lastWarmUpRounds(rounds);
   }
+  return last;
 }
 
 /** Calls `measure` once per round and system, alternating between the systems. */
@@ -82,16 +91,37 @@ export async function alternate(
   }
 }
 
-/** Warms up all systems on a workload, then measures them alternately. */
-export async function warmTurns<W>(context: Context, pairs: readonly Pair[], turn: Turn<W>): Promise<void> {
-  // Warm-up rounds are compared only with each other, so they include the start of their client.
-  await warmUp(context, pairs, turn.workload, async (pair, windowMs) =>
-    turn.figureOf(await turn.measure(pair, { warmUpMs: 0, windowMs })),
-  );
+interface Attempt<W> {
+  readonly figures: Figures;
+  readonly windows: [Pair, W][];
+}
+
+async function measureAttempt<W>(context: Context, pairs: readonly Pair[], turn: Turn<W>): Promise<Attempt<W>> {
   const { clientWarmUpMs: warmUpMs, windowMs } = context.extent;
+  const attempt: Attempt<W> = { figures: {}, windows: [] };
   await alternate(context, pairs, async (pair) => {
     const window = await turn.measure(pair, { warmUpMs, windowMs });
     say(turn.describe(pair, window));
-    turn.seen(pair, window);
+    note(attempt.figures, pair.system.name, turn.figureOf(window));
+    attempt.windows.push([pair, window]);
   });
+  return attempt;
+}
+
+/** Warms up all systems on a workload, then measures them alternately. A disturbed measurement is repeated once. */
+export async function warmTurns<W>(context: Context, pairs: readonly Pair[], turn: Turn<W>): Promise<void> {
+  const { workload } = turn;
+  // Warm-up rounds include the start of their client.
+  const warm = await warmUp(context, pairs, workload, async (pair, windowMs) =>
+    turn.figureOf(await turn.measure(pair, { warmUpMs: 0, windowMs })),
+  );
+  let attempt = await measureAttempt(context, pairs, turn);
+  if (isDisturbed(attempt.figures, warm)) {
+    say(`${workload} is disturbed: a system is slower than in its warm-up, so the rounds are repeated`);
+    const repeated = await measureAttempt(context, pairs, turn);
+    const disturbance: Disturbance = { workload, warmUp: warm, attempts: [attempt.figures, repeated.figures] };
+    context.onDisturbance?.(disturbance);
+    if (publishedAttempt(disturbance) === 1) attempt = repeated;
+  }
+  for (const [pair, window] of attempt.windows) turn.seen(pair, window);
 }

@@ -15,8 +15,8 @@ const absolute = (limit: number): Aim => ({ limit, isRelative: false });
 /** In the order of the table. A figure with `null` is shown for comparison. */
 export const AIMS: Readonly<Partial<Record<FigureId, Aim | null>>> = {
   produceJava: timesKafka(2.3),
-  produceLibrdkafka: timesKafka(2.3),
-  produceFloor: absolute(0.6),
+  produceLibrdkafka: timesKafka(2.8),
+  produceFloor: absolute(0.55),
   produceSmall: timesKafka(2.5),
   produceLz4: timesKafka(2.5),
   produceTls: timesKafka(2.5),
@@ -25,15 +25,15 @@ export const AIMS: Readonly<Partial<Record<FigureId, Aim | null>>> = {
   singleLatencyFloor: absolute(1.5),
   tail: timesKafka(2),
   backlog: timesKafka(1.3),
-  oldBacklogCached: timesKafka(1.3),
-  oldBacklogEvicted: timesKafka(1.3),
+  oldBacklogCached: timesKafka(1),
+  oldBacklogEvicted: timesKafka(1),
   catchUp: timesKafka(1.3),
   compactionCpu: timesKafka(1),
   compaction: timesKafka(2),
   compactionLatency: absolute(1.5),
   packagedIdle: absolute(70),
   packagedConnections: absolute(30),
-  partitionsStop: absolute(5),
+  partitionsStop: absolute(10),
   partitionsStart: absolute(1),
 };
 

@@ -11,7 +11,7 @@ import { nowMs } from "../measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
 import { warmUpTableOf } from "../report/report.ts";
 import { killStartedAtExit } from "../systems/system.ts";
-import { tidemarkSystem } from "../systems/tidemark-system.ts";
+import { packagedTidemark } from "../systems/tidemark-system.ts";
 import { AIM_STAGES } from "./aim-stages.ts";
 import {
   aimsOf,
@@ -22,25 +22,24 @@ import {
   headlinesOf,
   withHeadlines,
 } from "./render.ts";
-import { type Result, UNPUBLISHED } from "./result.ts";
+import { noMeasurements, type Result, UNPUBLISHED } from "./result.ts";
 import { HeadlineRun } from "./run.ts";
 import { type Stage, STAGES } from "./stages.ts";
 
 const namesOf = (stages: readonly Stage[]): string[] => stages.map(({ name }) => name);
-const HELP = `Usage: node bench/main.ts headlines [--aims] [--smoke] [--stages LIST] | --publish FILE
-Measure the headline figures of Tidemark and Apache Kafka, in at most an hour.
-  --aims           also measure the figures of all performance aims, in at most two hours altogether
+const HELP = `Usage: node bench/main.ts headlines [--aims] [--smoke] [--stages LIST] [--resume FILE] | --publish FILE
+Measure the headline figures of Tidemark and Apache Kafka, in about two hours.
+  --aims           also measure the figures of all performance aims, in another 80 minutes
   --smoke          test the benchmark with very short rounds; its figures are not results
   --stages LIST    run only these stages (default: ${namesOf(STAGES).join()};
                    with --aims also ${namesOf(AIM_STAGES).join()})
+  --resume FILE    run only the stages that the JSON file of an earlier run lacks, on the same machine
   --publish FILE   measure nothing; write the table and chart of a run's JSON file to docs/
-Every value is saved at once to .cache/bench/headlines-*.json. A complete run without failures is published.`;
+Every stage is saved to .cache/bench/headlines-*.json. A complete run without failures is published.`;
 
 const cache = path.join(root, ".cache", "bench");
 /** One produce round takes at most 36 GB, and brokers throttle producers when the disk is nearly full. */
 const FREE_BYTES_MIN = 45e9;
-/** The run is stopped this long after the planned end of its last stage, whatever it has measured. */
-const OVERRUN_SECONDS_MAX = 80;
 
 type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims">>;
 
@@ -67,40 +66,50 @@ function publish(result: Result): void {
 
 /** Writes `base`.json atomically, and the table and chart beside it. */
 function save(result: Result, base: string): void {
-  result.seconds = Math.round(nowMs() / 1000);
   writeFileSync(`${base}.part`, jsonOf(result));
   renameSync(`${base}.part`, `${base}.json`);
   writeFileSync(`${base}.md`, reportOf(result, `${path.basename(base)}.svg`));
   writeFileSync(`${base}.svg`, headlineChartOf(result));
 }
 
-async function newResult(mode: Mode, memory: string): Promise<Result> {
-  const args = process.argv
-    .slice(2)
-    .filter((arg) => arg !== "--aims")
-    .join(" ");
+async function newResult(mode: Mode, memory: string): Promise<Required<Result>> {
   const git = await run("git", ["describe", "--always", "--dirty", "--exclude=*"]);
   const java = /version "([^"]+)"/.exec((await run("java", ["-version"])).output)?.[1];
   return {
     ...mode,
     isFinished: false,
-    command: `make bench-${mode.hasAims ? "aims" : "headlines"}${args === "" ? "" : ` ARGS="${args}"`}`,
+    command: `make bench-${mode.hasAims ? "aims" : "headlines"}`,
     date: today(),
     commit: git.status === 0 ? git.output.trim() : "unknown",
     setup: `${describeSetup()} on Java ${java}, librdkafka of ${librdkafkaBinding()}`,
     memory,
     seconds: 0,
-    figures: {},
-    workloads: {},
-    warmUps: [],
+    ...noMeasurements(),
+    otherPairs: [],
+    stages: [],
     failures: [],
   };
 }
 
-async function measure(mode: Mode, names: readonly string[]): Promise<number> {
+function readResult(file: string): Result {
+  const result = JSON.parse(readFileSync(file, "utf8")) as Result;
+  if (typeof result.isSmokeTest !== "boolean") throw new Error(`${file} is not the result of a run`);
+  return result;
+}
+
+/** `result` with the stages that the run of `file` has completed. */
+function resumed(result: Required<Result>, file: string): Required<Result> {
+  const earlier = readResult(file);
+  for (const key of ["setup", "commit", "isSmokeTest"] as const) {
+    if (earlier[key] === result[key]) continue;
+    throw new Error(`cannot resume ${file}: its ${key} is ${earlier[key]}, not ${result[key]}`);
+  }
+  return { ...result, ...earlier, hasAims: result.hasAims, command: result.command, isFinished: false, failures: [] };
+}
+
+async function measure(mode: Mode, names: readonly string[], resumedFile: string | undefined): Promise<number> {
   const { isSmokeTest } = mode;
   const stages = stagesOf(mode);
-  const limitSeconds = stages.at(-1)!.endsAtSeconds + OVERRUN_SECONDS_MAX;
   mkdirSync(cache, { recursive: true });
   const { bavail, bsize } = statfsSync(cache);
   if (!isSmokeTest && bavail * bsize < FREE_BYTES_MIN) throw new Error(`${cache} needs 45 GB of free disk space`);
@@ -108,32 +117,33 @@ async function measure(mode: Mode, names: readonly string[]): Promise<number> {
   if (!jars.ok) throw new Error(`Apache Kafka is unavailable: ${jars.reason}`);
   // Pinning touches nearly all free memory, which a smoke test should leave to other programs.
   const held = isSmokeTest ? undefined : await holdMemory(cache);
-  const result = await newResult(mode, held?.says ?? "not pinned");
+  const empty = await newResult(mode, held?.says ?? "not pinned");
+  const result = resumedFile === undefined ? empty : resumed(empty, resumedFile);
   const stamp = new Date().toISOString().slice(0, 19).replaceAll(":", "");
   const base = path.join(cache, `headlines-${isSmokeTest ? "SMOKE-TEST-" : ""}${stamp}`);
   say(`${result.setup}; ${result.memory}; saving to ${base}.json`);
-  const stop = (): void => {
+  const earlierSeconds = result.seconds;
+  const saveNow = (): void => {
+    result.seconds = earlierSeconds + Math.round(nowMs() / 1000);
     save(result, base);
-    console.error(`bench: stopped after ${limitSeconds} s; ${base}.json has the figures so far`);
-    process.exit(1);
   };
-  setTimeout(stop, limitSeconds * 1000 - nowMs()).unref();
+  const lacking = (): Stage[] => stages.filter(({ name }) => !result.stages.includes(name));
   // A callback of a failed stage must not end the run. The failure is noted, so the run is not published.
   process.on("uncaughtException", (error) => {
     console.error(error);
     result.failures.push({ stage: "background", error: error.message });
   });
-  const systems = [tidemarkSystem, kafkaSystem(jars.folder)];
-  const headlineRun = new HeadlineRun({ systems, client: javaClient(jars.folder) }, result, () => save(result, base));
-  await headlineRun.measure(stages.filter(({ name }) => names.includes(name))).finally(() => held?.release());
-  result.isFinished = true;
-  save(result, base);
+  const systems = [packagedTidemark, kafkaSystem(jars.folder)];
+  const headlineRun = new HeadlineRun({ systems, client: javaClient(jars.folder) }, result, saveNow);
+  await headlineRun.measure(lacking().filter(({ name }) => names.includes(name))).finally(() => held?.release());
+  result.isFinished = lacking().length === 0;
+  saveNow();
   console.log(`\n${reportOf(result, `${base}.svg`)}`);
   if (result.failures.length > 0) {
     console.error(`bench: failed: ${result.failures.map(({ stage }) => stage).join(", ")}; see ${base}.json`);
     return 1;
   }
-  if (!isSmokeTest && stages.every(({ name }) => names.includes(name))) publish(result);
+  if (!isSmokeTest && result.isFinished) publish(result);
   return 0;
 }
 
@@ -143,6 +153,7 @@ async function main(): Promise<number> {
       aims: { type: "boolean", default: false },
       smoke: { type: "boolean", default: false },
       stages: { type: "string" },
+      resume: { type: "string" },
       publish: { type: "string" },
       help: { type: "boolean", default: false },
     },
@@ -154,10 +165,8 @@ async function main(): Promise<number> {
     console.log(HELP);
     return values.help ? 0 : 1;
   }
-  if (values.publish === undefined) return await measure(mode, names);
-  const result = JSON.parse(readFileSync(values.publish, "utf8")) as Result;
-  if (typeof result.isSmokeTest !== "boolean") throw new Error(`${values.publish} is not the result of a run`);
-  publish(result);
+  if (values.publish === undefined) return await measure(mode, names, values.resume);
+  publish(readResult(values.publish));
   return 0;
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { aimsOf, headlineChartOf, headlinesOf, withHeadlines } from "./render.ts";
-import type { Result } from "./result.ts";
+import { noMeasurements, type Result } from "./result.ts";
 
 const result: Result = {
   isSmokeTest: false,
@@ -35,6 +35,25 @@ test("table and chart disclose an unsettled warm-up and overlapping ranges", () 
   }
 });
 
+test("of several pairs of clusters, the one with the lowest ratio is published", () => {
+  const pair = (tidemark: number, kafka: number) => ({
+    ...noMeasurements(),
+    figures: { produceJava: { Tidemark: [tidemark], "Apache Kafka": [kafka] } },
+  });
+  const table = headlinesOf({ ...result, otherPairs: [pair(300, 200), pair(150, 50)] });
+  expect(table).toContain("Java client | 300 MB | 200 MB | Tidemark, 1.5 × |");
+  expect(table).toContain("| 8.00 s | 2.00 s | Kafka, 4.0 × |");
+});
+
+test("a figure is marked as disturbed only if its repetition was disturbed too", () => {
+  const repeatedWith = (figure: number) => {
+    const attempts = [{ Tidemark: [50] }, { Tidemark: [figure] }] as const;
+    return headlinesOf({ ...result, disturbances: [{ workload: "latency", warmUp: { Tidemark: [100] }, attempts }] });
+  };
+  expect(repeatedWith(60)).toContain("(Apache Kafka not settled; disturbed)");
+  expect(repeatedWith(90)).not.toContain("disturbed");
+});
+
 test("a failed stage leaves its row in the table, without a ratio", () => {
   expect(headlinesOf(result)).toContain("| backlog read per leader CPU-second | 1,000 MB | – | – |");
   expect(headlinesOf(result)).toContain("The stage `backlog` failed");
@@ -52,8 +71,8 @@ test("an aim is a minimum or a maximum, for the ratio to Kafka or for Tidemark's
   const table = aimsOf({ ...result, figures });
   expect(table).toContain("| 2.00 × | ≥ 2.3 × Kafka: **missed** |");
   expect(table).toContain("| 4.00 × | ≤ 2 × Kafka: **missed** |");
-  expect(table).toContain("| ≥ 0.6 ×: met |");
-  expect(table).toContain("| ≤ 5 s: met |");
+  expect(table).toContain("| ≥ 0.55 ×: met |");
+  expect(table).toContain("| ≤ 10 s: met |");
   expect(table).toContain("| 1,000 MB | – | – | ≥ 1.3 × Kafka: **not measured** |");
 });
 

@@ -1,9 +1,10 @@
 import { withRegion } from "../report/document.ts";
 import { row } from "../figures/context.ts";
+import { persists } from "../measurement/disturbance.ts";
 import { tag } from "../report/plots.ts";
 import { cell, cellsOf, type Row } from "../report/report.ts";
 import { AIMS, verdictOf } from "./aims.ts";
-import { FIGURES, HEADLINES, type FigureId, type Result, UNPUBLISHED } from "./result.ts";
+import { FIGURES, HEADLINES, type FigureId, type Measurements, type Result, UNPUBLISHED } from "./result.ts";
 
 export const HEADLINE_CHART = "benchmarks-headlines.svg";
 export const HEADLINE_RESULT = "benchmarks-headlines.json";
@@ -19,21 +20,36 @@ interface Line {
   readonly overlaps: boolean;
 }
 
-function rowOf(result: Result, id: FigureId): Row {
+function rowOfPair({ figures, workloads, warmUps, disturbances = [] }: Measurements, id: FigureId): Row {
   const { name, unit, better } = FIGURES[id];
-  const unsettled = result.warmUps.filter(({ workload, isSettled }) => workload === result.workloads[id] && !isSettled);
-  const remark = unsettled.length === 0 ? "" : ` (${unsettled.map(({ system }) => system).join(", ")} not settled)`;
-  return row(result.figures[id] ?? {}, { group: "Produce", figure: name + remark, unit, better });
+  const unsettled = warmUps.filter(({ workload, isSettled }) => workload === workloads[id] && !isSettled);
+  const remarks = [
+    ...(unsettled.length === 0 ? [] : [`${unsettled.map(({ system }) => system).join(", ")} not settled`]),
+    ...(disturbances.some((one) => one.workload === workloads[id] && persists(one)) ? ["disturbed"] : []),
+  ];
+  const figure = remarks.length === 0 ? name : `${name} (${remarks.join("; ")})`;
+  return row(figures[id] ?? {}, { group: "Produce", figure, unit, better });
+}
+
+function advantageOf({ better, tidemark, kafka }: Row): number | undefined {
+  if (tidemark === undefined || kafka === undefined || tidemark.median <= 0 || kafka.median <= 0) return undefined;
+  return better === "more" ? tidemark.median / kafka.median : kafka.median / tidemark.median;
+}
+
+/** The row of the pair of clusters in which Tidemark compares worst. */
+function rowOf(result: Result, id: FigureId): Row {
+  const rank = (measured: Row): number => advantageOf(measured) ?? Number.POSITIVE_INFINITY;
+  return [result, ...(result.otherPairs ?? [])]
+    .map((pair) => rowOfPair(pair, id))
+    .reduce((worst, next) => (rank(next) < rank(worst) ? next : worst));
 }
 
 function lineOf(result: Result, id: FigureId): Line {
-  const { figure, unit, better, tidemark, kafka } = rowOf(result, id);
-  const line = { name: figure, cells: [cell(tidemark, unit), cell(kafka, unit)] };
-  if (tidemark === undefined || kafka === undefined || tidemark.median <= 0 || kafka.median <= 0) {
-    return { ...line, advantage: undefined, overlaps: false };
-  }
-  const advantage = better === "more" ? tidemark.median / kafka.median : kafka.median / tidemark.median;
-  return { ...line, advantage, overlaps: tidemark.least <= kafka.greatest && kafka.least <= tidemark.greatest };
+  const measured = rowOf(result, id);
+  const { figure, unit, tidemark, kafka } = measured;
+  const advantage = advantageOf(measured);
+  const overlaps = advantage !== undefined && tidemark!.least <= kafka!.greatest && kafka!.least <= tidemark!.greatest;
+  return { name: figure, cells: [cell(tidemark, unit), cell(kafka, unit)], advantage, overlaps };
 }
 
 const HEADLINE_IDS = Object.keys(HEADLINES) as FigureId[];
@@ -67,7 +83,7 @@ export function headlinesOf(result: Result, chartFile = HEADLINE_CHART): string 
     `Medians (minimum … maximum), measured by \`${result.command}\` in ${Math.round(result.seconds / 60)} minutes on`,
     `${result.date}: ${result.setup}. Memory: ${result.memory}.`,
     ...(result.isFinished ? [] : ["**The run did not finish.**"]),
-    ...result.failures.map(({ stage }) => `**The stage \`${stage}\` failed**, so its figures lack rounds.`),
+    ...result.failures.map(({ stage }) => `**The stage \`${stage}\` failed**, so its figures are incomplete.`),
   ];
   return [
     ...(result.isSmokeTest ? [`**${SMOKE_WARNING}**`] : []),

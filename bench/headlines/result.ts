@@ -1,4 +1,5 @@
 import type { Figures } from "../figures/context.ts";
+import type { Disturbance } from "../measurement/disturbance.ts";
 import type { WarmUp } from "../measurement/warm-up.ts";
 
 interface Figure {
@@ -53,18 +54,34 @@ export const FIGURES = {
 export type FigureId = keyof typeof FIGURES;
 
 /**
- * Figures that only the console shows. Users run the package, which needs less memory than a checkout. Nothing verifies
- * that an old backlog is still in the page cache.
+ * Figures that only the console shows. The page has the memory of a single broker instead. Nothing verifies that an old
+ * backlog is still in the page cache.
  */
 export const UNPUBLISHED: readonly FigureId[] = ["memoryIdle", "memoryConnections", "oldBacklogCached"];
 
+export interface Measurements {
+  /** The value of every round that counts. */
+  readonly figures: Partial<Record<FigureId, Figures>>;
+  /** The workload on which the systems were warmed up for a figure; cold figures have none. */
+  readonly workloads: Partial<Record<FigureId, string>>;
+  readonly warmUps: WarmUp[];
+  readonly disturbances?: Disturbance[];
+}
+
+export const noMeasurements = (): Required<Measurements> => ({
+  figures: {},
+  workloads: {},
+  warmUps: [],
+  disturbances: [],
+});
+
 /** The JSON file of a run. Table and chart derive from it alone. */
-export interface Result {
+export interface Result extends Measurements {
   /** True if the rounds were too short to mean anything. */
   readonly isSmokeTest: boolean;
   /** True if the run includes the stages of `make bench-aims`. */
   readonly hasAims?: boolean;
-  /** False while the run lasts, and if it was interrupted. */
+  /** False while the run lacks a stage. */
   isFinished: boolean;
   readonly command: string;
   readonly date: string;
@@ -73,10 +90,9 @@ export interface Result {
   /** Whether free memory was pinned, in words. */
   readonly memory: string;
   seconds: number;
-  /** The value of every measured round. */
-  readonly figures: Partial<Record<FigureId, Figures>>;
-  /** The workload on which the systems were warmed up for a figure; cold figures have none. */
-  readonly workloads: Partial<Record<FigureId, string>>;
-  readonly warmUps: WarmUp[];
+  /** The stages that repeat a produce workload on another pair of clusters. */
+  readonly otherPairs?: Measurements[];
+  /** The stages that have ended without a failure. */
+  readonly stages?: string[];
   readonly failures: { readonly stage: string; readonly error: string }[];
 }

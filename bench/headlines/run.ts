@@ -6,31 +6,34 @@ import { nowMs, sleep } from "../measurement/machine.ts";
 import { digits } from "../report/report.ts";
 import { isAlive, killClients, type Running, type System } from "../systems/system.ts";
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
-import { FIGURES, type Result } from "./result.ts";
+import { FIGURES, type Measurements, noMeasurements, type Result } from "./result.ts";
 import type { Stage, StageContext } from "./stages.ts";
 
-/** A stage that is this much later than planned is considered hung, and is abandoned. */
-const OVERRUN_MS_MAX = 180_000;
+/** The minimum warm-up of new clusters, and a margin. A stage that is later than this is abandoned as hung. */
+const OVERRUN_MS_MAX = FULL_WARM_UP.kafkaMinimumMs + FULL_WARM_UP.tidemarkMinimumMs + 180_000;
 /** How long an abandoned stage may take to delete its topics. */
 const CLEAN_UP_MS_MAX = 20_000;
 
-const FULL = { runs: 3, coldWindowMs: 0, warmUp: FULL_WARM_UP, backlogRecords: 1_000_000, oldBacklogMs: 600_000 };
+const FULL = { runs: 5, coldWindowMs: 0, warmUp: FULL_WARM_UP, backlogRecords: 1_000_000, oldBacklogMs: 600_000 };
 const SMOKE = {
   ...FULL,
   runs: 1,
-  warmUp: { roundMs: 2000, kafkaMinimumMs: 0 },
+  warmUp: { roundMs: 2000, kafkaMinimumMs: 0, tidemarkMinimumMs: 0 },
   backlogRecords: 100_000,
   oldBacklogMs: 0,
 };
 
-/** Runs stages one after the other, and saves the result after every value. `nowMs()` counts from the process start. */
+/** Runs stages one after the other, and saves the result after every stage. `nowMs()` counts from the process start. */
 export class HeadlineRun {
   readonly #base: Pick<Context, "systems" | "client">;
-  readonly #result: Result;
+  readonly #result: Required<Result>;
   readonly #save: () => void;
   readonly #clusters = new Map<System, Running>();
+  /** The `pair` of the stage that used the clusters last. */
+  #pair: number | undefined;
+  #stageEndsAtMs = 0;
 
-  constructor(base: Pick<Context, "systems" | "client">, result: Result, save: () => void) {
+  constructor(base: Pick<Context, "systems" | "client">, result: Required<Result>, save: () => void) {
     this.#base = base;
     this.#result = result;
     this.#save = save;
@@ -61,16 +64,33 @@ export class HeadlineRun {
   }
 
   async #stage(stage: Stage): Promise<void> {
-    const limitMs = Math.max(0, stage.endsAtSeconds * 1000 - nowMs()) + OVERRUN_MS_MAX;
+    this.#stageEndsAtMs = Math.max(this.#stageEndsAtMs, nowMs()) + stage.seconds * 1000;
+    // A disturbed workload repeats its measured rounds.
+    const limitMs = this.#stageEndsAtMs - nowMs() + stage.measuredSeconds * 1000 + OVERRUN_MS_MAX;
     const signal = AbortSignal.timeout(Math.round(limitMs));
-    if (stage.hasOwnClusters) await this.#stopClusters();
+    if (stage.hasOwnClusters || stage.pair !== this.#pair) await this.#stopClusters();
+    this.#pair = stage.pair;
     const pairs = stage.hasOwnClusters ? [] : await this.#pairs();
-    const work = stage.run(this.#contextOf(stage, signal), pairs);
+    const measured = noMeasurements();
+    const work = stage.run(this.#contextOf(stage, signal, measured), pairs);
     const overrun = once(signal, "abort").then(() => "overrun" as const);
-    if ((await Promise.race([work, overrun])) !== "overrun") return;
+    if ((await Promise.race([work, overrun])) !== "overrun") return this.#keep(stage, measured);
     killClients();
     await Promise.race([work.catch(() => undefined), sleep(CLEAN_UP_MS_MAX)]);
     throw new Error(`it did not end within ${Math.round(limitMs / 1000)} s`);
+  }
+
+  /** Only whole stages count, so that a resumed run never mixes the rounds of two pairs of clusters. */
+  #keep({ name, pair }: Stage, measured: Required<Measurements>): void {
+    const result = this.#result;
+    if (pair === undefined) {
+      Object.assign(result.figures, measured.figures);
+      Object.assign(result.workloads, measured.workloads);
+      result.warmUps.push(...measured.warmUps);
+      result.disturbances.push(...measured.disturbances);
+    } else result.otherPairs.push(measured);
+    result.stages.push(name);
+    this.#save();
   }
 
   /** The shared clusters. A cluster that has lost a process is replaced, and its warm-up starts again. */
@@ -88,7 +108,7 @@ export class HeadlineRun {
     return pairs;
   }
 
-  #contextOf(stage: Stage, signal: AbortSignal): StageContext {
+  #contextOf(stage: Stage, signal: AbortSignal, measured: Required<Measurements>): StageContext {
     const result = this.#result;
     const shortened = { clientWarmUpMs: Math.min(stage.times.clientWarmUpMs, 1000), windowMs: 2000 };
     let lastWorkload: string | undefined;
@@ -96,20 +116,19 @@ export class HeadlineRun {
       ...this.#base,
       extent: result.isSmokeTest ? { ...SMOKE, ...shortened } : { ...FULL, ...stage.times },
       signal,
-      warmUpUntilMs: result.isSmokeTest ? 0 : (stage.endsAtSeconds - stage.measuredSeconds) * 1000,
+      warmUpUntilMs: result.isSmokeTest ? 0 : this.#stageEndsAtMs - stage.measuredSeconds * 1000,
       onWarmUp: (warmUp) => {
         lastWorkload = warmUp.workload;
-        result.warmUps.push(warmUp);
-        this.#save();
+        measured.warmUps.push(warmUp);
       },
+      onDisturbance: (disturbance) => void measured.disturbances.push(disturbance),
       record: (id, { system }, value) => {
         if (signal.aborted) return;
         const { name, unit } = FIGURES[id];
         say(`${result.isSmokeTest ? "SMOKE TEST: " : ""}${system.name}: ${name}: ${digits(value)} ${unit}`);
-        result.figures[id] ??= {};
-        note(result.figures[id], system.name, value);
-        if (lastWorkload !== undefined && id !== "produceCold") result.workloads[id] = lastWorkload;
-        this.#save();
+        measured.figures[id] ??= {};
+        note(measured.figures[id], system.name, value);
+        if (lastWorkload !== undefined && id !== "produceCold") measured.workloads[id] = lastWorkload;
       },
     };
   }

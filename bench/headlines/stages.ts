@@ -21,8 +21,10 @@ export interface Stage {
   readonly name: string;
   /** The stage starts clusters itself, and the shared clusters are stopped before it. */
   readonly hasOwnClusters?: true;
-  /** The stage should end this long after the start of the run. Time that a stage does not use goes to the next one. */
-  readonly endsAtSeconds: number;
+  /** The stage shares its clusters only with the stages that have the same number. */
+  readonly pair?: number;
+  /** The planned duration. Time that a stage does not use goes to the next one. */
+  readonly seconds: number;
   /** The part of the stage's time that is kept for its measured rounds. */
   readonly measuredSeconds: number;
   readonly times: Pick<Extent, "clientWarmUpMs" | "windowMs">;
@@ -82,42 +84,52 @@ async function produceWithLibrdkafka(context: StageContext, pairs: readonly Pair
   });
 }
 
+const JAVA: Stage = {
+  name: "java",
+  seconds: 1000,
+  measuredSeconds: 280,
+  times: { clientWarmUpMs: 10_000, windowMs: 15_000 },
+  run: produceWithJava,
+};
+
+const LIBRDKAFKA: Stage = {
+  name: "librdkafka",
+  seconds: 600,
+  measuredSeconds: 210,
+  // This client has no JIT compiler.
+  times: { clientWarmUpMs: 2000, windowMs: 15_000 },
+  run: produceWithLibrdkafka,
+};
+
+/** The produce ratio differs more between pairs of clusters than between the rounds of one pair. */
+const repetition = (pair: number): Stage[] =>
+  [JAVA, LIBRDKAFKA].map((stage) => ({ ...stage, name: `${stage.name}-${pair}`, pair }));
+
 /** Stages share one cluster per system where they can, so that Kafka's JVMs stay warm. */
 export const STAGES: readonly Stage[] = [
   {
     name: "cold",
     hasOwnClusters: true,
-    endsAtSeconds: 330,
+    seconds: 550,
     measuredSeconds: 0,
     times: { clientWarmUpMs: 0, windowMs: 0 },
     run: cold,
   },
-  {
-    name: "java",
-    endsAtSeconds: 1250,
-    measuredSeconds: 170,
-    times: { clientWarmUpMs: 10_000, windowMs: 15_000 },
-    run: produceWithJava,
-  },
-  {
-    name: "librdkafka",
-    endsAtSeconds: 1900,
-    measuredSeconds: 125,
-    // This client has no JIT compiler.
-    times: { clientWarmUpMs: 2000, windowMs: 15_000 },
-    run: produceWithLibrdkafka,
-  },
+  ...repetition(1),
+  ...repetition(2),
+  JAVA,
+  LIBRDKAFKA,
   {
     name: "latency",
-    endsAtSeconds: 2500,
-    measuredSeconds: 140,
+    seconds: 650,
+    measuredSeconds: 235,
     times: { clientWarmUpMs: 10_000, windowMs: 10_000 },
     run: (context, pairs) => endToEndRuns(context, pairs, (pair, { p99 }) => context.record("latency", pair, p99)),
   },
   {
     name: "backlog",
-    endsAtSeconds: 3000,
-    measuredSeconds: 70,
+    seconds: 450,
+    measuredSeconds: 115,
     times: { clientWarmUpMs: 0, windowMs: 10_000 },
     run: (context, pairs) =>
       withBacklogs(context, pairs, () =>
@@ -126,8 +138,8 @@ export const STAGES: readonly Stage[] = [
   },
   {
     name: "compaction",
-    endsAtSeconds: 3500,
-    measuredSeconds: 180,
+    seconds: 500,
+    measuredSeconds: 300,
     times: { clientWarmUpMs: 3000, windowMs: 10_000 },
     run: (context, pairs) =>
       compactionRuns(context, pairs, (pair, { seconds, brokerCpuSeconds, p99BeforeMs, p99DuringMs }) => {

@@ -25,11 +25,11 @@ test("rounds without work or without CPU time settle nothing", () => {
   expect(hasSettled([Number.POSITIVE_INFINITY, 100, 100])).toBe(false);
 });
 
-test("a Kafka with a flat start still runs for four minutes, even when the time is up", () => {
+test("a Kafka with a flat start still runs for seven minutes, even when the time is up", () => {
   const rounds: number[] = [];
   const lackingMs = () => FULL_WARM_UP.kafkaMinimumMs - rounds.length * FULL_WARM_UP.roundMs;
   while (needsRound({ rounds, lackingMs: lackingMs(), hasTimeLeft: false })) rounds.push(17);
-  expect(rounds).toHaveLength(8);
+  expect(rounds).toHaveLength(14);
 });
 
 test("a rising system continues past its minimum until the time is up", () => {

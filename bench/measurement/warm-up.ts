@@ -8,12 +8,13 @@ export const ROUNDS_MIN = FLAT_ROUNDS + 1;
 
 export interface WarmUpRule {
   readonly roundMs: number;
-  /** How long a Kafka cluster must have been under load, counting all workloads since its start. */
+  /** How long a cluster must have been under load, counting all workloads since its start. */
   readonly kafkaMinimumMs: number;
+  readonly tidemarkMinimumMs: number;
 }
 
-/** On two cores, the JIT compilers of three Kafka brokers need about four minutes of load. */
-export const FULL_WARM_UP: WarmUpRule = { roundMs: 30_000, kafkaMinimumMs: 240_000 };
+/** On two cores, the JIT compilers of three Kafka brokers need about seven minutes of load, and V8 needs two. */
+export const FULL_WARM_UP: WarmUpRule = { roundMs: 30_000, kafkaMinimumMs: 420_000, tidemarkMinimumMs: 120_000 };
 
 /** How one system was warmed up on one workload. */
 export interface WarmUp {

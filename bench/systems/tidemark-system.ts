@@ -158,3 +158,9 @@ export const tidemarkOf = (checkout: string): System => ({
 });
 
 export const tidemarkSystem = tidemarkOf(root);
+
+/** The bundle of the npm package and the image, which is what users run. */
+export const packagedTidemark: System = {
+  name: "Tidemark",
+  start: (folder, options) => tidemarkSystem.start(folder, { ...options, isPackaged: true }),
+};

@@ -2,6 +2,7 @@ import path from "node:path";
 import { type Context, type Figures, folderOf, note, type Pair, say, withSystem } from "../figures/context.ts";
 import { deletingAfter } from "../figures/topics.ts";
 import { alternate, type Round, warmUp } from "../figures/turns.ts";
+import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { nowMs } from "../measurement/machine.ts";
 import { kafkaSystem } from "../systems/kafka-system.ts";
 import type { System } from "../systems/system.ts";
@@ -24,11 +25,12 @@ function withDirectoryStore(system: System, use: (pair: Pair) => Promise<void>):
 
 function contextOf(sizes: Sizes, { jars, roundMs }: { jars: string; roundMs: number }): Context {
   const { rounds: runs, windowMs, kafkaWarmUpMs: kafkaMinimumMs } = sizes;
+  const tidemarkMinimumMs = Math.min(kafkaMinimumMs, FULL_WARM_UP.tidemarkMinimumMs);
   const unused = { coldWindowMs: 0, clientWarmUpMs: 0, backlogRecords: 0, oldBacklogMs: 0 };
   return {
     systems: [],
     client: javaClient(jars),
-    extent: { runs, windowMs, warmUp: { roundMs, kafkaMinimumMs }, ...unused },
+    extent: { runs, windowMs, warmUp: { roundMs, kafkaMinimumMs, tidemarkMinimumMs }, ...unused },
     warmUpUntilMs: nowMs() + WARM_UP_ROUNDS_MAX * roundMs,
     onWarmUp: ({ system, workload, seconds, rounds, isSettled }) =>
       say(`RESULT warm-up of ${system}, ${workload}: ${seconds} s, ${rounds.length} rounds, settled: ${isSettled}`),

@@ -17,7 +17,7 @@ interface Hosted {
 }
 
 /** Warms up the broker on the request called `name`. `repeat` sends it for a while, and resolves to the count. */
-export type WarmUpOn = (name: string, repeat: () => Promise<number>) => Promise<void>;
+export type WarmUpOn = (name: string, repeat: () => Promise<number>) => Promise<unknown>;
 
 /** Microseconds of the broker's CPU time for a request that is sent again and again, after a warm-up. */
 async function costOf(
