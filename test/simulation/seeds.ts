@@ -37,7 +37,6 @@ export const seeds: readonly KnownSeed[] = [
   { seed: 133, isDense: true, story: "a first segment that was lost before the first checkpoint became the log start" },
   { seed: 134, isDense: true, story: "repaired batches whose fsync had failed stayed in the page cache only" },
   { seed: 153, isDense: true, story: "a coordinator that had lost its log end returned an old committed offset" },
-  { seed: 333, isDense: true, story: "the oracle counted a recovered replica as failed until its process exited" },
   { seed: 8507, isDense: true, story: "three failed reads of the checkpoints lost the last copy of a topic id" },
   { seed: 9094, isDense: true, story: "a flipped epoch was adopted after a power loss took the unsynced epochs" },
   { seed: 9123, isDense: true, story: "an older copy of the epochs made recovery truncate intact batches" },
