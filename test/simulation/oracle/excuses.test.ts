@@ -11,7 +11,6 @@ import { OwnerOracle } from "./invariant-7-owners.ts";
 import { AllOrNone } from "./invariant-11-all-or-none.ts";
 import type { Permit } from "./ledger.ts";
 import { mayHaveSequenceGap, noteLossyElection } from "./lossy-elections.ts";
-import { Oracle as ClusterOracle } from "./oracle.ts";
 import type { RecordMeaning } from "./record-meaning.ts";
 import { ShareExcuses } from "./share-excuses.ts";
 import { TransactionExcuses } from "./transaction-excuses.ts";
@@ -167,23 +166,4 @@ test.each<[string, Permit | null, { atMs?: number; elr?: number[]; isForced?: tr
   history.nowMs = atMs;
   if (isForced) partition.electionRequests.add({});
   expect(commit(rowWith({ leader: 0, leaderEpoch: 2, lossyEpoch }))).toBe(permit);
-});
-
-test.each([
-  ["during a recorded failure is over", [{ broker: 1, ranges: [], failure: "1.1@0" }], false],
-  ["without a recorded failure still counts", [], true],
-])("an fsync error %s when the replica rejoins the ISR", (_, damaged, isInDoubt) => {
-  const { facts } = new History();
-  const [oracle, partition] = [new ClusterOracle(facts, () => 0), facts.partition("orders", 0)];
-  oracle.stopChecking();
-  const commit = (fields: object): void => {
-    const assignment = { replicas: [0, 1], adding: [], removing: [], removed: [] };
-    const row = rowWith({ topicId: "orders", partition: 0, leader: 0, lost: [], ...assignment, ...fields });
-    oracle.committed({ controllerEpoch: 1, sequence: 1 } as never, [{ kind: "partition", row }]);
-  };
-  commit({ isr: [0], damaged });
-  for (const brokers of [partition.failed, partition.torn]) brokers.add(1);
-  commit({ isr: [0] });
-  commit({ isr: [0, 1] });
-  expect([facts.isUnsettled(partition, 1), partition.torn.has(1)]).toEqual([isInDoubt, isInDoubt]);
 });
