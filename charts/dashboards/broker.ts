@@ -112,7 +112,7 @@ const requests = [
   }),
   graph({
     title: "Memory for requests in flight",
-    description: "Share of each pool in use. Requests wait while their pool is full.",
+    description: "Share of each pool in use. Requests wait while their pool is full, but never for slabs.",
     unit: "percentunit",
     lines: [
       {
