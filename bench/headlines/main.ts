@@ -100,7 +100,7 @@ function readResult(file: string): Result {
 /** `result` with the stages that the run of `file` has completed. */
 function resumed(result: Required<Result>, file: string): Required<Result> {
   const earlier = readResult(file);
-  for (const key of ["setup", "commit", "isSmokeTest"] as const) {
+  for (const key of ["setup", "commit", "isSmokeTest", "memory"] as const) {
     if (earlier[key] === result[key]) continue;
     throw new Error(`cannot resume ${file}: its ${key} is ${earlier[key]}, not ${result[key]}`);
   }

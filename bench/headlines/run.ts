@@ -72,9 +72,14 @@ export class HeadlineRun {
     this.#pair = stage.pair;
     const pairs = stage.hasOwnClusters ? [] : await this.#pairs();
     const measured = noMeasurements();
+    const failureCount = this.#result.failures.length;
     const work = stage.run(this.#contextOf(stage, signal, measured), pairs);
     const overrun = once(signal, "abort").then(() => "overrun" as const);
-    if ((await Promise.race([work, overrun])) !== "overrun") return this.#keep(stage, measured);
+    if ((await Promise.race([work, overrun])) !== "overrun") {
+      // A resumed run forgets the failures, so it must repeat this stage.
+      if (this.#result.failures.length > failureCount) throw new Error("a background task failed");
+      return this.#keep(stage, measured);
+    }
     killClients();
     await Promise.race([work.catch(() => undefined), sleep(CLEAN_UP_MS_MAX)]);
     throw new Error(`it did not end within ${Math.round(limitMs / 1000)} s`);

@@ -1,0 +1,18 @@
+import { expect, jest, test } from "@jest/globals";
+import type { Client } from "../workloads/client.ts";
+import { noMeasurements, type Result } from "./result.ts";
+import { HeadlineRun } from "./run.ts";
+import type { Stage } from "./stages.ts";
+
+test("a stage during which a background task failed is left for a resumed run", async () => {
+  const log = jest.spyOn(console, "log").mockReturnValue();
+  const result = { ...noMeasurements(), stages: [], failures: [] } as unknown as Required<Result>;
+  const plan = { seconds: 1, measuredSeconds: 0, times: { clientWarmUpMs: 0, windowMs: 0 } };
+  const fail: Stage["run"] = () => Promise.resolve(void result.failures.push({ stage: "background", error: "reset" }));
+  await new HeadlineRun({ systems: [], client: {} as Client }, result, () => {}).measure([
+    { ...plan, name: "first", run: fail },
+    { ...plan, name: "second", run: () => Promise.resolve() },
+  ]);
+  log.mockRestore();
+  expect(result.stages).toEqual(["second"]);
+});
