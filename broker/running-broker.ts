@@ -186,9 +186,7 @@ export class RunningBroker {
       relieveMemory: ports.relieveMemory,
       slabs: ports.slabs,
     });
-    this.context.quotas.addMetrics(metrics);
-    this.context.space.addMetrics(metrics);
-    this.context.memory.addMetrics(metrics);
+    for (const part of [this.context.quotas, this.context.space, this.context.memory]) part.addMetrics(metrics);
     addFetchSessionMetrics(metrics, this.context.fetchSessions);
     addShareMetrics(metrics, this.context.shareSessions);
     this.authentication = this.#newAuthentication();
