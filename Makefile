@@ -300,6 +300,10 @@ bench-headlines: setup ## Measure the headline figures against Apache Kafka in t
 bench-aims: setup ## Measure the headline figures and all performance aims in one run of over three hours (ARGS=--help)
 	@$(NODE) bench/main.ts headlines --aims $(ARGS)
 
+.PHONY: bench-sizing
+bench-sizing: setup ## Measure the figures for sizing in half an hour, and write them to the benchmarks page
+	@$(NODE) bench/main.ts sizing
+
 .PHONY: bench-limits
 bench-limits: setup ## Measure memory and other clients' delay under the largest request of every API and route
 	@$(NODE) bench/main.ts limits

@@ -15,6 +15,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: "Measure the headline figures beside Apache Kafka, in two hours",
   },
   details: { program: "bench/figures/main.ts", summary: "Measure the details of the benchmarks page, in many hours" },
+  sizing: { program: "bench/sizing/main.ts", summary: "Measure the figures for sizing, in half an hour", usage: "" },
   against: {
     program: "bench/against/produce-cost.ts",
     summary: "Compare broker CPU time per request with another commit",

@@ -48,7 +48,6 @@ class ConnectionCosts {
   readonly #most = Math.min(MOST, Math.floor(new ProcessFiles(silent).connectionsMax / 1000) * 1000);
   readonly #memory = series("Memory with idle connections");
   readonly #added = series("Memory added");
-  readonly #overTls = series("Memory with idle TLS connections");
   readonly #latency = series("Produce p50 latency with idle connections");
   readonly #busyCost = series("CPU time per request, 10 % of connections busy");
   readonly #busyLatency = series("Produce p99 latency, 10 % of connections busy");
@@ -65,9 +64,6 @@ class ConnectionCosts {
       await crowd.resize(FEW + 1);
       await warmUp(context, [{ system, running }], "single-record requests to one broker", round);
       await this.#busy(system, broker, crowd);
-    });
-    await withSystem(system, { isAlone: true, hasTls: true }, async ({ brokers }) => {
-      this.#overTls.note({ system, count: MANY }, await memoryOfIdleClients(brokers[0] as RunningBroker, MANY));
     });
   }
 
@@ -105,7 +101,6 @@ class ConnectionCosts {
       ...this.#memory.plotted(MANY, about("memory of a broker with 10,000 idle connections, cold", "MB")),
       this.#added.at(MANY, about("memory added by 10,000 idle connections, cold", "MB")),
       this.#added.at(MOST, about(`memory added by 50,000 idle connections${scaled}, cold`, "MB")),
-      this.#overTls.at(MANY, about("memory of a broker with 10,000 idle TLS connections, cold", "MB")),
       ...this.#latency.plotted(MANY, about("produce p50 latency with 10,000 idle connections", "ms")),
       this.#latency.share(
         { count: MANY, base: FEW },
@@ -117,9 +112,19 @@ class ConnectionCosts {
   }
 }
 
+export async function idleTlsConnectionsRow({ systems }: Context): Promise<Row> {
+  const memory = series("Memory with idle TLS connections");
+  for (const system of systems) {
+    await withSystem(system, { isAlone: true, hasTls: true }, async ({ brokers }) => {
+      memory.note({ system, count: MANY }, await memoryOfIdleClients(brokers[0] as RunningBroker, MANY));
+    });
+  }
+  return memory.at(MANY, about("memory of a broker with 10,000 idle TLS connections, cold", "MB"));
+}
+
 /** What connections cost one broker, idle and busy. */
 export async function connectionFigures(context: Context): Promise<Row[]> {
   const costs = new ConnectionCosts();
   for (const system of context.systems) await costs.measure(context, system);
-  return costs.rows();
+  return [...costs.rows(), await idleTlsConnectionsRow(context)];
 }

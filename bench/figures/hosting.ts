@@ -4,7 +4,7 @@ import { cpuSeconds, nowMs, openFilesOf, residentBytes, sleep } from "../measure
 import type { Row } from "../report/report.ts";
 import { requestCosts } from "../workloads/request-costs.ts";
 import { run } from "../systems/jars.ts";
-import { isAlive, makeTopic, type Running, type RunningBroker, signal, until } from "../systems/system.ts";
+import { isAlive, makeTopic, type Running, type RunningBroker, type System, signal, until } from "../systems/system.ts";
 import { type Context, folderOf, type OnRound, type Pair, withSystem } from "./context.ts";
 import { type About, Series } from "./series.ts";
 import { repeating, warmUp } from "./turns.ts";
@@ -155,6 +155,13 @@ async function restartRows(hosts: readonly Host[]): Promise<Row[]> {
     recoveries.at(MANY, about("startup after kill -9", "s")),
   ];
 }
+
+/** The idle cost and the restarts of one broker with 10,000 partitions. */
+export const manyPartitionRows = (system: System): Promise<Row[]> =>
+  withSystem(system, { isAlone: true }, async (running) => {
+    const hosts = [await hostOf({ system, running }, MANY)];
+    return [...(await restRows(hosts)), ...(await restartRows(hosts))];
+  });
 
 /** What partitions cost a broker by being there. One broker for each count runs at the same time, to rest together. */
 export async function hostingFigures(context: Context): Promise<Row[]> {

@@ -1,8 +1,8 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { javaClient, nodeClient } from "../workloads/client.ts";
-import { BENCHMARKS_PAGE, detailsOf, regionOf, withRegion } from "../report/document.ts";
+import { BENCHMARKS_PAGE, detailsOf, publishDetails } from "../report/document.ts";
 import { allFigures, figureNames, type Measured } from "./all.ts";
 import { type Context, type Extent, messagesOf, say } from "./context.ts";
 import { kafkaJars, root } from "../systems/jars.ts";
@@ -10,7 +10,6 @@ import { kafkaSystem } from "../systems/kafka-system.ts";
 import { describeMachine, nowMs } from "../measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
 import { plotsOf } from "../report/plots.ts";
-import { renewedDetails } from "../report/renewal.ts";
 import { tableOf } from "../report/report.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { packagedTidemark } from "../systems/tidemark-system.ts";
@@ -75,14 +74,6 @@ function writePlots(directory: string, { rows }: Measured): void {
   for (const { file, svg } of plotsOf(rows)) writeFileSync(path.join(directory, file), svg);
 }
 
-/** Replaces the details of docs/reference/benchmarks.md: all of them, or only the rows that `details` has too. */
-function publish(details: string, how: "all" | "renew"): void {
-  const page = readFileSync(BENCHMARKS_PAGE, "utf8");
-  const text = how === "all" ? details : renewedDetails(regionOf(page, "details"), details);
-  writeFileSync(BENCHMARKS_PAGE, withRegion(page, { name: "details", text }));
-  say(`written: ${BENCHMARKS_PAGE}`);
-}
-
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
@@ -138,7 +129,7 @@ async function main(): Promise<number> {
   const isWhole = !values.quick && wanted.size === figureNames.length && context.systems.length === 2;
   if (values.out !== undefined) write(values.out, measured);
   if (values.renew ? failed.length === 0 : isWhole && values.out === undefined) {
-    publish(detailsFor(measured), values.renew ? "renew" : "all");
+    publishDetails(detailsFor(measured), values.renew ? "renew" : "all");
     writePlots(path.dirname(BENCHMARKS_PAGE), measured);
   }
   if (failed.length > 0) console.error(`bench: failed to measure ${failed.join(", ")}`);

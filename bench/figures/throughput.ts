@@ -120,18 +120,26 @@ export const lz4Runs = (context: Context, pairs: readonly Pair[], seen: OnRound)
     seen(pair, megabytesPer(window, compressed)),
   );
 
+/** Warms up on requests of one record, then measures their records per broker CPU-second. */
+export async function unbatchedRow(context: Context, pairs: readonly Pair[]): Promise<Row> {
+  const figures: Figures = {};
+  await warmRuns(context, pairs, { workload: "produce unbatched records", shape: unbatched }, ({ system }, window) => {
+    note(figures, system.name, perCpuSecond(window));
+  });
+  const figure = "produce unbatched 1 KB records, 10 producers × 5 in flight, per broker CPU-second";
+  return row(figures, { group: "Produce", figure, unit: "records", better: "more" });
+}
+
 /** Records and megabytes that one second of the brokers' processor time carries, warm. */
 export async function throughputFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
-  const [large, tiny, single, memory, rate]: [Figures, Figures, Figures, Figures, Figures] = [{}, {}, {}, {}, {}];
+  const [large, tiny, memory, rate]: [Figures, Figures, Figures, Figures] = [{}, {}, {}, {}];
   await largeBatchRuns(context, pairs, "produce 1 KB records", ({ system }, round) => {
     note(large, system.name, round.megabytesPerCpuSecond);
     note(memory, system.name, round.residentMegabytes);
     note(rate, system.name, round.megabytesPerSecond);
   });
   await smallRecordRuns(context, pairs, ({ system }, thousands) => note(tiny, system.name, thousands));
-  await warmRuns(context, pairs, { workload: "produce unbatched records", shape: unbatched }, ({ system }, window) => {
-    note(single, system.name, perCpuSecond(window));
-  });
+  const single = await unbatchedRow(context, pairs);
   const lz4: Figures = {};
   if (context.client.compresses) {
     await lz4Runs(context, pairs, ({ system }, megabytes) => note(lz4, system.name, megabytes));
@@ -156,12 +164,7 @@ export async function throughputFigures(context: Context, pairs: readonly Pair[]
       unit: "MB",
       better: "more",
     }),
-    row(single, {
-      group: "Produce",
-      figure: `produce unbatched 1 KB records, 10 producers × 5 in flight, ${cpu}`,
-      unit: "records",
-      better: "more",
-    }),
+    single,
     row(rate, {
       group: "Produce",
       figure: "produce 1 KB records in 128 KiB batches, maximum throughput",

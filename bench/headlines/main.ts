@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, renameSync, statfsSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { javaClient } from "../workloads/client.ts";
@@ -7,6 +7,7 @@ import { messagesOf, say } from "../figures/context.ts";
 import { kafkaJars, root, run } from "../systems/jars.ts";
 import { kafkaSystem } from "../systems/kafka-system.ts";
 import { librdkafkaBinding } from "../workloads/librdkafka-load.ts";
+import { requireDiskSpace } from "../measurement/disk-space.ts";
 import { nowMs } from "../measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
 import { warmUpTableOf } from "../report/report.ts";
@@ -38,8 +39,6 @@ Measure the headline figures of Tidemark and Apache Kafka, in about two hours.
 Every stage is saved to .cache/bench/headlines-*.json. A complete run without failures is published.`;
 
 const cache = path.join(root, ".cache", "bench");
-/** One produce round takes at most 36 GB, and brokers throttle producers when the disk is nearly full. */
-const FREE_BYTES_MIN = 45e9;
 
 type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims">>;
 
@@ -111,8 +110,7 @@ async function measure(mode: Mode, names: readonly string[], resumedFile: string
   const { isSmokeTest } = mode;
   const stages = stagesOf(mode);
   mkdirSync(cache, { recursive: true });
-  const { bavail, bsize } = statfsSync(cache);
-  if (!isSmokeTest && bavail * bsize < FREE_BYTES_MIN) throw new Error(`${cache} needs 45 GB of free disk space`);
+  if (!isSmokeTest) requireDiskSpace(cache);
   const jars = await kafkaJars();
   if (!jars.ok) throw new Error(`Apache Kafka is unavailable: ${jars.reason}`);
   // Pinning touches nearly all free memory, which a smoke test should leave to other programs.

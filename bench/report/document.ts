@@ -1,11 +1,12 @@
 /* The benchmarks page is written by hand, except for the regions between `<!-- NAME -->` and `<!-- /NAME -->`. */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import type { Context } from "../figures/context.ts";
+import { type Context, say } from "../figures/context.ts";
 import { root } from "../systems/jars.ts";
 import { describeMachine } from "../measurement/machine.ts";
 import type { Held } from "../measurement/memory.ts";
 import { plotsOf } from "./plots.ts";
+import { renewedDetails } from "./renewal.ts";
 import { type Row, tableOf, warmUpTableOf } from "./report.ts";
 import { FULL_WARM_UP, type WarmUp } from "../measurement/warm-up.ts";
 
@@ -30,14 +31,28 @@ export function withRegion(page: string, { name, text }: { name: string; text: s
   return page.slice(0, start) + text + page.slice(end);
 }
 
+/** Replaces the details of docs/reference/benchmarks.md: all of them, or only the rows that `details` has too. */
+export function publishDetails(details: string, how: "all" | "renew"): void {
+  const page = readFileSync(BENCHMARKS_PAGE, "utf8");
+  const text = how === "all" ? details : renewedDetails(regionOf(page, "details"), details);
+  writeFileSync(BENCHMARKS_PAGE, withRegion(page, { name: "details", text }));
+  say(`written: ${BENCHMARKS_PAGE}`);
+}
+
 export const today = (): string => new Date().toISOString().slice(0, 10);
+
+const read = (file: string): string => readFileSync(path.join(root, file), "utf8");
+
+/** This machine, and Tidemark's version. */
+export function describeTidemarkSetup(): string {
+  const { version } = JSON.parse(read("package.json")) as { version: string };
+  return `${describeMachine()}, Tidemark ${version}`;
+}
 
 /** This machine, and the versions of both systems. */
 export function describeSetup(): string {
-  const read = (file: string): string => readFileSync(path.join(root, file), "utf8");
-  const { version } = JSON.parse(read("package.json")) as { version: string };
   const kafka = /<kafka\.version>([^<]+)</.exec(read("bench/kafka/pom.xml"))?.[1];
-  return `${describeMachine()}, Tidemark ${version}, Apache Kafka ${kafka}`;
+  return `${describeTidemarkSetup()}, Apache Kafka ${kafka}`;
 }
 
 interface Run {

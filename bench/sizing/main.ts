@@ -1,0 +1,77 @@
+/*
+ * node bench/main.ts sizing
+ * Measures the figures for sizing, and writes them to the benchmarks page. bench/README.md describes the workloads.
+ */
+import path from "node:path";
+import { idleTlsConnectionsRow } from "../figures/connections.ts";
+import { type Context, messagesOf, say, withPairs } from "../figures/context.ts";
+import { controlPlaneRows } from "../figures/control-plane.ts";
+import { coreFigures } from "../figures/cores.ts";
+import { manyPartitionRows } from "../figures/hosting.ts";
+import { partitionFigures } from "../figures/partitions.ts";
+import { unbatchedRow } from "../figures/throughput.ts";
+import { promptDeletion } from "../figures/topics.ts";
+import { persists } from "../measurement/disturbance.ts";
+import { requireDiskSpace } from "../measurement/disk-space.ts";
+import { holdMemory } from "../measurement/memory.ts";
+import { FULL_WARM_UP } from "../measurement/warm-up.ts";
+import { describeTidemarkSetup, publishDetails, today } from "../report/document.ts";
+import { type Row, tableOf } from "../report/report.ts";
+import { kafkaJars, root } from "../systems/jars.ts";
+import { killStartedAtExit } from "../systems/system.ts";
+import { packagedTidemark } from "../systems/tidemark-system.ts";
+import { javaClient } from "../workloads/client.ts";
+import { sizingSectionOf } from "./section.ts";
+
+const ROUNDS = { runs: 5, windowMs: 10_000, clientWarmUpMs: 10_000, warmUp: FULL_WARM_UP };
+
+async function measure(context: Context): Promise<Row[]> {
+  // First, because it fails on a machine that cannot install Kubernetes.
+  const controlPlane = await controlPlaneRows(context, ["idle", "large", "clusters", "local"]);
+  const produce = await withPairs(context, { config: promptDeletion }, async (pairs) => [
+    await unbatchedRow(context, pairs),
+    ...(await coreFigures(context, pairs)),
+    ...(await partitionFigures(context, pairs, [6, 3000])),
+  ]);
+  return [
+    ...controlPlane,
+    ...produce,
+    ...(await manyPartitionRows(packagedTidemark)),
+    await idleTlsConnectionsRow(context),
+  ];
+}
+
+async function main(): Promise<void> {
+  requireDiskSpace(root);
+  const jars = await kafkaJars();
+  if (!jars.ok) throw new Error(`Kafka's Java client is unavailable: ${jars.reason}`);
+  const held = await holdMemory(path.join(root, ".cache", "bench"));
+  say(held.says);
+  const remarks = held.pages === 0 ? [`Memory: ${held.says}.`] : [];
+  const rows = await measure({
+    systems: [packagedTidemark],
+    client: javaClient(jars.folder),
+    extent: { ...ROUNDS, coldWindowMs: 0, backlogRecords: 0, oldBacklogMs: 0 },
+    onWarmUp: ({ workload, isSettled }) => {
+      if (!isSettled) remarks.push(`The warm-up of "${workload}" did not settle.`);
+    },
+    onDisturbance: (disturbance) => {
+      if (persists(disturbance)) remarks.push(`The rounds of "${disturbance.workload}" were disturbed.`);
+    },
+  }).finally(held.release);
+  console.log(`\n${tableOf(rows)}\n`);
+  const origin = [
+    `Measured by \`make bench-sizing\` on ${today()}: ${describeTidemarkSetup()}.`,
+    "The control plane's brokers are simulated, and hold no records.",
+    ...remarks,
+  ];
+  publishDetails(sizingSectionOf(rows, origin.join(" ")), "renew");
+}
+
+killStartedAtExit();
+try {
+  await main();
+} catch (error) {
+  for (const message of messagesOf(error)) console.error(`bench: ${message}`);
+  process.exitCode = 1;
+}
