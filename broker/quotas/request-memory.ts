@@ -166,7 +166,7 @@ export class RequestMemory {
     );
     metrics.gauge(
       "tidemark_request_memory_limit_bytes",
-      "Limit of the memory for requests and responses in flight. Above it, new requests wait.",
+      "Limit of the memory for requests and responses in flight. Above it, new requests wait, except for slabs.",
       withSlabs("limitBytes"),
     );
     metrics.gauge(

@@ -48,6 +48,7 @@ async function appendUntilReserved(): Promise<void> {
 
 jest.setTimeout(60_000);
 
+// A broker reserves space only on ext4, and only if Node has `node:ffi`.
 (loadSystemCalls() !== null && isExt4(tmpdir()) ? describe : describe.skip)("on ext4", () => {
   beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), "tidemark-reserved-"));
