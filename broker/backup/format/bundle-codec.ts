@@ -1,8 +1,6 @@
-import { createHash } from "node:crypto";
 import { encodeRecord } from "#base/checked-record.ts";
 import { crc32c } from "#base/crc32c.ts";
 import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
-import type { ObjectBody } from "#ports/object-store.ts";
 import type { PartitionRef } from "../../remote/format/object-keys.ts";
 import { isIntegerList, readVersioned } from "../../remote/format/versioned-record.ts";
 import type { BundleName } from "./backup-keys.ts";
@@ -40,8 +38,8 @@ interface StoredTable extends BundleName {
   readonly chunks: readonly number[];
 }
 
-/** The body refers to the chunks' pieces, and copies nothing. */
-export function encodeBundle({ writer, sequence }: BundleName, chunks: readonly Chunk[]): ObjectBody {
+/** The result refers to the chunks' pieces, and copies nothing. */
+export function encodeBundle({ writer, sequence }: BundleName, chunks: readonly Chunk[]): Uint8Array[] {
   const topics = new NameTable();
   const fields = chunks.flatMap(({ topicId, partition, leaderEpoch, from, to, pieces }) => [
     ...[topics.indexOf(topicId), partition, leaderEpoch, from, to],
@@ -49,10 +47,7 @@ export function encodeBundle({ writer, sequence }: BundleName, chunks: readonly 
     pieces.reduce((checksum, piece) => crc32c(piece, checksum), 0),
   ]);
   const table: StoredTable = { writer, sequence, topics: topics.names, chunks: fields };
-  const pieces = [encodeRecord(VERSION, table), ...chunks.flatMap((chunk) => chunk.pieces)];
-  const md5 = createHash("md5");
-  for (const piece of pieces) md5.update(piece);
-  return { sizeBytes: pieces.reduce((sum, piece) => sum + piece.length, 0), md5: md5.digest(), chunks: () => pieces };
+  return [encodeRecord(VERSION, table), ...chunks.flatMap((chunk) => chunk.pieces)];
 }
 
 /** Null if the table is damaged, or is that of another bundle. Throws ObjectStoreError if a newer release wrote it. */

@@ -1,6 +1,7 @@
+import { createHash } from "node:crypto";
 import { nextTurn } from "#base/clock.ts";
 import type { Offset } from "#base/ids.ts";
-import type { ObjectBody } from "#ports/object-store.ts";
+import { pacedHash } from "../../remote/format/paced-hash.ts";
 import { READ_BLOCK_BYTES } from "../../storage/shared-storage.ts";
 import type { BackupKeys } from "../format/backup-keys.ts";
 import { type Chunk, encodeBundle } from "../format/bundle-codec.ts";
@@ -13,7 +14,10 @@ const CHUNKS_IN_ONE_TURN = 64;
 
 interface Unstored {
   readonly key: string;
-  readonly body: ObjectBody;
+  readonly pieces: readonly Uint8Array[];
+  readonly sizeBytes: number;
+  /** Computed for the first put. */
+  md5: Uint8Array | null;
   /** Null after a failure. */
   put: Promise<void> | null;
 }
@@ -72,10 +76,12 @@ export class BundleWriter {
     const { throttle, writer } = this.#context;
     if (this.#open.chunks.length === 0) return;
     const name = { writer, sequence: ++this.#lastSequence };
-    const bundle: Unstored = { key: this.#keys.bundle(name), body: encodeBundle(name, this.#open.chunks), put: null };
+    const pieces = encodeBundle(name, this.#open.chunks);
+    const sizeBytes = pieces.reduce((sum, { length }) => sum + length, 0);
+    const bundle: Unstored = { key: this.#keys.bundle(name), pieces, sizeBytes, md5: null, put: null };
     this.#open = { chunks: [], sizeBytes: 0 };
-    this.#bundledBytes += bundle.body.sizeBytes;
-    throttle.charge(bundle.body.sizeBytes);
+    this.#bundledBytes += sizeBytes;
+    throttle.charge(sizeBytes);
     this.#unstored.add(bundle);
     void this.#put(bundle);
   }
@@ -92,14 +98,23 @@ export class BundleWriter {
 
   #put(bundle: Unstored): Promise<void> {
     if (bundle.put !== null) return bundle.put;
-    const { store, figures } = this.#context;
-    const put = store.put(bundle.key, bundle.body).then(() => {
-      this.#unstored.delete(bundle);
-      figures.uploadedBytes += bundle.body.sizeBytes;
-    });
+    const put = this.#store(bundle);
     // The next caller that waits repeats the put, and gets its error.
     put.catch(() => (bundle.put = null));
     bundle.put = put;
     return put;
+  }
+
+  async #store(bundle: Unstored): Promise<void> {
+    const { clock, store, figures } = this.#context;
+    const { key, pieces, sizeBytes } = bundle;
+    if (bundle.md5 === null) {
+      const hash = createHash("md5");
+      for (const turn of pacedHash(hash, pieces, clock)) await turn;
+      bundle.md5 = hash.digest();
+    }
+    await store.put(key, { sizeBytes, md5: bundle.md5, chunks: () => pieces });
+    this.#unstored.delete(bundle);
+    figures.uploadedBytes += sizeBytes;
   }
 }

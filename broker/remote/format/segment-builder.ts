@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { assert } from "#base/assert.ts";
+import type { Clock } from "#base/clock.ts";
 import { crc32c } from "#base/crc32c.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { type LeaderEpoch, NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
@@ -19,6 +20,7 @@ import {
 } from "#protocol/records/record-batch.ts";
 import { type Blocks, encodeFooter } from "./footer-codec.ts";
 import type { RemoteSegment } from "./manifest.ts";
+import { pacedHash } from "./paced-hash.ts";
 
 /** A block ends at the first batch boundary from this size on. A read downloads and verifies whole blocks. */
 const BLOCK_BYTES = 256 * 1024;
@@ -98,6 +100,17 @@ export class SegmentBuilder {
 
   /** Adds whole batches. Throws LOG_CORRUPT if the batch at `endOffset` is invalid; the builder is then unusable. */
   add(chunk: Uint8Array): void {
+    this.#addBatches(chunk);
+    this.#md5.update(chunk);
+  }
+
+  /** Like `add`, but lets the event loop serve clients. The caller awaits each promise before any other call. */
+  *addPaced(chunks: readonly Uint8Array[], clock: Clock): Generator<Promise<void>> {
+    for (const chunk of chunks) this.#addBatches(chunk);
+    yield* pacedHash(this.#md5, chunks, clock);
+  }
+
+  #addBatches(chunk: Uint8Array): void {
     const blockBytes = this.#options.blockBytes ?? BLOCK_BYTES;
     let summedEnd = 0;
     for (let at = 0; at < chunk.length; ) {
@@ -113,7 +126,6 @@ export class SegmentBuilder {
       summedEnd = at;
       if (isFull) this.#closeBlock();
     }
-    this.#md5.update(chunk);
   }
 
   #defectOf(chunk: Uint8Array, at: number): string | null {

@@ -150,7 +150,7 @@ export class SegmentUploader {
         epochAt: (offset) => log.epochAt(offset),
       });
       try {
-        for (const chunk of chunks) builder.add(chunk);
+        for (const turn of builder.addPaced(chunks, this.#term.context.clock)) await turn;
       } catch (error) {
         // A verified read records the damage in the log, which starts its repair.
         if (isTidemarkError(error)) await this.#read(source, builder.endOffset, { ...bounds, verify: true });
@@ -161,6 +161,7 @@ export class SegmentUploader {
       leftBytes = segmentBytes - builder.sizeBytes;
     }
     if (builder === null) return null;
+    this.#term.check();
     const aborted = builder.hasTransactions ? await source.abortedBetween(from, builder.endOffset) : [];
     this.#term.check();
     const { producers } = log;

@@ -100,7 +100,9 @@ export class SegmentTransfers {
       producerSnapshot: null,
       epochAt: (offset) => epochAt(epochs, offset),
     });
-    for await (const chunk of scratch.read(files)) builder.add(chunk);
+    for await (const chunk of scratch.read(files)) {
+      for (const turn of builder.addPaced([chunk], this.#context.clock)) await turn;
+    }
     const { endOffset } = segments.at(-1)!;
     if (builder.endOffset !== endOffset) {
       throw new TidemarkError("LOG_CORRUPT", `a rewritten segment ends at ${builder.endOffset}, not at ${endOffset}`);

@@ -36,6 +36,12 @@ describe("a leader uploads", () => {
     expect(await scene.consume()).toEqual(values(0, 2));
   });
 
+  test("a remote segment whose digest is computed in several steps", async () => {
+    const scene = await TieredScene.start({ config: { "remote.log.segment.bytes": String(1000 * BATCH_BYTES) } });
+    await scene.produce(1000);
+    expect(scene.ranges()).toEqual(["0-1000"]);
+  });
+
   test("a closed local segment up to its end", async () => {
     const scene = await TieredScene.start({ topic: { "segment.ms": "100" } });
     await scene.produce(2);

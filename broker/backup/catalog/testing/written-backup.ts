@@ -3,6 +3,7 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { batchOf } from "../../../storage/testing/log-fixture.ts";
+import { bodyOf } from "../../../remote/format/object-body.ts";
 import { StoredPartition, stamped } from "../../../remote/read/testing/stored-partition.ts";
 import { pointIdOf } from "../../format/backup-keys.ts";
 import { type Chunk, encodeBundle } from "../../format/bundle-codec.ts";
@@ -65,7 +66,7 @@ export class WrittenBackup {
 
   bundle(sequence: number, chunks: readonly Chunk[], writer = "bb"): Promise<void> {
     const name = { writer, sequence };
-    return this.store.put(this.backup.keys.bundle(name), encodeBundle(name, chunks));
+    return this.store.put(this.backup.keys.bundle(name), bodyOf(Buffer.concat(encodeBundle(name, chunks))));
   }
 
   /** Writes a restore point with its own metadata, a second from now. */
