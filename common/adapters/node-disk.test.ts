@@ -55,6 +55,15 @@ describe("a file", () => {
     await Promise.all([file.close(), other?.close()]);
   });
 
+  test("is not written in the event loop during a read that bypasses the page cache", async () => {
+    const file = await create("f");
+    const reading = file.readUncached?.(new Uint8Array(4096), 0);
+    expect(file.writeNow?.([bytes("a")], 0)).toBe(false);
+    await reading;
+    expect(file.writeNow?.([bytes("a")], 0)).toBe(true);
+    await file.close();
+  });
+
   test("reads what is there and says how much", async () => {
     const file = await create("f");
     await file.write([bytes("0123456789")], 0);

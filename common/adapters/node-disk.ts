@@ -303,6 +303,8 @@ class NodeFile implements DiskFile, GrowingFile {
   #hasSurplus: boolean;
   /** Resolves after the last of the queued changes; null if there is none. */
   #changes: Promise<void> | null = null;
+  /** A direct read holds the inode's lock while it waits for the device, and a write would wait for that lock. */
+  #directReads = 0;
   isUnsynced = false;
 
   constructor(descriptor: number, { path, stats, reservations, blocking, backlog, cached, slowWrites }: OpenedFile) {
@@ -357,7 +359,9 @@ class NodeFile implements DiskFile, GrowingFile {
   }
 
   async readUncached(target: Uint8Array, position: number): Promise<number> {
-    const filled = await this.#backlog.read(this.#descriptor, target.subarray(0, DIRECT_BYTES_MAX), position);
+    this.#directReads++;
+    const reading = this.#backlog.read(this.#descriptor, target.subarray(0, DIRECT_BYTES_MAX), position);
+    const filled = await reading.finally(() => this.#directReads--);
     return filled + (await this.read(target.subarray(filled), position + filled));
   }
 
@@ -392,7 +396,7 @@ class NodeFile implements DiskFile, GrowingFile {
   }
 
   writeNow(chunks: readonly Uint8Array[], position: number): boolean {
-    if (this.#changes !== null) return false;
+    if (this.#changes !== null || this.#directReads > 0) return false;
     const startedAtMs = performance.now();
     if (!this.#slowWrites.allows(startedAtMs) || chunks.length > WRITE_PARTS_MAX) return false;
     let rest = chunks;
