@@ -65,6 +65,25 @@ test("a disk without the system calls has no cached parts", async () => {
     expect(file.cachedPart!({ position: 2 * MEBIBYTE - 10, sizeBytes: 2 * MEBIBYTE, behindBytes: 0 })).toBeNull();
   });
 
+  test("a cached read fills exactly its target, and fails past the end of the file", () => {
+    const part = file.cachedPart!({ position: 0, sizeBytes: MEBIBYTE, behindBytes: 0 })!;
+    const bytes = new Uint8Array(8);
+    expect(part.read(bytes.subarray(2, 6), 100)).toBe(true);
+    expect([...bytes]).toEqual([0, 0, ...content.subarray(100, 104), 0, 0]);
+    expect(part.read(bytes, content.length - 4)).toBe(false);
+  });
+
+  test("pages that readahead is still reading are read through the thread pool", async () => {
+    const disk = new NodeDisk(root, { systemCalls: { ...systemCalls!, readCached: () => false } });
+    const pending = (await disk.open("f"))!;
+    const target = new Uint8Array(1000);
+    expect(pending.cachedPart!({ position: 0, sizeBytes: 1000, behindBytes: 0 })!.read(target, 0)).toBe(false);
+    let hasMissed = false;
+    await pending.readBacklog!(target, { position: 0, behindBytes: 0, onCacheMiss: () => (hasMissed = true) });
+    expect([hasMissed, hashOf(target)]).toEqual([true, hashOf(content.subarray(0, 1000))]);
+    await pending.close();
+  });
+
   test("ranges keep their order among other chunks, also when the socket is full", async () => {
     const wanted: Uint8Array[] = [];
     const bytes = await received(async (stream) => {

@@ -83,7 +83,7 @@ export class CachedReads {
     if (this.#copiedBytes + target.length > ITERATION_BYTES_MAX) return "deferred";
     this.#copiedBytes += target.length;
     this.#scheduleEnd();
-    return fill(target, part) ? "filled" : "miss";
+    return this.#calls.readCached(target, descriptor, position) ? "filled" : "miss";
   }
 
   /** See DiskFile.cachedPart. `onRange` is called if a range is made of the part. */
@@ -91,7 +91,7 @@ export class CachedReads {
     if (this.#ranges.length >= ITERATION_RANGES_MAX || !this.#calls.isCached(part)) return null;
     const { descriptor } = part;
     return {
-      read: (target, position) => fill(target, { descriptor, position }),
+      read: (target, position) => this.#calls.readCached(target, descriptor, position),
       firstBytes: (sizeBytes) => {
         assert(sizeBytes > 0 && sizeBytes <= part.sizeBytes, "a file range is within its cached part");
         const range = new CachedRange({ descriptor, position: part.position, sizeBytes }, this.#calls, this.#blocks);

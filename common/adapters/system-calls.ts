@@ -9,6 +9,8 @@ export interface FilePart {
 export interface SystemCalls {
   /** Whether the page cache has all of a part that is not empty. Always false before Linux 6.5. */
   isCached(part: FilePart): boolean;
+  /** Fills `target` from the page cache. False if the read would wait for the device, is short or fails. */
+  readCached(target: Uint8Array, descriptor: number, position: number): boolean;
   /** Sends as much as the socket accepts without blocking. Returns the number of bytes, or 0 after an error. */
   sendFile(socket: number, part: FilePart): number;
   /** Syncs the whole file system of an open file, and blocks meanwhile. False after an error. */
@@ -35,11 +37,15 @@ const DEFINITIONS = {
 function bind(ffi: typeof import("node:ffi")): SystemCalls {
   const { getpagesize, syscall, preadv2, sendfile, syncfs, sync_file_range } = ffi.dlopen(null, DEFINITIONS).functions;
   const pageBytes = getpagesize();
-  // The structures of all calls, as 64-bit fields: a file range, five page counts, one byte, and its iovec.
-  const fields = new DataView(new ArrayBuffer(80));
-  const [range, counts, byte, iovec] = [0, 16, 56, 64].map((at) => ffi.getRawPointer(fields.buffer) + BigInt(at));
-  ffi.setUint64(iovec!, 0, byte!);
-  ffi.setUint64(iovec!, 8, 1);
+  // The structures of all calls, as 64-bit fields: a file range, five page counts, and an iovec.
+  const fields = new DataView(new ArrayBuffer(72));
+  const [range, counts, iovec] = [0, 16, 56].map((at) => ffi.getRawPointer(fields.buffer) + BigInt(at));
+  const lastByte = new Uint8Array(new ArrayBuffer(1));
+  const readCached: SystemCalls["readCached"] = (target, descriptor, position) => {
+    fields.setBigUint64(56, ffi.getRawPointer(target), true);
+    fields.setUint32(64, target.length, true);
+    return preadv2(descriptor, iovec!, 1, BigInt(position), RWF_NOWAIT) === target.length;
+  };
   const setRange = ({ position, sizeBytes }: FilePart): void => {
     fields.setUint32(0, position % TWO_32, true);
     fields.setUint32(4, Math.floor(position / TWO_32), true);
@@ -51,9 +57,10 @@ function bind(ffi: typeof import("node:ffi")): SystemCalls {
       const pages = Math.floor(last / pageBytes) - Math.floor(part.position / pageBytes) + 1;
       setRange(part);
       if (syscall(CACHESTAT, part.descriptor, range!, counts!, 0) !== 0) return false;
-      // cachestat also counts pages that readahead is still reading. The last page is read last.
-      return fields.getUint32(16, true) >= pages && preadv2(part.descriptor, iovec!, 1, BigInt(last), RWF_NOWAIT) === 1;
+      // cachestat also counts pages that readahead is still reading. The last page is usually read last.
+      return fields.getUint32(16, true) >= pages && readCached(lastByte, part.descriptor, last);
     },
+    readCached,
     sendFile(socket, part) {
       setRange(part);
       return Math.max(0, sendfile(socket, part.descriptor, range!, BigInt(part.sizeBytes)));

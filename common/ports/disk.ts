@@ -2,7 +2,7 @@ import type { FileRange } from "../base/file-range.ts";
 
 /** A part of a file that is in the page cache. The caller must be done with it before it returns or waits. */
 export interface CachedPart {
-  /** Fills `target` from `position` of the file. False if that failed. */
+  /** Fills `target` from `position` of the file. False if that failed, or would wait for the device. */
   read(target: Uint8Array, position: number): boolean;
   firstBytes(sizeBytes: number): FileRange;
 }

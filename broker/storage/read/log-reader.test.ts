@@ -1,3 +1,4 @@
+import { readSync } from "node:fs";
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,6 +18,7 @@ const CORRUPT = { code: "LOG_CORRUPT" };
 const newBatch = (): Uint8Array => batchOf(["v".repeat(20_000)]);
 const pageCache = (isCached: () => boolean): SystemCalls => ({
   isCached,
+  readCached: (target, descriptor, at) => readSync(descriptor, target, 0, target.length, at) === target.length,
   sendFile: () => 0,
   syncFileSystem: () => false,
   hasWriteError: () => false,
