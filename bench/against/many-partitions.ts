@@ -2,12 +2,13 @@
  * node bench/main.ts partitions COMMIT [--topics 10] [--brokers 3] [--runs 4] [--restarts 0] [--burst] [--no-idle]
  * Compares three brokers with 10,000 partitions in this checkout and at another commit, in alternating runs.
  */
-import { existsSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { CLEAN_STOP_NAME } from "../../broker/storage/directory/decide/judgement.ts";
 import { say } from "../figures/context.ts";
 import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.ts";
+import { holdMemory } from "../measurement/memory.ts";
 import { writeToEach } from "../protocol/every-partition.ts";
 import { root } from "../systems/jars.ts";
 import { end, killStartedAtExit, makeTopic, type Running } from "../systems/system.ts";
@@ -88,7 +89,7 @@ async function topicByTopic(running: Running, sequence: number): Promise<string>
   return `${seconds} s`;
 }
 
-async function measure(running: Running, restarts: number): Promise<string> {
+async function measure(running: Running, directory: string, restarts: number): Promise<string> {
   const { brokers } = running;
   const pids = brokers.map(({ pid }) => pid);
   const replicas = Math.min(3, BROKERS);
@@ -96,7 +97,7 @@ async function measure(running: Running, restarts: number): Promise<string> {
   const idle = values.idle ? `${await idleCost(pids)}; ` : "";
   const write = await (values.burst ? burst : topicByTopic)(running, restarts);
   const stop = await secondsOf(() => end(pids, STOP_MS_MAX));
-  const unclean = brokers.find(({ id }) => !existsSync(path.join(DIRECTORY, "data", `broker-${id}`, CLEAN_STOP_NAME)));
+  const unclean = brokers.find(({ id }) => !existsSync(path.join(directory, "data", `broker-${id}`, CLEAN_STOP_NAME)));
   if (unclean !== undefined) throw new Error(`broker ${unclean.id} did not stop cleanly`);
   return `${idle}first write to each partition ${write}; clean stop ${stop} s`;
 }
@@ -104,17 +105,23 @@ async function measure(running: Running, restarts: number): Promise<string> {
 const usage = "name a commit of this clone, as in: make bench-partitions BASE=main";
 const checkouts = { there: baseCheckout(positionals[0], { usage }), here: root };
 killStartedAtExit();
+// Not between runs: ext4 without a journal skips recently freed inodes, which slows down the creation of files.
+process.on("exit", () => rmSync(DIRECTORY, { recursive: true, force: true }));
+const held = await holdMemory(path.dirname(DIRECTORY));
+say(held.says);
 // In this order, a steady drift of the machine affects both sides equally.
 const SIDES = ["there", "here", "here", "there"] as const;
 for (let run = 0; run < RUNS; run++) {
   const side = SIDES[run % SIDES.length]!;
+  const directory = path.join(DIRECTORY, `run-${run}`);
   for (let restarts = 0; restarts <= RESTARTS; restarts++) {
     const options = { restartsBrokers: false, brokers: BROKERS, keepsData: restarts > 0 };
-    const running = await tidemarkOf(checkouts[side]).start(DIRECTORY, options);
+    const running = await tidemarkOf(checkouts[side]).start(directory, options);
     try {
-      say(`${side}${restarts > 0 ? `, restart ${restarts}` : ""}: ${await measure(running, restarts)}`);
+      say(`${side}${restarts > 0 ? `, restart ${restarts}` : ""}: ${await measure(running, directory, restarts)}`);
     } finally {
-      await running.stop({ keepsData: restarts < RESTARTS });
+      await running.stop({ keepsData: true });
     }
   }
 }
+held.release();
