@@ -2,6 +2,7 @@
  * node bench/main.ts sizing
  * Measures the figures for sizing, and writes them to the benchmarks page. bench/README.md describes the workloads.
  */
+import { mkdirSync } from "node:fs";
 import path from "node:path";
 import { idleTlsConnectionsRow } from "../figures/connections.ts";
 import { type Context, messagesOf, say, withPairs } from "../figures/context.ts";
@@ -17,9 +18,10 @@ import { holdMemory } from "../measurement/memory.ts";
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { describeTidemarkSetup, publishDetails, today } from "../report/document.ts";
 import { type Row, tableOf } from "../report/report.ts";
-import { kafkaJars, root } from "../systems/jars.ts";
+import { root } from "../systems/jars.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { packagedTidemark } from "../systems/tidemark-system.ts";
+import { requiredJars } from "../tiering/run-parts.ts";
 import { javaClient } from "../workloads/client.ts";
 import { sizingSectionOf } from "./section.ts";
 
@@ -42,15 +44,16 @@ async function measure(context: Context): Promise<Row[]> {
 }
 
 async function main(): Promise<void> {
-  requireDiskSpace(root);
-  const jars = await kafkaJars();
-  if (!jars.ok) throw new Error(`Kafka's Java client is unavailable: ${jars.reason}`);
-  const held = await holdMemory(path.join(root, ".cache", "bench"));
+  const cache = path.join(root, ".cache", "bench");
+  mkdirSync(cache, { recursive: true });
+  requireDiskSpace(cache);
+  const client = javaClient(await requiredJars());
+  const held = await holdMemory(cache);
   say(held.says);
   const remarks = held.pages === 0 ? [`Memory: ${held.says}.`] : [];
   const rows = await measure({
     systems: [packagedTidemark],
-    client: javaClient(jars.folder),
+    client,
     extent: { ...ROUNDS, coldWindowMs: 0, backlogRecords: 0, oldBacklogMs: 0 },
     onWarmUp: ({ workload, isSettled }) => {
       if (!isSettled) remarks.push(`The warm-up of "${workload}" did not settle.`);
