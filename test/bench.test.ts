@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { describe, expect, test } from "@jest/globals";
 import { heartbeat } from "#protocol/apis/12-heartbeat.ts";
 import { decodeRequest, encodeResponse, SIZE_BYTES } from "#protocol/frame.ts";
-import { HEADLINE_CHART, HEADLINE_RESULT, headlineChartOf, withHeadlines } from "../bench/headlines/render.ts";
+import { HEADLINE_CHART, HEADLINE_RESULT, headlineChartOf, headlinesOf } from "../bench/headlines/render.ts";
 import type { Result } from "../bench/headlines/result.ts";
 import { ask } from "../bench/protocol/ask.ts";
 import { Connection } from "../bench/protocol/connection.ts";
@@ -51,7 +51,7 @@ describe("docs/reference/benchmarks.md", () => {
 
   test("has the headline table and chart of its result file", () => {
     const result = JSON.parse(read(HEADLINE_RESULT)) as Result;
-    expect(withHeadlines(page, result)).toBe(page);
+    expect(page).toContain(headlinesOf(result));
     expect(headlineChartOf(result)).toBe(read(HEADLINE_CHART));
   });
 

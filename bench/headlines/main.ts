@@ -17,20 +17,22 @@ import { AIM_STAGES } from "./aim-stages.ts";
 import {
   aimsOf,
   comparisonOf,
+  FURTHER_RESULT,
   HEADLINE_CHART,
   HEADLINE_RESULT,
   headlineChartOf,
   headlinesOf,
-  withHeadlines,
+  withFigures,
 } from "./render.ts";
 import { noMeasurements, type Result, UNPUBLISHED } from "./result.ts";
 import { HeadlineRun } from "./run.ts";
 import { type Stage, STAGES } from "./stages.ts";
 
 const namesOf = (stages: readonly Stage[]): string[] => stages.map(({ name }) => name);
-const HELP = `Usage: node bench/main.ts headlines [--aims] [--smoke] [--stages LIST] [--resume FILE] | --publish FILE
+const HELP = `Usage: node bench/main.ts headlines [--aims | --further] [--smoke] [--stages LIST] [--resume FILE] | --publish FILE
 Measure the headline figures of Tidemark and Apache Kafka, in about two hours.
   --aims           also measure the figures of all performance aims, in another 80 minutes
+  --further        measure only the figures that --aims adds
   --smoke          test the benchmark with very short rounds; its figures are not results
   --stages LIST    run only these stages (default: ${namesOf(STAGES).join()};
                    with --aims also ${namesOf(AIM_STAGES).join()})
@@ -40,27 +42,35 @@ Every stage is saved to .cache/bench/headlines-*.json. A complete run without fa
 
 const cache = path.join(root, ".cache", "bench");
 
-type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims">>;
+type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims" | "omitsHeadlines">>;
 
-const stagesOf = ({ hasAims }: Mode): readonly Stage[] => (hasAims ? [...STAGES, ...AIM_STAGES] : STAGES);
+const stagesOf = ({ hasAims, omitsHeadlines }: Mode): readonly Stage[] => [
+  ...(omitsHeadlines ? [] : STAGES),
+  ...(hasAims ? AIM_STAGES : []),
+];
 
 const jsonOf = (result: Result): string => `${JSON.stringify(result, null, 2)}\n`;
 
 function reportOf(result: Result, chart: string): string {
+  const headlines = result.omitsHeadlines === true ? [] : [headlinesOf(result, chart)];
   const aims = result.hasAims === true ? [aimsOf(result)] : [];
   const unpublished = comparisonOf(
     result,
     UNPUBLISHED.filter((id) => id in result.figures),
   );
-  return `${[headlinesOf(result, chart), unpublished, ...aims, warmUpTableOf(result.warmUps)].join("\n\n")}\n`;
+  return `${[...headlines, unpublished, ...aims, warmUpTableOf(result.warmUps)].join("\n\n")}\n`;
 }
 
+/** Replaces the figures that `result` has measured, and keeps the others. */
 function publish(result: Result): void {
-  const docs = path.dirname(BENCHMARKS_PAGE);
-  writeFileSync(BENCHMARKS_PAGE, withHeadlines(readFileSync(BENCHMARKS_PAGE, "utf8"), result));
-  writeFileSync(path.join(docs, HEADLINE_CHART), headlineChartOf(result));
-  writeFileSync(path.join(docs, HEADLINE_RESULT), jsonOf(result));
-  say(`written: ${BENCHMARKS_PAGE}, ${HEADLINE_CHART} and ${HEADLINE_RESULT}`);
+  const inDocs = (name: string): string => path.join(path.dirname(BENCHMARKS_PAGE), name);
+  const headlines = result.omitsHeadlines === true ? readResult(inDocs(HEADLINE_RESULT)) : result;
+  const further = result.hasAims === true ? result : readResult(inDocs(FURTHER_RESULT));
+  writeFileSync(BENCHMARKS_PAGE, withFigures(readFileSync(BENCHMARKS_PAGE, "utf8"), { headlines, further }));
+  writeFileSync(inDocs(HEADLINE_CHART), headlineChartOf(headlines));
+  if (result === headlines) writeFileSync(inDocs(HEADLINE_RESULT), jsonOf(result));
+  if (result === further) writeFileSync(inDocs(FURTHER_RESULT), jsonOf(result));
+  say(`written: ${BENCHMARKS_PAGE} and its result files; run make format before you commit them`);
 }
 
 /** Writes `base`.json atomically, and the table and chart beside it. */
@@ -77,7 +87,7 @@ async function newResult(mode: Mode, memory: string): Promise<Required<Result>> 
   return {
     ...mode,
     isFinished: false,
-    command: `make bench-${mode.hasAims ? "aims" : "headlines"}`,
+    command: `make bench-${mode.hasAims ? "aims" : "headlines"}${mode.omitsHeadlines ? " ARGS=--further" : ""}`,
     date: today(),
     commit: git.status === 0 ? git.output.trim() : "unknown",
     setup: `${describeSetup()} on Java ${java}, librdkafka of ${librdkafkaBinding()}`,
@@ -103,7 +113,8 @@ function resumed(result: Required<Result>, file: string): Required<Result> {
     if (earlier[key] === result[key]) continue;
     throw new Error(`cannot resume ${file}: its ${key} is ${earlier[key]}, not ${result[key]}`);
   }
-  return { ...result, ...earlier, hasAims: result.hasAims, command: result.command, isFinished: false, failures: [] };
+  const { hasAims, omitsHeadlines, command } = result;
+  return { ...result, ...earlier, hasAims, omitsHeadlines, command, isFinished: false, failures: [] };
 }
 
 async function measure(mode: Mode, names: readonly string[], resumedFile: string | undefined): Promise<number> {
@@ -149,6 +160,7 @@ async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
       aims: { type: "boolean", default: false },
+      further: { type: "boolean", default: false },
       smoke: { type: "boolean", default: false },
       stages: { type: "string" },
       resume: { type: "string" },
@@ -156,7 +168,7 @@ async function main(): Promise<number> {
       help: { type: "boolean", default: false },
     },
   });
-  const mode = { isSmokeTest: values.smoke, hasAims: values.aims };
+  const mode = { isSmokeTest: values.smoke, hasAims: values.aims || values.further, omitsHeadlines: values.further };
   const known = namesOf(stagesOf(mode));
   const names = values.stages?.split(",") ?? known;
   if (values.help || !names.every((name) => known.includes(name))) {

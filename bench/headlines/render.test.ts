@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { aimsOf, headlineChartOf, headlinesOf, withHeadlines } from "./render.ts";
+import { aimsOf, headlineChartOf, headlinesOf, withFigures } from "./render.ts";
 import { noMeasurements, type Result } from "./result.ts";
 
 const result: Result = {
@@ -21,6 +21,7 @@ const result: Result = {
   warmUps: [{ workload: "latency", system: "Apache Kafka", rounds: [1, 2, 3], seconds: 95, isSettled: false }],
   failures: [{ stage: "backlog", error: "a fetch failed" }],
 };
+const runs = { headlines: result, further: result };
 const page = ["headlines", "further"].map((name) => `text\n<!-- ${name} -->\nold\n\n<!-- /${name} -->\n`).join("");
 
 test("the table names the better system, for losses too", () => {
@@ -60,10 +61,10 @@ test("a failed stage leaves its row in the table, without a ratio", () => {
 });
 
 test("publishing replaces only the generated regions, and can be repeated", () => {
-  const published = withHeadlines(page, { ...result, hasAims: true });
+  const published = withFigures(page, runs);
   expect(published).not.toMatch(/^old$/m);
   expect(published.match(/^text$/gm)).toHaveLength(2);
-  expect(withHeadlines(published, result)).toBe(published);
+  expect(withFigures(published, runs)).toBe(published);
 });
 
 test("an aim is a minimum or a maximum, for the ratio to Kafka or for Tidemark's own median", () => {
@@ -77,19 +78,27 @@ test("an aim is a minimum or a maximum, for the ratio to Kafka or for Tidemark's
 });
 
 test("the page gets each figure once, without aims, verdicts or commits", () => {
-  const published = withHeadlines(page, { ...result, hasAims: true });
+  const published = withFigures(page, runs);
   expect(published.match(/^\| time to compact/gm)).toHaveLength(1);
   expect(published.match(/^\| resident memory.*idle/gm)).toHaveLength(1);
   expect(published).not.toMatch(/\baim\b|missed|0000000/);
 });
 
-test("a run of the headline figures keeps the further figures", () => {
-  expect(withHeadlines(page, result)).toContain("<!-- further -->\nold\n");
+test("the further figures come from their own run, except those of compaction", () => {
+  const runOf = (value: number) => ({
+    ...result,
+    figures: { catchUp: { Tidemark: [value] }, compactionCpu: { Tidemark: [value] } },
+  });
+  const published = withFigures(page, { headlines: runOf(1), further: { ...runOf(2), isFinished: false } });
+  expect(published).toContain("catches up, per broker CPU-second | 2.00 MB |");
+  expect(published).toContain("including the produce load | 1.00 s |");
+  expect(published).toContain("The run did not finish");
 });
 
 test("a smoke test is labelled in table and chart, and cannot be published", () => {
   const smoke = { ...result, isSmokeTest: true };
   expect(headlinesOf(smoke)).toContain("| SMOKE TEST, NOT A RESULT |");
   expect(headlineChartOf(smoke)).toContain("SMOKE TEST, NOT A RESULT");
-  expect(() => withHeadlines(page, smoke)).toThrow("cannot be published");
+  expect(() => withFigures(page, { ...runs, headlines: smoke })).toThrow("cannot be published");
+  expect(() => withFigures(page, { ...runs, further: smoke })).toThrow("cannot be published");
 });

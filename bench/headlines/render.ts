@@ -8,6 +8,7 @@ import { FIGURES, HEADLINES, type FigureId, type Measurements, type Result, UNPU
 
 export const HEADLINE_CHART = "benchmarks-headlines.svg";
 export const HEADLINE_RESULT = "benchmarks-headlines.json";
+export const FURTHER_RESULT = "benchmarks-further.json";
 const SMOKE_WARNING = "SMOKE TEST, NOT A RESULT: the rounds were too short, and nothing was warmed up.";
 
 interface Line {
@@ -61,20 +62,42 @@ function factorOf({ advantage = 1, overlaps }: Line): string {
   return `${factor.toFixed(factor < 10 ? 1 : 0)} ×${overlaps ? " (ranges overlap)" : ""}`;
 }
 
-/** A Markdown table that names the better system for each figure. */
-export function comparisonOf(result: Result, ids: readonly FigureId[]): string {
-  const rows = linesOf(result, ids).map((line) => {
+function tableOf(lines: readonly Line[], heading = "figure"): string {
+  const rows = lines.map((line) => {
     const better = line.advantage === undefined ? "–" : `${winnerOf(line.advantage)}, ${factorOf(line)}`;
     return `| ${[line.name, ...line.cells, better].join(" | ")} |`;
   });
-  const first = result.isSmokeTest ? "SMOKE TEST, NOT A RESULT" : "figure";
-  return [`| ${first} | Tidemark | Apache Kafka | better |`, "|---|---|---|---|", ...rows].join("\n");
+  return [`| ${heading} | Tidemark | Apache Kafka | better |`, "|---|---|---|---|", ...rows].join("\n");
 }
 
-/** The table names its run, because a later run may measure only the headline figures. */
-function furtherFiguresOf(result: Result): string {
+/** A Markdown table that names the better system for each figure. */
+export function comparisonOf(result: Result, ids: readonly FigureId[]): string {
+  return tableOf(linesOf(result, ids), result.isSmokeTest ? "SMOKE TEST, NOT A RESULT" : "figure");
+}
+
+/** The runs that the page shows. One run can be both. */
+export interface Published {
+  readonly headlines: Result;
+  readonly further: Result;
+}
+
+const shortcomingsOf = (result: Result): string[] => [
+  ...(result.isFinished ? [] : ["**The run did not finish.**"]),
+  ...result.failures.map(({ stage }) => `**The stage \`${stage}\` failed**, so its figures are incomplete.`),
+];
+
+/** The further figures that a headline stage measures. */
+const COMPACTION_IDS: readonly FigureId[] = ["compactionCpu", "compactionLatency"];
+
+function furtherFiguresOf({ headlines, further }: Published): string {
   const ids = (Object.keys(FIGURES) as FigureId[]).filter((id) => !(id in HEADLINES) && !UNPUBLISHED.includes(id));
-  return `${comparisonOf(result, ids)}\n\nMeasured by \`${result.command}\` on ${result.date}: ${result.setup}.`;
+  const lines = ids.map((id) => lineOf(COMPACTION_IDS.includes(id) ? headlines : further, id));
+  const origin = [
+    `Measured by \`${further.command}\` on ${further.date}: ${further.setup}.`,
+    "The compaction figures come from the headline run.",
+    ...shortcomingsOf(further),
+  ];
+  return `${tableOf(lines)}\n\n${origin.join(" ")}`;
 }
 
 /** The chart, the table and the origin of a run, in Markdown. */
@@ -82,8 +105,7 @@ export function headlinesOf(result: Result, chartFile = HEADLINE_CHART): string 
   const origin = [
     `Medians (minimum … maximum), measured by \`${result.command}\` in ${Math.round(result.seconds / 60)} minutes on`,
     `${result.date}: ${result.setup}. Memory: ${result.memory}.`,
-    ...(result.isFinished ? [] : ["**The run did not finish.**"]),
-    ...result.failures.map(({ stage }) => `**The stage \`${stage}\` failed**, so its figures are incomplete.`),
+    ...shortcomingsOf(result),
   ];
   return [
     ...(result.isSmokeTest ? [`**${SMOKE_WARNING}**`] : []),
@@ -104,12 +126,13 @@ export function aimsOf(result: Result): string {
   return [...head, ...lines, "", result.isSmokeTest ? `**${SMOKE_WARNING}**` : origin].join("\n");
 }
 
-/** docs/reference/benchmarks.md with the figures of a run. @throws Error for a smoke test */
-export function withHeadlines(page: string, result: Result): string {
-  if (result.isSmokeTest) throw new Error("the result of a smoke test cannot be published");
+/** docs/reference/benchmarks.md with the figures of `runs`. @throws Error for a smoke test */
+export function withFigures(page: string, runs: Published): string {
+  const { headlines, further } = runs;
+  if (headlines.isSmokeTest || further.isSmokeTest) throw new Error("the result of a smoke test cannot be published");
   const regions = [
-    { name: "headlines", text: headlinesOf(result) },
-    ...(result.hasAims === true ? [{ name: "further", text: furtherFiguresOf(result) }] : []),
+    { name: "headlines", text: headlinesOf(headlines) },
+    { name: "further", text: furtherFiguresOf(runs) },
   ];
   return regions.reduce((text, region) => withRegion(text, region), page);
 }

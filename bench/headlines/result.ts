@@ -81,6 +81,8 @@ export interface Result extends Measurements {
   readonly isSmokeTest: boolean;
   /** True if the run includes the stages of `make bench-aims`. */
   readonly hasAims?: boolean;
+  /** True if it includes only those stages. */
+  readonly omitsHeadlines?: boolean;
   /** False while the run lacks a stage. */
   isFinished: boolean;
   readonly command: string;
