@@ -113,7 +113,8 @@ async function consume(reads: Talker, running: Running, load: TailLoad): Promise
     limitMs: 120_000,
   });
   await sleep(load.warmUpMs);
-  const [produced, first, startMs] = [await recordsIn(running, load.topic), readOf(await reads.next()), nowMs()];
+  // As at the end of the window, the log is measured after the consumers report, so both counts cover the same time.
+  const [first, startMs, produced] = [readOf(await reads.next()), nowMs(), await recordsIn(running, load.topic)];
   const idleBefore = idleSeconds();
   const withConsumersCores = await coresDuring(running, load.windowMs);
   const idleCores = ((idleSeconds() - idleBefore) * 1000) / load.windowMs;
