@@ -10,6 +10,7 @@ import { librdkafkaBinding } from "../workloads/librdkafka-load.ts";
 import { requireDiskSpace } from "../measurement/disk-space.ts";
 import { nowMs } from "../measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
+import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { warmUpTableOf } from "../report/report.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { packagedTidemark } from "../systems/tidemark-system.ts";
@@ -44,10 +45,12 @@ const cache = path.join(root, ".cache", "bench");
 
 type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims" | "omitsHeadlines">>;
 
-const stagesOf = ({ hasAims, omitsHeadlines }: Mode): readonly Stage[] => [
-  ...(omitsHeadlines ? [] : STAGES),
-  ...(hasAims ? AIM_STAGES : []),
-];
+function stagesOf({ hasAims, omitsHeadlines }: Mode): readonly Stage[] {
+  if (!omitsHeadlines) return hasAims ? [...STAGES, ...AIM_STAGES] : STAGES;
+  // No headline stage has warmed up the clusters.
+  const warmUpSeconds = (FULL_WARM_UP.kafkaMinimumMs + FULL_WARM_UP.tidemarkMinimumMs) / 1000;
+  return AIM_STAGES.map((stage, index) => (index === 0 ? { ...stage, seconds: stage.seconds + warmUpSeconds } : stage));
+}
 
 const jsonOf = (result: Result): string => `${JSON.stringify(result, null, 2)}\n`;
 
