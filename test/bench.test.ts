@@ -4,7 +4,13 @@ import { type AddressInfo, createServer } from "node:net";
 import { describe, expect, test } from "@jest/globals";
 import { heartbeat } from "#protocol/apis/12-heartbeat.ts";
 import { decodeRequest, encodeResponse, SIZE_BYTES } from "#protocol/frame.ts";
-import { HEADLINE_CHART, HEADLINE_RESULT, headlineChartOf, headlinesOf } from "../bench/headlines/render.ts";
+import {
+  FURTHER_RESULT,
+  HEADLINE_CHART,
+  HEADLINE_RESULT,
+  headlineChartOf,
+  withFigures,
+} from "../bench/headlines/render.ts";
 import type { Result } from "../bench/headlines/result.ts";
 import { ask } from "../bench/protocol/ask.ts";
 import { Connection } from "../bench/protocol/connection.ts";
@@ -49,10 +55,11 @@ describe("docs/reference/benchmarks.md", () => {
   const read = (name: string): string => readFileSync(new URL(`../docs/reference/${name}`, import.meta.url), "utf8");
   const page = read("benchmarks.md");
 
-  test("has the headline table and chart of its result file", () => {
-    const result = JSON.parse(read(HEADLINE_RESULT)) as Result;
-    expect(page).toContain(headlinesOf(result));
-    expect(headlineChartOf(result)).toBe(read(HEADLINE_CHART));
+  test("has the tables and the chart of its result files", () => {
+    const headlines = JSON.parse(read(HEADLINE_RESULT)) as Result;
+    const further = JSON.parse(read(FURTHER_RESULT)) as Result;
+    expect(withFigures(page, { headlines, further })).toBe(page);
+    expect(headlineChartOf(headlines)).toBe(read(HEADLINE_CHART));
   });
 
   test("has no two details of the same name", () => {
