@@ -30,7 +30,8 @@ import { HeadlineRun } from "./run.ts";
 import { type Stage, STAGES } from "./stages.ts";
 
 const namesOf = (stages: readonly Stage[]): string[] => stages.map(({ name }) => name);
-const HELP = `Usage: node bench/main.ts headlines [--aims | --further] [--smoke] [--stages LIST] [--resume FILE] | --publish FILE
+const HELP = `Usage: node bench/main.ts headlines [--aims | --further] [--smoke] [--stages LIST] [--resume FILE]
+       node bench/main.ts headlines --publish FILE
 Measure the headline figures of Tidemark and Apache Kafka, in about two hours.
   --aims           also measure the figures of all performance aims, in another 80 minutes
   --further        measure only the figures that --aims adds
