@@ -29,6 +29,8 @@ export type BatchVisitor = (bytes: Uint8Array, at: number, place: { position: nu
 export class ScanBlock {
   readonly #blockBytes: number;
   #memory = new Uint8Array(0);
+  /** For batches larger than a block. The reference is weak, because the scrub may pause for minutes after one. */
+  #large: WeakRef<ArrayBuffer> | null = null;
   /** The size of the batch or header that the last read left incomplete. */
   #needBytes = 0;
 
@@ -58,8 +60,18 @@ export class ScanBlock {
   }
 
   #room(sizeBytes: number): Uint8Array {
+    if (sizeBytes > this.#blockBytes) return this.#largeRoom(sizeBytes);
     if (this.#memory.length < sizeBytes) this.#memory = new Uint8Array(sizeBytes);
     return this.#memory.subarray(0, sizeBytes);
+  }
+
+  #largeRoom(sizeBytes: number): Uint8Array {
+    let buffer = this.#large?.deref();
+    if (buffer === undefined || buffer.byteLength < sizeBytes) {
+      buffer = new ArrayBuffer(sizeBytes);
+      this.#large = new WeakRef(buffer);
+    }
+    return new Uint8Array(buffer, 0, sizeBytes);
   }
 }
 
