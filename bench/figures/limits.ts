@@ -20,9 +20,12 @@ export async function limitRows(): Promise<Row[]> {
   const startMs = nowMs();
   const outcomes: Outcome[] = [];
   const send = async (request: Generated, copies: number): Promise<void> => {
+    const earlierPeakBytes = broker.peakBytes;
     const outcome = await broker.send(request, copies);
     if (outcomes.push(outcome) % 100 === 0) say(`Tidemark: ${outcomes.length} requests, up to ${request.name}`);
     if (outcome.stallCpuMs > STALL_MS_MAX) say(lineOf(outcome));
+    const { peakBytes } = broker;
+    if (peakBytes > earlierPeakBytes) say(`Tidemark: peak of ${Math.round(peakBytes / 2 ** 20)} MiB: ${request.name}`);
   };
   try {
     for (const request of broker.requests()) {
