@@ -15,6 +15,8 @@ const COUNTS = [FEW, 1000, MANY];
 const PARTITIONS = 100;
 /** A broker closes unused files within a minute, and gives memory back half a minute after that. */
 const REST_MS = 120_000;
+/** By seven minutes after the last record, the first scrub has ended and the idle logs are flushed. */
+const SETTLED_MS = 420_000;
 const IDLE_WINDOW_MS = 20_000;
 const SCRAPES = 5;
 const config = { "group.initial.rebalance.delay.ms": "0" };
@@ -48,9 +50,9 @@ async function hostOf(pair: Pair, count: number): Promise<Host> {
   return host;
 }
 
-async function restRows(hosts: readonly Host[]): Promise<Row[]> {
+async function restRows(hosts: readonly Host[], { restMs = REST_MS, state = "idle" } = {}): Promise<Row[]> {
   const [memory, idle, files] = [series("Memory, idle"), series("CPU usage, idle"), series("Open files")];
-  await sleep(REST_MS);
+  await sleep(restMs);
   const before = hosts.map(({ broker }) => cpuSeconds([broker.pid]));
   await sleep(IDLE_WINDOW_MS);
   for (const [at, host] of hosts.entries()) {
@@ -60,9 +62,9 @@ async function restRows(hosts: readonly Host[]): Promise<Row[]> {
     files.note(host, openFilesOf(pid));
   }
   return [
-    ...memory.plotted(MANY, about("memory, idle, cold", "MB")),
-    ...idle.plotted(MANY, about("CPU usage, idle, cold", "% of a core")),
-    files.at(MANY, about("open files and sockets, idle", "files")),
+    ...memory.plotted(MANY, about(`memory, ${state}, cold`, "MB")),
+    ...idle.plotted(MANY, about(`CPU usage, ${state}, cold`, "% of a core")),
+    files.at(MANY, about(`open files and sockets, ${state}`, "files")),
   ];
 }
 
@@ -136,10 +138,11 @@ export async function cleanRestartRuns(context: Context, seen: OnRound<Restart>)
 }
 
 async function restartRows(hosts: readonly Host[]): Promise<Row[]> {
-  const [stops, starts, recoveries] = [
+  const [stops, starts, recoveries, repeated] = [
     series("Stop"),
     series("Start after a clean stop"),
     series("Start after kill -9"),
+    series("Start after a second kill -9"),
   ];
   for (const host of hosts) {
     await writeToAll(host, 1);
@@ -147,12 +150,15 @@ async function restartRows(hosts: readonly Host[]): Promise<Row[]> {
     stops.note(host, stopped.stopSeconds);
     starts.note(host, stopped.startSeconds);
     await writeToAll(host, 2);
-    recoveries.note(host, (await restart(host, { pid: stopped.pid, by: "SIGKILL", end: 3 })).startSeconds);
+    const killed = await restart(host, { pid: stopped.pid, by: "SIGKILL", end: 3 });
+    recoveries.note(host, killed.startSeconds);
+    repeated.note(host, (await restart(host, { pid: killed.pid, by: "SIGKILL", end: 3 })).startSeconds);
   }
   return [
     stops.at(MANY, about("clean shutdown with new records in every partition", "s")),
     starts.at(MANY, about("startup after a clean shutdown", "s")),
     recoveries.at(MANY, about("startup after kill -9", "s")),
+    repeated.at(MANY, about("startup after a second kill -9", "s")),
   ];
 }
 
@@ -160,7 +166,8 @@ async function restartRows(hosts: readonly Host[]): Promise<Row[]> {
 export const manyPartitionRows = (system: System): Promise<Row[]> =>
   withSystem(system, { isAlone: true }, async (running) => {
     const hosts = [await hostOf({ system, running }, MANY)];
-    return [...(await restRows(hosts)), ...(await restartRows(hosts))];
+    const settled = { restMs: SETTLED_MS - REST_MS - IDLE_WINDOW_MS, state: "idle for seven minutes" };
+    return [...(await restRows(hosts)), ...(await restRows(hosts, settled)), ...(await restartRows(hosts))];
   });
 
 /** What partitions cost a broker by being there. One broker for each count runs at the same time, to rest together. */

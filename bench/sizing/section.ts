@@ -14,7 +14,9 @@ export const SIZING_FIGURES: readonly string[] = [
   "100,000 partitions, metadata in files: broker memory",
   "100 Clusters: operator memory",
   "broker with 10,000 partitions: memory, idle, cold",
+  "broker with 10,000 partitions: memory, idle for seven minutes, cold",
   "broker with 10,000 partitions: startup after kill -9",
+  "broker with 10,000 partitions: startup after a second kill -9",
   "memory of a broker with 10,000 idle TLS connections, cold",
 ];
 
