@@ -2,7 +2,8 @@
  * node bench/main.ts backup [PART...]
  * Measures backup and restore. docs/reference/benchmarks.md describes the method.
  */
-import { commandOf, type Parts, positive, requiredJars, runParts } from "../tiering/run-parts.ts";
+import { commandOf, type Parts, positive, runParts } from "../tiering/run-parts.ts";
+import { requiredJars } from "../systems/jars.ts";
 import { javaClient } from "../workloads/client.ts";
 import type { Sizes } from "./backed-up.ts";
 import { measureCommits } from "./commits.ts";

@@ -1,32 +1,23 @@
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { javaClient } from "../workloads/client.ts";
 import { BENCHMARKS_PAGE, describeSetup, today } from "../report/document.ts";
 import { messagesOf, say } from "../figures/context.ts";
-import { kafkaJars, root, run } from "../systems/jars.ts";
+import { requiredJars, root, run } from "../systems/jars.ts";
 import { kafkaSystem } from "../systems/kafka-system.ts";
 import { librdkafkaBinding } from "../workloads/librdkafka-load.ts";
 import { requireDiskSpace } from "../measurement/disk-space.ts";
 import { nowMs } from "../measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
-import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { warmUpTableOf } from "../report/report.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { packagedTidemark } from "../systems/tidemark-system.ts";
 import { AIM_STAGES } from "./aim-stages.ts";
-import {
-  aimsOf,
-  comparisonOf,
-  FURTHER_RESULT,
-  HEADLINE_CHART,
-  HEADLINE_RESULT,
-  headlineChartOf,
-  headlinesOf,
-  withFigures,
-} from "./render.ts";
+import { jsonOf, publish, readResult } from "./publish.ts";
+import { aimsOf, comparisonOf, headlineChartOf, headlinesOf } from "./render.ts";
 import { noMeasurements, type Result, UNPUBLISHED } from "./result.ts";
-import { HeadlineRun } from "./run.ts";
+import { FIRST_WARM_UP_MS, HeadlineRun } from "./run.ts";
 import { type Stage, STAGES } from "./stages.ts";
 
 const namesOf = (stages: readonly Stage[]): string[] => stages.map(({ name }) => name);
@@ -49,11 +40,9 @@ type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims" | "omitsHeadlines">>
 function stagesOf({ hasAims, omitsHeadlines }: Mode): readonly Stage[] {
   if (!omitsHeadlines) return hasAims ? [...STAGES, ...AIM_STAGES] : STAGES;
   // No headline stage has warmed up the clusters.
-  const warmUpSeconds = (FULL_WARM_UP.kafkaMinimumMs + FULL_WARM_UP.tidemarkMinimumMs) / 1000;
+  const warmUpSeconds = FIRST_WARM_UP_MS / 1000;
   return AIM_STAGES.map((stage, index) => (index === 0 ? { ...stage, seconds: stage.seconds + warmUpSeconds } : stage));
 }
-
-const jsonOf = (result: Result): string => `${JSON.stringify(result, null, 2)}\n`;
 
 function reportOf(result: Result, chart: string): string {
   const headlines = result.omitsHeadlines === true ? [] : [headlinesOf(result, chart)];
@@ -65,15 +54,8 @@ function reportOf(result: Result, chart: string): string {
   return `${[...headlines, unpublished, ...aims, warmUpTableOf(result.warmUps)].join("\n\n")}\n`;
 }
 
-/** Replaces the figures that `result` has measured, and keeps the others. */
-function publish(result: Result): void {
-  const inDocs = (name: string): string => path.join(path.dirname(BENCHMARKS_PAGE), name);
-  const headlines = result.omitsHeadlines === true ? readResult(inDocs(HEADLINE_RESULT)) : result;
-  const further = result.hasAims === true ? result : readResult(inDocs(FURTHER_RESULT));
-  writeFileSync(BENCHMARKS_PAGE, withFigures(readFileSync(BENCHMARKS_PAGE, "utf8"), { headlines, further }));
-  writeFileSync(inDocs(HEADLINE_CHART), headlineChartOf(headlines));
-  if (result === headlines) writeFileSync(inDocs(HEADLINE_RESULT), jsonOf(result));
-  if (result === further) writeFileSync(inDocs(FURTHER_RESULT), jsonOf(result));
+function publishToDocs(result: Result): void {
+  publish(result, BENCHMARKS_PAGE);
   say(`written: ${BENCHMARKS_PAGE} and its result files; run make format before you commit them`);
 }
 
@@ -104,12 +86,6 @@ async function newResult(mode: Mode, memory: string): Promise<Required<Result>> 
   };
 }
 
-function readResult(file: string): Result {
-  const result = JSON.parse(readFileSync(file, "utf8")) as Result;
-  if (typeof result.isSmokeTest !== "boolean") throw new Error(`${file} is not the result of a run`);
-  return result;
-}
-
 /** `result` with the stages that the run of `file` has completed. */
 function resumed(result: Required<Result>, file: string): Required<Result> {
   const earlier = readResult(file);
@@ -126,8 +102,7 @@ async function measure(mode: Mode, names: readonly string[], resumedFile: string
   const stages = stagesOf(mode);
   mkdirSync(cache, { recursive: true });
   if (!isSmokeTest) requireDiskSpace(cache);
-  const jars = await kafkaJars();
-  if (!jars.ok) throw new Error(`Apache Kafka is unavailable: ${jars.reason}`);
+  const jars = await requiredJars();
   // Pinning touches nearly all free memory, which a smoke test should leave to other programs.
   const held = isSmokeTest ? undefined : await holdMemory(cache);
   const empty = await newResult(mode, held?.says ?? "not pinned");
@@ -146,8 +121,8 @@ async function measure(mode: Mode, names: readonly string[], resumedFile: string
     console.error(error);
     result.failures.push({ stage: "background", error: error.message });
   });
-  const systems = [packagedTidemark, kafkaSystem(jars.folder)];
-  const headlineRun = new HeadlineRun({ systems, client: javaClient(jars.folder) }, result, saveNow);
+  const systems = [packagedTidemark, kafkaSystem(jars)];
+  const headlineRun = new HeadlineRun({ systems, client: javaClient(jars) }, result, saveNow);
   await headlineRun.measure(lacking().filter(({ name }) => names.includes(name))).finally(() => held?.release());
   result.isFinished = lacking().length === 0;
   saveNow();
@@ -156,7 +131,7 @@ async function measure(mode: Mode, names: readonly string[], resumedFile: string
     console.error(`bench: failed: ${result.failures.map(({ stage }) => stage).join(", ")}; see ${base}.json`);
     return 1;
   }
-  if (!isSmokeTest && result.isFinished) publish(result);
+  if (!isSmokeTest && result.isFinished) publishToDocs(result);
   return 0;
 }
 
@@ -180,7 +155,7 @@ async function main(): Promise<number> {
     return values.help ? 0 : 1;
   }
   if (values.publish === undefined) return await measure(mode, names, values.resume);
-  publish(readResult(values.publish));
+  publishToDocs(readResult(values.publish));
   return 0;
 }
 

@@ -9,8 +9,10 @@ import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { FIGURES, type Measurements, noMeasurements, type Result } from "./result.ts";
 import type { Stage, StageContext } from "./stages.ts";
 
-/** The minimum warm-up of new clusters, and a margin. A stage that is later than this is abandoned as hung. */
-const OVERRUN_MS_MAX = FULL_WARM_UP.kafkaMinimumMs + FULL_WARM_UP.tidemarkMinimumMs + 180_000;
+/** The minimum warm-up of a new pair of clusters. */
+export const FIRST_WARM_UP_MS = FULL_WARM_UP.kafkaMinimumMs + FULL_WARM_UP.tidemarkMinimumMs;
+/** A stage that is later than this is abandoned as hung. */
+const OVERRUN_MS_MAX = FIRST_WARM_UP_MS + 180_000;
 /** How long an abandoned stage may take to delete its topics. */
 const CLEAN_UP_MS_MAX = 20_000;
 

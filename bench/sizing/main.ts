@@ -18,10 +18,9 @@ import { holdMemory } from "../measurement/memory.ts";
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { describeTidemarkSetup, publishDetails, today } from "../report/document.ts";
 import { type Row, tableOf } from "../report/report.ts";
-import { root } from "../systems/jars.ts";
+import { requiredJars, root } from "../systems/jars.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { packagedTidemark } from "../systems/tidemark-system.ts";
-import { requiredJars } from "../tiering/run-parts.ts";
 import { javaClient } from "../workloads/client.ts";
 import { sizingSectionOf } from "./section.ts";
 

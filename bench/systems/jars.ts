@@ -33,6 +33,13 @@ export async function kafkaJars(): Promise<Jars> {
   return await mavenJars(path.join(root, "bench", "kafka"));
 }
 
+/** The directory of the jars, for a benchmark that cannot run without them. */
+export async function requiredJars(): Promise<string> {
+  const jars = await kafkaJars();
+  if (!jars.ok) throw new Error(`Apache Kafka is unavailable: ${jars.reason}`);
+  return jars.folder;
+}
+
 /** Arguments for `java` in front of a class of Kafka's. `heap` as in -Xmx. */
 export const javaArguments = (jars: string, heap: string): string[] => [
   `-Xmx${heap}`,

@@ -3,6 +3,7 @@
  * Measures tiered storage. docs/reference/benchmarks.md describes the method.
  */
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
+import { requiredJars } from "../systems/jars.ts";
 import { javaClient } from "../workloads/client.ts";
 import type { Sizes } from "./bench.ts";
 import { measureBesideKafka } from "./beside-kafka.ts";
@@ -11,7 +12,7 @@ import { measureLatency } from "./latency.ts";
 import { measureMemory } from "./memory.ts";
 import { measureProduce } from "./produce.ts";
 import { measureReplacedBroker } from "./replaced-broker.ts";
-import { commandOf, type Parts, positive, requiredJars, runParts } from "./run-parts.ts";
+import { commandOf, type Parts, positive, runParts } from "./run-parts.ts";
 
 const PARTS: Parts<Sizes> = {
   produce: async (sizes) => measureProduce(sizes, javaClient(await requiredJars())),

@@ -4,7 +4,6 @@ import { Argument, Command, InvalidArgumentError } from "commander";
 import { say } from "../figures/context.ts";
 import { describeMachine } from "../measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
-import { kafkaJars } from "../systems/jars.ts";
 import { STORE_ENV } from "../systems/s3-server.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { DIRECTORY } from "./bench.ts";
@@ -12,12 +11,6 @@ import { DIRECTORY } from "./bench.ts";
 /* The command line of the benchmarks that use an object store. */
 
 export type Parts<Sizes> = Record<string, (sizes: Sizes) => Promise<void>>;
-
-export async function requiredJars(): Promise<string> {
-  const jars = await kafkaJars();
-  if (!jars.ok) throw new Error(`this part needs Kafka's programs: ${jars.reason}`);
-  return jars.folder;
-}
 
 export function positive(text: string): number {
   if (!(Number(text) > 0 && Number.isFinite(Number(text)))) throw new InvalidArgumentError("Use a positive number.");
