@@ -40,7 +40,7 @@ export const FIGURES = {
   singleLatency: less("one record at a time, p50 latency", "ms"),
   singleLatencyFloor: less("one record at a time, p50 latency, relative to the C baseline", "×"),
   tail: more("10 consumers at the tail of up to 5,000 records/s, per broker CPU-second", "MB"),
-  oldBacklogCached: more("old backlog read from the page cache, per leader CPU-second", "MB"),
+  oldBacklogCached: more("old backlog read without evicting it from the page cache, per leader CPU-second", "MB"),
   oldBacklogEvicted: more("old backlog read from disk, per leader CPU-second", "MB"),
   catchUp: more("a follower catches up, per broker CPU-second", "MB"),
   compactionCpu: less("broker CPU time to compact 1 GB, including the produce load", "s"),
@@ -53,11 +53,8 @@ export const FIGURES = {
 
 export type FigureId = keyof typeof FIGURES;
 
-/**
- * Figures that only the console shows. The page has the memory of a single broker instead. Nothing verifies that an old
- * backlog is still in the page cache.
- */
-export const UNPUBLISHED: readonly FigureId[] = ["memoryIdle", "memoryConnections", "oldBacklogCached"];
+/** Figures that only the console shows. The page has the memory of a single broker instead. */
+export const UNPUBLISHED: readonly FigureId[] = ["memoryIdle", "memoryConnections"];
 
 export interface Measurements {
   /** The value of every round that counts. */

@@ -64,7 +64,7 @@ async function main(): Promise<void> {
   console.log(`\n${tableOf(rows)}\n`);
   const origin = [
     `Measured by \`make bench-sizing\` on ${today()}: ${describeTidemarkSetup()}.`,
-    "The control plane's brokers are simulated, and hold no records.",
+    "The operator's brokers are simulated, and hold no records.",
     ...remarks,
   ];
   publishDetails(sizingSectionOf(rows, origin.join(" ")), "renew");
