@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 import { outputOf, podman, withPodman } from "../systems/podman.ts";
 import { describeMachine, nowMs, sleep } from "../measurement/machine.ts";
 import { summarise } from "../measurement/statistics.ts";
-import { kafkaJars, root } from "../systems/jars.ts";
+import { requiredJars, root } from "../systems/jars.ts";
 import { kafkaSystem } from "../systems/kafka-system.ts";
 import { untilUsable } from "../systems/system.ts";
 
@@ -90,9 +90,7 @@ function report({ tidemark, kafka }: Record<"tidemark" | "kafka", readonly Round
 const { rounds, idleMs } = settings();
 await withPodman({
   async prepare(directory) {
-    const jars = await kafkaJars();
-    if (!jars.ok) throw new Error(jars.reason);
-    symlinkSync(jars.folder, path.join(directory, "jars"));
+    symlinkSync(await requiredJars(), path.join(directory, "jars"));
     print(
       await outputOf([
         process.execPath,
