@@ -1,7 +1,7 @@
 # Start it with `docker compose up`. Clients on the host use localhost:9092, and other services use kafka:19092.
 services:
   kafka:
-    image: ${TIDEMARK_IMAGE:-docker.io/local/tidemark:0.3.0}
+    image: ${TIDEMARK_IMAGE:-docker.io/local/tidemark:0.4.0}
     ports:
       - "127.0.0.1:9092:9092"
       - "127.0.0.1:9080:9080"
@@ -16,7 +16,7 @@ services:
 
   # Replace this service with your application. It prints the records of `orders`.
   consumer:
-    image: ${TIDEMARK_IMAGE:-docker.io/local/tidemark:0.3.0}
+    image: ${TIDEMARK_IMAGE:-docker.io/local/tidemark:0.4.0}
     command: [consume, orders, --group, example, --bootstrap, "kafka:19092"]
     restart: on-failure
     # The image's health check is for a cluster.

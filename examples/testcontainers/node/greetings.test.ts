@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Kafka } from "kafkajs";
 import { bootstrapServerOf, TidemarkContainer } from "./tidemark-container.ts";
 
-const IMAGE = process.env["TIDEMARK_IMAGE"] ?? "docker.io/local/tidemark:0.3.0";
+const IMAGE = process.env["TIDEMARK_IMAGE"] ?? "docker.io/local/tidemark:0.4.0";
 
 void test("a greeting arrives", { timeout: 120_000 }, async (context) => {
   const container = await new TidemarkContainer(IMAGE).start();

@@ -11,7 +11,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 
 class GreetingsTest {
-  private static final String IMAGE = System.getenv().getOrDefault("TIDEMARK_IMAGE", "docker.io/local/tidemark:0.3.0");
+  private static final String IMAGE = System.getenv().getOrDefault("TIDEMARK_IMAGE", "docker.io/local/tidemark:0.4.0");
 
   @Test
   void aCommittedGreetingArrives() {
