@@ -8,17 +8,19 @@ import { jobsOf, Tally } from "./tally.ts";
 /*
  * node test/simulation/ci.ts [SEEDS] [FIRST]
  * Runs the seeds that once found bugs, then SEEDS fresh ones (2,000), in as many processes as there are cores, and
- * checks that over all of them enough happened for silence to mean something. It does the same with 15 % as many
- * seeds `--with tiering`, 15 % `--with outages`, 10 % `--with healing`, and 10 % `--with backup`. Last, every planted
- * bug must be found.
+ * checks that over all of them enough happened for silence to mean something. It does the same for each further form
+ * in `SHARES`. Last, every planted bug must be found.
  */
 
-/** The seeds of each further form, as a share of the ordinary seeds. */
+/** The seeds of each further form, as a share of the ordinary seeds. A `+` combines two modes of `--with`. */
 const SHARES = [
-  ["tiering", 0.15],
-  ["outages", 0.15],
-  ["healing", 0.1],
+  ["tiering", 0.11],
+  ["outages", 0.1],
+  ["healing", 0.06],
   ["backup", 0.1],
+  ["healing+outages", 0.04],
+  ["healing+damage", 0.04],
+  ["tiering+outages", 0.04],
 ] as const;
 
 async function main(): Promise<void> {
@@ -30,9 +32,10 @@ async function main(): Promise<void> {
   const minChildren = Math.ceil(availableParallelism() / forms.length);
   const jobs: (() => Promise<unknown>)[] = [
     ...jobsOf(tally, { known: ordinary, first, count: wanted, args: [] }),
-    ...forms.flatMap(({ form, own, count }) =>
-      jobsOf(own, { known: form === "tiering" ? tieredSeeds : [], first, count, args: ["--with", form], minChildren }),
-    ),
+    ...forms.flatMap(({ form, own, count }) => {
+      const args = form.split("+").flatMap((mode) => ["--with", mode]);
+      return jobsOf(own, { known: form === "tiering" ? tieredSeeds : [], first, count, args, minChildren });
+    }),
   ];
   const dense = seeds.filter(({ isDense }) => isDense === true).map(({ seed }) => seed);
   const denseArgs = ["--seed", dense.join(), "--with", "damage", "--quiet", "--keep-going"];

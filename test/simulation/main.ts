@@ -10,7 +10,7 @@ import type { RunResult } from "./run.ts";
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and
  * `--with tiering` with an object store, and `--with backup` with backup and restores. `--with outages` takes all
- * brokers down repeatedly, and `--with healing` loses some for good. The option may be repeated.
+ * brokers down repeatedly, and `--with healing` loses some for good. Repeat the option to combine modes.
  * `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
 

@@ -84,6 +84,10 @@ const leastOfForms = {
   ordinary: LEAST_OF_2000,
   tiering: LEAST_OF_2000_TIERED,
   backup: LEAST_OF_2000_BACKED_UP,
+  // CI runs few seeds of a combination, so these only show that both modes were active.
+  "healing+outages": { healingMoves: 300, outages: 2000 },
+  "healing+damage": { healingMoves: 300, diskFaults: 5000 },
+  "tiering+outages": { remoteSegments: 20_000, outages: 2000 },
 };
 type Form = keyof typeof leastOfForms;
 /** What each ordinary seed must have by itself. */
