@@ -289,7 +289,7 @@ package-check: setup ## Install the package from a tarball and from a git URL, t
 ##@ Benchmarks
 
 .PHONY: bench
-bench: setup ## Measure all details of docs/reference/benchmarks.md, which takes many hours (ARGS=--quick for a short run)
+bench: setup ## Measure all detailed figures in many hours, and replace the sizing table of the benchmarks page with them (ARGS=--quick only tests the run)
 	@$(NODE) bench/main.ts details $(ARGS)
 
 .PHONY: bench-headlines
