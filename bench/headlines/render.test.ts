@@ -30,10 +30,14 @@ test("the table names the better system, for losses too", () => {
 });
 
 test("table and chart disclose an unsettled warm-up and overlapping ranges", () => {
-  for (const text of [headlinesOf(result), headlineChartOf(result)]) {
-    expect(text).toContain("2,000 records/s (Apache Kafka not settled)");
-    expect(text).toContain("1.2 × (ranges overlap)");
-  }
+  expect(headlinesOf(result)).toContain("1.2 × (ranges overlap) | Apache Kafka not settled |");
+  expect(headlineChartOf(result)).toContain("2,000 records/s (Apache Kafka not settled)");
+  expect(headlineChartOf(result)).toContain("1.2 × (ranges overlap)");
+});
+
+test("the caveat says so if both systems are not settled", () => {
+  const warmUps = [...result.warmUps, { ...result.warmUps[0]!, system: "Tidemark" as const }];
+  expect(headlinesOf({ ...result, warmUps })).toContain("| both systems not settled |");
 });
 
 test("of several pairs of clusters, the one with the lowest ratio is published", () => {
@@ -51,7 +55,7 @@ test("a figure is marked as disturbed only if its repetition was disturbed too",
     const attempts = [{ Tidemark: [50] }, { Tidemark: [figure] }] as const;
     return headlinesOf({ ...result, disturbances: [{ workload: "latency", warmUp: { Tidemark: [100] }, attempts }] });
   };
-  expect(repeatedWith(60)).toContain("(Apache Kafka not settled; disturbed)");
+  expect(repeatedWith(60)).toContain("| Apache Kafka not settled; disturbed |");
   expect(repeatedWith(90)).not.toContain("disturbed");
 });
 

@@ -19,17 +19,25 @@ interface Line {
   readonly advantage: number | undefined;
   /** True if the ranges of the two systems overlap. */
   readonly overlaps: boolean;
+  readonly caveats: string;
 }
 
-function rowOfPair({ figures, workloads, warmUps, disturbances = [] }: Measurements, id: FigureId): Row {
+interface MeasuredRow extends Row {
+  /** Why the figure is less reliable; empty if nothing is known. */
+  readonly caveats: string;
+}
+
+const withCaveats = (name: string, caveats: string): string => (caveats === "" ? name : `${name} (${caveats})`);
+
+function rowOfPair({ figures, workloads, warmUps, disturbances = [] }: Measurements, id: FigureId): MeasuredRow {
   const { name, unit, better } = FIGURES[id];
   const unsettled = warmUps.filter(({ workload, isSettled }) => workload === workloads[id] && !isSettled);
-  const remarks = [
-    ...(unsettled.length === 0 ? [] : [`${unsettled.map(({ system }) => system).join(", ")} not settled`]),
+  const systems = [...new Set(unsettled.map(({ system }) => system))];
+  const caveats = [
+    ...(systems.length === 0 ? [] : [`${systems.length > 1 ? "both systems" : systems[0]} not settled`]),
     ...(disturbances.some((one) => one.workload === workloads[id] && persists(one)) ? ["disturbed"] : []),
-  ];
-  const figure = remarks.length === 0 ? name : `${name} (${remarks.join("; ")})`;
-  return row(figures[id] ?? {}, { group: "Produce", figure, unit, better });
+  ].join("; ");
+  return { ...row(figures[id] ?? {}, { group: "Produce", figure: name, unit, better }), caveats };
 }
 
 function advantageOf({ better, tidemark, kafka }: Row): number | undefined {
@@ -38,7 +46,7 @@ function advantageOf({ better, tidemark, kafka }: Row): number | undefined {
 }
 
 /** The row of the pair of clusters in which Tidemark compares worst. */
-function rowOf(result: Result, id: FigureId): Row {
+function rowOf(result: Result, id: FigureId): MeasuredRow {
   const rank = (measured: Row): number => advantageOf(measured) ?? Number.POSITIVE_INFINITY;
   return [result, ...(result.otherPairs ?? [])]
     .map((pair) => rowOfPair(pair, id))
@@ -47,10 +55,10 @@ function rowOf(result: Result, id: FigureId): Row {
 
 function lineOf(result: Result, id: FigureId): Line {
   const measured = rowOf(result, id);
-  const { figure, unit, tidemark, kafka } = measured;
+  const { figure, unit, tidemark, kafka, caveats } = measured;
   const advantage = advantageOf(measured);
   const overlaps = advantage !== undefined && tidemark!.least <= kafka!.greatest && kafka!.least <= tidemark!.greatest;
-  return { name: figure, cells: [cell(tidemark, unit), cell(kafka, unit)], advantage, overlaps };
+  return { name: figure, cells: [cell(tidemark, unit), cell(kafka, unit)], advantage, overlaps, caveats };
 }
 
 const HEADLINE_IDS = Object.keys(HEADLINES) as FigureId[];
@@ -65,9 +73,9 @@ function factorOf({ advantage = 1, overlaps }: Line): string {
 function tableOf(lines: readonly Line[], heading = "figure"): string {
   const rows = lines.map((line) => {
     const better = line.advantage === undefined ? "–" : `${winnerOf(line.advantage)}, ${factorOf(line)}`;
-    return `| ${[line.name, ...line.cells, better].join(" | ")} |`;
+    return `| ${[line.name, ...line.cells, better, line.caveats || "–"].join(" | ")} |`;
   });
-  return [`| ${heading} | Tidemark | Apache Kafka | better |`, "|---|---|---|---|", ...rows].join("\n");
+  return [`| ${heading} | Tidemark | Apache Kafka | better | caveats |`, "|---|---|---|---|---|", ...rows].join("\n");
 }
 
 /** A Markdown table that names the better system for each figure. */
@@ -119,7 +127,8 @@ export function headlinesOf(result: Result, chartFile = HEADLINE_CHART): string 
 export function aimsOf(result: Result): string {
   const lines = Object.entries(AIMS).map(([id, aim]) => {
     const measured = rowOf(result, id as FigureId);
-    return `| ${[...cellsOf(measured), aim === null ? "–" : verdictOf(aim, measured)].join(" | ")} |`;
+    const cells = cellsOf({ ...measured, figure: withCaveats(measured.figure, measured.caveats) });
+    return `| ${[...cells, aim === null ? "–" : verdictOf(aim, measured)].join(" | ")} |`;
   });
   const head = ["| figure | Tidemark | Apache Kafka | Tidemark ÷ Kafka | aim |", "|---|---|---|---|---|"];
   const origin = `Medians (minimum … maximum), measured on ${result.date} at commit ${result.commit}: ${result.setup}.`;
@@ -148,7 +157,7 @@ export function headlineChartOf(result: Result): string {
   const scale = reach / Math.max(Math.log(10), ...lines.map(lengthOf));
   const bars = lines.flatMap((line, index) => {
     const y = top + index * rowHeight;
-    const name = tag("text", { x: 12, y: y + 15 }, line.name);
+    const name = tag("text", { x: 12, y: y + 15 }, withCaveats(line.name, line.caveats));
     if (line.advantage === undefined) return [name, tag("text", { x: axis + 6, y: y + 15 }, "no ratio")];
     const [length, fill] = [lengthOf(line) * scale, COLORS[winnerOf(line.advantage)]];
     const left = line.advantage > 1 ? axis : axis - length;
