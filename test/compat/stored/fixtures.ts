@@ -4,7 +4,7 @@ import path from "node:path";
  * Who wrote a set of fixtures: the first commit with each format, whose files are in this directory, or a later
  * release, whose files are in a directory of its name. Run `write-*.ts` in a checkout of that commit to write them.
  */
-export const WRITERS = ["the first version of its format", "2a462ab", "aefc575"] as const;
+export const WRITERS = ["the first version of its format", "2a462ab", "aefc575", "89f553c"] as const;
 export type Writer = (typeof WRITERS)[number];
 
 /** The writers that support tiered storage and backup. */

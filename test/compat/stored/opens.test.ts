@@ -56,7 +56,7 @@ const batchAt = ({ id, epoch }: StoredProducer, baseSequence: number): Buffer =>
     { producer: { id, epoch, baseSequence } },
   );
 
-const WITH_CHECKSUMS = ["aefc575/stopped", "aefc575/killed"];
+const WITH_CHECKSUMS = ["aefc575/stopped", "aefc575/killed", "89f553c/stopped", "89f553c/killed"];
 
 describe.each(["stopped", "killed", "2a462ab/stopped", ...WITH_CHECKSUMS])("the stored cluster %s", (name) => {
   test("opens with every record, offset, commit and setting", async () => {

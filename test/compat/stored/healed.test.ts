@@ -1,0 +1,37 @@
+import { execFileSync } from "node:child_process";
+import path from "node:path";
+import { afterAll, expect, test } from "@jest/globals";
+import { NodeDisk } from "#adapters/node-disk.ts";
+import { until } from "#testing/until.ts";
+import { judgeDirectory } from "../../../broker/storage/directory/decide/judgement.ts";
+import { readDirectoryFiles } from "../../../broker/storage/directory/directory-files.ts";
+import { byKey, LiveSite } from "../../e2e/live-site.ts";
+import { fixtureOf } from "./fixtures.ts";
+import { ORDERS, ORIGINAL_REPLICAS, TRUNCATED } from "./healed.ts";
+
+const site = new LiveSite();
+afterAll(() => site.dispose());
+
+async function replicasOfOrders(): Promise<string> {
+  const partitions = await Promise.all(ORIGINAL_REPLICAS.map((_, partition) => site.partition("orders", partition)));
+  return JSON.stringify(partitions.map((partition) => partition?.replicas));
+}
+
+test("a killed cluster of 0.3.0 keeps its synced ends, its set-aside records and its healed partitions", async () => {
+  execFileSync("tar", ["-xzf", fixtureOf("89f553c", "healed.tar.gz"), "-C", site.folder]);
+  const { checkpoints } = judgeDirectory(await readDirectoryFiles(new NodeDisk(path.join(site.folder, "broker-0"))));
+  expect([...checkpoints.values()].some(({ syncedEnd = 0, recoveryPoint }) => syncedEnd > recoveryPoint)).toBe(true);
+
+  await site.started("-f", path.join(import.meta.dirname, "healed.yaml"));
+  await until(() => site.isWhole());
+  expect(byKey(await site.consume("orders"))).toEqual(byKey(ORDERS));
+  expect(await site.consume("truncated")).toEqual([TRUNCATED.kept, TRUNCATED.later]);
+  const { key, value } = JSON.parse((await site.told("set-aside", "export", "truncated")).out);
+  expect(`${key}:${value}`).toBe(TRUNCATED.setAside);
+
+  // The stored metadata says which broker each replica replaced, so that broker gets its replicas back.
+  expect(await replicasOfOrders()).not.toBe(JSON.stringify(ORIGINAL_REPLICAS));
+  await site.json("configs", "set", "--broker", "all", "replica.reassign.after.ms=1000");
+  await until(async () => (await replicasOfOrders()) === JSON.stringify(ORIGINAL_REPLICAS));
+  expect(byKey(await site.consume("orders"))).toEqual(byKey(ORDERS));
+});
