@@ -19,6 +19,7 @@ import {
 } from "node:fs";
 import path from "node:path";
 import type { Readable } from "node:stream";
+import { spaceOf } from "#adapters/file-system-space.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { decodeText } from "#base/bom-decoder.ts";
 
@@ -164,8 +165,7 @@ export function removeFile(file: string): void {
 
 /** Bytes that an ordinary user may still write on the disk of `folder`. */
 export function freeBytes(folder: string): number {
-  const { bavail, bsize } = statfsSync(folder);
-  return bavail * bsize;
+  return spaceOf(statfsSync(folder), { isRoot: false }).freeBytes;
 }
 
 /**

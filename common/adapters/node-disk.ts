@@ -33,7 +33,7 @@ import { BacklogReads, DIRECT_BYTES_MAX } from "./backlog-reads.ts";
 import { BlockingCalls } from "./blocking-calls.ts";
 import { CachedReads } from "./cached-reads.ts";
 import { lockFolder } from "./folder-lock.ts";
-import { freeBlocksOf } from "./free-blocks.ts";
+import { spaceOf } from "./file-system-space.ts";
 import { GroupSync } from "./group-sync.ts";
 import { SlowWrites } from "./slow-writes.ts";
 import {
@@ -205,9 +205,8 @@ export class NodeDisk implements Disk {
   }
 
   async space(): Promise<{ freeBytes: number; sizeBytes: number }> {
-    const disk = await failing(this.#root, statfs(this.#root));
-    const freeBytes = freeBlocksOf(disk) * disk.bsize + (this.#reservations?.reservedBytes ?? 0);
-    return { freeBytes, sizeBytes: disk.blocks * disk.bsize };
+    const { freeBytes, sizeBytes } = spaceOf(await failing(this.#root, statfs(this.#root)));
+    return { freeBytes: freeBytes + (this.#reservations?.reservedBytes ?? 0), sizeBytes };
   }
 
   async limitReservations(spareBytes: number): Promise<void> {

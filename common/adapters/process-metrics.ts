@@ -1,8 +1,8 @@
-import { type StatsFs, statfsSync } from "node:fs";
+import { statfsSync } from "node:fs";
 import { createHistogram, type RecordableHistogram } from "node:perf_hooks";
 import v8 from "node:v8";
 import { collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
-import { freeBlocksOf } from "./free-blocks.ts";
+import { type FileSystemSpace, spaceOf } from "./file-system-space.ts";
 import { openFilesLimit } from "./process-files.ts";
 
 const LOOK_MS = 100;
@@ -44,11 +44,15 @@ export function processMetrics(dataFolder?: string): Registry {
   gauge("process_max_fds", "Maximum number of open file descriptors (files and sockets).", () => filesMax);
   addEventLoopDelay(registry, gauge);
   if (dataFolder !== undefined) {
-    gauge("tidemark_disk_bytes", "Size of the disk that holds this broker's data.", () =>
-      spaceOn(dataFolder, ({ blocks }) => blocks),
+    gauge(
+      "tidemark_disk_bytes",
+      "Size of the disk that holds this broker's data.",
+      () => spaceOn(dataFolder)?.sizeBytes ?? null,
     );
-    gauge("tidemark_disk_free_bytes", "Space available to this broker on the disk that holds its data.", () =>
-      spaceOn(dataFolder, freeBlocksOf),
+    gauge(
+      "tidemark_disk_free_bytes",
+      "Space available to this broker on the disk that holds its data.",
+      () => spaceOn(dataFolder)?.freeBytes ?? null,
     );
   }
   return registry;
@@ -94,11 +98,10 @@ function addDelaysSinceScrape(recent: RecordableHistogram, gauge: ReadGauge): vo
   });
 }
 
-/** Bytes on the disk that holds `folder`; null when the system cannot tell. */
-function spaceOn(folder: string, blocksOf: (disk: StatsFs) => number): number | null {
+/** The space on the disk that holds `folder`; null if statfs fails. */
+function spaceOn(folder: string): FileSystemSpace | null {
   try {
-    const disk = statfsSync(folder);
-    return blocksOf(disk) * disk.bsize;
+    return spaceOf(statfsSync(folder));
   } catch {
     return null;
   }

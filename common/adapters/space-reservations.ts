@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { type Clock, every, type Timer } from "../base/clock.ts";
 import { FallocateThread } from "./fallocate-thread.ts";
+import { EXT4 } from "./file-system-space.ts";
 
 const MIB = 1024 * 1024;
 /** A file is busy if it grows by `BUSY_BYTES` within `BUSY_MS`. */
@@ -18,8 +19,6 @@ const FAILURE_PAUSE_MS = 60_000;
 /** A file's last block and its extent tree explain a smaller surplus. */
 const SURPLUS_BYTES_MIN = 256 * 1024;
 const STAT_BLOCK_BYTES = 512;
-/** XFS gains nothing, and a reservation turns off Btrfs's compression. */
-const EXT4 = 0xef53;
 
 const truncating = promisify(ftruncate);
 const settingTimes = promisify(futimes);
@@ -41,6 +40,7 @@ interface Reservation {
 /** For a missing path, whether it would be created on ext4. */
 export function isExt4(path: string): boolean {
   try {
+    // XFS gains nothing, and a reservation turns off Btrfs's compression.
     return statfsSync(path).type === EXT4;
   } catch {
     return dirname(path) !== path && isExt4(dirname(path));
