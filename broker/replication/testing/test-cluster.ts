@@ -1,6 +1,6 @@
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
 import { type BrokerEpoch, type BrokerId, type LeaderEpoch, type PartitionIndex, topicId } from "#base/ids.ts";
-import { silent } from "#base/logging.ts";
+import { type Logger, silent } from "#base/logging.ts";
 import type { IsrProposal, ToController } from "#contract/control.ts";
 import { FEATURES } from "#contract/features.ts";
 import type { BrokerRow, DeletionRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
@@ -35,6 +35,8 @@ export class TestCluster {
   readonly cut = new Set<string>();
   readonly streams: { from: number; to: number; ends: [ByteStream, ByteStream] }[] = [];
   config: LogConfig = defaultLogConfig;
+  /** Of the brokers that start from now on. */
+  logger: Logger = silent;
   lagTimeMsMax = 30_000;
   copyBytesPerSecond = Number.MAX_SAFE_INTEGER;
   /** What each broker may be fed with by all others. */
@@ -254,7 +256,7 @@ export class TestCluster {
       isDeleted: (one) => this.#deletions.has(one),
     };
     return new ReplicaManager(
-      { clock: this.clock, network: this.#network(id), logger: silent },
+      { clock: this.clock, network: this.#network(id), logger: this.logger },
       {
         me: id as BrokerId,
         tasks: new Scheduler(this.clock),

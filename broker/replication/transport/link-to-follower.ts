@@ -84,7 +84,7 @@ export class LinkToFollower {
   /** Channels that may have records to push, served round-robin. */
   #queue: Channel[] = [];
   readonly #marks = new Set<Channel>();
-  /** Follower log end offsets that fall inside a batch. Such a follower must replicate again from this log's start. */
+  /** Follower log end offsets that fall inside a batch. An empty follower must restart at this log's start. */
   readonly #misaligned = new WeakMap<Replica, Offset>();
   /** The leases of the push in progress. */
   readonly #leases: Lease[] = [];
@@ -240,7 +240,8 @@ export class LinkToFollower {
     const standing = leaderEpochStanding({ named: frame.leaderEpoch, current: leadership.epoch });
     if (standing !== "current") return this.#refuseChannel(handle);
     const channel = new Channel(this, frame, replica);
-    const isMisaligned = this.#misaligned.get(replica) === frame.logEnd && frame.logEnd <= replica.log.logStart;
+    const hasNothingToLose = frame.lastEpoch < 0 || frame.logEnd <= replica.log.logStart;
+    const isMisaligned = hasNothingToLose && this.#misaligned.get(replica) === frame.logEnd;
     const alignment = leadership.opened(this.follower, isMisaligned ? { ...frame, logEnd: NO_OFFSET } : frame, channel);
     if (alignment === null) return this.#refuseChannel(handle);
     this.#replace(channel);
@@ -414,7 +415,7 @@ export class LinkToFollower {
     }
     this.#send(channel, chunks);
     releaseAll(leases);
-    return channel.pushedEnd < log.logEnd ? "more" : "done";
+    return channel.isLive && channel.pushedEnd < log.logEnd ? "more" : "done";
   }
 
   /** A follower that is far behind is throttled. A follower that is in sync, or about to be, never is. */
@@ -450,7 +451,7 @@ export class LinkToFollower {
       const chunks = await log.read(channel.pushedEnd, limits);
       channel.isReading = false;
       channel.hasReadFailed = false;
-      if (channel.isLive && !this.#isClosed) this.#sendRead(channel, chunks);
+      if (channel.isLive && !this.#isClosed) this.#send(channel, chunks);
     } catch (error) {
       if (channel.isLive && !this.#isClosed) this.#readLater(channel, error);
     } finally {
@@ -461,11 +462,14 @@ export class LinkToFollower {
     }
   }
 
-  #sendRead(channel: Channel, chunks: readonly Uint8Array[]): void {
-    const [first] = chunks;
-    if (first === undefined || baseOffsetOf(first, 0) >= channel.pushedEnd) return this.#send(channel, chunks);
-    // The follower's empty log starts inside a batch, at the offset where this log started before it was repaired.
-    this.#misaligned.set(channel.replica, channel.pushedEnd);
+  /** An empty log can start at any offset: at an earlier log start of this log, or where its recovery has left it. */
+  #endMisaligned(channel: Channel): void {
+    const { replica, pushedEnd: logEnd } = channel;
+    if (this.#misaligned.get(replica) !== logEnd) {
+      const fields = { topic: replica.topic, partition: replica.partition, follower: this.follower, logEnd };
+      this.#host.logger.warn("follower's log ends inside a batch; closing its replication channel", fields);
+    }
+    this.#misaligned.set(replica, logEnd);
     channel.end();
   }
 
@@ -489,6 +493,7 @@ export class LinkToFollower {
   #send(channel: Channel, chunks: readonly Uint8Array[]): void {
     const last = chunks[chunks.length - 1];
     if (last === undefined) return;
+    if (baseOffsetOf(chunks[0]!, 0) < channel.pushedEnd) return this.#endMisaligned(channel);
     let bytes = 0;
     for (const chunk of chunks) bytes += chunk.length;
     if (this.#isCatchingUp(channel)) this.#host.copyThrottle.spend(bytes, channel.replica, this.follower);

@@ -2,6 +2,7 @@ import { Backoff, backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
+import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
 import { isInSlab, type SlabPool } from "#base/slab-pool.ts";
@@ -31,6 +32,7 @@ import {
   type StartFrame,
   type SyncFrame,
 } from "./frames.ts";
+import { RetryStreak } from "./retry-streak.ts";
 
 const DIAL_TIMEOUT_MS = 1000;
 const BACKOFF = { minMs: 10, maxMs: 200 };
@@ -38,6 +40,21 @@ const BACKOFF = { minMs: 10, maxMs: 200 };
 const RESTART_POINT_AGAIN_MS = 1000;
 const PING_INTERVAL_MS = 2000;
 const SILENCE_MS_MAX = 10_000;
+/** A channel that stays open this long has worked, even if its partition is idle. */
+const STABLE_CHANNEL_MS = 5000;
+
+/** Why a follower opens another channel. */
+const REOPEN_REASONS = {
+  refused: "the leader rejects the channel; the brokers may have different metadata",
+  ended: "the leader closes the channel; see the leader's log",
+  conflict: "the leader lacks records that may be committed",
+  diverged: "the log diverges from the leader's log",
+  restart: "the leader tells the follower to empty its log",
+  restartPoint: "the leader tells the follower to skip the records that are in the object store",
+  corrupt: "the leader sends invalid record batches",
+  gap: "the leader's batches do not start at the log end offset",
+  unended: "the leader may have compacted the marker of an open transaction",
+} as const;
 
 export interface LinkToLeaderHost {
   readonly me: BrokerId;
@@ -67,7 +84,8 @@ interface Channel {
 /** A partition that is replicated over this link. */
 interface Copy {
   channel: Channel | null;
-  failures: number;
+  /** The channels that have ended since replication last made progress; null until one has. */
+  failed: { readonly streak: RetryStreak; readonly logEnd: Offset; readonly atMs: number } | null;
   retry: Timer | null;
 }
 
@@ -95,6 +113,9 @@ export class LinkToLeader {
   #isFlushQueued = false;
   #isStopped = false;
   readonly #redialBackoff = new Backoff(BACKOFF);
+  readonly #redials = new RetryStreak();
+  /** All partitions of a link may fail for the same reason. */
+  readonly #limitedLogger: Logger;
   #redial: Timer | null = null;
   #nextHandle = 1;
   #heardAtMs = 0;
@@ -105,6 +126,7 @@ export class LinkToLeader {
     this.#host = host;
     this.leader = leader;
     this.#timeout = new AdaptiveTimeout(host.clock);
+    this.#limitedLogger = new LimitedLogger(host);
   }
 
   get isConnected(): boolean {
@@ -113,7 +135,8 @@ export class LinkToLeader {
 
   follow(following: Following): void {
     if (this.#copies.has(following) || this.#isStopped) return;
-    this.#copies.set(following, { channel: null, failures: 0, retry: null });
+    if (this.#copies.size === 0) this.#redials.reset();
+    this.#copies.set(following, { channel: null, failed: null, retry: null });
     if (this.#stream !== null) this.#open(following);
     else this.#dialNow();
   }
@@ -175,7 +198,7 @@ export class LinkToLeader {
   async #dial(): Promise<void> {
     if (this.#isStopped || this.#stream !== null || this.#copies.size === 0) return;
     const address = this.#host.addressOf(this.leader);
-    if (address === null) return this.#redialLater();
+    if (address === null) return this.#redialLater("its address is unknown");
     if (this.#dialling !== null && this.#hasDialled(address)) return;
     const dialling = {};
     this.#dialling = dialling;
@@ -195,11 +218,15 @@ export class LinkToLeader {
     }
     const why = result.kind === "refused" ? `${result.status} ${result.text}` : result.reason;
     this.#host.logger.debug("cannot connect to the leader", { leader: this.leader, why });
-    this.#redialLater();
+    this.#redialLater(why);
   }
 
-  #redialLater(): void {
+  #redialLater(why: string): void {
     if (this.#isStopped || this.#copies.size === 0) return;
+    if (this.#redials.add(this.#host.clock.monotonic())) {
+      const fields = { leader: this.leader, attempts: this.#redials.count, why };
+      this.#host.logger.warn("cannot open a replication stream to the leader; retrying", fields);
+    }
     this.#redial?.cancel();
     this.#redial = this.#host.clock.after(this.#redialBackoff.nextMs(), () => void this.#dial());
   }
@@ -235,7 +262,7 @@ export class LinkToLeader {
       copy.retry?.cancel();
       copy.retry = null;
     }
-    this.#redialLater();
+    this.#redialLater("the stream was closed");
   }
 
   /** Opens a channel, unless the partition has one or is no longer replicated. */
@@ -254,10 +281,26 @@ export class LinkToLeader {
     this.#write(encodeOpen({ handle, topicId, partition, brokerEpoch, ...following.channelStart() }));
   }
 
+  /** The partition's channel has ended, and another will follow. Warns if that repeats without progress. */
+  #noteFailure(following: Following, reason: keyof typeof REOPEN_REASONS): void {
+    const copy = this.#copies.get(following);
+    if (copy === undefined) return;
+    const { topic, partition, log } = following.partition;
+    const [atMs, logEnd] = [this.#host.clock.monotonic(), log.logEnd];
+    const { failed } = copy;
+    const isRepeated = failed !== null && logEnd <= failed.logEnd && atMs - failed.atMs < STABLE_CHANNEL_MS;
+    const streak = isRepeated ? failed.streak : new RetryStreak();
+    // A follower that alternates between appending and truncating makes no progress.
+    copy.failed = { streak, atMs, logEnd: isRepeated ? failed.logEnd : logEnd };
+    if (!streak.add(atMs)) return;
+    const fields = { topic, partition, leader: this.leader, logEnd, attempts: streak.count };
+    this.#limitedLogger.warn("replication channel keeps reopening", { ...fields, why: REOPEN_REASONS[reason] });
+  }
+
   #openLater(following: Following, delayMs?: number): void {
     const copy = this.#copies.get(following);
     if (copy === undefined || copy.retry !== null) return;
-    copy.retry = this.#host.clock.after(delayMs ?? backoffMs(++copy.failures, BACKOFF), () => {
+    copy.retry = this.#host.clock.after(delayMs ?? backoffMs(copy.failed?.streak.count ?? 1, BACKOFF), () => {
       copy.retry = null;
       if (this.#copies.get(following) === copy) this.#open(following);
     });
@@ -321,6 +364,7 @@ export class LinkToLeader {
   /** Handles the result of the leader's log comparison: replicate, truncate first, start over, or retry later. */
   #onOpened(frame: OpenedFrame): void {
     this.#redialBackoff.reset();
+    this.#redials.reset();
     const channel = this.#channels.get(frame.handle);
     if (channel === undefined) return;
     if (channel.state !== "asked") {
@@ -330,18 +374,21 @@ export class LinkToLeader {
     const { following } = channel;
     if (frame.outcome === "aligned") {
       channel.state = "aligned";
-      const copy = this.#copies.get(following);
-      if (copy !== undefined) copy.failures = 0;
       if (following.isCopying) following.onAligned(frame);
       this.ackLogEnd(following);
       if (following.partition.log.logStart > frame.logStart) this.reportLogStart(following);
       return;
     }
     this.#drop(channel);
-    if (frame.outcome === "refused") return this.#openLater(following);
+    if (frame.outcome === "refused") {
+      this.#noteFailure(following, "refused");
+      return this.#openLater(following);
+    }
     this.#write(encodeClose(frame.handle));
     if (!following.isCopying) return;
-    if (!following.mayTruncate(frame)) return this.#openLater(following);
+    const mayTruncate = following.mayTruncate(frame);
+    this.#noteFailure(following, mayTruncate ? frame.outcome : "conflict");
+    if (!mayTruncate) return this.#openLater(following);
     const openAgain = (): void => this.#open(following);
     if (frame.outcome === "diverged") following.truncate(frame.end, openAgain);
     else following.restart(frame.logStart, openAgain);
@@ -365,6 +412,7 @@ export class LinkToLeader {
     const copy = this.#copies.get(following);
     if (copy?.channel !== channel) return;
     copy.channel = null;
+    this.#noteFailure(following, result);
     if (result === "unended") following.dropOpen(() => this.#open(following));
     else this.#openLater(following);
   }
@@ -393,6 +441,7 @@ export class LinkToLeader {
     const copy = this.#copies.get(following);
     if (copy?.channel !== channel) return;
     copy.channel = null;
+    this.#noteFailure(following, "restartPoint");
     if (following.mayRestartAt(point)) return following.restartAt(point, () => this.#open(following));
     this.#openLater(following, RESTART_POINT_AGAIN_MS);
   }
@@ -447,6 +496,7 @@ export class LinkToLeader {
     this.#drop(channel);
     if (wasClosing) return;
     this.#write(encodeClose(handle));
+    this.#noteFailure(channel.following, "ended");
     // If the leader's epoch has ended, this broker will soon get a row that says so, which cancels this retry.
     this.#openLater(channel.following);
   }

@@ -1,12 +1,13 @@
 import { describe, expect, test } from "@jest/globals";
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
-import type { BrokerId } from "#base/ids.ts";
+import { type BrokerId, offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { CopyThrottle } from "./copy-throttle.ts";
 import * as frames from "./frames.ts";
 import { LinkToFollower } from "./link-to-follower.ts";
+import { batchOf } from "../testing/memory-log.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
 
 function leader(): { clock: FakeClock; near: ByteStream; state: { isOpen: boolean; bytes: number } } {
@@ -96,6 +97,40 @@ describe("a stream between brokers", () => {
     expect(acked).toEqual(new Array(20).fill(0));
     const expected = new Array(20).fill(0).map((_, at) => `${at}:r${at}@1`);
     for (const id of [1, 2, 3]) expect(cluster.log(id).content).toEqual(expected);
+  });
+
+  test.each([
+    ["in memory", 0],
+    ["on disk", 100],
+  ])("restarts an empty follower whose log ends inside a batch that is %s", async (_, tailStart) => {
+    const cluster = new TestCluster([1, 2], { minIsr: 1 });
+    await cluster.start();
+    const log = cluster.log(2);
+    await cluster.kill(2);
+    await cluster.commit({ isr: [1 as BrokerId] });
+    cluster.replica(1).writes.append(batchOf("abc", 3), { acks: 1, nowMs: 0 });
+    cluster.log(1).tailStart = tailStart;
+    await log.resetTo(offset(2));
+    await cluster.startBroker(2);
+    await cluster.clock.advance(1000);
+    expect(cluster.log(2).content).toEqual(["0:abc@1"]);
+    expect(cluster.proposals().at(-1)?.isr).toHaveLength(2);
+  });
+
+  test.each([
+    ["replication channel keeps reopening", (cluster: TestCluster) => cluster.elect(1, [1, 2], { late: [1] })],
+    ["cannot open a replication stream to the leader; retrying", (cluster: TestCluster) => cluster.separate(1, 2)],
+  ])('that makes no progress warns "%s" after 10 s, and then once a minute', async (message, interrupt) => {
+    const cluster = new TestCluster([1, 2], { minIsr: 1 });
+    const reasons: unknown[] = [];
+    cluster.logger = { ...silent, warn: (line, fields) => void (line === message && reasons.push(fields?.["why"])) };
+    await cluster.start();
+    await cluster.clock.advance(50);
+    await interrupt(cluster);
+    await cluster.clock.advance(9000);
+    expect(reasons).toEqual([]);
+    await cluster.clock.advance(70_000);
+    expect(reasons).toEqual([expect.any(String), expect.any(String)]);
   });
 
   test("moves the high watermark of an idle partition without records", async () => {
