@@ -7,6 +7,7 @@ import type { CompactedLog } from "./compaction/log-compaction.ts";
 import { LogDamage } from "./damage/log-damage.ts";
 import { verifySegment } from "./damage/segment-verification.ts";
 import { SegmentIndexes } from "./indexes/segment-indexes.ts";
+import { InheritedTail } from "./write/inherited-tail.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "./log-config.ts";
 import { LogEnds } from "./log-ends.ts";
@@ -65,6 +66,8 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   /** What has broken the log; null while nothing has. */
   failure: unknown = null;
   #segments!: Segment[];
+  /** Null if there is none, or it was written again. */
+  #inherited: InheritedTail | null = null;
   #syncer: LogSyncer | null = null;
   #schedule: SyncSchedule | null = null;
   #writtenWaiters: OffsetWaiters | null = null;
@@ -94,7 +97,9 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.tail = new Tail(folder.shared.tails, options.tailBytesMax ?? TAIL_BYTES_MAX);
     this.indexes = new SegmentIndexes(this, loaded);
     this.aborted = new AbortedTransactions(this, this.ends.logEnd);
-    if (this.ends.syncedEnd < this.ends.logEnd) folder.shared.backgroundSync.onWritten(this, this.clock);
+    if (this.ends.syncedEnd === this.ends.logEnd) return;
+    folder.shared.backgroundSync.onWritten(this, this.clock);
+    if (!loaded.isRewritten) this.#inherited = new InheritedTail(this);
   }
 
   /** Oldest first; the last is the active one. */
@@ -192,7 +197,13 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     });
   }
 
+  async rewriteInherited(): Promise<void> {
+    await this.#inherited?.rewrite();
+    this.#inherited = null;
+  }
+
   onSynced(endOffset: Offset): void {
+    assert(this.#inherited === null, "records of an earlier process count as synced only after they are rewritten");
     this.ends.synced(endOffset);
     if (endOffset === this.ends.writtenEnd) this.folder.shared.backgroundSync.remove(this);
     this.#raiseAckable();
@@ -302,6 +313,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
       // The producer state was rebuilt while this flush waited: take a new snapshot of the producers.
       if (producers !== this.producers) return await this.#flushOfNow()();
       await this.whenWritten(target);
+      await this.rewriteInherited();
       const changed = this.segments.filter((one) => one.endOffset > this.persistence.recoveryPoint);
       for (const { path, endOffset } of changed) {
         if (endOffset <= target) this.folder.shared.files.peek(path)?.releaseSpace?.();

@@ -241,6 +241,12 @@ export class LogFolder {
     await this.#write(snapshotName(at), content);
   }
 
+  /** As `writeSnapshot`, for a snapshot that recovery keeps: the file gets its name only after its fsync. */
+  async swapSnapshot(at: Offset, content: Uint8Array): Promise<void> {
+    await swapFile(this.shared.disk, this.#at(snapshotName(at)), content);
+    this.#areEntriesDirty = true;
+  }
+
   async removeSnapshot(at: Offset): Promise<void> {
     await this.remove(snapshotName(at));
   }

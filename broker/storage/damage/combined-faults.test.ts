@@ -89,6 +89,6 @@ test.each([
   steps.length = 0;
   one.disk.onStep = (step) => void steps.push(step);
   one.disk.failNextSync = false;
-  await one.reopen({ checkpoint, hasFailed: true });
+  await one.reopen({ checkpoint });
   expect(steps).toContain(`write ${FIRST} 0`);
 });

@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { lowerOffset, type Offset } from "#base/ids.ts";
+import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import {
   areSameRanges,
   type OffsetRange,
@@ -12,6 +12,7 @@ import { orUnreadable } from "#ports/stored-file.ts";
 import { storeDamagedRanges } from "../damage/log-damage.ts";
 import { CHECKED_SUFFIX, CUT_NAME, DAMAGE_NAME, EPOCHS_NAME, logName, REMOTE_STATE_NAME } from "../files/file-names.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
+import { mustSync } from "../log-config.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { KnownProducers } from "../producers/producer-rebuild.ts";
 import { replayProducers } from "../producers/producer-replay.ts";
@@ -50,6 +51,8 @@ export interface LoadedLog extends RecoveredState {
   readonly segments: Segment[];
   readonly producers: ProducerStates;
   readonly recovery: Recovery;
+  /** Recovery has written the unsynced records again, and has synced them. Otherwise see InheritedTail. */
+  readonly isRewritten?: boolean;
 }
 
 /**
@@ -98,7 +101,7 @@ class LogRecovery {
       const lost = folder.newSegment(log.lostFrom, this.#options.clock.now());
       segments.unshift(await createLostSegment(folder, lost, log.firstBase));
     }
-    if (log.mustRewrite) await this.#rewriteUnsynced();
+    const isRewritten = !log.isClean && (await this.#rewriteUnsynced());
     const evidence = await confirmedEpochs(folder, segments, epochCandidates(log));
     const { known, knownEnd } = evidence;
     const isReady = log.isClean && knownEnd === log.trusted && (await this.#openActive(known));
@@ -106,17 +109,26 @@ class LogRecovery {
     if (isReady) await this.#replayAll(known);
     const epochs = isReady ? known : await this.#recoverTail(evidence);
     assert(this.#producers.isBelow(this.#active.endOffset), "producer state has no batch above the log end");
-    return await this.#applyState(planState(log, { logEnd: this.#active.endOffset, epochs, damaged: this.#damaged }));
+    const plan = planState(log, { logEnd: this.#active.endOffset, epochs, damaged: this.#damaged });
+    return { ...(await this.#applyState(plan)), isRewritten };
   }
 
-  /** The fsync that failed may also have been that of a repair, below the recovery point. */
-  async #rewriteUnsynced(): Promise<void> {
-    await rewriteTail(this.#folder, this.#segments, this.#log.trusted);
+  /**
+   * Any process that did not close the log may have seen an fsync fail. False if the tail is left to the log's first
+   * fsync. With `flush.messages=1` it is not: a retry of a batch that was evicted after the scan would be acknowledged.
+   */
+  async #rewriteUnsynced(): Promise<boolean> {
+    const { mustRewrite, trusted, checkpoint } = this.#log;
+    const syncedEnd = higherOffset(trusted, checkpoint?.syncedEnd ?? trusted);
+    const from = mustRewrite ? trusted : mustSync(this.#options.config) ? syncedEnd : UNLIMITED;
+    if (from !== UNLIMITED) await rewriteTail(this.#folder, this.#segments, from);
+    // The fsync may also have been that of a repair, whose range stays stored until its batches are synced.
     for (const [index, segment] of this.#segments.entries()) {
       const offsets = { from: segment.baseOffset, to: this.#segments[index + 1]?.baseOffset ?? UNLIMITED };
       const [first] = rangesWithin(this.#storedDamaged, offsets);
-      if (first !== undefined && first.from < this.#log.trusted) await rewriteTail(this.#folder, [segment], first.from);
+      if (first !== undefined && first.from < from) await rewriteTail(this.#folder, [segment], first.from);
     }
+    return from !== UNLIMITED;
   }
 
   /** After a clean stop: false unless the last segment ends at the recovery point and has its last index entries. */

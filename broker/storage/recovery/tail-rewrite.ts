@@ -19,16 +19,22 @@ export async function rewriteTail(folder: LogFolder, segments: readonly Segment[
     if (segment.isEmpty || (segments[index + 1]?.baseOffset ?? Infinity) <= from) continue;
     const { position } = await placeBefore(folder.shared, segment, from);
     await folder.shared.files.useExisting(segment.path, async (file) => {
-      await rewrite(file, { from: position - (position % PAGE_BYTES), to: file.sizeBytes }, BLOCK_BYTES);
+      await rewriteBytes(file, { from: position, to: file.sizeBytes });
       await file.sync();
     });
   }
 }
 
+/** Makes the pages with these bytes dirty, so that the next fsync writes them. */
+export function rewriteBytes(file: DiskFile, { from, to }: { from: number; to: number }): Promise<void> {
+  return rewrite(file, { from: from - (from % PAGE_BYTES), to }, BLOCK_BYTES);
+}
+
 /** A page that cannot be read is not in the page cache, and stays as it is. */
 async function rewrite(file: DiskFile, { from, to }: { from: number; to: number }, blockBytes: number): Promise<void> {
+  const buffer = new Uint8Array(Math.max(0, Math.min(blockBytes, to - from)));
   for (let position = from; position < to; position += blockBytes) {
-    const block = new Uint8Array(Math.min(blockBytes, to - position));
+    const block = buffer.subarray(0, to - position);
     const length = await orUnreadable(retryingReads(file).read(block, position), null);
     if (length !== null) await file.write([block.subarray(0, length)], position);
     else if (blockBytes > PAGE_BYTES) await rewrite(file, { from: position, to: position + block.length }, PAGE_BYTES);

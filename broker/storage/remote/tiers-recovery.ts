@@ -23,7 +23,7 @@ export async function finishRestart(
   }
   const { tiers, producerSnapshot } = restart;
   await removeLogFiles(folder, names);
-  await unlessFull(folder.writeSnapshot(tiers.localStart, producerSnapshot));
+  await unlessFull(folder.swapSnapshot(tiers.localStart, producerSnapshot));
   await unlessFull(folder.writeEpochs(epochsOf(tiers.remote)));
   folder.entriesChanged();
   await createSegment(folder, folder.newSegment(tiers.localStart, nowMs));

@@ -18,11 +18,25 @@ class Inode {
   cached: Uint8Array = new Uint8Array(0);
   /** As the platter has it. */
   synced: Uint8Array = new Uint8Array(0);
+  /** The positions that a failed fsync has marked clean: no fsync writes them until they are written again. */
+  readonly dropped = new Set<number>();
 
   write(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length;
     if (end > this.cached.length) this.cached = grown(this.cached, end);
     this.cached.set(bytes, position);
+    if (this.dropped.size > 0) for (let at = position; at < end; at++) this.dropped.delete(at);
+  }
+
+  dropDirty(): void {
+    for (const [at, byte] of this.cached.entries()) if (byte !== this.synced[at]) this.dropped.add(at);
+  }
+
+  /** The content without the dropped bytes. */
+  get writable(): Uint8Array {
+    const bytes = this.cached.slice();
+    for (const at of this.dropped) if (at < bytes.length) bytes[at] = this.synced[at] ?? 0;
+    return bytes;
   }
 }
 
@@ -209,6 +223,15 @@ export class MemoryDisk implements Disk {
     if (position < inode.synced.length) inode.synced[position] = inode.synced[position]! ^ 1;
   }
 
+  /** The kernel evicts the clean pages of a file, and with them what a failed fsync has dropped. */
+  evict(path: string): void {
+    const { folder, name } = this.#locate(path);
+    const inode = folder?.get(name);
+    assert(inode !== undefined, `${path} exists`);
+    inode.cached = inode.writable;
+    inode.dropped.clear();
+  }
+
   /** Content as the page cache has it, read without counting; null when missing. */
   contentOf(path: string): Uint8Array | null {
     const { folder, name } = this.#locate(path);
@@ -306,10 +329,11 @@ class MemoryFile implements DiskFile {
     this.#disk.onStep(`sync ${this.#path}`);
     if (this.#disk.failNextSync) {
       this.#disk.failNextSync = false;
+      this.#inode.dropDirty();
       throw new TidemarkError("DISK_FAILED", "sync failed");
     }
     this.isUnsynced = false;
-    this.#inode.synced = this.#inode.cached.slice();
+    this.#inode.synced = this.#inode.writable;
   }
 
   async truncate(sizeBytes: number): Promise<void> {
@@ -393,6 +417,8 @@ function tiedTo(name: string, renames: readonly (readonly [string, string])[]): 
 
 /** Sectors that differ from the platter, and the length, reach it by chance. */
 function losePageCache(inode: Inode, chance: () => boolean): void {
+  inode.cached = inode.writable;
+  inode.dropped.clear();
   const keepsLength = chance();
   const result = resized(inode.synced, keepsLength ? inode.cached.length : inode.synced.length);
   for (let at = 0; at < result.length && at < inode.cached.length; at += SECTOR_BYTES) {

@@ -78,7 +78,9 @@ export class LogPersistence {
       this.#folder.entriesChanged();
     }
     if (what.snapshot !== null && this.#lacksSnapshot(target)) {
-      await this.#folder.writeSnapshot(target, what.snapshot);
+      // Recovery discards a snapshot above the recovery point, but would trust this one after a failed fsync.
+      if (!isAhead) await this.#folder.swapSnapshot(target, what.snapshot);
+      else await this.#folder.writeSnapshot(target, what.snapshot);
       this.#snapshots = [...this.#snapshots, target];
     }
     await (this.areEpochsDirty ? this.writeEpochs() : this.saveEpochs());
@@ -214,7 +216,7 @@ export class LogPersistence {
 
   /** Writes and syncs the producer state at `at`. The records below it must be synced, or in the object store. */
   async addSnapshot(at: Offset, content: Uint8Array): Promise<void> {
-    await this.#folder.writeSnapshot(at, content);
+    await this.#folder.swapSnapshot(at, content);
     await this.#folder.syncEntries();
     this.#snapshots = [...this.#snapshots.filter((one) => one !== at), at].sort((one, other) => one - other);
   }

@@ -20,6 +20,8 @@ export interface SyncedLog extends UnsyncedLog {
   readonly ends: { readonly writtenEnd: Offset; readonly syncedEnd: Offset };
   readonly turns: LogTurns;
   readonly persistence: { saveEpochs(): Promise<void> };
+  /** See InheritedTail. */
+  rewriteInherited(): Promise<void>;
   /** Everything below `endOffset` is synced. */
   onSynced(endOffset: Offset): void;
   fail(error: unknown): void;
@@ -78,6 +80,7 @@ export class LogSyncer {
   }
 
   async #syncSegments(target: Offset): Promise<void> {
+    await this.#log.rewriteInherited();
     const { folder, segments, ends } = this.#log;
     for (const segment of [...segments]) {
       // Retention may be removing the segments below the synced end.

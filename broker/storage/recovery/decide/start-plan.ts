@@ -12,7 +12,7 @@ export interface StartPlan {
   readonly syncedEnd: Offset;
   /** See `wasClosed`. */
   readonly isClean: boolean;
-  /** The page cache may hold bytes that the disk lacks; see `rewriteTail`. */
+  /** A write or fsync is known to have failed, so the tail is written again before the scan; see `rewriteTail`. */
   readonly mustRewrite: boolean;
 }
 
