@@ -190,6 +190,22 @@ describe("file store", () => {
     disk.failNextSync = true;
     expect(await codeOf(commit(store, 1))).toBe("DISK_FAILED");
   });
+
+  test("a record whose fsync failed in the previous process is durable before the next commit", async () => {
+    const { disk } = await filled(1);
+    const open = () => new FileStore({ disk: disk.mount(), clock: nodeClock, logger: silent });
+    const first = open();
+    await first.load();
+    await commit(first, 2);
+    disk.failNextSync = true;
+    expect(await codeOf(commit(first, 3))).toBe("DISK_FAILED");
+    disk.crash({ losesPageCache: false });
+    const second = open();
+    expect((await second.load()).version).toEqual(version(3));
+    expect(await commit(second, 4)).toBe("committed");
+    disk.crash({ losesPageCache: true });
+    expect((await loadedFrom(disk)).version).toEqual(version(4));
+  });
 });
 
 describe("damaged files", () => {

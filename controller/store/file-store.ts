@@ -1,5 +1,6 @@
 import { encodeRecord, HEADER_BYTES, headerOf } from "#base/checked-record.ts";
 import { type Clock, nextTurn } from "#base/clock.ts";
+import { NO_BYTES } from "#base/empty.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { jsonPieces } from "#base/json-pieces.ts";
 import type { Logger } from "#base/logging.ts";
@@ -41,6 +42,11 @@ export class FileStore implements MetadataStore {
   #journal: DiskFile | null = null;
   /** Position after the last whole record. */
   #end = 0;
+  /**
+   * The last record that `load` found, until the next commit writes it again. Its fsync may have failed, which leaves
+   * it readable in the page cache, although no later fsync writes it.
+   */
+  #inherited: Uint8Array = NO_BYTES;
   #number = 0;
   #state: State = stateOf(EMPTY_STORED_STATE, FIRST_VERSION, {});
   #writer = "";
@@ -113,7 +119,9 @@ export class FileStore implements MetadataStore {
   async #load(): Promise<Loaded> {
     if (this.#journal !== null) await this.#restoreFiles();
     await this.#closeJournal();
-    const { state, writer, number, recent, snapshotBytes, journalEnd, damage } = await readStoreFiles(this.#disk);
+    const content = await readStoreFiles(this.#disk);
+    const { state, writer, number, recent, snapshotBytes, journalEnd, damage } = content;
+    this.#inherited = content.lastRecord;
     this.#state = state;
     this.#writer = writer;
     this.#number = number;
@@ -151,6 +159,7 @@ export class FileStore implements MetadataStore {
   /** @returns false when the disk is full; then nothing of the record is left. */
   async #append(journal: DiskFile, record: Uint8Array): Promise<boolean> {
     try {
+      if (this.#inherited.length > 0) await this.#rewriteInherited(journal);
       await journal.write([record], this.#end);
     } catch (error) {
       if (!isTidemarkError(error) || error.code !== "DISK_FULL") throw error;
@@ -164,6 +173,13 @@ export class FileStore implements MetadataStore {
     if (this.#isFull) this.#logger.info("controller disk has free space again");
     this.#isFull = false;
     return true;
+  }
+
+  /** Synced by itself, so that only the last record is ever in doubt. A retry writes it again. */
+  async #rewriteInherited(journal: DiskFile): Promise<void> {
+    await journal.write([this.#inherited], this.#end - this.#inherited.length);
+    await journal.sync();
+    this.#inherited = NO_BYTES;
   }
 
   async #openJournal(end: number): Promise<void> {
@@ -248,6 +264,7 @@ export class FileStore implements MetadataStore {
     this.#journal = await this.#disk.open(JOURNAL);
     await this.#mark(JOURNAL);
     this.#end = 0;
+    this.#inherited = NO_BYTES;
     this.#needsRewrite = false;
     this.#snapshotBytes = payload.reduce((sum, piece) => sum + piece.length, HEADER_BYTES);
   }

@@ -1,4 +1,5 @@
 import { readRecord } from "#base/checked-record.ts";
+import { NO_BYTES } from "#base/empty.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { compactRow } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -45,6 +46,8 @@ export interface StoreContent {
   snapshotBytes: number;
   /** Position in the journal at which the next record belongs. */
   journalEnd: number;
+  /** The record that ends there; empty if there is none. */
+  lastRecord: Uint8Array;
   damage: StoreDamage | null;
 }
 
@@ -60,6 +63,7 @@ export async function readStoreFiles(disk: Pick<Disk, "readFile">): Promise<Stor
     recent: [],
     snapshotBytes: 0,
     journalEnd: 0,
+    lastRecord: NO_BYTES,
     damage: null,
   };
   const steps = [
@@ -131,9 +135,9 @@ function replayJournal(file: Uint8Array | null, content: StoreContent): string |
       changeCount += commit.changes.length;
       while (changeCount > RECENT_CHANGES_MAX && recent.length > 1) changeCount -= recent.shift()!.changes.length;
     }
-    at = read.end;
     // A journal that ends before the snapshot is discarded: the next record would not follow its last one.
-    if (number === content.number) content.journalEnd = at;
+    if (number === content.number) [content.journalEnd, content.lastRecord] = [read.end, file.subarray(at, read.end)];
+    at = read.end;
   }
   return null;
 }
