@@ -41,7 +41,7 @@ export interface PartitionRow {
    * replica's data only when a row names it here.
    */
   readonly removed: readonly BrokerId[];
-  /** The `removed` brokers keep their data until the ISR has synced the records that were committed with them. */
+  /** The `removed` brokers keep their data until min ISR intact replicas have synced the committed records. */
   readonly awaitsSync?: true | undefined;
   /** −1 while the partition is offline. */
   readonly leader: BrokerId;

@@ -46,11 +46,13 @@ import { decideUserManageRequested } from "./decide/user-manage-requested.ts";
 import { decideUsersAlterRequested } from "./decide/users-alter-requested.ts";
 import type { Decision } from "./decision.ts";
 import type { Event } from "./events.ts";
+import { withSyncWaits } from "./reassignment.ts";
 import type { State } from "./state.ts";
 import { withStoreChecks } from "./tiering/store-check.ts";
 
 /** Every decision of the controller. An event goes in; the changes to commit, and an answer, come out. */
-export const decide = (state: State, event: Event): Decision => withStoreChecks(state, decideEvent(state, event));
+export const decide = (state: State, event: Event): Decision =>
+  withSyncWaits(state, withStoreChecks(state, decideEvent(state, event)));
 
 function decideEvent(state: State, event: Event): Decision {
   switch (event.kind) {

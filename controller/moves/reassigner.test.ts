@@ -79,6 +79,36 @@ describe("the removal of a replica", () => {
     expect(cluster.row()).not.toHaveProperty("awaitsSync");
   });
 
+  /** Broker 3 is removed, and has yet to confirm that. */
+  async function withSpareCopy(): Promise<TestCluster> {
+    const cluster = await withAbilities();
+    await reassign(cluster, [1, 3]);
+    await reassign(cluster, [1, 2]);
+    await cluster.pass(2000);
+    await reportSynced(cluster, cluster.row());
+    await inSync(cluster, [1]);
+    expect(cluster.row()).not.toHaveProperty("awaitsSync");
+    return cluster;
+  }
+
+  test("waits for another sync after a replica has joined the ISR", async () => {
+    const cluster = await withSpareCopy();
+    await inSync(cluster, [1, 2]);
+    expect(cluster.row().awaitsSync).toBe(true);
+    await reportSynced(cluster, cluster.row());
+    expect(cluster.row()).not.toHaveProperty("awaitsSync");
+  });
+
+  test("keeps the data while the ISR is below min ISR, even after a sync", async () => {
+    const cluster = await withSpareCopy();
+    const changes = [{ key: "min.insync.replicas", operation: "set", value: "2" }] as const;
+    const resources = [{ kind: "topic", name: "t", changes }] as const;
+    await cluster.admin({ kind: "alterConfigs", resources, validateOnly: false });
+    const short = cluster.row();
+    await reportSynced(cluster, short);
+    expect(cluster.row()).toMatchObject({ awaitsSync: true, minIsr: 2, partitionEpoch: short.partitionEpoch });
+  });
+
   test("does not wait if a target broker cannot sync on request", async () => {
     const cluster = await withAbilities();
     await reassign(cluster, [1, 4]);

@@ -1,0 +1,32 @@
+import type { BrokerId } from "../base/ids.ts";
+import { isUncompared } from "./election-wait.ts";
+import { isDamaged } from "./partition-damage.ts";
+import type { PartitionRow } from "./rows.ts";
+
+/* When a partition can spare the copies of its `removed` brokers (docs/adr/0011). */
+
+/** The intact in-sync replicas that sync their logs on the leader's request. Departing followers do not. */
+export const intactHolders = (row: PartitionRow): BrokerId[] =>
+  row.isr.filter(
+    (id) => (id === row.leader || !row.removing.includes(id)) && !isDamaged(row, id) && !isUncompared(row, id),
+  );
+
+/** Why a removed broker must keep its copy, as an administrator reads it. */
+export const KEEP_REASONS = {
+  offline: "the partition has no leader",
+  belowMinIsr: "the partition has fewer than min.insync.replicas intact in-sync replicas",
+  unsynced: "the in-sync replicas have not synced the records to disk",
+  uncompared: "the copy has not been compared with the leader's log",
+} as const;
+
+export type KeepReason = keyof typeof KEEP_REASONS;
+
+/** Null if the partition has a leader and at least min ISR intact in-sync replicas. */
+export function replicaShortageOf(row: PartitionRow): "offline" | "belowMinIsr" | null {
+  if (row.leader < 0) return "offline";
+  return intactHolders(row).length < row.minIsr ? "belowMinIsr" : null;
+}
+
+/** A broker deletes its copy after the last of these steps, the comparison. */
+export const keepReasonOf = (row: PartitionRow): KeepReason =>
+  replicaShortageOf(row) ?? (row.awaitsSync === true ? "unsynced" : "uncompared");
