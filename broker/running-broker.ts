@@ -356,6 +356,7 @@ export class RunningBroker {
       tasks: this.#tasks,
       me: this.#base.setup.brokerId,
       cluster: image,
+      ask: (broker, question) => this.peers.ask(broker, question),
       replicaOf: (topicId, partition) => this.replicas.get(topicId, partition),
       retentionOf: (topicId) => {
         const topic = image.topic(topicId);

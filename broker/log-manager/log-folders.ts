@@ -293,15 +293,16 @@ export class LogFolders implements LogStore {
     this.#folder.noteCheckpoint(folder, { ...known, recoveryPoint, syncedEnd: FIRST_OFFSET });
   }
 
-  async remove(name: StoredName | ComparedReplica): Promise<void> {
+  async remove(name: StoredName | ComparedReplica, keepFrom?: Offset): Promise<void> {
     const folder = folderOf(name.topic, name.partition);
     await this.#orLeave(folder, async () => {
-      if (!(await this.#keepIfLate(folder, name))) await this.#folder.removePartition(folder, name.topicId);
+      if (!(await this.#keepIfLate(folder, name, keepFrom))) await this.#folder.removePartition(folder, name.topicId);
     });
   }
 
-  async #keepIfLate(folder: string, name: StoredName | ComparedReplica): Promise<boolean> {
-    return (await this.#ports.setAside?.keepRemoved(name, (to) => this.#folder.rename(folder, to))) === true;
+  async #keepIfLate(folder: string, name: StoredName | ComparedReplica, keepFrom?: Offset): Promise<boolean> {
+    const rename = (to: string): Promise<void> => this.#folder.rename(folder, to);
+    return (await this.#ports.setAside?.keepRemoved(name, rename, keepFrom)) === true;
   }
 
   unopened(topicId: TopicId): StoredName[] {

@@ -73,8 +73,8 @@ export interface LogStore {
   markFailed(name: StoredName): Promise<void>;
   /** Recovers a failed log that is closed, once the controller knows of the failure. Null while the disk fails. */
   reopen(name: StoredName, config: LogConfig, options?: ReopenOptions): Promise<StoredPartition | null>;
-  /** Removes the folder of a log that was closed, unless its records must be set aside. */
-  remove(replica: ComparedReplica): Promise<void>;
+  /** Deletes the directory of a closed log. With `keepFrom`, sets it aside for its records from that offset on. */
+  remove(replica: ComparedReplica, keepFrom?: Offset): Promise<void>;
   /** The partitions of a topic whose directories could not be opened. */
   unopened(topicId: TopicId): StoredName[];
   /** Removes the directory if it is one of `unopened`. */

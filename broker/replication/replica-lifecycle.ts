@@ -136,7 +136,7 @@ export class ReplicaLifecycle {
     const { state } = this.#current;
     if (state !== "opening" && state !== "elected") return;
     const { row } = this.#replica;
-    // The replica was removed, and only keeps its files (`PartitionRow.awaitsSync`).
+    // The replica was removed, and only keeps its files (`RemovedReplicas`).
     if (!row.replicas.includes(this.#host.me)) return this.#transition("goOffline");
     const copy = whenToCopyAgain(this.#replica, this.#host.me);
     if (copy === "now") return this.#copyAgain();

@@ -15,7 +15,6 @@ import type {
   PartitionName,
   QueryLogEnds,
 } from "#contract/control.ts";
-import { COMPARISON_FEATURE } from "#contract/features.ts";
 import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
 import type { DeletionRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
@@ -32,6 +31,7 @@ import { logEndsOf } from "./log-ends-answer.ts";
 import { isRedundant, type StoredName, type StoredPartition } from "./log-store.ts";
 import { LogConflicts } from "./damage/log-conflicts.ts";
 import type { RemoteTier } from "./remote-tier.ts";
+import { RemovedReplicas } from "./removed-replicas.ts";
 import { Replica } from "./replica.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaTable } from "./replica-table.ts";
@@ -104,6 +104,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly #removals = new Map<TopicId, "running" | "done">();
   /** Partitions that this broker was removed from, and whose row does not reflect the deletion of its data yet. */
   readonly #removed = new Map<string, PartitionName>();
+  readonly #kept: RemovedReplicas;
   readonly #linksToFollowers = new Set<LinkToFollower>();
   readonly #linksToLeaders = new Map<BrokerId, LinkToLeader>();
   readonly #tasks: Scheduler;
@@ -140,6 +141,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.remoteTier = options.remoteTier ?? null;
     this.#tasks = options.tasks.child();
     this.#reports = new DamageReports(this, this.#tasks);
+    this.#kept = new RemovedReplicas(this, this.#tasks);
     this.#upkeep = new Upkeep(this, options);
     this.#failed = new FailedReplicas(this, options.logs);
     this.producerLimit = this.#upkeep.producerLimit;
@@ -309,6 +311,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       const replica = this.#add(stored);
       const row = this.#wantedRow(replica);
       if (row !== undefined) this.#applyRow(replica, row);
+      else if (this.#wasRemoved(replica)) this.#onRemoved(replica);
     });
     return promise;
   }
@@ -363,6 +366,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const replica = this.#table.get(topicId, partition);
     if (row.removed.includes(this.me)) return this.#onRemoved(row);
     this.#removed.delete(partitionKey(row));
+    this.#kept.forget(row);
     if (!row.replicas.includes(this.me)) {
       if (replica !== undefined) this.#setAside(replica, "the partition is no longer assigned to this broker");
       return;
@@ -387,6 +391,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       } finally {
         this.#beingOpened.delete(key);
       }
+      if (this.#wasRemoved(name)) this.#onRemoved(name);
     });
   }
 
@@ -400,10 +405,11 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const replica = this.#add(stored);
     const newest = this.#wantedRow(name);
     if (newest !== undefined) return this.#applyRow(replica, newest);
+    if (this.#wasRemoved(name) && !this.#isStopped) return;
     // While the log was opening, its topic was deleted, the partition was reassigned, or this broker began to stop.
     this.#drop(replica);
     await replica.close();
-    if (this.cluster.isDeleted(name.topicId) || this.#wasRemoved(name)) await this.#options.logs.remove(replica);
+    if (this.cluster.isDeleted(name.topicId)) await this.#options.logs.remove(replica);
     else if (!this.#isStopped) await this.#options.logs.setAside(name);
   }
 
@@ -480,16 +486,23 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.#sayRemoved(topicId);
   }
 
-  /** A row says that this broker was removed from a partition and must delete its data. */
+  /** A row says that this broker was removed from a partition, or did until the last session. */
   #onRemoved({ topicId, partition }: PartitionName): void {
-    const [replica, row] = [this.#table.get(topicId, partition), this.cluster.partition(topicId, partition)];
-    if (row?.awaitsSync === true && this.controller.hasFeature(COMPARISON_FEATURE)) return replica?.applyRow(row);
-    this.#removed.set(partitionKey({ topicId, partition }), { topicId, partition });
-    if (replica !== undefined) void this.#remove(replica);
-    const topic = replica?.topic ?? this.cluster.topic(topicId)?.name;
-    if (topic === undefined) return this.#confirmRemoval({ topicId, partition });
+    const key = partitionKey({ topicId, partition });
+    const [row, topic] = [this.cluster.partition(topicId, partition), this.cluster.topic(topicId)?.name];
+    this.#removed.set(key, { topicId, partition });
+    if (topic === undefined || !row?.removed.includes(this.me)) return this.#confirmRemoval({ topicId, partition });
+    if (!this.#isStopped && !this.#beingOpened.has(key)) this.#kept.onRow({ topicId, partition, topic }, row);
+  }
+
+  isUnopened(name: StoredName): boolean {
+    return this.#options.logs.unopened(name.topicId).some(({ partition }) => partition === name.partition);
+  }
+
+  deleteRemoved(name: StoredName, keepFrom?: Offset): void {
+    const replica = this.#table.get(name.topicId, name.partition);
+    if (replica !== undefined) void this.#remove(replica, keepFrom);
     // Runs after all other work on the partition's directory.
-    const name = { topicId, partition, topic };
     this.#inFolder(name, async () => {
       await this.#options.logs.removeUnopened(name);
       this.#confirmRemoval(name);
@@ -533,14 +546,14 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.traffics.remove(replica.topic);
   }
 
-  #remove(replica: Replica): Promise<void> {
+  #remove(replica: Replica, keepFrom?: Offset): Promise<void> {
     this.#drop(replica);
     // Close the replica now, even if its directory is busy: it must not ack data that is about to be deleted.
     const closed = replica.close({ isDoomed: true });
     return new Promise((resolve) => {
       this.#inFolder(replica, async () => {
         await closed;
-        await this.#options.logs.remove(replica);
+        await this.#options.logs.remove(replica, keepFrom);
         resolve();
       });
     });

@@ -17,6 +17,7 @@ import { MemoryDisk } from "../storage/testing/memory-disk.ts";
 import { Scheduler } from "../tasks/scheduler.ts";
 import type { Cursor } from "./copy-reader.ts";
 import { SetAsideRecords } from "./set-aside-records.ts";
+import { askingLog } from "./testing/leader-responses.ts";
 
 const NAME = { topic: "orders", topicId: TOPIC_ID, partition: partitionIndex(0) };
 const SEGMENT = `${FOLDER}/${logName(offset(0))}`;
@@ -25,7 +26,7 @@ const [ME, EPOCH] = [brokerId(1), leaderEpoch(2)];
 const IN_SYNC = { ...NAME, leaderEpoch: EPOCH, replicas: [ME], isr: [ME], removed: [] };
 
 /** Starts a broker's storage after a power loss. */
-async function start(disk: MemoryDisk) {
+async function start(disk: MemoryDisk, leaderLog?: PartitionLog) {
   disk.crash({ losesPageCache: true });
   const clock = new FakeClock();
   const ports = { disk: disk.mount(), clock, logger: silent, random: seededRandom(1) };
@@ -35,6 +36,7 @@ async function start(disk: MemoryDisk) {
     ...ports,
     me: ME,
     cluster: { topic: () => undefined, partition: () => row, isDeleted: () => false },
+    ask: askingLog(() => leaderLog),
     replicaOf: () => log && { log, alignedEpoch: EPOCH, isClosed: false, damageReport: { ...NAME, ranges: [] } },
     tasks: new Scheduler(clock),
     retentionOf: () => null,
@@ -50,6 +52,7 @@ async function start(disk: MemoryDisk) {
     logs,
     pending: setAside.pending,
     logEnd: log?.logEnd,
+    compareRemoved: () => setAside.keepMissing(NAME, { row: row!, isWanted: () => true }),
     source: (async ({ from }) => strandedSupply(await setAside.pending.read(NAME, from))) as Source,
     extend: (sources: Source[], leader = -1) =>
       extendLog(
@@ -146,15 +149,19 @@ test("they survive another power loss, which may hide a lossy election", async (
 });
 
 test.each([
-  [undefined, ""],
-  [EPOCH, "acef"],
-])("a replica that is removed with the lossy epoch %s reports %j", async (lossyEpoch, values) => {
-  const { logs, publish, copies } = await start(await withLostWrites());
-  await publish({ replicas: [], isr: [], removed: [ME], lossyEpoch });
-  await logs.remove(NAME);
-  const { pending, reported } = await copies();
-  expect([pending, [...reported].sort().join("")]).toEqual([0, values]);
-});
+  [undefined, "a", ""],
+  [EPOCH, "a", "cef"],
+  [EPOCH, "abcdef", ""],
+])(
+  "a removed replica with the lossy epoch %s and a leader that has %j reports %j",
+  async (lossyEpoch, has, reported) => {
+    const leaderLog = await (await start(new MemoryDisk())).append(has);
+    const { compareRemoved, publish, copies } = await start(await withLostWrites(), leaderLog);
+    await publish({ replicas: [], isr: [], removed: [ME], lossyEpoch });
+    await compareRemoved();
+    expect(await copies()).toEqual({ pending: 0, reported });
+  },
+);
 
 test("without space for the copy, the broker starts and leaves the segment as it is", async () => {
   const disk = await withLostWrites();

@@ -3,6 +3,7 @@ import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import {
   type BrokerId,
   higherOffset,
+  type LeaderEpoch,
   NO_EPOCH,
   type Offset,
   type PartitionIndex,
@@ -18,7 +19,6 @@ import type { Disk } from "#ports/disk.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
 import type { StoredName } from "../replication/log-store.ts";
 import type { Replica } from "../replication/replica.ts";
-import type { PartitionLog } from "../storage/partition-log.ts";
 import type { StrandedBatch } from "../storage/recovery/stranded-batches.ts";
 import { batchPositions, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
 import type { Scheduler } from "../tasks/scheduler.ts";
@@ -26,6 +26,7 @@ import type { Task } from "../tasks/task.ts";
 import { deleteCopy, forEachSegment } from "./copy-files.ts";
 import { type CopyName, directoryOf } from "./copy-name.ts";
 import { type Cursor, readFrom, readPage } from "./copy-reader.ts";
+import type { LeaderLog } from "./leader-log.ts";
 import { writePending } from "./pending-files.ts";
 
 const CHECK_MS = 1000;
@@ -152,11 +153,20 @@ export class PendingCopies {
     await this.#turns.pass(async () => undefined);
   }
 
-  /** The controller keeps `lossyEpoch` until this broker confirms the removal of its replica. */
-  async settleRemoved(row: PartitionRow): Promise<void> {
+  /**
+   * Compares the copies of a removed replica with the leader's log. The controller keeps `lossyEpoch` until this broker
+   * confirms the removal.
+   * @throws LeaderUnavailable
+   */
+  async settleRemoved(leader: LeaderLog, { row, isWanted }: { row: PartitionRow; isWanted(): boolean }): Promise<void> {
     this.noteRow(row);
     for (const copy of this.#copies.get(partitionKey(row)) ?? []) {
-      await this.#settle(copy, async () => (copy.lossyEpoch === NO_EPOCH ? "release" : "report"));
+      await this.#settle(copy, async () => {
+        const epochEnd = Math.min(copy.lossyEpoch, row.leaderEpoch);
+        const isLost = epochEnd > 0 && (await lacksAny(this.#host.disk, leader, { copy, epochEnd }));
+        if (!isWanted()) return "wait";
+        return isLost ? "report" : "release";
+      });
     }
   }
 
@@ -231,16 +241,25 @@ export class PendingCopies {
     // The copy may be the only synced one.
     await log.flush();
     const epochEnd = Math.min(copy.lossyEpoch, row.leaderEpoch);
-    const isLost = epochEnd > 0 && (await lacksAny(this.#host.disk, log, { copy, epochEnd }));
+    const isLost = epochEnd > 0 && (await lacksAny(this.#host.disk, recordsOf(log), { copy, epochEnd }));
     if (!hasAllCommitted()) return "wait";
     return isLost ? "report" : "release";
   }
 }
 
+interface Records {
+  /** Whether the log neither has this record nor has deleted its offset. */
+  lacks(epoch: LeaderEpoch, offset: Offset): boolean | Promise<boolean>;
+}
+
+const recordsOf = (log: Replica["log"]): Records => ({
+  lacks: (epoch, offset) => offset >= log.logStart && (offset >= log.logEnd || log.epochAt(offset) !== epoch),
+});
+
 /** Whether the log may lack a batch of the copy that is not deleted, and whose leader epoch is below `epochEnd`. */
 async function lacksAny(
   disk: Disk,
-  log: PartitionLog,
+  log: Records,
   { copy, epochEnd }: { copy: CopyName; epochEnd: number },
 ): Promise<boolean> {
   let unreadBytes = 0;
@@ -251,7 +270,7 @@ async function lacksAny(
     if (page === null) return true;
     for (const at of batchPositions(page.records)) {
       const [last, epoch] = [lastOffsetOf(page.records, at), leaderEpochOf(page.records, at)];
-      if (epoch < epochEnd && last >= log.logStart && (last >= log.logEnd || log.epochAt(last) !== epoch)) return true;
+      if (epoch < epochEnd && (await log.lacks(epoch, last))) return true;
     }
     unreadBytes -= page.records.length;
     cursor = page.next;

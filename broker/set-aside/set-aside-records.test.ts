@@ -1,8 +1,9 @@
 import { expect, test } from "@jest/globals";
 import { TidemarkError } from "#base/errors.ts";
-import { type BrokerId, leaderEpoch, offset } from "#base/ids.ts";
+import { type BrokerId, leaderEpoch, type Offset, offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { FakeClock } from "#base/testing/fake-clock.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { StoredName } from "../replication/log-store.ts";
 import { DiskStore } from "../replication/testing/disk-store.ts";
@@ -12,6 +13,7 @@ import { Scheduler } from "../tasks/scheduler.ts";
 import { segmentName } from "./copy-files.ts";
 import type { Cursor } from "./copy-reader.ts";
 import { SetAsideRecords } from "./set-aside-records.ts";
+import { askingLog } from "./testing/leader-responses.ts";
 
 let cluster: TestCluster;
 
@@ -21,6 +23,7 @@ const keeperOn = (disk: Disk, clock: FakeClock): SetAsideRecords =>
     clock,
     logger: silent,
     me: 1 as BrokerId,
+    ask: askingLog(() => (cluster.cut.size > 0 ? undefined : cluster.replica(cluster.row.leader).log)),
     replicaOf: () => undefined,
     cluster: { topic: () => undefined, partition: () => cluster.row, isDeleted: () => false },
     tasks: new Scheduler(clock),
@@ -37,8 +40,9 @@ class KeepingStore extends DiskStore {
     this.keeper = keeperOn(this.disk, clock);
   }
 
-  override async remove(name: StoredName): Promise<void> {
-    if (!(await this.keeper.keepRemoved(name, (to) => this.disk.rename(FOLDER, to)))) await super.remove(name);
+  override async remove(name: StoredName, keepFrom?: Offset): Promise<void> {
+    const rename = (to: string) => this.disk.rename(FOLDER, to);
+    if (!(await this.keeper.keepRemoved(name, rename, keepFrom))) await super.remove(name);
   }
 }
 
@@ -74,7 +78,8 @@ async function elect({ isLossy }: { isLossy: boolean }): Promise<void> {
   await pass(2000);
 }
 
-async function remove(): Promise<void> {
+async function remove(change: Partial<PartitionRow> = {}): Promise<void> {
+  cluster.join(1, 2);
   await cluster.commit({
     leader: 2 as BrokerId,
     isr: ids(2),
@@ -82,9 +87,12 @@ async function remove(): Promise<void> {
     removed: ids(1),
     leaderEpoch: leaderEpoch(3),
     lossyEpoch: leaderEpoch(2),
+    ...change,
   });
   await pass(50);
 }
+
+const isConfirmed = (): boolean => cluster.said.some(({ message }) => message.type === "replicaRemoved");
 
 /** The values that a new process finds on the disk of broker 1. */
 async function setAside(): Promise<string[]> {
@@ -179,11 +187,58 @@ test("a follower that is elected during the copy keeps its log", async () => {
   expect([cluster.replica(1).isLeading, cluster.replica(1).log.logEnd, await setAside()]).toEqual([true, 3, []]);
 });
 
-test("a replica that is removed before it has followed the new leader keeps its whole log", async () => {
+test.each([
+  ["only the records that a lossy election has dropped", ["b", "c"], {}, ["b", "c"]],
+  ["nothing if the lossy election has dropped nothing", [], {}, []],
+  ["nothing after clean elections", ["b", "c"], { lossyEpoch: undefined }, []],
+])("a removed replica sets aside %s", async (_, values, change, kept) => {
+  await diverge(values);
+  await remove(change);
+  expect([store().removed, await setAside(), isConfirmed()]).toEqual([[FOLDER], kept, true]);
+});
+
+test("a removed replica sets aside nothing that the leader has deleted", async () => {
   await diverge();
+  await cluster.commit({ leader: 2 as BrokerId, isr: ids(2), leaderEpoch: leaderEpoch(2) });
+  for (const value of "xy") cluster.replica(2).writes.append(batchOf([value]), { acks: 1, nowMs: 0 });
+  await pass(50);
+  cluster.replica(2).deleteRecords(offset(2), { timeoutMs: 1000 }, () => undefined);
   await remove();
-  expect(await setAside()).toEqual(["a", "b", "c"]);
-  expect(cluster.said.map(({ message }) => message.type)).toContain("replicaRemoved");
+  expect(store().keeper.copies).toMatchObject([{ from: 2, to: 3, reason: "removed" }]);
+});
+
+test("a removed replica without space for a copy sets aside its directory", async () => {
+  await diverge();
+  Object.assign(store().disk, { space: async () => ({ freeBytes: 100, sizeBytes: 1000 }) });
+  await remove();
+  expect([store().keeper.copies, await setAside(), isConfirmed()]).toMatchObject([[{ from: 1 }], [..."abc"], true]);
+});
+
+test.each<[string, Partial<PartitionRow>]>([
+  ["is offline", { leader: -1 as BrokerId, isr: [] }],
+  ["is below min ISR", { minIsr: 2 }],
+  ["is damaged", { damaged: [{ broker: 2 as BrokerId, ranges: [{ from: offset(0), to: offset(1) }] }] }],
+])("a removed replica keeps its log while the partition %s, also after a restart", async (_, change) => {
+  await diverge([]);
+  await remove({ ...change, lossyEpoch: undefined });
+  await cluster.kill(1);
+  await cluster.startBroker(1);
+  await pass(5000);
+  expect([cluster.replica(1).log.logEnd, isConfirmed()]).toEqual([1, false]);
+  await remove({ minIsr: 1, damaged: undefined, leaderEpoch: leaderEpoch(4), lossyEpoch: undefined });
+  expect([store().removed, isConfirmed(), cluster.failures]).toEqual([[FOLDER], true, []]);
+});
+
+test("a removed replica keeps its log until the leader responds", async () => {
+  await diverge([]);
+  await remove({ minIsr: 2, lossyEpoch: undefined });
+  cluster.separate(1, 2);
+  await cluster.commit({ minIsr: 1 });
+  await pass(5000);
+  expect(store().removed).toEqual([]);
+  cluster.join(1, 2);
+  await pass(2000);
+  expect(store().removed).toEqual([FOLDER]);
 });
 
 test("a removed replica that has followed the new leader is deleted", async () => {

@@ -3,8 +3,9 @@ import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, NO_EPOCH, NO_OFFSET, type Offset, type TopicId } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
+import type { AskBroker } from "#protocol/question.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
-import { isLate, type RecordKeeper } from "../replication/follower/possibly-committed.ts";
+import { mayBeCommitted, type RecordKeeper, type RemovedReplica } from "../replication/follower/possibly-committed.ts";
 import { epochBefore } from "../replication/leader-epochs.ts";
 import type { ComparedReplica, StoredName } from "../replication/log-store.ts";
 import { folderOf } from "../storage/directory/data-folder.ts";
@@ -14,11 +15,14 @@ import type { Task } from "../tasks/task.ts";
 import { copyLogEnd, deleteCopy, forEachSegment, segmentsIn } from "./copy-files.ts";
 import { type CopyName, directoryOf, parseDirectory, temporaryOf } from "./copy-name.ts";
 import { type Cursor, type Page, readPage } from "./copy-reader.ts";
+import { LeaderLog, LeaderUnavailable } from "./leader-log.ts";
 import { PendingCopies, type PendingHost } from "./pending-copies.ts";
 
 const EXPIRY_CHECK_MS = 10_000;
 /** Each copy holds a few MiB of memory while it is written. */
 const COPIES_AT_ONCE = 4;
+/** Removed replicas that are compared with their leaders at a time. */
+const COMPARISONS_AT_ONCE = 64;
 const UNKNOWN_RANGE = { from: FIRST_OFFSET, to: NO_OFFSET, epochBefore: NO_EPOCH, lastEpoch: NO_EPOCH };
 
 export interface Copy extends CopyName {
@@ -29,6 +33,7 @@ export interface Copy extends CopyName {
 
 interface SetAsideHost extends PendingHost {
   readonly cluster: Pick<ClusterView, "topic" | "partition" | "isDeleted">;
+  readonly ask: AskBroker;
   /** Null while the metadata does not have the topic. */
   retentionOf(topicId: TopicId): Pick<LogConfig, "deletesOld" | "retentionMs"> | null;
   /** The controller must learn of it before a removal is confirmed, or a scale-down could delete this disk. */
@@ -36,6 +41,7 @@ interface SetAsideHost extends PendingHost {
 }
 
 type KeepRequest = Parameters<RecordKeeper["keep"]>[1];
+type RemovalRequest = Parameters<RecordKeeper["keepMissing"]>[1];
 
 /** The possibly committed records that this broker's replicas had to delete (docs/adr/0053). Idle without any. */
 export class SetAsideRecords implements RecordKeeper, Service {
@@ -48,6 +54,7 @@ export class SetAsideRecords implements RecordKeeper, Service {
   /** The copies of deleted topics, until their deletion succeeds. */
   readonly #obsolete = new WeakSet<Copy>();
   readonly #writers = new Semaphore(COPIES_AT_ONCE);
+  readonly #comparisons = new Semaphore(COMPARISONS_AT_ONCE);
   /** Serializes reads and deletions. */
   readonly #turns = new Semaphore(1);
   readonly #expiry: Task;
@@ -108,7 +115,7 @@ export class SetAsideRecords implements RecordKeeper, Service {
 
   async keep(replica: ComparedReplica, request: KeepRequest): Promise<boolean> {
     try {
-      await this.#writers.pass(() => this.#copy(replica, request));
+      await this.#writers.pass(() => this.#copy(replica, request, "truncated"));
       return request.isWanted();
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
@@ -119,10 +126,10 @@ export class SetAsideRecords implements RecordKeeper, Service {
     }
   }
 
-  async #copy(replica: ComparedReplica, { from, isWanted }: KeepRequest): Promise<void> {
+  async #copy(replica: ComparedReplica, { from, isWanted }: KeepRequest, reason: CopyName["reason"]): Promise<void> {
     if (!isWanted()) return;
     const { disk } = this.#host;
-    const name: CopyName = { ...this.#originOf(replica), ...rangeOf(replica, from), reason: "truncated" };
+    const name: CopyName = { ...this.#originOf(replica), ...rangeOf(replica, from), reason };
     // A crash or an election may have come between an earlier copy and its truncation.
     if (this.copies.some((copy) => contains(copy, name))) return await disk.syncFolder("");
     const directory = temporaryOf(name);
@@ -142,18 +149,66 @@ export class SetAsideRecords implements RecordKeeper, Service {
     }
   }
 
+  async keepMissing(
+    replica: RemovedReplica | StoredName,
+    request: RemovalRequest,
+  ): Promise<{ keepFrom?: Offset } | null> {
+    const { isWanted } = request;
+    const missing = await this.#comparisons.pass(() => this.#compare(replica, request));
+    if (missing === "retry") return null;
+    if (missing === "none" || !("log" in replica)) return {};
+    let isCopied = false;
+    const copy = async (): Promise<void> => {
+      try {
+        await this.#writers.pass(() => this.#copy(replica, { from: missing, isWanted }, "removed"));
+        isCopied = true;
+      } catch (error) {
+        if (!isTidemarkError(error)) throw error;
+        const fields = { topic: replica.topic, partition: replica.partition, why: error.message };
+        this.#host.logger.warn("cannot copy possibly committed records; setting aside the whole directory", fields);
+      }
+    };
+    // Renaming the directory needs no space, so a full or failing disk does not block the removal.
+    if (missing > replica.log.localStart) await replica.maintain(copy);
+    if (!isWanted()) return null;
+    return isCopied ? {} : { keepFrom: missing };
+  }
+
+  /** Settles the pending copies, and resolves to the first possibly committed offset that the leader lacks. */
+  async #compare(replica: RemovedReplica | StoredName, request: RemovalRequest): Promise<Offset | "none" | "retry"> {
+    const { row, isWanted } = request;
+    if (!isWanted()) return "retry";
+    const leader = new LeaderLog(this.#host.ask, replica.topic, row);
+    try {
+      // The row may be out of date, so nothing is deleted until its leader has responded.
+      await leader.endOf(row.leaderEpoch);
+      await this.pending.settleRemoved(leader, request);
+      if (!("log" in replica)) return "none";
+      const divergence = await leader.divergenceOf(replica.log);
+      if (!mayBeCommitted(replica, row, divergence)) return "none";
+      const from = higherOffset(divergence, await leader.logStart());
+      return mayBeCommitted(replica, row, from) ? from : "none";
+    } catch (error) {
+      if (!(error instanceof LeaderUnavailable)) throw error;
+      return "retry";
+    }
+  }
+
   /**
-   * Keeps the whole directory of a removed replica that is late, because no leader has told it where the logs diverge.
-   * The log is closed, or could not be opened. False if the caller may delete the directory.
+   * Sets aside the whole directory of a closed log with a `keepFrom`. A log that could not be opened cannot be compared,
+   * so it is set aside after any possibly lossy election. False if the caller may delete the directory.
    * @param rename  durably gives the partition's directory another name
    */
-  async keepRemoved(replica: StoredName | ComparedReplica, rename: (to: string) => Promise<void>): Promise<boolean> {
+  async keepRemoved(
+    replica: StoredName | ComparedReplica,
+    rename: (to: string) => Promise<void>,
+    keepFrom?: Offset,
+  ): Promise<boolean> {
     const { disk, cluster } = this.#host;
-    const row = cluster.partition(replica.topicId, replica.partition);
-    if (row?.removed.includes(this.#host.me) === true) await this.pending.settleRemoved(row);
-    if (row?.lossyEpoch === undefined || cluster.isDeleted(replica.topicId)) return false;
-    if ("log" in replica && !isLate(replica, row)) return false;
-    const range = "log" in replica ? rangeOf(replica, FIRST_OFFSET) : UNKNOWN_RANGE;
+    const lossyEpoch = cluster.partition(replica.topicId, replica.partition)?.lossyEpoch;
+    const isNeeded = "log" in replica ? keepFrom !== undefined : lossyEpoch !== undefined;
+    if (!isNeeded || cluster.isDeleted(replica.topicId)) return false;
+    const range = "log" in replica ? rangeOf(replica, keepFrom!) : UNKNOWN_RANGE;
     const name: CopyName = { ...this.#originOf(replica), ...range, reason: "removed" };
     const folder = folderOf(replica.topic, replica.partition);
     // A retry of a failed fsync proves nothing, and the rename deletes nothing.
