@@ -7,6 +7,8 @@ import { byTopic, type TopicPartition } from "./topic-partition.ts";
 
 export interface Committed extends TopicPartition {
   readonly offset: bigint;
+  /** Lets the next consumer detect a truncation below `offset` (KIP-320). Absent or −1 if it is unknown. */
+  readonly leaderEpoch?: number;
 }
 
 /** Identifies the member that commits. An administrator commits with generation −1 and an empty member id. */
@@ -29,7 +31,12 @@ export async function fetchOffsets(
     version < 8 ? { groupId, topics, groups: [] } : { groupId: "", topics: [], groups: [{ groupId, topics }] },
   );
   return (throwIfError(response).groups[0] ?? response).topics.flatMap(({ name: topic, partitions: found }) =>
-    found.map((one) => ({ topic, partition: one.partitionIndex, offset: BigInt(one.committedOffset) })),
+    found.map((one) => ({
+      topic,
+      partition: one.partitionIndex,
+      offset: BigInt(one.committedOffset),
+      leaderEpoch: one.committedLeaderEpoch,
+    })),
   );
 }
 
@@ -41,9 +48,10 @@ export async function commitOffsets(
 ): Promise<void> {
   const topics = [...byTopic(offsets)].map(([name, ofTopic]) => ({
     name,
-    partitions: ofTopic.map(({ partition, offset }) => ({
+    partitions: ofTopic.map(({ partition, offset, leaderEpoch = -1 }) => ({
       partitionIndex: partition,
       committedOffset: int64Of(offset),
+      committedLeaderEpoch: leaderEpoch,
       committedMetadata: null,
     })),
   }));

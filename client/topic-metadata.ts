@@ -1,5 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
+import { offsetForLeaderEpoch } from "#protocol/apis/23-offset-for-leader-epoch.ts";
+import type { EpochEndOffset } from "#protocol/records/read-epochs.ts";
 import { KafkaError, throwIfError } from "./errors.ts";
 import type { Address } from "./network/dial.ts";
 import type { KafkaClient } from "./kafka-client.ts";
@@ -44,12 +46,18 @@ interface OffsetQuery {
   readonly isCommittedOnly: boolean;
 }
 
+export interface ListedOffset extends TopicPartition {
+  readonly offset: bigint;
+  /** For `LATEST`, the current leader epoch. −1 if it is unknown. */
+  readonly leaderEpoch: number;
+}
+
 /** Each partition's first offset at or after the timestamp; −1 if there is none. Sends one request to their leader. */
 export async function offsetsOnLeader(
   kafka: KafkaClient,
   leader: Address,
   { partitions, timestamp, isCommittedOnly }: OffsetQuery,
-): Promise<(TopicPartition & { readonly offset: bigint })[]> {
+): Promise<ListedOffset[]> {
   const response = await kafka.send(leader, listOffsets, {
     replicaId: CONSUMER_REPLICA_ID,
     isolationLevel: isCommittedOnly ? 1 : 0,
@@ -60,6 +68,23 @@ export async function offsetsOnLeader(
     })),
   });
   return throwIfError(response).topics.flatMap(({ name: topic, partitions: found }) =>
-    found.map(({ partitionIndex: partition, offset }) => ({ topic, partition, offset: BigInt(offset) })),
+    found.map(({ partitionIndex: partition, offset, leaderEpoch }) => ({
+      topic,
+      partition,
+      offset: BigInt(offset),
+      leaderEpoch,
+    })),
   );
+}
+
+/** By partition: where a leader epoch ends in the leader's log; −1 for an epoch that the leader does not know. */
+export async function epochEndsOnLeader(
+  kafka: KafkaClient,
+  leader: Address,
+  { topic, partitions }: { topic: string; partitions: readonly { partition: number; leaderEpoch: number }[] },
+): Promise<Map<number, EpochEndOffset>> {
+  const request = { replicaId: CONSUMER_REPLICA_ID, topics: [{ topic, partitions }] };
+  const { topics } = throwIfError(await kafka.send(leader, offsetForLeaderEpoch, request));
+  const ends = topics.flatMap((one) => one.partitions);
+  return new Map(ends.map(({ partition, leaderEpoch: epoch, endOffset }) => [partition, { epoch, endOffset }]));
 }

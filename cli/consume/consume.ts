@@ -3,7 +3,7 @@ import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { KafkaClient } from "../../client/kafka-client.ts";
-import { endWithReader, exitWith, FAILED, INTERRUPTED } from "../terminal/exit.ts";
+import { endWithReader, exitWith, FAILED, INTERRUPTED, warn } from "../terminal/exit.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { GroupReader } from "../../client/consumer/group-reader.ts";
 import type { ReadRecord } from "../../client/consumer/read-record.ts";
@@ -218,7 +218,8 @@ class Reading {
     this.#client = client;
     this.#what = what;
     this.#options = options;
-    this.#reader = new TopicReader(client, { ...what, isCommittedOnly: options.uncommitted !== true });
+    const isCommittedOnly = options.uncommitted !== true;
+    this.#reader = new TopicReader(client, { ...what, isCommittedOnly, warn: (line) => warn(`warning: ${line}`) });
   }
 
   run(): Promise<void> {

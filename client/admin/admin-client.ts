@@ -8,7 +8,7 @@ import type { Address } from "../network/dial.ts";
 import { type ClusterMetadata, KafkaClient } from "../kafka-client.ts";
 import type { RequestBody } from "../messages.ts";
 import { RetryBudget } from "../retry-budget.ts";
-import { offsetsOnLeader } from "../topic-metadata.ts";
+import { type ListedOffset, offsetsOnLeader } from "../topic-metadata.ts";
 import { byTopic, type TopicPartition, topicPartitionKey } from "../topic-partition.ts";
 
 /** A partition as brokers see it. */
@@ -117,18 +117,23 @@ export class AdminClient {
   }
 
   /** By partition: the first offset at or after the timestamp, or −1. Also takes `EARLIEST` and `LATEST`. */
-  offsetsAt(places: readonly TopicPartition[], timestamp: bigint): Promise<Map<string, bigint>> {
+  async offsetsAt(places: readonly TopicPartition[], timestamp: bigint): Promise<Map<string, bigint>> {
+    return new Map((await this.listOffsets(places, timestamp)).map((one) => [topicPartitionKey(one), one.offset]));
+  }
+
+  /** As `offsetsAt`, with the leader epochs. */
+  listOffsets(places: readonly TopicPartition[], timestamp: bigint): Promise<ListedOffset[]> {
     return new RetryBudget(LEADER_RETRY_BUDGET_MS).with(
-      () => this.#offsetsAt(places, timestamp),
+      () => this.#listOffsets(places, timestamp),
       (error, isOver) => {
         if (isOver || !isTransient(error)) throw error;
       },
     );
   }
 
-  async #offsetsAt(places: readonly TopicPartition[], timestamp: bigint): Promise<Map<string, bigint>> {
+  async #listOffsets(places: readonly TopicPartition[], timestamp: bigint): Promise<ListedOffset[]> {
     const topics = byTopic(places);
-    if (topics.size === 0) return new Map();
+    if (topics.size === 0) return [];
     const view = await this.cluster([...topics.keys()]);
     const leaderOf = ({ topic, partition }: TopicPartition): number =>
       view.topics.get(topic)?.[partition]?.leader ?? -1;
@@ -138,7 +143,7 @@ export class AdminClient {
     const responses = [...byLeader].map(([leader, partitions]) =>
       this.call((kafka) => offsetsOnLeader(kafka, leader!, { partitions, timestamp, isCommittedOnly: false })),
     );
-    return new Map((await Promise.all(responses)).flat().map((found) => [topicPartitionKey(found), found.offset]));
+    return (await Promise.all(responses)).flat();
   }
 
   /** The partitions of a topic that was just created. Retries until the metadata has reached the broker. */

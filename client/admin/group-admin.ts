@@ -18,7 +18,7 @@ import { type Committed, commitOffsets, fetchOffsets } from "../group-offsets.ts
 import { int64Of } from "../messages.ts";
 import { RetryBudget } from "../retry-budget.ts";
 import { EARLIEST, LATEST } from "../topic-metadata.ts";
-import { byTopic, byTopicAndNumber, type TopicPartition } from "../topic-partition.ts";
+import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../topic-partition.ts";
 import { assignedPartitions } from "./member-assignment.ts";
 
 interface Bounds {
@@ -208,7 +208,13 @@ export class GroupAdmin {
   async commit(id: string, kind: GroupKind, offsets: readonly Committed[]): Promise<void> {
     if (kind === "share") return this.#moveSharing(id, offsets);
     const committer = { groupId: id, generationId: -1, memberId: "" };
-    await this.#withCoordinator(id, (coordinator) => commitOffsets(coordinator, committer, offsets), explained(id));
+    // With the current leader epoch, the group's consumers detect a later truncation below these offsets.
+    const ends = new Map((await this.#client.listOffsets(offsets, LATEST)).map((end) => [topicPartitionKey(end), end]));
+    const commits = offsets.map((one) => ({
+      ...one,
+      leaderEpoch: ends.get(topicPartitionKey(one))?.leaderEpoch ?? -1,
+    }));
+    await this.#withCoordinator(id, (coordinator) => commitOffsets(coordinator, committer, commits), explained(id));
   }
 
   async #moveSharing(id: string, offsets: readonly Committed[]): Promise<void> {

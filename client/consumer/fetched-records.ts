@@ -12,6 +12,7 @@ import {
   isControl,
   isTransactional,
   lastOffsetOf,
+  leaderEpochOf,
   MAGIC_V2,
   magicOf,
   maxTimestampOf,
@@ -27,6 +28,8 @@ import type { ReadRecord } from "./read-record.ts";
 export interface Chunk {
   readonly records: readonly ReadRecord[];
   readonly next: bigint;
+  /** Of all batches in the chunk; −1 if it has none. */
+  readonly leaderEpoch: number;
 }
 
 /** Each header takes two bytes in a batch, and a hundred times that as objects. */
@@ -120,9 +123,16 @@ export function* chunksOf(
   const aborted = new AbortedTransactions(fetched.aborted);
   let records: ReadRecord[] = [];
   let chunkBytes = 0;
+  let leaderEpoch = -1;
   for (const batch of batchesIn(fetched.batches)) {
     if (end !== null && next >= end) break;
     const after = BigInt(offsetAfter(batch));
+    const batchEpoch = magicOf(batch, 0) === MAGIC_V2 ? leaderEpochOf(batch, 0) : leaderEpoch;
+    if (leaderEpoch >= 0 && batchEpoch !== leaderEpoch) {
+      yield { records, next, leaderEpoch };
+      [records, chunkBytes] = [[], 0];
+    }
+    leaderEpoch = batchEpoch;
     try {
       for (const [record, sizeBytes] of isVisible(batch, aborted, place) ? recordsIn(batch, place) : []) {
         // Skipped records count too: they stay in memory with the others of their batch.
@@ -131,20 +141,20 @@ export function* chunksOf(
         records.push(record);
         next = record.offset + 1n;
         if (chunkBytes < CHUNK_BYTES) continue;
-        yield { records, next };
+        yield { records, next, leaderEpoch };
         [records, chunkBytes] = [[], 0];
       }
     } catch (cause) {
       if (!isMalformed(cause)) throw cause;
-      yield { records, next };
+      yield { records, next, leaderEpoch };
       const says = `the batch at offset ${baseOffsetOf(batch, 0)} cannot be read: ${(cause as Error).message}`;
       const remedy = `--partition ${place.partition} --offset ${after} continues after it`;
       throw new TidemarkError("REFUSED", `${topic}-${place.partition}: ${says}; ${remedy}`, { cause });
     }
     if (after > next) next = after;
     if (chunkBytes < CHUNK_BYTES) continue;
-    yield { records, next };
+    yield { records, next, leaderEpoch };
     [records, chunkBytes] = [[], 0];
   }
-  yield { records, next };
+  yield { records, next, leaderEpoch };
 }

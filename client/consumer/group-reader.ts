@@ -1,5 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import { TidemarkError } from "#base/errors.ts";
+import { ReadEpochs } from "#protocol/records/read-epochs.ts";
 import { denialIn, reasonOf, throwIfPermanent } from "../errors.ts";
 import type { KafkaClient } from "../kafka-client.ts";
 import { RetryBudget, pause } from "../retry-budget.ts";
@@ -85,7 +86,11 @@ export class GroupReader {
       }
       const isOver = (): boolean => options.isOver() || this.#generation !== generation;
       const cursors = await this.#cursors(generation, ends);
-      await this.#reader.read(cursors, { isOver, onRecords: (...some) => this.#take(some, generation, options) });
+      await this.#reader.read(cursors, {
+        isOver,
+        onRecords: (records, cursor) => this.#take({ records, cursor }, generation, options),
+        onTruncated: (cursor) => this.#commit(generation, cursor),
+      });
       // Everything up to the ends is read; a member without partitions has nothing to read at all.
       if (ends !== null && this.#generation === generation) return;
       if (ends === null && generation.partitions.length === 0) await pause(IDLE_POLL_MS);
@@ -109,30 +114,44 @@ export class GroupReader {
     if (generation.partitions.length === 0) return [];
     const { start } = this.#options;
     const offsets = await this.#withRetries(() => this.#member.committed(generation));
-    const committed = new Map(offsets.map(({ partition, offset }) => [partition, offset]));
+    const committed = offsets
+      .filter(({ offset }) => offset >= 0n)
+      .map(({ partition, offset, leaderEpoch }): Cursor => {
+        return { partition, next: offset, epochs: new ReadEpochs({ offset: Number(offset), leaderEpoch }), end: null };
+      });
+    for (const cursor of await this.#reader.validate(committed)) await this.#commit(generation, cursor);
+    const byPartition = new Map(committed.map((cursor) => [cursor.partition, cursor]));
     const bounds = await this.#reader.bounds(generation.partitions);
-    return bounds.map(({ partition, beginning, end }) => {
-      const offset = committed.get(partition) ?? -1n;
-      const isThere = offset >= beginning && offset <= end;
-      const next = isThere ? offset : startIn(start, { beginning, end, atTime: end });
-      return { partition, next, end: ends === null ? null : (ends.get(partition) ?? end) };
+    return bounds.map(({ partition, beginning, end, leaderEpoch }) => {
+      const cursor = byPartition.get(partition);
+      const readEnd = ends?.get(partition) ?? end;
+      const limit = { end: ends === null ? null : readEnd < end ? readEnd : end };
+      // A validated offset is in the log, even if it is above the last stable offset.
+      if (cursor !== undefined && cursor.epochs.last >= 0 && cursor.next >= beginning) return { ...cursor, ...limit };
+      const isInRange = cursor !== undefined && cursor.next >= beginning && cursor.next <= end;
+      const next = isInRange ? cursor.next : startIn(start, { beginning, end, atTime: end });
+      if (cursor !== undefined && !isInRange) {
+        const event = `the committed offset ${cursor.next} is out of range (${beginning} to ${end})`;
+        this.#reader.warn(partition, `${event}; continuing at offset ${next}`);
+      }
+      return { partition, next, epochs: new ReadEpochs({ offset: Number(next), leaderEpoch }), ...limit };
     });
   }
 
   async #take(
-    [records, next]: readonly [readonly ReadRecord[], bigint],
+    { records, cursor }: { readonly records: readonly ReadRecord[]; readonly cursor: Cursor },
     generation: Generation,
     options: GroupReadOptions,
   ): Promise<void> {
     // Another member may own the partition by now.
     if (this.#generation !== generation) return;
-    const offset = await options.onRecords(records, next);
-    const [first] = records;
-    if (first === undefined || offset <= first.offset) return;
-    const { topic, partition } = first;
-    await this.#withRetries(() =>
-      this.#within(generation, () => this.#member.commit(generation, { topic, partition, offset })),
-    );
+    const next = await options.onRecords(records, cursor.next);
+    if (next > records[0]!.offset) await this.#commit(generation, { ...cursor, next });
+  }
+
+  #commit(generation: Generation, { partition, next, epochs }: Cursor): Promise<void> {
+    const committed = { topic: this.#options.topic, partition, offset: next, leaderEpoch: epochs.last };
+    return this.#withRetries(() => this.#within(generation, () => this.#member.commit(generation, committed)));
   }
 
   /** Sends a request if `generation` is still current. The response may be the first sign that it is not. */

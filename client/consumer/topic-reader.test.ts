@@ -32,7 +32,7 @@ test.each(["Metadata", "ListOffsets", "Fetch"])(
       { brokers: [broker.address], dial: directDial, security: {} },
       { clientId: "test", requestTimeoutMs: 30_000 },
     );
-    const reader = new TopicReader(client, { topic: "t", from: broker.address, isCommittedOnly: true });
+    const reader = new TopicReader(client, { topic: "t", from: broker.address, isCommittedOnly: true, warn: () => {} });
     const error = await reader
       .cursors({ kind: "beginning" }, { partition: null, follows: true })
       .then((cursors) => reader.read(cursors, { isOver: () => false, onRecords: async () => {} }))

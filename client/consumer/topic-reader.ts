@@ -1,12 +1,22 @@
 import { setImmediate } from "node:timers/promises";
+import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { type EpochEndOffset, ReadEpochs } from "#protocol/records/read-epochs.ts";
 import { noSuchTopic } from "../admin/admin-client.ts";
-import { denialIn, isConnectionRefused, reasonOf, throwIfPermanent } from "../errors.ts";
+import { denialIn, isConnectionRefused, KafkaError, reasonOf, throwIfPermanent } from "../errors.ts";
 import type { Address } from "../network/dial.ts";
 import type { KafkaClient } from "../kafka-client.ts";
 import { RetryBudget } from "../retry-budget.ts";
-import { EARLIEST, LATEST, offsetsOnLeader, type TopicMetadata, topicMetadata } from "../topic-metadata.ts";
-import { type FetchedPartition, fetchFrom } from "./fetch-request.ts";
+import {
+  EARLIEST,
+  epochEndsOnLeader,
+  LATEST,
+  type ListedOffset,
+  offsetsOnLeader,
+  type TopicMetadata,
+  topicMetadata,
+} from "../topic-metadata.ts";
+import { type FetchedPartition, fetchFrom, type PartitionResponse } from "./fetch-request.ts";
 import { chunksOf } from "./fetched-records.ts";
 import type { ReadRecord } from "./read-record.ts";
 import { type Start, startIn } from "./start-position.ts";
@@ -17,21 +27,26 @@ interface ReaderOptions {
   readonly from: string;
   /** Records of open and aborted transactions are omitted. */
   readonly isCommittedOnly: boolean;
+  /** Tells the user in one line that a partition has lost records, or that a position was reset. */
+  warn(line: string): void;
 }
 
 /** The read position in one partition. */
 export interface Cursor {
   readonly partition: number;
   next: bigint;
-  /** Reading stops here; null = never. */
-  readonly end: bigint | null;
+  readonly epochs: ReadEpochs;
+  /** Reading stops here; null = never. A truncation may lower it. */
+  end: bigint | null;
 }
 
 interface ReadOptions {
   /** Checked after each response. */
   isOver(): boolean;
-  /** Records of one partition, in order; the next one's offset is `next`. One call at a time for each partition. */
-  onRecords(records: readonly ReadRecord[], next: bigint): Promise<void>;
+  /** Records of one partition, in order; its cursor is already past them. One call at a time for each partition. */
+  onRecords(records: readonly ReadRecord[], cursor: Cursor): Promise<void>;
+  /** The cursor has moved back, because the log was truncated. */
+  onTruncated?(cursor: Cursor): Promise<void>;
 }
 
 /** One partition as it is now. */
@@ -39,6 +54,8 @@ interface PartitionBounds {
   readonly partition: number;
   readonly beginning: bigint;
   readonly end: bigint;
+  /** The current leader epoch. No record below `end` has a higher one. */
+  readonly leaderEpoch: number;
 }
 
 /** The timeout for a partition without a leader. */
@@ -69,8 +86,9 @@ export class TopicReader {
       const ends = await this.#list(partitions, LATEST, metadata);
       return partitions.map((partition) => ({
         partition,
-        beginning: beginnings[partition] ?? 0n,
-        end: ends[partition] ?? 0n,
+        beginning: beginnings[partition]?.offset ?? 0n,
+        end: ends[partition]?.offset ?? 0n,
+        leaderEpoch: ends[partition]?.leaderEpoch ?? -1,
       }));
     });
   }
@@ -83,20 +101,81 @@ export class TopicReader {
       start.kind === "time"
         ? await this.#withRetries(async () => this.#list(partitions, start.timestampMs, await this.#metadata()))
         : [];
-    return bounds.map(({ partition, beginning, end }) => {
-      const found = times[partition] ?? -1n;
+    return bounds.map(({ partition, beginning, end, leaderEpoch }) => {
+      const found = times[partition]?.offset ?? -1n;
       const next = startIn(start, { beginning, end, atTime: found < 0n ? end : found });
-      return { partition, next, end: to.follows ? null : end };
+      // An offset beyond the end is a mistake of the user, and must not pass for a truncation.
+      const epochs = new ReadEpochs(next > end ? undefined : { offset: Number(next), leaderEpoch });
+      return { partition, next, epochs, end: to.follows ? null : end };
     });
+  }
+
+  /**
+   * Compares the cursors' leader epochs with the leaders' logs, as `read` does with every fetch. Returns the cursors
+   * that it has moved back. @throws as `bounds`.
+   */
+  async validate(cursors: readonly Cursor[]): Promise<Cursor[]> {
+    const truncated: Cursor[] = [];
+    await this.#withRetries(async () => {
+      const known = cursors.filter(({ epochs }) => epochs.last >= 0);
+      if (known.length === 0) return;
+      for (const [leader, own] of groupByLeader(known, await this.#metadata())) {
+        const partitions = own.map(({ partition, epochs }) => ({ partition, leaderEpoch: epochs.last }));
+        const ends = await epochEndsOnLeader(this.#client, leader, { topic: this.#options.topic, partitions });
+        for (const cursor of own) {
+          const end = ends.get(cursor.partition);
+          if (end === undefined || end.endOffset < 0) cursor.epochs.forget();
+          else if (this.#reconcile(cursor, end)) truncated.push(cursor);
+        }
+      }
+    });
+    return truncated;
+  }
+
+  /** Reports an event of one partition to the user. */
+  warn(partition: number, event: string): void {
+    this.#options.warn(`${this.#options.topic}-${partition}: ${event}`);
   }
 
   /** Advances the cursors until all are at their end. @throws as `bounds`, and for an offset out of range. */
   async read(cursors: readonly Cursor[], options: ReadOptions): Promise<void> {
+    let attempts = 0;
     while (!options.isOver()) {
       const open = cursors.filter(isOpen);
       if (open.length === 0) return;
-      await this.#withRetries(async () => this.#pumpAll(open, await this.#metadata(), options));
+      await this.#withRetries(async () => {
+        const metadata = await this.#metadata();
+        if (attempts++ > 0) await this.#lowerEnds(open, metadata, options);
+        await this.#pumpAll(open, metadata, options);
+      });
     }
+  }
+
+  /** After a leader change, a cursor must not wait for an end offset that the log has lost. */
+  async #lowerEnds(cursors: readonly Cursor[], metadata: TopicMetadata, options: ReadOptions): Promise<void> {
+    const bounded = cursors.filter(({ end }) => end !== null);
+    const ends = await this.#list(
+      bounded.map(({ partition }) => partition),
+      LATEST,
+      metadata,
+    );
+    for (const cursor of bounded) {
+      const end = ends[cursor.partition]?.offset;
+      if (end === undefined || end >= cursor.end!) continue;
+      this.warn(cursor.partition, `the log was truncated, and now ends at offset ${end} instead of ${cursor.end}`);
+      cursor.end = end;
+      for (const truncated of await this.validate([cursor])) await options.onTruncated?.(truncated);
+    }
+  }
+
+  /** Moves the cursor back to where the leader's log diverges from the records read. False if it does not diverge. */
+  #reconcile(cursor: Cursor, end: EpochEndOffset): boolean {
+    const next = BigInt(cursor.epochs.reconcile(Number(cursor.next), end));
+    if (next >= cursor.next) return false;
+    const lost = `the records at offsets ${next} to ${cursor.next - 1n} were lost`;
+    this.warn(cursor.partition, `the log was truncated, and ${lost}; continuing at offset ${next}`);
+    cursor.next = next;
+    return true;
   }
 
   #wanted(wanted: readonly number[] | null, { leaders: partitions }: TopicMetadata): number[] {
@@ -107,7 +186,7 @@ export class TopicReader {
   }
 
   /** By partition. */
-  async #list(wanted: number[], timestamp: bigint, metadata: TopicMetadata): Promise<readonly bigint[]> {
+  async #list(wanted: number[], timestamp: bigint, metadata: TopicMetadata): Promise<readonly ListedOffset[]> {
     const { topic, isCommittedOnly } = this.#options;
     const byLeader = groupByLeader(
       wanted.map((partition) => ({ topic, partition })),
@@ -116,8 +195,8 @@ export class TopicReader {
     const responses = [...byLeader].map(([leader, partitions]) =>
       offsetsOnLeader(this.#client, leader, { partitions, timestamp, isCommittedOnly }),
     );
-    const offsets: bigint[] = [];
-    for (const { partition, offset } of (await Promise.all(responses)).flat()) offsets[partition] = offset;
+    const offsets: ListedOffset[] = [];
+    for (const found of (await Promise.all(responses)).flat()) offsets[found.partition] = found;
     return offsets;
   }
 
@@ -184,10 +263,16 @@ export class TopicReader {
       const from = [...queue.values()].filter(isOpen);
       if (from.length === 0) return;
       const partitions = await fetchFrom(this.#client, { leader, topic, topicId, isCommittedOnly, from });
+      for (const fetched of partitions) checkFetched(fetched, queue.get(fetched.partition));
       this.#retryBudget.renew();
       for (const fetched of partitions) {
         const cursor = queue.get(fetched.partition);
-        if (cursor === undefined || fetched.batches.length === 0) continue;
+        if (cursor === undefined) continue;
+        if (fetched.divergence !== null && this.#reconcile(cursor, fetched.divergence)) {
+          await options.onTruncated?.(cursor);
+          if (cursor.end !== null) await this.#lowerEnds([cursor], await this.#metadata(), options);
+        }
+        if (fetched.batches.length === 0) continue;
         queue.delete(cursor.partition);
         queue.set(cursor.partition, cursor);
         await this.#deliver(fetched, cursor, options);
@@ -197,14 +282,23 @@ export class TopicReader {
 
   async #deliver(fetched: FetchedPartition, cursor: Cursor, options: ReadOptions): Promise<void> {
     if (options.isOver()) return;
-    for (const { records, next } of chunksOf(this.#options.topic, fetched, cursor)) {
+    for (const { records, next, leaderEpoch } of chunksOf(this.#options.topic, fetched, cursor)) {
+      if (next > cursor.next) cursor.epochs.onRead({ from: Number(cursor.next), leaderEpoch });
       cursor.next = next;
-      if (records.length > 0) await options.onRecords(records, next);
+      if (records.length > 0) await options.onRecords(records, cursor);
       // Writes to a file are synchronous, so yield to the event loop for signals and heartbeats.
       await setImmediate();
       if (options.isOver()) return;
     }
   }
+}
+
+/** @throws KafkaError */
+function checkFetched({ errorCode }: PartitionResponse, cursor: Cursor | undefined): void {
+  // A leader also rejects an epoch that is newer than its log, as in a recreated topic. The next fetch has no epoch.
+  if (errorCode === kafkaErrors.OFFSET_OUT_OF_RANGE && cursor !== undefined && cursor.epochs.last >= 0) {
+    cursor.epochs.forget();
+  } else if (errorCode !== 0) throw new KafkaError(errorCode);
 }
 
 /** Throws a retriable error if a partition has no leader. */
