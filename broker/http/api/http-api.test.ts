@@ -3,6 +3,7 @@ import { connect, type Socket } from "node:net";
 import { json } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
+import { leaderEpoch, offset } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { Peers } from "../../peers/peers.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
@@ -186,6 +187,22 @@ describe("a stream of events", () => {
     }
     expect(text).toContain('event: gap\ndata: {"partition":0,"from":1,"to":3}\n\n');
     await reader.cancel();
+  });
+
+  test("reports a truncation although new records have taken the lost offsets, and continues at the divergence", async () => {
+    world.append("1");
+    // The fake cannot truncate, so it has the new records already, while it reports their offsets in epoch 0.
+    world.replica.leaderEpoch = leaderEpoch(1);
+    world.append("2", "3");
+    world.replica.leaderEpoch = leaderEpoch(0);
+    const client = world.open("/topics/orders/events");
+    await world.until(() => client.text.includes("id: 3\n\n"));
+    world.replica.epochEnds.set(leaderEpoch(0), { epoch: leaderEpoch(0), endOffset: offset(1) });
+    world.replica.leaderEpoch = leaderEpoch(1);
+    world.replica.notify();
+    await world.until(() => client.text.includes('"offset":2'));
+    expect(client.text).toContain('event: gap\ndata: {"partition":0,"from":3,"to":1,"truncated":true}\n\n');
+    expect(client.text).toMatch(/id: 1\n\nid: 2\ndata: {"partition":0,"offset":1/);
   });
 
   test("ends with a word when its topic is deleted", async () => {

@@ -8,6 +8,7 @@ import {
   compressionCodecs,
   compressionOf,
   lastOffsetOf,
+  leaderEpochOf,
   sizeBytesOf,
 } from "#protocol/records/record-batch.ts";
 import { type OpenedRecord, recordsIn } from "#protocol/records/record-batch-records.ts";
@@ -29,6 +30,8 @@ export class EncodedRecords {
   readonly from: number;
   /** The offset at which reading goes on. It lies beyond the last record when nothing for readers follows it. */
   readonly next: number;
+  /** Of all batches from `from` to `next`. */
+  readonly leaderEpoch: number;
   readonly lines: Buffer;
   /** The end of each line in `lines`. */
   readonly #ends: readonly number[];
@@ -38,12 +41,13 @@ export class EncodedRecords {
   #shared: { readonly count: number; readonly place: string; readonly events: Buffer } | null = null;
 
   constructor(
-    place: { partition: number; from: number; next: number },
+    place: { partition: number; from: number; next: number; leaderEpoch: number },
     shown: { text: string; ends: readonly number[]; nexts: readonly number[] },
   ) {
     this.partition = place.partition;
     this.from = place.from;
     this.next = place.next;
+    this.leaderEpoch = place.leaderEpoch;
     this.lines = Buffer.from(shown.text, "utf8");
     this.#ends = shown.ends;
     this.#nexts = shown.nexts;
@@ -108,8 +112,8 @@ interface Wanted {
 }
 
 /**
- * Encodes the records of whole batches, from the offset `from` on. Those of `aborted` transactions are left out.
- * Rejects with MalformedError when a batch cannot be decoded.
+ * Encodes the records of whole batches of one leader epoch, from the offset `from` on, except those of `aborted`
+ * transactions. Rejects with MalformedError when a batch cannot be decoded.
  */
 export async function encodeRecords(bytes: Uint8Array, wanted: Wanted, slices: TimeSlices): Promise<EncodedRecords> {
   const encoder = new Encoder(bytes, wanted);
@@ -133,6 +137,7 @@ class Encoder {
   #text = "";
   #textBytes = 0;
   #next: number;
+  #leaderEpoch = -1;
   /** Work since the last `yield`. */
   #items = 0;
 
@@ -147,6 +152,8 @@ class Encoder {
     const bytes = this.#bytes;
     const readable = new ReadableBatches(this.#wanted.aborted);
     for (const at of batchPositions(bytes)) {
+      if (this.#next > this.#wanted.from && leaderEpochOf(bytes, at) !== this.#leaderEpoch) break;
+      this.#leaderEpoch = leaderEpochOf(bytes, at);
       if (!readable.has(bytes, at)) {
         this.#next = Math.max(this.#next, lastOffsetOf(bytes, at) + 1);
         continue;
@@ -188,7 +195,7 @@ class Encoder {
   result(): EncodedRecords {
     const { partition, from } = this.#wanted;
     return new EncodedRecords(
-      { partition, from, next: this.#next },
+      { partition, from, next: this.#next, leaderEpoch: this.#leaderEpoch },
       { text: this.#text, ends: this.#ends, nexts: this.#nexts },
     );
   }

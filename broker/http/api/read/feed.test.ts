@@ -34,7 +34,7 @@ test("readers get the records of committed transactions, and none of aborted tra
   const fetches = new Fetches({ broker, peers });
   const feed = new PartitionFeed({ broker, fetches }, { topic: idOf(1), partition: 0, format: "text" });
   const read = async (offset: number): Promise<[string[], number]> => {
-    const event = await new Promise<FeedEvent>((resolve) => feed.listen(offset, resolve));
+    const event = await new Promise<FeedEvent>((resolve) => feed.listen({ offset, leaderEpoch: -1 }, resolve));
     if (event.kind !== "records") throw new Error(`the feed tells: ${event.kind}`);
     const lines = event.records.lines.toString().trim().split("\n");
     return [lines.flatMap((line) => (line === "" ? [] : [JSON.parse(line).value])), event.records.next];

@@ -6,11 +6,12 @@ import { joined } from "#protocol/frame.ts";
 import { isMalformed } from "#protocol/malformed.ts";
 import type { Format } from "../media-types.ts";
 import { type EncodedRecords, encodeRecords } from "./encoded-records.ts";
-import type { Fetched, Fetches } from "./fetches.ts";
+import type { Fetched, Fetches, FetchPosition } from "./fetches.ts";
 
 /** What a feed delivers to a reader for the offset at which the reader waits. */
 export type FeedEvent =
   | { readonly kind: "records"; readonly records: EncodedRecords }
+  | Extract<Fetched, { kind: "diverged" }>
   | { readonly kind: "outOfRange" }
   | { readonly kind: "gone" }
   | { readonly kind: "unreadable"; readonly why: string };
@@ -22,17 +23,19 @@ const PAUSE_MS = 50;
 const KEPT_MAX = 8;
 const KEPT_BYTES_MAX = 512 * 1024;
 
+const keyOf = ({ offset, leaderEpoch }: FetchPosition): string => `${offset} ${leaderEpoch}`;
+
 /**
- * Serves one partition in one format to all its readers on this broker. Readers that wait at the same offset share one
- * fetch and its encoded records.
+ * Serves one partition in one format to all its readers on this broker. Readers that wait at the same position share
+ * one fetch and its encoded records.
  */
 export class PartitionFeed {
   readonly #broker: BrokerContext;
   readonly #fetches: Fetches;
   readonly #of: { readonly topic: TopicId; readonly partition: number; readonly format: Format };
-  /** The readers that wait at each offset. */
-  readonly #waits = new Map<number, Set<FeedListener>>();
-  #kept: EncodedRecords[] = [];
+  /** The readers that wait at each position, by `keyOf`. */
+  readonly #waits = new Map<string, Set<FeedListener>>();
+  #kept: { readonly key: string; readonly records: EncodedRecords }[] = [];
   /** Open readers of this feed, whether they wait here now or not. */
   readerCount = 0;
 
@@ -45,31 +48,34 @@ export class PartitionFeed {
     this.#of = of;
   }
 
-  /** Calls `notify` once, asynchronously, with the records from `offset` on, unless `cancel` is called first. */
-  listen(offset: number, notify: FeedListener): void {
-    const listeners = this.#waits.get(offset);
+  /** Calls `notify` once, asynchronously, with the records from `position` on, unless `cancel` is called first. */
+  listen(position: FetchPosition, notify: FeedListener): void {
+    const key = keyOf(position);
+    const listeners = this.#waits.get(key);
     if (listeners !== undefined) {
       listeners.add(notify);
       return;
     }
-    this.#waits.set(offset, new Set([notify]));
-    const kept = this.#kept.find(({ from }) => from === offset);
-    if (kept !== undefined) queueMicrotask(() => this.#notify(offset, { kind: "records", records: kept }));
-    else void this.#run(offset);
+    this.#waits.set(key, new Set([notify]));
+    const kept = this.#kept.find((one) => one.key === key)?.records;
+    if (kept !== undefined) queueMicrotask(() => this.#notify(key, { kind: "records", records: kept }));
+    else void this.#run(position);
   }
 
-  cancel(offset: number, notify: FeedListener): void {
-    this.#waits.get(offset)?.delete(notify);
+  cancel(position: FetchPosition, notify: FeedListener): void {
+    this.#waits.get(keyOf(position))?.delete(notify);
   }
 
-  /** Fetches until there is a result to deliver, or no reader waits at `offset`. */
-  async #run(offset: number): Promise<void> {
+  /** Fetches until there is a result to deliver, or no reader waits at `position`. */
+  async #run(position: FetchPosition): Promise<void> {
+    const key = keyOf(position);
     const { topic, partition } = this.#of;
     for (;;) {
-      const fetched = await this.#fetches.fetch(topic, partition, offset);
-      if (this.#waits.get(offset)?.size === 0) return void this.#waits.delete(offset);
-      const event = await this.#eventOf(fetched, offset);
-      if (event !== null) return this.#notify(offset, event);
+      const fetched = await this.#fetches.fetch(topic, partition, position);
+      if (this.#waits.get(key)?.size === 0) return void this.#waits.delete(key);
+      const event = await this.#eventOf(fetched, position.offset);
+      if (event?.kind === "records") this.#keep(key, event.records);
+      if (event !== null) return this.#notify(key, event);
       if (fetched.kind === "again") await sleep(this.#broker.clock, PAUSE_MS);
     }
   }
@@ -83,6 +89,10 @@ export class PartitionFeed {
         return { kind: "unreadable", why: fetched.why };
       case "records":
         return this.#encode(fetched, offset);
+      case "diverged":
+        // The cache may have records that the log has lost.
+        this.#kept = [];
+        return fetched;
       default:
         return { kind: fetched.kind };
     }
@@ -93,7 +103,6 @@ export class PartitionFeed {
     try {
       const records = await encodeRecords(joined(chunks), { partition, from, format, aborted }, this.#broker.slices);
       if (records.next === from) return null;
-      this.#keep(records);
       return { kind: "records", records };
     } catch (error) {
       if (!isMalformed(error)) throw error;
@@ -103,18 +112,18 @@ export class PartitionFeed {
     }
   }
 
-  #keep(records: EncodedRecords): void {
+  #keep(key: string, records: EncodedRecords): void {
     if (this.readerCount < 2) return;
-    this.#kept.push(records);
-    let bytes = this.#kept.reduce((sum, { lines }) => sum + lines.length, 0);
+    this.#kept.push({ key, records });
+    let bytes = this.#kept.reduce((sum, one) => sum + one.records.lines.length, 0);
     while (this.#kept.length > KEPT_MAX || (bytes > KEPT_BYTES_MAX && this.#kept.length > 0)) {
-      bytes -= this.#kept.shift()!.lines.length;
+      bytes -= this.#kept.shift()!.records.lines.length;
     }
   }
 
-  #notify(offset: number, event: FeedEvent): void {
-    const listeners = this.#waits.get(offset) ?? [];
-    this.#waits.delete(offset);
+  #notify(key: string, event: FeedEvent): void {
+    const listeners = this.#waits.get(key) ?? [];
+    this.#waits.delete(key);
     for (const notify of listeners) notify(event);
   }
 }

@@ -34,7 +34,9 @@ test("what is wanted of several partitions at one peer is given to whoever wante
     [2, 0],
     [1, 1],
   ] as const;
-  const found = await Promise.all(wanted.map(([topic, partition]) => fetches.fetch(idOf(topic), partition, 0)));
+  const found = await Promise.all(
+    wanted.map(([topic, partition]) => fetches.fetch(idOf(topic), partition, { offset: 0, leaderEpoch: -1 })),
+  );
   const values = found.map((one) =>
     one.kind === "records" ? [...recordsOf(one.chunks[0]!, 0)].map(({ value }) => String(value)) : one.kind,
   );

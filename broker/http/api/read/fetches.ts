@@ -15,6 +15,7 @@ import { leaderOf } from "../../../peers/partition-leader.ts";
 import type { Peers } from "../../../peers/peers.ts";
 import { type FetchResponse, fetch } from "#protocol/apis/01-fetch.ts";
 import type { BytesDraft } from "#protocol/writer.ts";
+import type { EpochEndOffset } from "#protocol/records/read-epochs.ts";
 import type { AbortedTransaction } from "#protocol/records/readable-batches.ts";
 
 /** What a fetch of one partition from an offset on has found. */
@@ -28,16 +29,23 @@ export type Fetched =
       readonly chunks: readonly Uint8Array[];
       readonly aborted: readonly AbortedTransaction[];
     }
+  /** The leader's log disagrees with the reader's last leader epoch (KIP-320). */
+  | { readonly kind: "diverged"; readonly end: EpochEndOffset }
   | { readonly kind: "outOfRange" }
   | { readonly kind: "gone" }
   /** The leader changes or cannot be reached: fetch again. */
   | { readonly kind: "again" }
   | { readonly kind: "refused"; readonly why: string };
 
-interface Want {
+export interface FetchPosition {
+  readonly offset: number;
+  /** The leader epoch of the record before `offset`; −1 if it is unknown. */
+  readonly leaderEpoch: number;
+}
+
+interface Want extends FetchPosition {
   readonly topic: TopicId;
   readonly partition: number;
-  readonly offset: number;
   readonly resolve: (fetched: Fetched) => void;
 }
 
@@ -68,12 +76,12 @@ export class Fetches {
     this.#peers = peers;
   }
 
-  fetch(topic: TopicId, partition: number, offset: number): Promise<Fetched> {
+  fetch(topic: TopicId, partition: number, position: FetchPosition): Promise<Fetched> {
     const leader = leaderOf(this.#broker, topic, partition);
     if (leader === "gone") return Promise.resolve({ kind: "gone" });
     if (leader === null) return Promise.resolve({ kind: "again" });
     return new Promise((resolve) => {
-      const want = { topic, partition, offset, resolve };
+      const want = { topic, partition, ...position, resolve };
       if (leader === this.#broker.brokerId) void fetchFrom(this.#peers, { leader, lane: "" }, [want]);
       else this.#fetchesOf(leader).add(want);
     });
@@ -153,7 +161,9 @@ async function fetchFrom(
 
 type Answer = FetchResponse["responses"][number]["partitions"][number];
 
-function fetchedOf({ errorCode, records, abortedTransactions }: Answer): Fetched {
+function fetchedOf({ errorCode, records, abortedTransactions, divergingEpoch }: Answer): Fetched {
+  const { epoch = -1, endOffset = -1 } = divergingEpoch ?? {};
+  if (endOffset >= 0) return { kind: "diverged", end: { epoch, endOffset } };
   if (errorCode === 0) return { kind: "records", chunks: chunksOf(records), aborted: abortedTransactions ?? [] };
   if (errorCode === kafkaErrors.OFFSET_OUT_OF_RANGE) return { kind: "outOfRange" };
   return isRetriableCode(errorCode) ? { kind: "again" } : { kind: "refused", why: kafkaErrorName(errorCode) };
@@ -179,7 +189,7 @@ const requestOf = (wants: readonly Want[]): FullRequest & Request => ({
   isolationLevel: 1,
   sessionId: 0,
   sessionEpoch: -1,
-  topics: wants.map(({ topic, partition, offset }) => ({
+  topics: wants.map(({ topic, partition, offset, leaderEpoch }) => ({
     topic: "",
     topicId: topic,
     partitions: [
@@ -187,7 +197,7 @@ const requestOf = (wants: readonly Want[]): FullRequest & Request => ({
         partition: partition as PartitionIndex,
         currentLeaderEpoch: NO_EPOCH,
         fetchOffset: offset as Offset,
-        lastFetchedEpoch: NO_EPOCH as LeaderEpoch,
+        lastFetchedEpoch: leaderEpoch as LeaderEpoch,
         logStartOffset: NO_OFFSET,
         partitionMaxBytes: PARTITION_BYTES_MAX,
         replicaDirectoryId: topic,

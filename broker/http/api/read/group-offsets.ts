@@ -1,7 +1,7 @@
+import { isDeepStrictEqual } from "node:util";
 import { sleep } from "#base/clock.ts";
 import { isRetriableCode, kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
-import type { BrokerId, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
-import { NO_EPOCH } from "#base/ids.ts";
+import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
@@ -13,6 +13,7 @@ import type { Peers } from "../../../peers/peers.ts";
 import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
 import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
 import { badRequest, conflict, KAFKA_ERROR, ApiError, serviceUnavailable } from "../api-error.ts";
+import type { FetchPosition } from "./fetches.ts";
 
 const RETRY_MS_MAX = 10_000;
 const PAUSE_MS = 100;
@@ -32,7 +33,7 @@ export class GroupOffsets {
   readonly #topic: TopicRow;
   readonly #partitions: readonly number[];
   /** The offsets that this reader committed last. */
-  #committed: readonly number[] = [];
+  #committed: readonly FetchPosition[] = [];
   #running: Promise<void> | null = null;
 
   constructor(
@@ -48,27 +49,29 @@ export class GroupOffsets {
   }
 
   /** The committed offset of each partition; null where there is none. */
-  async read(): Promise<readonly (number | null)[] | ApiError> {
-    const offsets = new Map<number, number>();
+  async read(): Promise<readonly (FetchPosition | null)[] | ApiError> {
+    const offsets = new Map<number, FetchPosition>();
     const refused = await this.#untilDone(async (coordinator) => {
       const asked = await this.#askToFetch(coordinator);
       if (asked.kind !== "answered") return kafkaErrors.COORDINATOR_NOT_AVAILABLE;
       const [group] = asked.body.groups ?? [];
       const partitions = group?.topics[0]?.partitions ?? [];
-      for (const { partitionIndex, committedOffset } of partitions) offsets.set(partitionIndex, committedOffset);
+      for (const { partitionIndex, committedOffset: offset, committedLeaderEpoch: leaderEpoch = -1 } of partitions) {
+        offsets.set(partitionIndex, { offset, leaderEpoch });
+      }
       // A transaction may still commit an offset of its own: then this asks again.
       const unstable = partitions.find(({ errorCode }) => errorCode !== 0);
       return group?.errorCode || (unstable?.errorCode ?? 0);
     });
     if (refused !== null) return refused;
     return this.#partitions.map((partition) => {
-      const offset = offsets.get(partition) ?? NOTHING_COMMITTED;
-      return offset === NOTHING_COMMITTED ? null : offset;
+      const position = offsets.get(partition);
+      return position === undefined || position.offset === NOTHING_COMMITTED ? null : position;
     });
   }
 
   /** Null when every in-sync replica has the offsets. */
-  async commit(positions: readonly number[]): Promise<ApiError | null> {
+  async commit(positions: readonly FetchPosition[]): Promise<ApiError | null> {
     const offsets = [...positions];
     const refused = await this.#untilDone(async (coordinator) => {
       const asked = await this.#askToCommit(coordinator, offsets);
@@ -81,9 +84,8 @@ export class GroupOffsets {
   }
 
   /** Commits in the background, one commit at a time. A failure is logged, and the next commit makes up for it. */
-  commitLater(positions: readonly number[]): void {
-    const hasAdvanced = positions.some((offset, index) => offset !== this.#committed[index]);
-    if (!hasAdvanced || this.#running !== null) return;
+  commitLater(positions: readonly FetchPosition[]): void {
+    if (isDeepStrictEqual(positions, this.#committed) || this.#running !== null) return;
     this.#running = this.commit(positions).then((refused) => {
       this.#running = null;
       if (refused === null) return;
@@ -93,7 +95,7 @@ export class GroupOffsets {
   }
 
   /** Commits when the reader ends, after the commit that is under way. */
-  async commitLast(positions: readonly number[]): Promise<ApiError | null> {
+  async commitLast(positions: readonly FetchPosition[]): Promise<ApiError | null> {
     await this.#running;
     return this.commit(positions);
   }
@@ -139,12 +141,12 @@ export class GroupOffsets {
 
   #askToCommit(
     coordinator: BrokerId,
-    positions: readonly number[],
+    positions: readonly FetchPosition[],
   ): Promise<Asked<Parameters<(typeof offsetCommit)["writeResponse"]>[2]>> {
     const partitions = this.#partitions.map((partition, index) => ({
       partitionIndex: partition as PartitionIndex,
-      committedOffset: positions[index]! as Offset,
-      committedLeaderEpoch: NO_EPOCH,
+      committedOffset: positions[index]!.offset as Offset,
+      committedLeaderEpoch: positions[index]!.leaderEpoch as LeaderEpoch,
       committedMetadata: "",
     }));
     return this.#peers.ask(coordinator, {

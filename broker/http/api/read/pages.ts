@@ -1,14 +1,16 @@
 import type { TopicRow } from "#contract/rows.ts";
+import { ReadEpochs } from "#protocol/records/read-epochs.ts";
 import { EARLIEST, LATEST } from "../../../peers/offset-request.ts";
 import type { ApiCall, Reply } from "../api-call.ts";
 import type { ApiContext } from "../api-context.ts";
-import { offsetsAt } from "../offsets-at.ts";
+import { epochEndsOf, offsetsAt, positionsAt } from "../offsets-at.ts";
 import { badRequest, forbidden, isApiError, type ApiError, serviceUnavailable } from "../api-error.ts";
 import { partitionNamed, topicNamed } from "../topics.ts";
 import type { Caller } from "../callers.ts";
+import type { FetchPosition } from "./fetches.ts";
 import { GroupOffsets } from "./group-offsets.ts";
 import { eventQuery, type ReadQuery, type ReadStart, recordQuery } from "./query.ts";
-import type { ReaderPlan } from "./reader.ts";
+import type { ReaderPlan, Truncation } from "./reader.ts";
 import { eventStyle, lineStyle, positionsIn, type ReaderPlace } from "./reader-style.ts";
 
 /** The id of an event holds the offset of every partition, so there must not be too many. */
@@ -88,40 +90,71 @@ async function begin(
   api: ApiContext,
   asked: Asked,
   { resumed, byDefault }: { resumed: readonly number[] | null; byDefault: ReadStart },
-): Promise<Pick<ReaderPlan, "place" | "group"> | ApiError> {
+): Promise<Pick<ReaderPlan, "place" | "epochs" | "truncations" | "group"> | ApiError> {
   const { topic, query, isWhole, partitions } = asked;
   const group = query.group === null ? null : new GroupOffsets(api, { group: query.group, topic, partitions });
   const committed = group === null ? null : await group.read();
   if (isApiError(committed)) return committed;
-  const from = resumed ?? (await offsetsFrom(api, asked, query.start ?? byDefault));
+  // An event id has no leader epochs.
+  const from =
+    resumed?.map((offset) => ({ offset, leaderEpoch: -1 })) ??
+    (await positionsFrom(api, asked, query.start ?? byDefault));
   if (isApiError(from)) return from;
   const isAsked = resumed !== null || query.start !== null;
-  const positions = from.map((offset, index) => (isAsked ? offset : (committed?.[index] ?? offset)));
-  const place: ReaderPlace = { isWhole, partitions, positions };
-  if (group === null) return { place, group };
+  const starts = from.map((start, index) => (isAsked ? start : (committed?.[index] ?? start)));
+  const place: ReaderPlace = { isWhole, partitions, positions: starts.map(({ offset }) => offset) };
+  const epochs = starts.map((start) => new ReadEpochs(start));
+  if (group === null) return { place, epochs, truncations: [], group };
+  const truncations = isAsked ? [] : await validate(api, { topic, place, epochs });
+  if (isApiError(truncations)) return truncations;
   // A group that has members refuses this commit. The client hears that before the first record.
-  const refused = await group.commit(positions);
-  return refused ?? { place, group };
+  const refused = await group.commit(place.positions.map((offset, at) => ({ offset, leaderEpoch: epochs[at]!.last })));
+  return refused ?? { place, epochs, truncations, group };
 }
 
-async function offsetsFrom(
+/**
+ * Moves positions back to where the leaders' logs diverge from the records that the group has read (KIP-320). A fetch
+ * would find that too, but a reader that starts at its end offset sends none.
+ */
+async function validate(
+  api: ApiContext,
+  { topic, place, epochs }: Pick<ReaderPlan, "place" | "epochs"> & { topic: TopicRow },
+): Promise<Truncation[] | ApiError> {
+  const { partitions, positions } = place;
+  const known = [...partitions.keys()].filter((index) => epochs[index]!.last >= 0);
+  const lastEpochs = new Map(known.map((index) => [partitions[index]!, epochs[index]!.last]));
+  const ends = await epochEndsOf(api, { topic, epochs: lastEpochs });
+  if (isApiError(ends)) return ends;
+  const truncations: Truncation[] = [];
+  for (const [at, index] of known.entries()) {
+    const { leaderEpoch: epoch, offset: endOffset } = ends[at]!;
+    if (endOffset < 0) continue;
+    const from = positions[index]!;
+    const to = epochs[index]!.reconcile(from, { epoch, endOffset });
+    positions[index] = to;
+    if (to < from) truncations.push({ partition: partitions[index]!, from, to });
+  }
+  return truncations;
+}
+
+async function positionsFrom(
   api: ApiContext,
   { topic, partitions }: Asked,
   start: ReadStart,
-): Promise<readonly number[] | ApiError> {
+): Promise<readonly FetchPosition[] | ApiError> {
   switch (start.kind) {
     case "offset":
       return inBounds(api, { topic, partitions }, start.offset);
     case "beginning":
-      return offsetsAt(api, { topic, partitions, timestamp: EARLIEST });
+      return positionsAt(api, { topic, partitions, timestamp: EARLIEST });
     case "end":
-      return offsetsAt(api, { topic, partitions, timestamp: LATEST });
+      return positionsAt(api, { topic, partitions, timestamp: LATEST });
     case "time": {
-      const found = await offsetsAt(api, { topic, partitions, timestamp: start.timestampMs });
+      const found = await positionsAt(api, { topic, partitions, timestamp: start.timestampMs });
       if (isApiError(found)) return found;
-      const ends = await offsetsAt(api, { topic, partitions, timestamp: LATEST });
+      const ends = await positionsAt(api, { topic, partitions, timestamp: LATEST });
       // A partition without so new a record is read from its end.
-      return isApiError(ends) ? ends : found.map((offset, index) => (offset < 0 ? ends[index]! : offset));
+      return isApiError(ends) ? ends : found.map((one, index) => (one.offset < 0 ? ends[index]! : one));
     }
   }
 }
@@ -131,14 +164,14 @@ async function inBounds(
   api: ApiContext,
   at: { topic: TopicRow; partitions: readonly number[] },
   offset: number,
-): Promise<readonly number[] | ApiError> {
+): Promise<readonly FetchPosition[] | ApiError> {
   const [begins, ends] = await Promise.all([
     offsetsAt(api, { ...at, timestamp: EARLIEST }),
-    offsetsAt(api, { ...at, timestamp: LATEST }),
+    positionsAt(api, { ...at, timestamp: LATEST }),
   ]);
   if (isApiError(begins)) return begins;
   if (isApiError(ends)) return ends;
-  const [begin, end] = [begins[0]!, ends[0]!];
-  if (offset >= begin && offset <= end) return [offset];
+  const [begin, { offset: end, leaderEpoch }] = [begins[0]!, ends[0]!];
+  if (offset >= begin && offset <= end) return [{ offset, leaderEpoch }];
   return badRequest(`from must be an offset in the partition's range, ${begin} to ${end}`);
 }

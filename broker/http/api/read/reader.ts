@@ -1,20 +1,33 @@
 import type { ServerResponse } from "node:http";
 import type { Clock } from "#base/clock.ts";
+import type { EpochEndOffset, ReadEpochs } from "#protocol/records/read-epochs.ts";
 import type { Meter } from "../../../quotas/meter.ts";
 import type { ApiMetrics } from "../api-metrics.ts";
 import { isApiError, KAFKA_ERROR, ApiError, topicNotFound, permissionRevoked } from "../api-error.ts";
 import type { EncodedRecords } from "./encoded-records.ts";
 import type { PartitionFeed, FeedListener, FeedEvent } from "./feed.ts";
+import type { FetchPosition } from "./fetches.ts";
 import type { ReaderPlace, ReaderStyle } from "./reader-style.ts";
+
+/** The log has lost the records from `to` up to `from`, which the reader or its group had read. */
+export interface Truncation {
+  readonly partition: number;
+  readonly from: number;
+  readonly to: number;
+}
 
 /** The parameters of a read request. */
 export interface ReaderPlan {
   readonly place: ReaderPlace;
+  /** For each partition of `place`. */
+  readonly epochs: readonly ReadEpochs[];
+  /** Those below the group's committed offsets. `place` has already moved back. */
+  readonly truncations: readonly Truncation[];
   readonly style: ReaderStyle;
   /** The stream ends after this number of records. */
   readonly limit: number;
   /** The stream ends when it has reached these offsets. Null: it follows the topic. */
-  readonly ends: readonly number[] | null;
+  readonly ends: number[] | null;
   /** The group for which the reader commits the offsets that it has sent. */
   readonly group: ReaderGroup | null;
   /** Whether the client still has the permissions with which the stream started. */
@@ -25,8 +38,8 @@ export interface ReaderPlan {
 
 /** Commits offsets of a reader's group. */
 export interface ReaderGroup {
-  commitLater(positions: readonly number[]): void;
-  commitLast(positions: readonly number[]): Promise<ApiError | null>;
+  commitLater(positions: readonly FetchPosition[]): void;
+  commitLast(positions: readonly FetchPosition[]): Promise<ApiError | null>;
 }
 
 export interface ReaderParts {
@@ -64,7 +77,7 @@ export class Reader {
   /** Records left until the limit. */
   #left: number;
   /** Offsets up to which all records were written to the socket. Null without a group. */
-  #taken: readonly number[] | null = null;
+  #taken: readonly FetchPosition[] | null = null;
   /** The client has not read everything that was written. */
   #isBlocked = false;
   /** The client has exceeded its quota. */
@@ -102,6 +115,7 @@ export class Reader {
     });
     response.flushHeaders();
     this.#write(style.opening(place));
+    for (const truncation of this.#plan.truncations) this.#reportTruncation(truncation);
   }
 
   /** Called every few seconds: keeps an idle connection open, closes a stalled one, and commits. */
@@ -138,7 +152,21 @@ export class Reader {
       this.#take(index, event);
     };
     this.#listening[index] = notify;
-    this.#parts.feeds[index]!.listen(this.#plan.place.positions[index]!, notify);
+    this.#parts.feeds[index]!.listen(this.#positionOf(index), notify);
+  }
+
+  #unlisten(index: number): void {
+    const notify = this.#listening[index]!;
+    if (notify !== null) this.#parts.feeds[index]!.cancel(this.#positionOf(index), notify);
+    this.#listening[index] = null;
+  }
+
+  #positionOf(index: number): FetchPosition {
+    return { offset: this.#plan.place.positions[index]!, leaderEpoch: this.#plan.epochs[index]!.last };
+  }
+
+  get #positions(): FetchPosition[] {
+    return this.#listening.map((_, index) => this.#positionOf(index));
   }
 
   #take(index: number, event: FeedEvent): void {
@@ -147,7 +175,11 @@ export class Reader {
     switch (event.kind) {
       case "records":
         return this.#writeRecords(index, event.records);
+      case "diverged":
+        return this.#reconcile(index, event.end);
       case "outOfRange":
+        // A leader also rejects an epoch that is newer than its log.
+        this.#plan.epochs[index]!.forget();
         return void this.#leap(index);
       case "gone":
         return this.end(topicNotFound());
@@ -163,6 +195,7 @@ export class Reader {
     const bytes = style.records(records, count, { place, index });
     // The remaining records are beyond the requested end offset, so this partition is finished.
     if (ends !== null && count === within && within < records.count) place.positions[index] = ends[index]!;
+    if (place.positions[index]! > records.from) this.#plan.epochs[index]!.onRead(records);
     this.#left -= count;
     this.#parts.metrics.recordsOut.add(count);
     this.#parts.metrics.bytesOut.add(bytes.length);
@@ -184,20 +217,39 @@ export class Reader {
     else if (!this.#isBlocked) this.#listenToAll();
   }
 
-  /**
-   * The reader's position is outside the log. Resumes at the nearest offset, and notifies the client.
-   */
-  async #leap(index: number): Promise<void> {
+  /** Moves back to where the leader's log diverges from the records read. */
+  #reconcile(index: number, end: EpochEndOffset): void {
+    const { place, epochs } = this.#plan;
+    const from = place.positions[index]!;
+    const to = epochs[index]!.reconcile(from, end);
+    if (to === from) return this.#listen(index);
+    place.positions[index] = to;
+    this.#reportTruncation({ partition: place.partitions[index]!, from, to });
+    if (this.#plan.ends !== null) void this.#leap(index);
+  }
+
+  #reportTruncation(truncation: Truncation): void {
     const { place, style } = this.#plan;
+    // The opening gives the client the new event id, in case the stream breaks before the next record.
+    this.#write(style.note("gap", { ...truncation, truncated: true }) + style.opening(place));
+  }
+
+  /** Moves the reader's position and end offset into the log, and notifies the client if the position changes. */
+  async #leap(index: number): Promise<void> {
+    const { place, style, ends, epochs } = this.#plan;
     const partition = place.partitions[index]!;
     const bounds = await this.#parts.boundsOf(partition);
     if (this.#isOver) return;
     if (isApiError(bounds)) return this.end(bounds);
+    if (ends !== null) ends[index] = Math.min(ends[index]!, bounds.end);
     const from = place.positions[index]!;
     const to = from < bounds.begin ? bounds.begin : Math.min(from, bounds.end);
     if (to !== from) {
+      this.#unlisten(index);
       place.positions[index] = to;
-      this.#write(style.note("gap", { partition, from, to }));
+      epochs[index]!.forget();
+      if (to < from) this.#reportTruncation({ partition, from, to });
+      else this.#write(style.note("gap", { partition, from, to }));
     }
     if (this.#isFinished()) return this.#finish();
     this.#parts.clock.after(PAUSE_MS, () => this.#listen(index));
@@ -214,12 +266,12 @@ export class Reader {
 
   /** Commits before the stream ends: a client that sees the end knows that all its offsets are committed. */
   #finish(): void {
-    const { place, group } = this.#plan;
+    const { group } = this.#plan;
     if (group === null) return this.#close();
     // This method is called again when the client has read everything.
     if (this.#isBlocked || this.#isFinishing) return;
     this.#isFinishing = true;
-    void group.commitLast(place.positions).then((refused) => {
+    void group.commitLast(this.#positions).then((refused) => {
       if (refused === null) this.#close();
       else this.end(refused);
     });
@@ -258,7 +310,7 @@ export class Reader {
 
   /** Records the position once everything up to it was written to the socket. */
   #noteTaken(): void {
-    if (this.#plan.group !== null && this.#response.writableLength === 0) this.#taken = [...this.#plan.place.positions];
+    if (this.#plan.group !== null && this.#response.writableLength === 0) this.#taken = this.#positions;
   }
 
   #commit(): void {
@@ -283,9 +335,7 @@ export class Reader {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#holdBytes(0);
-    this.#listening.forEach((notify, index) => {
-      if (notify !== null) this.#parts.feeds[index]!.cancel(this.#plan.place.positions[index]!, notify);
-    });
+    this.#listening.forEach((_, index) => this.#unlisten(index));
     this.#parts.onGone(this);
   }
 }
