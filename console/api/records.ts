@@ -122,6 +122,11 @@ export interface ScanProgress extends Findings {
   readonly partitionCount: number;
 }
 
+export interface TailPosition extends RecordPosition {
+  /** Lets the resumed tail detect a truncation below `offset`. */
+  readonly leaderEpoch?: number | undefined;
+}
+
 export interface TailEvent extends Findings {
   /** Oldest first. */
   readonly rows: readonly RecordRow[];
@@ -130,7 +135,7 @@ export interface TailEvent extends Findings {
   /** About: records that the filter has not seen yet. */
   readonly behind: number;
   /** Where to resume. The first event has every partition, and later ones those that changed. */
-  readonly positions: readonly RecordPosition[];
+  readonly positions: readonly TailPosition[];
 }
 
 export interface TypedBytes {
@@ -162,7 +167,7 @@ export interface RecordsApi {
   /** Starts at `from`. A partition that it does not list starts at its end, or at its log start if it is new. */
   "records.tail": {
     input: RecordQuery & {
-      readonly from: readonly RecordPosition[];
+      readonly from: readonly TailPosition[];
       /** As the first read reported it. Partitions from this number on are new. */
       readonly partitionCount: number;
       readonly columns: readonly FieldPath[];

@@ -1,6 +1,10 @@
+import { ReadEpochs } from "#protocol/records/read-epochs.ts";
+import { leaderEpochOf } from "#protocol/records/record-batch.ts";
+import type { PartitionResponse } from "../../../client/consumer/fetch-request.ts";
+import { batchesIn, offsetAfter } from "../../../client/consumer/fetched-records.ts";
 import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";
 import type { InputOf } from "../../api/api.ts";
-import type { RecordRow, TailEvent } from "../../api/records.ts";
+import type { OffsetRange, RecordRow, TailEvent } from "../../api/records.ts";
 import type { StreamContext } from "../route.ts";
 import { offsetsText } from "./extent-ranges.ts";
 import { extentOf, PARTITION_BYTES_MAX } from "./partition-scan.ts";
@@ -32,6 +36,8 @@ class LiveTail {
   readonly #scanner: WindowScanner;
   /** The next offset by partition; null until the end is known. The order is that of the next fetch. */
   readonly #positions: Map<number, number | null>;
+  /** By partition; absent until `#relocate` has found the leader epoch. */
+  readonly #epochs = new Map<number, ReadEpochs>();
   readonly #changed: Set<number>;
   readonly #failures = new Map<number, string>();
   readonly #findings = new FindingsCollector();
@@ -47,6 +53,9 @@ class LiveTail {
     const startOf = (at: number): number | null => given.get(at) ?? (at < input.partitionCount ? null : 0);
     this.#positions = new Map(source.partitions(input.partitions).map((at) => [at, startOf(at)]));
     this.#changed = new Set(this.#positions.keys());
+    for (const start of input.from) {
+      if (start.leaderEpoch !== undefined) this.#epochs.set(start.partition, new ReadEpochs(start));
+    }
   }
 
   async run(send: (event: TailEvent) => Promise<void>): Promise<void> {
@@ -70,7 +79,9 @@ class LiveTail {
   #event(waitingFor: string | null): TailEvent {
     const positions = [...this.#changed].flatMap((partition) => {
       const offset = this.#positions.get(partition) ?? null;
-      return offset === null ? [] : [{ partition, offset }];
+      if (offset === null) return [];
+      const leaderEpoch = this.#epochs.get(partition)?.last ?? -1;
+      return [leaderEpoch < 0 ? { partition, offset } : { partition, offset, leaderEpoch }];
     });
     const rows = inTimeOrder(this.#rows);
     const event = { ...this.#findings.take(waitingFor), rows, skipped: this.#skipped, behind: this.#behind, positions };
@@ -90,15 +101,20 @@ class LiveTail {
   async #poll(): Promise<boolean> {
     this.#failures.clear();
     this.#behind = 0;
-    await this.#relocate([...this.#positions].filter(([, offset]) => offset === null).map(([partition]) => partition));
-    const known = [...this.#positions.keys()].filter((partition) => this.#positions.get(partition) !== null);
+    await this.#relocate([...this.#positions.keys()].filter((partition) => !this.#epochs.has(partition)));
+    const known = [...this.#positions.keys()].filter((partition) => this.#epochs.has(partition));
     const byLeader = Map.groupBy(known, (partition) => this.#source.leaders[partition]);
     return (await Promise.all(Array.from(byLeader.values(), (own) => this.#pollLeader(own)))).includes(true);
   }
 
   async #pollLeader(partitions: readonly number[]): Promise<boolean> {
     const fetched = await this.#source.fetch(
-      partitions.map((at) => ({ partition: at, offset: this.#positions.get(at)!, maxBytes: PARTITION_BYTES_MAX })),
+      partitions.map((at) => ({
+        partition: at,
+        offset: this.#positions.get(at)!,
+        lastEpoch: this.#epochs.get(at)!.last,
+        maxBytes: PARTITION_BYTES_MAX,
+      })),
     );
     const windows: Window[] = [];
     for (const one of fetched) {
@@ -106,12 +122,15 @@ class LiveTail {
       const { partition } = one;
       const from = this.#positions.get(partition) ?? null;
       if (one.kind !== "response" || from === null) continue;
+      this.#trackEpochs(one.response, from);
+      if (one.response.divergence !== null) continue;
       const { batches, visibleEnd } = one.response;
       const to = Math.max(from, extentOf(batches, Number.POSITIVE_INFINITY)?.next ?? from);
       if (to > from) windows.push({ partition, from, to, pieces: [one.response] });
       // A filter must see every record. Without one, records that would never be shown are not fetched.
       const next = this.#input.filter === null ? Math.max(to, visibleEnd - ROWS_MAX) : to;
       if (next > from) this.#advance(partition, next);
+      if (next > to) this.#epochs.get(partition)!.forget();
       this.#skipped += next - to;
       if (this.#input.filter !== null) this.#behind += Math.max(0, visibleEnd - next);
     }
@@ -129,6 +148,24 @@ class LiveTail {
     return windows.length > 0;
   }
 
+  /** Notes the leader epochs of a response, or moves back to where the log diverges from the records read (KIP-320). */
+  #trackEpochs({ partition, batches, divergence }: PartitionResponse, position: number): void {
+    const epochs = this.#epochs.get(partition)!;
+    let from = position;
+    for (const batch of batchesIn(batches)) {
+      epochs.onRead({ from, leaderEpoch: leaderEpochOf(batch, 0) });
+      from = offsetAfter(batch);
+    }
+    if (divergence === null) return;
+    const offset = epochs.reconcile(position, divergence);
+    this.#advance(partition, offset);
+    if (offset < position) this.#noteTruncation({ partition, from: offset, to: position });
+  }
+
+  #noteTruncation(lost: OffsetRange): void {
+    this.#findings.addNotes([`lost ${offsetsText(lost)}: the log was truncated, and new records reuse these offsets`]);
+  }
+
   /** Moves positions into their logs, and unknown positions to the end. */
   async #relocate(partitions: readonly number[]): Promise<void> {
     for (const [partition, found] of await this.#source.offsets(partitions, [EARLIEST, LATEST], 0)) {
@@ -138,7 +175,10 @@ class LiveTail {
       }
       const [start = 0, end = 0] = found;
       const from = this.#positions.get(partition) ?? end;
-      this.#advance(partition, Math.max(start, Math.min(end, from)));
+      const offset = Math.max(start, Math.min(end, from));
+      this.#advance(partition, offset);
+      this.#epochs.set(partition, new ReadEpochs({ offset, leaderEpoch: this.#source.leaderEpochOf(partition) }));
+      if (from > end) this.#noteTruncation({ partition, from: end, to: from });
       if (from >= start) continue;
       this.#findings.addNotes([`skipped ${offsetsText({ partition, from, to: start })}: deleted meanwhile`]);
     }

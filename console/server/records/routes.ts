@@ -1,4 +1,4 @@
-import { type Check, flag, nullable, object, oneOf, text, whole } from "#base/shape.ts";
+import { type Check, flag, nullable, object, oneOf, optional, text, whole } from "#base/shape.ts";
 import type { EventOf, InputOf } from "../../api/api.ts";
 import { COLUMNS_MAX, FILTER_LENGTH_MAX, type RecordRow } from "../../api/records.ts";
 import { anyOf, countUpTo, listUpTo, textUpTo } from "../input-checks.ts";
@@ -78,7 +78,12 @@ export const recordsRoutes: readonly Route[] = [
   stream("records.read", object({ ...queryFields, extent, isNewestFirst: flag, columns, limit }), limited(read)),
   stream(
     "records.tail",
-    object({ ...queryFields, columns, partitionCount: index, from: listUpTo(PARTITIONS_MAX, object(position)) }),
+    object({
+      ...queryFields,
+      columns,
+      partitionCount: index,
+      from: listUpTo(PARTITIONS_MAX, object({ ...position, leaderEpoch: optional(index) })),
+    }),
     limited(tailTopic, { budget: "tails" }),
   ),
   stream("records.export", object({ ...queryFields, extent }), limited(exportLines)),

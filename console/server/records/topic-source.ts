@@ -3,7 +3,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { type PartitionFetch, type PartitionResponse, sendFetch } from "../../../client/consumer/fetch-request.ts";
 import { KafkaError, kafkaErrorIn, reasonOf, throwIfPermanent } from "../../../client/errors.ts";
 import type { Address } from "../../../client/network/dial.ts";
-import { offsetsOnLeader, type TopicMetadata, topicMetadata } from "../../../client/topic-metadata.ts";
+import { LATEST, offsetsOnLeader, type TopicMetadata, topicMetadata } from "../../../client/topic-metadata.ts";
 import { ProblemError } from "../../api/problem.ts";
 import { denied } from "../authorization.ts";
 import type { RequestContext } from "../route.ts";
@@ -43,6 +43,7 @@ export class TopicSource {
   readonly #options: SourceOptions;
   #metadata: TopicMetadata | null = null;
   #fetchAtMs = 0;
+  readonly #leaderEpochs = new Map<number, number>();
 
   private constructor(context: RequestContext, options: SourceOptions) {
     this.#context = context;
@@ -73,6 +74,11 @@ export class TopicSource {
 
   leaderOf(partition: number): Address | null {
     return this.#metadata!.brokers.get(this.leaders[partition] ?? -1) ?? null;
+  }
+
+  /** The partition's leader epoch at the last lookup of `LATEST`. */
+  leaderEpochOf(partition: number): number | undefined {
+    return this.#leaderEpochs.get(partition);
   }
 
   /** The wanted partitions without duplicates, or all. @throws ProblemError if one does not exist. */
@@ -160,6 +166,7 @@ export class TopicSource {
     const partitions = own.map((partition) => ({ topic, partition }));
     const lookups = timestamps.map(async (timestamp) => {
       const offsets = await offsetsOnLeader(this.#kafka, leader, { partitions, timestamp, isCommittedOnly });
+      if (timestamp === LATEST) for (const one of offsets) this.#leaderEpochs.set(one.partition, one.leaderEpoch);
       return new Map(offsets.map(({ partition, offset }) => [partition, Number(offset)]));
     });
     return Promise.all(lookups).catch((error: unknown) => this.retriableReason(error));

@@ -1,6 +1,13 @@
 import { signal } from "@preact/signals";
 import type { Problem } from "../../../api/problem.ts";
-import { type Extent, NO_TALLY, type RecordRow, sumOf, type TailEvent } from "../../../api/records.ts";
+import {
+  type Extent,
+  NO_TALLY,
+  type RecordRow,
+  sumOf,
+  type TailEvent,
+  type TailPosition,
+} from "../../../api/records.ts";
 import { follow, problemOf } from "../../lib/server.ts";
 import { Coverage } from "./coverage.ts";
 import { extentOf, isNewestFirst, type View } from "./view.ts";
@@ -47,7 +54,7 @@ export class RecordFeed {
   /** The rows are those from before a reload, and stay until new ones arrive. */
   #isStale = false;
   /** Where the live tail resumes; null until the first read has reported the ends of the partitions. */
-  #positions: Map<number, number> | null = null;
+  #positions: Map<number, TailPosition> | null = null;
   /** The topic's partition count at the first read. */
   #partitionCount = 0;
 
@@ -141,7 +148,9 @@ export class RecordFeed {
           if (event.rows.length > 0) this.#show(event.rows);
           this.coverage.add(event);
           if (this.#positions === null) this.#partitionCount = event.partitionCount;
-          this.#positions ??= new Map(event.remaining.map(({ partition, to }) => [partition, to]));
+          this.#positions ??= new Map(
+            event.remaining.map(({ partition, to }) => [partition, { partition, offset: to }]),
+          );
           this.#updateTail();
           this.#changed();
         },
@@ -178,7 +187,7 @@ export class RecordFeed {
   async #tail(signal: AbortSignal): Promise<void> {
     const { query, columns } = this.view;
     while (!signal.aborted) {
-      const from = Array.from(this.#positions ?? [], ([partition, offset]) => ({ partition, offset }));
+      const from = [...(this.#positions?.values() ?? [])];
       const input = { ...query, columns, from, partitionCount: this.#partitionCount };
       try {
         await follow("records.tail", input, { signal, onEvent: (event) => this.#onTail(event) });
@@ -195,7 +204,7 @@ export class RecordFeed {
   }
 
   #onTail(event: TailEvent): void {
-    for (const { partition, offset } of event.positions) this.#positions?.set(partition, offset);
+    for (const position of event.positions) this.#positions?.set(position.partition, position);
     const held = [...event.rows.toReversed(), ...this.live.held];
     const skipped = this.live.skipped + event.skipped + Math.max(0, held.length - LIVE_ROWS_MAX);
     const { behind, waitingFor } = event;
