@@ -51,9 +51,13 @@ export function listLines(backups: readonly BackupListing[]): string[] {
     backup.pins.map(({ name, timeMs, pointId }) => [name, instantText(timeMs), pointId, idOf(backup)]),
   );
   const partial = backups.filter(({ newest }) => newest.isPartial);
+  const gaps = backups.flatMap((backup) =>
+    backup.gaps.map(({ fromMs, toMs }) => [instantText(fromMs), instantText(toMs), idOf(backup)]),
+  );
   return [
     ...table([["CLUSTER ID", "NAME", "FROM", "TO", "RESTORED FROM"], ...rows]),
     ...backups.flatMap(({ window }) => clockLine(window)),
+    ...(gaps.length === 0 ? [] : ["", ...table([["NO RESTORE POINT FROM", "TO", "CLUSTER ID"], ...gaps])]),
     ...(pins.length === 0 ? [] : ["", ...table([["PIN", "TIME", "RESTORE POINT", "CLUSTER ID"], ...pins])]),
     ...(partial.length === 0 ? [] : [""]),
     ...partial.map((one) => `${idOf(one)} has partial restore points up to ${instantText(one.newest.timeMs)}`),

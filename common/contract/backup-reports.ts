@@ -1,4 +1,4 @@
-import type { BackupWindow } from "./backup.ts";
+import type { BackupGap, BackupWindow } from "./backup.ts";
 
 /* What `tidemark backup` prints as JSON, whether a broker or the command itself has read the object store. */
 
@@ -26,6 +26,8 @@ export interface BackupListing {
   readonly ancestors: readonly PointReport[];
   /** Null without a complete restore point. */
   readonly window: BackupWindow | null;
+  /** Within the window, oldest first. */
+  readonly gaps: readonly BackupGap[];
   readonly newest: { readonly pointId: string; readonly timeMs: number; readonly isPartial: boolean };
   readonly pins: readonly PinReport[];
 }

@@ -67,6 +67,12 @@ export interface BackupWindow {
   readonly toMs: TimestampMs;
 }
 
+/** A time without restore points, in which the cluster has changed. `toMs` is the time of the next restore point. */
+export interface BackupGap {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
 /** The backup of another cluster of the same name, with records that this cluster lacks. */
 export interface NewerBackup {
   readonly clusterId: string;

@@ -49,7 +49,7 @@ beforeEach(async () => {
     admin: async (request: RestoreTopic | { kind: "describeBackup" }) => {
       if (request.kind === "describeBackup") {
         const failure = isStoreDown ? { message: "the store is down" } : undefined;
-        return { ...request, backup: { waiting: null, progress: { coveredMs, failure } } };
+        return { ...request, backup: { waiting: null, progress: { generation: "aa", coveredMs, failure } } };
       }
       if (!request.validateOnly) created.push(request);
       return respond(request);
@@ -64,6 +64,14 @@ beforeEach(async () => {
     flush,
     random: { id: () => NEW_TOPIC_ID },
   } as never as AdminHost);
+});
+
+test("a time after the newest restore point has a warning unless the coordinator knows the cluster as idle", async () => {
+  written.clock.jump(3_600_000);
+  const target = { timeMs: written.clock.now() };
+  expect((await admin.pin("a", target)).warnings).toEqual([expect.stringContaining("no restore point was written")]);
+  await admin.pin("flushed", {});
+  expect((await admin.pin("b", target)).warnings).toEqual([]);
 });
 
 const failureOf = (attempt: Promise<unknown>): Promise<string | null> =>

@@ -78,7 +78,10 @@ export class OwnBackups {
     const backup = await this.locate(target);
     const nowMs = this.#host.clock.now();
     const fork = this.#forkOf(backup.id);
-    if (fork === undefined) return await resolveIn(backup, target, nowMs);
+    if (fork === undefined) {
+      const coveredMs = target.timeMs === undefined ? undefined : await this.#coveredMs(backup.id);
+      return await resolveIn(backup, { ...target, coveredMs }, nowMs);
+    }
     const isLatest = target.timeMs === undefined && target.name === undefined;
     const allowPartial = target.allowPartial === true;
     // By id, because the fork's time may be that of a wrong clock.
@@ -94,6 +97,13 @@ export class OwnBackups {
   requireOwn(clusterId: string | undefined): void {
     if (clusterId === undefined || clusterId.split("/")[0] === this.#host.session.clusterId) return;
     throw invalid("a cluster changes only the pins of its own backups; run the command against the other cluster");
+  }
+
+  /** An idle cluster writes no restore points, so only the backup coordinator knows that the newest one is current. */
+  async #coveredMs({ generation }: BackupId): Promise<number | undefined> {
+    const response = await this.#host.session.admin({ kind: "describeBackup" });
+    const progress = response.kind === "describeBackup" ? response.backup?.progress : null;
+    return progress?.generation === generation ? progress.coveredMs : undefined;
   }
 
   /** The listed window and pins are only those that `resolve` accepts. */

@@ -11,7 +11,15 @@ export function pointReportOf({ clusterId, generation, pointId, timeMs }: PointR
   return { clusterId, generation, pointId, timeMs };
 }
 
-export function listingOf({ clusterId, generation, cluster, window, newest, pins }: BackupSummary): BackupListing {
+export function listingOf({
+  clusterId,
+  generation,
+  cluster,
+  window,
+  gaps = [],
+  newest,
+  pins,
+}: BackupSummary): BackupListing {
   return {
     clusterId,
     generation,
@@ -19,6 +27,7 @@ export function listingOf({ clusterId, generation, cluster, window, newest, pins
     namespace: cluster?.namespace ?? null,
     ancestors: cluster?.ancestors.map(pointReportOf) ?? [],
     window,
+    gaps: gaps.filter(({ fromMs, toMs }) => window !== null && toMs > window.fromMs && fromMs < window.toMs),
     newest: { pointId: newest.id, timeMs: newest.timeMs, isPartial: newest.isPartial },
     pins: pins.map(({ name, id, timeMs }) => ({ name, pointId: id, timeMs })),
   };

@@ -1,5 +1,5 @@
 import { instantText } from "#base/instant.ts";
-import type { BackupId, BackupWindow, ClusterDescription } from "#contract/backup.ts";
+import type { BackupGap, BackupId, BackupWindow, ClusterDescription } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
@@ -28,6 +28,8 @@ export interface BackupSummary extends BackupId {
   readonly contents?: BackupContents;
   /** Null if no restore point is complete. */
   readonly window: BackupWindow | null;
+  /** As the newest restore point lists them; absent if `cluster` is null. */
+  readonly gaps?: readonly BackupGap[];
   /** May be partial. */
   readonly newest: ListedPoint;
   readonly pins: readonly Pin[];
@@ -79,12 +81,12 @@ export async function summaryOf(backup: StoredBackup): Promise<BackupSummary | n
 async function descriptionOf(
   backup: StoredBackup,
   newest: ListedPoint,
-): Promise<Pick<BackupSummary, "cluster" | "contents"> | null> {
+): Promise<Pick<BackupSummary, "cluster" | "contents" | "gaps"> | null> {
   const point = await backup.readListed(newest);
   if (point === null) return null;
   const metadata = await backup.readMetadata(point);
   const { name, namespace, ancestors } = metadata;
-  return { cluster: { name, namespace, ancestors }, contents: contentsOf(point, metadata) };
+  return { cluster: { name, namespace, ancestors }, contents: contentsOf(point, metadata), gaps: point.gaps ?? [] };
 }
 
 function contentsOf({ partitions }: RestorePoint, { topics }: BackupMetadata): BackupContents {

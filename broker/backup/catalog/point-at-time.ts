@@ -1,5 +1,7 @@
 import { instantText } from "#base/instant.ts";
 import { CLOCK_SKEW_MS_MAX } from "#contract/backup.ts";
+import { unlessBad } from "../../remote/format/bad-object.ts";
+import { normalDelayMs, restoreAlike } from "../format/point-gaps.ts";
 import type { ListedPoint, StoredBackup } from "./stored-backup.ts";
 
 /*
@@ -10,8 +12,13 @@ import type { ListedPoint, StoredBackup } from "./stored-backup.ts";
 
 /** Covers a wrong time zone on a machine whose clock also dates the files of a store directory. */
 const SEARCH_MS = 86_400_000;
-/** A restore point that is older than the requested time by more than this gets a warning. */
-const GAP_MS = 60_000;
+
+interface TimeQuery {
+  readonly timeMs: number;
+  readonly nowMs: number;
+  /** From the running source, before this call: its newest restore point has every change before this time. */
+  readonly coveredMs?: number | undefined;
+}
 
 export interface TimeBound {
   /** The time in the id of the last restore point that was taken at or before the requested time is at most this. */
@@ -25,22 +32,20 @@ const storedByMs = ({ modifiedMs }: ListedPoint): number => (modifiedMs % 1000 =
 const isAhead = (point: ListedPoint): boolean => point.timeMs - point.modifiedMs > CLOCK_SKEW_MS_MAX;
 
 /** Translates a requested time into the times that restore points carry, and says if the two may differ. */
-export async function timeBoundOf(
-  backup: StoredBackup,
-  { timeMs, nowMs }: { timeMs: number; nowMs: number },
-): Promise<TimeBound> {
+export async function timeBoundOf(backup: StoredBackup, { timeMs, nowMs, coveredMs }: TimeQuery): Promise<TimeBound> {
   let [isClockWrong, isDoubtful] = [false, false];
   // Both are the last restore point at or before the time: by the store's clock, and by the cluster's.
   let byStore: ListedPoint | null = null;
   let byCluster: ListedPoint | null = null;
   let newer: ListedPoint | null = null;
+  let successor: ListedPoint | null = null;
   for await (const point of backup.points(await searchStart(backup, timeMs))) {
     const isCounted =
       newer?.timeMs === point.timeMs + 1 && Math.abs(newer.timeMs - newer.modifiedMs) > CLOCK_SKEW_MS_MAX;
     isClockWrong ||= isCounted || point.timeMs > nowMs + CLOCK_SKEW_MS_MAX;
     isDoubtful ||= isClockWrong || isAhead(point);
     if (byCluster !== null) break;
-    if (point.timeMs <= timeMs) byCluster = point;
+    if (point.timeMs <= timeMs) [byCluster, successor] = [point, newer];
     else if (isAhead(point) && storedByMs(point) <= timeMs) byStore ??= point;
     newer = point;
   }
@@ -57,9 +62,34 @@ export async function timeBoundOf(
     const doubt = "a clock of the cluster or the store was wrong, so restore points may carry wrong times";
     return { timeMs, warnings: [`${doubt}; check the restored data${other}`] };
   }
-  if (byCluster === null || timeMs - byCluster.timeMs <= GAP_MS) return { timeMs, warnings: [] };
-  const gap = `no restore point was written between ${instantText(byCluster.timeMs)} and ${instantText(timeMs)}`;
-  return { timeMs, warnings: [`${gap}; any changes in that time are not restored`] };
+  const gap = byCluster && (await gapWarning(backup, { selected: byCluster, successor }, { timeMs, nowMs, coveredMs }));
+  return { timeMs, warnings: gap === null ? [] : [gap] };
+}
+
+/** Null if the selected restore point lacks no more than the changes of one interval before the requested time. */
+async function gapWarning(
+  backup: StoredBackup,
+  { selected, successor }: { selected: ListedPoint; successor: ListedPoint | null },
+  { timeMs, coveredMs = 0 }: TimeQuery,
+): Promise<string | null> {
+  if (timeMs === selected.timeMs) return null;
+  const point = await unlessBad(backup.readListed(selected));
+  const next = successor && (await unlessBad(backup.readListed(successor)));
+  const state = `this restores the state of ${instantText(selected.timeMs)}`;
+  if (point !== null && next?.previous === point.id) {
+    if (restoreAlike(point, next)) return null;
+    if (next.gaps !== undefined) {
+      const gap = next.gaps.find(({ fromMs, toMs }) => fromMs < timeMs && toMs === next.timeMs);
+      if (gap === undefined) return null;
+      const span = `between ${instantText(gap.fromMs)} and ${instantText(gap.toMs)}`;
+      const cause = `no restore point was written ${span}, although the cluster changed`;
+      return `${instantText(timeMs)} is in a gap of the backup: ${cause}; ${state}`;
+    }
+  }
+  const completeMs = successor === null ? Math.max(selected.timeMs, coveredMs) : selected.timeMs;
+  if (timeMs - completeMs <= normalDelayMs(point ?? {})) return null;
+  const gap = `no restore point was written between ${instantText(selected.timeMs)} and ${instantText(timeMs)}`;
+  return `${gap}, so the cluster was idle, stopped or not backed up; ${state}, without any later changes`;
 }
 
 /** Restore points that follow a later, correctly dated one need not be listed, however long the window is. */

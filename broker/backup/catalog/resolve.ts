@@ -49,11 +49,16 @@ export async function resolveTarget(store: ObjectStore, target: RestoreTarget, n
   return { ...resolved, warnings: [...resolved.warnings, ...warnings] };
 }
 
-/** Finds the target in one backup, whatever `target.clusterId` is. */
-export async function resolveIn(backup: StoredBackup, target: RestoreTarget, nowMs: number): Promise<ResolvedPoint> {
+/** Finds the target in one backup, whatever `target.clusterId` is. `coveredMs` is as in `BackupProgress`. */
+export async function resolveIn(
+  backup: StoredBackup,
+  target: RestoreTarget & { readonly coveredMs?: number | undefined },
+  nowMs: number,
+): Promise<ResolvedPoint> {
   await rejectImpossible(backup, target, nowMs);
-  const { name, allowPartial = false } = target;
-  const bound = target.timeMs === undefined ? null : await timeBoundOf(backup, { timeMs: target.timeMs, nowMs });
+  const { name, coveredMs, allowPartial = false } = target;
+  const bound =
+    target.timeMs === undefined ? null : await timeBoundOf(backup, { timeMs: target.timeMs, nowMs, coveredMs });
   const timeMs = bound?.timeMs;
   const warnings = [...(bound?.warnings ?? [])];
   let id = name === undefined ? undefined : ((await backup.pins(name))[0]?.id ?? name);

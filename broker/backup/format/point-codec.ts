@@ -23,22 +23,34 @@ type StoredEntry = readonly [
 
 const ENTRY_FIELDS = [5, 6, 7, 2] as const;
 
-interface StoredPoint extends Pick<RestorePoint, "id" | "previous" | "metadata" | "writers"> {
+interface StoredPoint extends Pick<RestorePoint, "id" | "previous" | "metadata" | "writers" | "intervalMs"> {
   readonly names: readonly string[];
   readonly partitions: readonly StoredEntry[];
   /** Topic and partition, alternately. */
   readonly outdated: readonly number[];
+  /** Start and end, alternately. */
+  readonly gaps?: readonly number[];
 }
 
 export function encodePoint(point: RestorePoint): Uint8Array {
-  const { id, previous, metadata, writers } = point;
+  const { id, previous, metadata, writers, intervalMs, gaps } = point;
   const name = parsePointId(id);
   assert(name?.timeMs === point.timeMs, "a restore point's id has its time");
   assert(name.isPartial === point.outdated.length > 0, "a restore point's id says whether it is partial");
   const table = new NameTable();
   const partitions = point.partitions.map((entry) => storedEntry(entry, table));
   const outdated = point.outdated.flatMap(({ topicId, partition }) => [table.indexOf(topicId), partition]);
-  const stored: StoredPoint = { id, previous, metadata, writers, names: table.names, partitions, outdated };
+  const stored: StoredPoint = {
+    id,
+    previous,
+    metadata,
+    writers,
+    names: table.names,
+    partitions,
+    outdated,
+    ...(intervalMs !== undefined && { intervalMs }),
+    ...(gaps && { gaps: gaps.flatMap(({ fromMs, toMs }) => [fromMs, toMs]) }),
+  };
   return encodeRecord(VERSION, stored);
 }
 
@@ -62,18 +74,21 @@ function storedEntry(entry: PartitionBackup, table: NameTable): StoredEntry {
 export function decodePoint(bytes: Uint8Array): RestorePoint | null {
   const record = readVersioned(bytes, { what: "restore point", version: VERSION });
   if (record === null || record.end !== bytes.length || !isStoredPoint(record.value)) return null;
-  const { id, previous, metadata, writers, names, partitions, outdated } = record.value;
+  const { id, previous, metadata, writers, names, partitions, outdated, intervalMs, gaps } = record.value;
   return {
     ...{ id, timeMs: parsePointId(id)!.timeMs, previous, metadata, writers },
     partitions: partitions.map((entry) => entryOf(entry, names)),
     outdated: groupsOf(outdated, 2).map((fields) => partitionOf(fields, names)),
+    ...(intervalMs !== undefined && { intervalMs }),
+    ...(gaps && { gaps: groupsOf(gaps, 2).map((times) => ({ fromMs: times[0]!, toMs: times[1]! })) }),
   };
 }
 
 const isPointId = (value: unknown): boolean => typeof value === "string" && parsePointId(value) !== null;
 
 function isStoredPoint(value: unknown): value is StoredPoint {
-  const { id, metadata, writers, names, partitions, outdated } = (value ?? {}) as Partial<StoredPoint>;
+  const { id, metadata, writers, names, partitions, outdated, intervalMs, gaps } = (value ??
+    {}) as Partial<StoredPoint>;
   const isEntry = (entry: unknown): boolean =>
     Array.isArray(entry) && ENTRY_FIELDS.every((count, index) => isIntegerList(entry[index], count));
   return (
@@ -81,6 +96,8 @@ function isStoredPoint(value: unknown): value is StoredPoint {
     isPointId(metadata) &&
     isIntegerList(Object.values(writers ?? [null])) &&
     isIntegerList(outdated, 2) &&
+    isIntegerList([intervalMs ?? 0]) &&
+    isIntegerList(gaps ?? [], 2) &&
     Array.isArray(names) &&
     // The names become parts of keys.
     names.every((name) => typeof name === "string" && /^[0-9a-f]+$/.test(name)) &&

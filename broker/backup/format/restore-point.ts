@@ -1,4 +1,5 @@
 import type { LeaderEpoch, Offset, TimestampMs } from "#base/ids.ts";
+import type { BackupGap } from "#contract/backup.ts";
 import type { EpochStart, ManifestId } from "../../storage/remote/remote-state.ts";
 import type { PartitionRef } from "../../remote/format/object-keys.ts";
 
@@ -53,4 +54,8 @@ export interface RestorePoint {
   readonly partitions: readonly PartitionBackup[];
   /** Empty in a complete point. These partitions have their entry of an earlier point, or none. */
   readonly outdated: readonly PartitionRef[];
+  /** The backup's interval. Absent if 0.3.0 or an earlier release wrote the restore point, as is `gaps`. */
+  readonly intervalMs?: number;
+  /** The gaps of the window up to this restore point, oldest first. */
+  readonly gaps?: readonly BackupGap[];
 }

@@ -215,7 +215,10 @@ export class BackupCoordinator {
     const context = { host: this.#host, peers: this.#peers, chain };
     // The restore point's own time is later than this after a clock was ahead.
     const atMs = Math.floor(clock.now());
-    const outcome = await attemptPoint(context, { attempt, brokers, pauseMs, allowsPartial });
+    const { age } = this.#parts;
+    // Until a round is complete, the age omits what changed before the brokers started to back up.
+    const ageMs = age.shared.coveredMs > 0 ? age.ageMs : null;
+    const outcome = await attemptPoint(context, { attempt, brokers, pauseMs, allowsPartial, ageMs });
     if (outcome.kind === "failed" || this.#host.tasks.isStopped) return outcome.problem;
     this.#confirm(outcome, { attempt, brokers, atMs });
     if (outcome.problem === null) this.#unchangedAtMs = startedAtMs;

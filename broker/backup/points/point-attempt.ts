@@ -33,6 +33,8 @@ export interface AttemptPlan {
   readonly brokers: readonly BrokerId[];
   readonly pauseMs: number;
   readonly allowsPartial: boolean;
+  /** As in `PointContent`. */
+  readonly ageMs: number | null;
 }
 
 export type AttemptOutcome =
@@ -60,6 +62,7 @@ export async function attemptPoint(context: AttemptContext, plan: AttemptPlan): 
   // The metadata is read after the end offsets, so it has the topics, ACLs and producer ids of every record.
   if (host.tasks.isStopped || cluster.backup === null) return failed(METADATA_CHANGED);
   const metadata = backupMetadataOf(host, cluster.backup);
+  const { intervalMs } = cluster.backup;
   const rows = metadata.topics.flatMap(({ topicId }) => cluster.partitions(topicId));
   const absent = cluster.brokers().filter(({ id }) => !plan.brokers.includes(id));
   // An absent broker may be a newer leader, unless the controller has fenced it.
@@ -88,7 +91,15 @@ export async function attemptPoint(context: AttemptContext, plan: AttemptPlan): 
   const outdated = failures.map(({ topicId, partition }) => ({ topicId, partition }));
   const [gap] = gapsOf({ partitions, outdated }, metadata);
   if (gap !== undefined) return failed({ reason: "CoverageGap", message: gap });
-  const isWritten = await chain.append({ timeMs, metadata, writers, partitions, outdated });
+  const isWritten = await chain.append({
+    timeMs,
+    metadata,
+    writers,
+    partitions,
+    outdated,
+    intervalMs,
+    ageMs: plan.ageMs,
+  });
   return { kind: "stored", timeMs, metadata, isWritten, problem };
 }
 

@@ -7,6 +7,7 @@ import type { BackupHost } from "../backup-host.ts";
 import { BackupError } from "../catalog/backup-error.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import { pointIdOf } from "../format/backup-keys.ts";
+import { gapsUpTo } from "../format/point-gaps.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 import { BACKUP_DELETED, PREFIX_CONFLICT } from "./problems.ts";
 
@@ -15,6 +16,9 @@ const WRITE_MS_MAX = 60_000;
 
 export interface PointContent extends Pick<RestorePoint, "timeMs" | "writers" | "partitions" | "outdated"> {
   readonly metadata: BackupMetadata;
+  readonly intervalMs: number;
+  /** Of the oldest change that the newest restore point lacks; null if it is unknown. */
+  readonly ageMs: number | null;
 }
 
 export interface ChainOptions {
@@ -109,7 +113,7 @@ export class PointChain {
    * Writes a restore point that continues `newest`. Resolves to false if `newest` has the same content already. Also
    * rejects with BackupError.
    */
-  async append({ metadata, ...content }: PointContent): Promise<boolean> {
+  async append({ metadata, ageMs, ...content }: PointContent): Promise<boolean> {
     const newest = this.#newest;
     const metadataJson = JSON.stringify(metadata);
     const reusedMetadata = metadataJson === this.#metadataJson ? newest?.metadata : undefined;
@@ -120,7 +124,11 @@ export class PointChain {
     }
     const { timeMs, outdated } = content;
     const id = pointIdOf({ timeMs, writer: this.#writer, isPartial: outdated.length > 0 });
-    const point: RestorePoint = { ...content, id, previous: newest?.id ?? null, metadata: reusedMetadata ?? id };
+    const next = { ...content, id, previous: newest?.id ?? null, metadata: reusedMetadata ?? id };
+    const point: RestorePoint = {
+      ...next,
+      gaps: gapsUpTo(next, { previous: newest, ageMs, windowMs: this.#windowMs() }),
+    };
     this.#highestMs = Math.max(this.#highestMs, timeMs);
     if (reusedMetadata === undefined) await this.#stored.putMetadata(id, metadata);
     try {

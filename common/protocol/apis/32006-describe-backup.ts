@@ -67,6 +67,7 @@ const response = {
     window,
     newest: struct({ pointId: string, timeMs: int64, isPartial: boolean }),
     pins: array({ name: string, pointId: string, timeMs: int64 }),
+    gaps: array({ fromMs: int64, toMs: int64 }).tagged(0),
   }).default([]),
   /** For `verify`. Until `isDone`, the client repeats the request at this broker, naming `verification.point`. */
   isDone: boolean.default(true),
