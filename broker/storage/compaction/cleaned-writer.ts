@@ -1,3 +1,4 @@
+import { TidemarkError } from "#base/errors.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { IndexSummary } from "#ports/compactor.ts";
 import {
@@ -19,6 +20,10 @@ import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 const PENDING_ENTRIES_MAX = 4096;
 /** Synced piece by piece, so that no sync is long and others' syncs do not wait for it. */
 const UNSYNCED_BYTES_MAX = 16 * 1024 * 1024;
+/** The free disk space is checked whenever this much has been written. */
+const SPACE_CHECK_BYTES = 1024 * 1024;
+/** Compaction leaves this much free space, because the broker exits if an append finds the disk full. */
+const FREE_BYTES_MIN = 4 * 1024 * 1024;
 
 /** What was written, as the new segment's owner has to know it. */
 export interface CleanedSegment {
@@ -42,6 +47,7 @@ export class CleanedWriter {
   #chunkBytes = 0;
   #writtenBytes = 0;
   #unsyncedBytes = 0;
+  #nextSpaceCheckBytes = SPACE_CHECK_BYTES;
   #gap: { readonly baseOffset: Offset; lastOffset: Offset; readonly leaderEpoch: LeaderEpoch } | null = null;
   /** Whether two placeholders became one. */
   hasMerged = false;
@@ -114,6 +120,7 @@ export class CleanedWriter {
   async flush(): Promise<void> {
     const segment = this.#segment;
     if (this.#chunkBytes > 0) {
+      if (this.#writtenBytes + this.#chunkBytes > this.#nextSpaceCheckBytes) await this.#requireSpace();
       const chunks = this.#chunks;
       await this.#shared.files.use(segment.path, { create: true }, (file) => file.write(chunks, this.#writtenBytes));
       this.#writtenBytes += this.#chunkBytes;
@@ -123,6 +130,15 @@ export class CleanedWriter {
     }
     if (segment.offsetIndex.file.pendingCount >= PENDING_ENTRIES_MAX) await segment.persistIndexes();
     if (this.#unsyncedBytes >= UNSYNCED_BYTES_MAX) await this.#sync();
+  }
+
+  async #requireSpace(): Promise<void> {
+    const space = await this.#shared.disk.space?.().catch(() => undefined);
+    const allowedBytes = this.#chunkBytes + SPACE_CHECK_BYTES;
+    if (space !== undefined && space.freeBytes < allowedBytes + FREE_BYTES_MIN) {
+      throw new TidemarkError("DISK_FULL", `the disk has no space to compact ${this.#segment.path}; expand the disk`);
+    }
+    this.#nextSpaceCheckBytes = this.#writtenBytes + allowedBytes;
   }
 
   async #sync(): Promise<void> {
