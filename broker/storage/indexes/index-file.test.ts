@@ -24,3 +24,15 @@ test("a read of an index that ends when another stands in its place is not taken
   expect(await load).toHaveLength(8);
   expect(await new IndexFile(shared, old.path, options).load()).toHaveLength(0);
 });
+
+test("a sync after a failed fsync writes the entries again", async () => {
+  const disk = new MemoryDisk();
+  const index = new IndexFile(new SharedStorage(disk), "0.index", { entryBytes: 8, isNew: true });
+  const at = index.grow();
+  index.pending.fill(7, at, at + 8);
+  disk.failNextSync = true;
+  await expect(index.sync()).rejects.toMatchObject({ code: "DISK_FAILED" });
+  await index.sync();
+  disk.evict(index.path);
+  expect([...disk.contentOf(index.path)!]).toEqual(new Array(8).fill(7));
+});

@@ -216,12 +216,17 @@ export class IndexFile {
     this.#shared.indexes.forget(this);
   }
 
-  /** Persists, then syncs. */
+  /** Persists, then syncs. After a failed fsync all entries are pending again, because a retry would write nothing. */
   async sync(): Promise<void> {
     await this.persist();
     if (!this.#isUnsynced) return;
     this.#isUnsynced = false;
-    await this.#shared.files.use(this.path, { create: true }, (file) => file.sync());
+    try {
+      await this.#shared.files.use(this.path, { create: true }, (file) => file.sync());
+    } catch (error) {
+      await this.read((persisted, pending) => this.isDamaged || this.replace(Buffer.concat([persisted, pending])));
+      throw error;
+    }
   }
 
   /** Drops all entries, without a look at them. */
