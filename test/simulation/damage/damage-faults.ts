@@ -71,7 +71,10 @@ export class DamageFaults {
   /** No further faults. The brokers have to repair the damage. */
   stop(): void {
     this.#isOver = true;
-    for (const { device } of this.#cluster.brokers) device.errors.length = 0;
+    for (const { device } of this.#cluster.brokers) {
+      device.errors.length = 0;
+      device.fillsPoolForUs = 0;
+    }
   }
 
   #later(delayMs: number, run: () => void): void {
@@ -286,6 +289,12 @@ export class DamageFaults {
 
   protected failSync(slot: BrokerSlot): void {
     this.#fail(slot, "sync");
+  }
+
+  /** Every fsync fails for a while, so the broker cannot record the failure on its disk either. */
+  protected fillPool(slot: BrokerSlot): void {
+    this.#count(slot, "the thin pool is full from the next sync of a segment");
+    slot.device.fillsPoolForUs = this.#random.pick([50, 300, 1500]) * 1000;
   }
 
   /** Segment files are synced rarely, so most errors wait for one. */

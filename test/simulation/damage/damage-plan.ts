@@ -13,6 +13,7 @@ const kindWeights = {
   failRead: 1,
   failWrite: 1,
   failSync: 2,
+  fillPool: 2,
   remount: 1,
   damageSyncedEverywhere: 3,
 } as const;

@@ -1,4 +1,6 @@
 import type { PartitionRow } from "#contract/rows.ts";
+import { CHECKPOINTS_NAME, decodeCheckpoints } from "../../../broker/storage/directory/checkpoint-format.ts";
+import { touches } from "../world/byte-ranges.ts";
 import { FileNode } from "../world/disk-nodes.ts";
 import { headerOf } from "./damaged-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
@@ -100,10 +102,27 @@ export function notRepaired(partition: PartitionFacts, row: PartitionRow): strin
   return null;
 }
 
-/** A broker that knows of a failed fsync rewrites or discards the dropped pages: a later fsync does not write them. */
+/** Whether the broker's checkpoint calls a batch synced that lies in the dropped pages of `file`. */
+function countsDroppedAsSynced({ folder, files }: ReplicaMirror, file: FileNode): boolean {
+  const stored = folder.parent?.entries.get(CHECKPOINTS_NAME);
+  if (!(stored instanceof FileNode) || stored.isDamaged) return false;
+  const { header, entries } = decodeCheckpoints(stored.content);
+  const syncedEnd = header?.syncedEnds?.find(([name]) => name === folder.name)?.[1];
+  const end = syncedEnd ?? entries.get(folder.name)?.recoveryPoint ?? 0;
+  return (files.find((one) => one.file === file)?.batches ?? []).some(({ baseOffset, at, sizeBytes }) => {
+    const bytes = { from: at, to: at + sizeBytes };
+    return baseOffset < end && touches(file.dropped, bytes) && !file.isOnPlatter(bytes);
+  });
+}
+
+/**
+ * A later fsync does not write the pages that a failed fsync has dropped. A broker that knows of the failure rewrites
+ * or discards them at once. Any other broker does so before it counts them as synced.
+ */
 export function checkNoDroppedPages(facts: Facts, partition: PartitionFacts): void {
   for (const mirror of partition.mirrors.values()) {
-    const file = filesOf(mirror).find((one) => isLog(one.name) && one.isDropKnown && one.lacksDropped);
+    const dropped = filesOf(mirror).filter((one) => isLog(one.name) && one.lacksDropped);
+    const file = dropped.find((one) => one.isDropKnown || countsDroppedAsSynced(mirror, one));
     if (file === undefined) continue;
     const what = `bytes of ${file.name} that a failed fsync dropped exist only in the page cache`;
     facts.fail(10, `${partition.name} on broker ${mirror.broker}: ${what}`);

@@ -87,11 +87,13 @@ export class FileNode {
 
   /** The platter lacks some of the dropped bytes. A dropped write may have repeated what the platter had already. */
   get lacksDropped(): boolean {
+    return this.dropped.some((range) => !this.isOnPlatter(range));
+  }
+
+  /** Whether a power loss would leave these bytes as they are. */
+  isOnPlatter({ from, to }: ByteRange): boolean {
     const platter = this.#platter.subarray(0, this.#platterBytes);
-    const { content } = this;
-    return this.dropped.some(
-      ({ from, to }) => Buffer.compare(content.subarray(from, to), platter.subarray(from, to)) !== 0,
-    );
+    return Buffer.compare(this.content.subarray(from, to), platter.subarray(from, to)) === 0;
   }
 
   isReadable(from: number, to: number): boolean {

@@ -155,3 +155,18 @@ test.each([
   for (const content of faults) one.volume.damage(node, bytes(content));
   expect(node.isDamaged).toBe(isDamaged);
 });
+
+test("while the thin pool is full every sync fails, and a later sync does not write the dropped pages", async () => {
+  const one = world();
+  const [segment, marker] = [await create(one, "a.log"), await create(one, "io-error")];
+  await one.settle(one.disk.syncFolder(""));
+  one.device.fillsPoolForUs = 1_000_000;
+  for (const file of [segment, marker]) {
+    await one.settle(file.write([bytes("gone")], 0));
+    await expect(one.settle(file.sync())).rejects.toMatchObject({ code: "DISK_FULL" });
+  }
+  await one.settle(segment.sync());
+  expect(text(one.volume.file("a.log")?.content)).toBe("gone");
+  one.volume.losePower({ random: one.random, keptShare: 1 });
+  expect(text(one.volume.file("a.log")?.content)).toBe("");
+});
