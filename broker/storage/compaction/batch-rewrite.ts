@@ -1,6 +1,7 @@
 import { isTidemarkError } from "#base/errors.ts";
 import type { Offset } from "#base/ids.ts";
 import type { RewriteJob } from "#ports/compactor.ts";
+import { FORGET_PRODUCERS_EPOCH, readEndMarker } from "#protocol/records/end-marker.ts";
 import {
   baseOffsetOf,
   deleteHorizonOf,
@@ -132,6 +133,8 @@ export class BatchRewrite {
    * one. Then it goes, unless it is the newest one of a producer that the partition knows.
    */
   #takeMarker(marker: Uint8Array): void {
+    // Without it, a replica that copies the log would learn the producer ids of a restored topic's source again.
+    if (readEndMarker(marker, 0)?.coordinatorEpoch === FORGET_PRODUCERS_EPOCH) return this.#writer.add(marker);
     if (this.#keys.transactions.end(marker, 0)) return this.#writer.add(marker);
     // What was saved of producers counts from `endOffset` on: there the marker of an open transaction has to follow.
     const isKnown = lastOffsetOf(marker, 0) < this.#keys.endOffset;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
-import { readEndMarker } from "#protocol/records/end-marker.ts";
+import { endMarker, FORGET_PRODUCERS_EPOCH, readEndMarker } from "#protocol/records/end-marker.ts";
 import {
   baseOffsetOf,
   batchPositions,
@@ -150,6 +150,21 @@ describe("a marker", () => {
     await applyRetention(log, { highWatermark: log.logEnd, nowMs: 1e15, producerIdExpirationMs: 1 });
     await life.compact();
     expect(await contentOf(life, 2)).toEqual(["0-1 nothing"]);
+  });
+
+  test("that makes replicas forget the producers of a restored topic is never removed", async () => {
+    const life = await begun();
+    await life.write(OLD, [["a", "1"]]);
+    await life.end(OLD, true);
+    const end = { producerId: OLD, producerEpoch: 0, coordinatorEpoch: FORGET_PRODUCERS_EPOCH, isCommit: false };
+    life.fixture.log.appendAsLeader(endMarker(end, 0), { leaderEpoch: life.fixture.log.lastEpoch, nowMs: 0 });
+    for (let run = 0; run < 3; run++) {
+      await roll(life);
+      await life.compact();
+      life.wait(1000);
+    }
+    await life.reopenWithoutSnapshots();
+    expect([...life.fixture.log.producers.describe()]).toEqual([]);
   });
 });
 
