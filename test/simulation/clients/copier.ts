@@ -54,6 +54,8 @@ const ABORTED_SHARE = 0.12;
 const ASLEEP_SHARE = 0.02;
 const PADDING_BYTES_MAX = 300;
 const EARLIEST = -2;
+/** Applications choose their timestamps, so records may seem to be from before or after their transaction. */
+const TIMESTAMP_SKEWS_MS = [0, -3000, 3000];
 /** Stands between a transaction's name and the rest of what its records say. */
 const NAME_END = "|";
 
@@ -72,6 +74,7 @@ export class Copier {
   readonly #producer: TransactionalProducer;
   readonly #options: CopierOptions;
   #serial = 0;
+  #skewMs = 0;
 
   constructor(client: ClusterClient, producer: TransactionalProducer, options: CopierOptions) {
     this.#client = client;
@@ -84,6 +87,7 @@ export class Copier {
     const moves = await this.#read(owner);
     if (moves.length === 0) return "nothing";
     const name = `${this.#client.process.name}.${this.#serial++}`;
+    this.#skewMs = TIMESTAMP_SKEWS_MS[this.#serial % TIMESTAMP_SKEWS_MS.length] as number;
     const { observer } = this.#options;
     observer.began(name, this.#producer.holder, moves);
     const written = await this.#write(name, owner, moves);
@@ -171,7 +175,7 @@ export class Copier {
     const { random, process } = this.#client;
     const { keys } = this.#options;
     return Array.from({ length: random.between(1, 4) }, () => {
-      const timestamp = process.clock.now();
+      const timestamp = process.clock.now() + this.#skewMs;
       const value = `${name}${NAME_END}${this.#serial++}${".".repeat(random.below(PADDING_BYTES_MAX))}`;
       if (keys === null) return { value, timestamp };
       const key = `key-${Math.floor(process.clock.monotonic() / keys.changeMs) + random.below(keys.count)}`;
