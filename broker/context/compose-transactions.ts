@@ -67,7 +67,7 @@ function* unstablePartitions({ image, replicas, brokerId }: BrokerParts): Genera
     for (const { leader, partition } of image.partitions(topicId)) {
       const replica = leader === brokerId ? replicas.get(topicId, partition) : undefined;
       if (replica !== undefined && replica.lastStableOffset < replica.highWatermark)
-        yield { topic, partition, replica };
+        yield { topic, topicId, partition, replica };
     }
   }
 }

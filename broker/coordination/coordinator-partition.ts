@@ -1,5 +1,5 @@
 import type { Clock } from "#base/clock.ts";
-import type { LeaderEpoch } from "#base/ids.ts";
+import { type LeaderEpoch, NO_EPOCH } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { StatePool } from "../client-state/state-pool.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
@@ -87,9 +87,9 @@ export abstract class CoordinatorPartition<Ports extends CoordinatorPorts = Coor
     return this.#replica()?.isUnderMinIsr ?? false;
   }
 
-  /** See Replica.lossyElectionAgeMs. */
-  protected get lossyElectionAgeMs(): number {
-    return this.#replica()?.lossyElectionAgeMs ?? Number.POSITIVE_INFINITY;
+  /** See Replica.lossyEpoch. */
+  protected get lossyEpoch(): LeaderEpoch {
+    return this.#replica()?.lossyEpoch ?? NO_EPOCH;
   }
 
   protected get hasEnded(): boolean {

@@ -16,7 +16,7 @@ export type ReplicaLog = Pick<
   | "epochAt"
   | "offsetForTimestamp"
   | "offsetOfMaxTimestamp"
-> & { readonly producers: Pick<Replica["log"]["producers"], "describe"> };
+> & { readonly producers: Pick<Replica["log"]["producers"], "describe" | "openTransactionOf" | "lastOffsetOf"> };
 
 /** The part of a term that coordinators and share partitions use. */
 export type HeldTerm = Pick<Term, "epoch" | "isReady" | "may">;
@@ -36,6 +36,7 @@ export type HostedReplica = Pick<
   | "mustAwaitStart"
   | "errorForEpoch"
   | "lossyElectionAgeMs"
+  | "lossyEpoch"
   | "checkLeader"
   | "read"
   | "followersAt"

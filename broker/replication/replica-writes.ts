@@ -3,12 +3,14 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { HandOver } from "#contract/control.ts";
 import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
+import { producerIdOf } from "#protocol/records/record-batch.ts";
 import { AppendHold } from "./leader/append-hold.ts";
 import { CommitWaiters } from "./leader/commit-waiters.ts";
 import { HandOverWatch } from "./leader/hand-over.ts";
 import type { LeaderPorts } from "./leader/leader-ports.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import { type AppendingPartition, checkProducer } from "./producers/batch-admission.ts";
+import { InheritedTransactions, type InheritingReplica } from "./producers/inherited-transactions.ts";
 import type { AppendOptions, AppendResult } from "./replica-answers.ts";
 import type { Permits } from "./replica-state.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
@@ -18,7 +20,7 @@ const NOT_ENOUGH_REPLICAS: AppendResult = { kind: "refused", errorCode: kafkaErr
 /** Appends are held while more bytes than this wait for the disk, until half of them are written. */
 const UNWRITTEN_BYTES_MAX = 32 * 1024 * 1024;
 
-interface WrittenReplica extends AppendingPartition {
+interface WrittenReplica extends AppendingPartition, InheritingReplica {
   readonly permits: Permits;
   readonly leadership: Leadership | null;
   readonly leaderEpoch: LeaderEpoch;
@@ -31,7 +33,7 @@ interface WrittenReplica extends AppendingPartition {
 /** The part of ReplicaWrites that handlers and coordinators use. */
 export type Writes = Pick<
   ReplicaWrites,
-  "append" | "appendEnd" | "whenReleased" | "whenCommitted" | "whenSynced" | "whenWritten"
+  "append" | "appendEnd" | "isUnconfirmed" | "confirm" | "whenReleased" | "whenCommitted" | "whenSynced" | "whenWritten"
 >;
 
 /** The appends of producers and coordinators to one replica, and the requests that wait for them. */
@@ -40,10 +42,11 @@ export class ReplicaWrites {
   readonly #ports: LeaderPorts;
   readonly #traffic: TopicTraffic;
   readonly #hold = new AppendHold();
-  // These three are created on first use: most of a broker's partitions need few of them.
+  // These four are created on first use: most of a broker's partitions need few of them.
   handOver: HandOverWatch | null = null;
   #commitWaiters: CommitWaiters | null = null;
   #writeWaiters: CommitWaiters | null = null;
+  #inherited: InheritedTransactions | null = null;
 
   constructor(replica: WrittenReplica, ports: LeaderPorts, traffic: TopicTraffic) {
     this.#replica = replica;
@@ -61,6 +64,8 @@ export class ReplicaWrites {
     assert(leadership !== null, "only a leader accepts writes");
     const obstacle = this.#obstacle(options.acks);
     if (obstacle !== null) return obstacle;
+    // Every client retries after this error.
+    if (this.#replica.lossyEpoch >= 0 && this.isUnconfirmed(producerIdOf(batch, 0))) return NOT_ENOUGH_REPLICAS;
     const result = checkProducer(this.#replica, batch, options);
     // A restarted leader may have lost its log's tail, with the producer's previous batch. Until the in-sync followers
     // have compared their logs with this one, the producer gets a retriable error.
@@ -83,6 +88,17 @@ export class ReplicaWrites {
     if (errorCode !== 0) return { kind: "refused", errorCode };
     leadership.verification.ended(end, options.transactionVersion);
     return this.#append(leadership, endMarker(end, options.nowMs), options.nowMs);
+  }
+
+  /** Whether a lossy election may have discarded the marker of the producer's open transaction. */
+  isUnconfirmed(producerId: number): boolean {
+    if (this.#replica.lossyEpoch < 0) return false;
+    return (this.#inherited ??= new InheritedTransactions(this.#replica)).isUnconfirmed(producerId);
+  }
+
+  /** The coordinator has yet to end the producer's open transaction in this partition. */
+  confirm(producerId: number): void {
+    this.#inherited?.confirm(producerId);
   }
 
   /** The result for an append that the leader must hold or reject; null if the leader may append. */

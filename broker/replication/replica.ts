@@ -85,6 +85,7 @@ export class Replica implements LogListener {
   #listeners: Set<ReplicaListener> | null = null;
   #startAwaitedAtMs: number | null = null;
   #lossyElectionAtMs: number | null = null;
+  #lossyEpoch = NO_EPOCH;
   #isTicking = false;
   #unavailable: OffsetRanges = NO_ITEMS;
   #failure: string | null = null;
@@ -202,6 +203,11 @@ export class Replica implements LogListener {
     return this.#host.remoteTier?.keptFrom?.(this) ?? null;
   }
 
+  /** The leader epoch of the last possibly lossy election, also after the row has dropped it; −1 if none is known. */
+  get lossyEpoch(): LeaderEpoch {
+    return this.#lossyEpoch;
+  }
+
   /** The time since this process learned of a possibly lossy election; infinite if it has learned of none. */
   get lossyElectionAgeMs(): number {
     return this.#host.clock.monotonic() - (this.#lossyElectionAtMs ?? Number.NEGATIVE_INFINITY);
@@ -293,6 +299,7 @@ export class Replica implements LogListener {
     if (this.isClosed || !acceptsRow(change)) return;
     this.#row = row;
     if (row.lossyEpoch !== undefined) this.#host.keeper?.pending.noteRow(row);
+    this.#lossyEpoch = row.lossyEpoch ?? this.#lossyEpoch;
     // A partition with one replica keeps its `lossyEpoch`, so a restart alone must not count as a new loss.
     const isOldLoss = current === null && row.replicas.length === 1 && row.lossyEpoch !== row.leaderEpoch;
     if (row.lossyEpoch !== undefined && row.lossyEpoch !== current?.lossyEpoch && !isOldLoss) {

@@ -101,6 +101,9 @@ export class FakeReplica implements HostedReplica {
   /** What becomes of a check whether another broker led before. */
   leaderCheck = 0;
   lossyElectionAgeMs = Number.POSITIVE_INFINITY;
+  lossyEpoch = -1 as LeaderEpoch;
+  readonly isUnconfirmed = (): boolean => false;
+  readonly confirm = (): void => {};
   /** The result of every wait for a sync. */
   syncCode = 0;
   syncedEnd = 0;

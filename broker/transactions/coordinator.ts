@@ -85,6 +85,11 @@ export class TransactionCoordinator {
     this.#hanging.stop();
   }
 
+  /** Call it when a leader on this broker has rejected a request because of an unconfirmed transaction. */
+  checkUnconfirmed(): void {
+    void this.#hanging.checkUnconfirmed();
+  }
+
   /** The partition of a transactional id, which may still be loading, or the error code for its client. */
   find(transactionalId: string): FoundTransactions {
     const partition = this.#led.ofKey(transactionalId);

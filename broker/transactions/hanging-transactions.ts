@@ -1,4 +1,5 @@
-import type { BrokerId } from "#base/ids.ts";
+import type { Clock } from "#base/clock.ts";
+import { type BrokerId, higherOffset, type TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { CoordinatorTopic } from "../coordination/led-partitions.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";
@@ -9,10 +10,12 @@ import { type OpenTransaction, Outcome } from "./outcome-state.ts";
 import type { TopicPartition } from "./partition-set.ts";
 
 export interface HostedPartition extends TopicPartition {
+  readonly topicId: TopicId;
   readonly replica: HostedReplica;
 }
 
 export interface HangingPorts {
+  readonly clock: Clock;
   readonly logger: Logger;
   readonly ask: AskBroker;
   /** `__transaction_state`. */
@@ -29,14 +32,18 @@ interface Candidate extends OpenTransaction, HostedPartition {
   /** Changes with the leader epoch, and with every batch of the producer. */
   readonly key: string;
   readonly coordinatorEpoch: number;
+  /** The leader rejects the producer's batches and markers until the coordinator has responded. */
+  readonly isUnconfirmed: boolean;
 }
 
 const RESPONSE_MS_MAX = 10_000;
 const CANDIDATES_MAX = 10_000;
+/** A check visits every partition of the broker, and rejected requests are retried much more often than this. */
+const EARLY_CHECK_INTERVAL_MS = 500;
 
 /**
  * Ends the transactions that are open in this leader's partitions although no coordinator will send their marker. A
- * power loss leaves them behind when it takes a marker or a coordinator's state.
+ * lossy election leaves them behind when it takes a marker or a coordinator's state.
  *
  * A coordinator lists a partition before the transaction's first record, and until its marker is committed. So a
  * transaction hangs if no coordinator lists it, and it was open and unchanged from before the request until after.
@@ -45,6 +52,7 @@ export class HangingTransactions {
   readonly #ports: HangingPorts;
   /** The keys of the transactions that were open in the previous round. */
   #seen: ReadonlySet<string> = new Set();
+  #earlyCheckAtMs = Number.NEGATIVE_INFINITY;
   #isAsking = false;
   #isStopped = false;
 
@@ -56,30 +64,49 @@ export class HangingTransactions {
     this.#isStopped = true;
   }
 
-  /** One round. Only transactions that have been idle since the previous round cost a request. */
+  /** One round. Only transactions that are unconfirmed, or idle since the previous round, cost a request. */
   async check(): Promise<void> {
     if (this.#isAsking || this.#ports.topic.rows().length === 0) return;
     const open = [...this.#ports.unstablePartitions()].flatMap(openIn);
-    const idle = open.filter(({ key }) => this.#seen.has(key));
+    const idle = open.filter(({ key, isUnconfirmed }) => isUnconfirmed || this.#seen.has(key));
     this.#seen = new Set(open.map(({ key }) => key));
+    await this.#resolve(idle);
+  }
+
+  /** A request was rejected because of an unconfirmed transaction, and must not wait for the next round. */
+  async checkUnconfirmed(): Promise<void> {
+    const nowMs = this.#ports.clock.monotonic();
+    if (this.#isAsking || nowMs - this.#earlyCheckAtMs < EARLY_CHECK_INTERVAL_MS) return;
+    this.#earlyCheckAtMs = nowMs;
+    const open = [...this.#ports.unstablePartitions()].flatMap(openIn);
+    await this.#resolve(open.filter(({ isUnconfirmed }) => isUnconfirmed));
+  }
+
+  async #resolve(open: readonly Candidate[]): Promise<void> {
     this.#isAsking = true;
-    for (let from = 0; from < idle.length; from += CANDIDATES_MAX) {
-      const candidates = idle.slice(from, from + CANDIDATES_MAX);
+    for (let from = 0; from < open.length; from += CANDIDATES_MAX) {
+      const candidates = open.slice(from, from + CANDIDATES_MAX);
       const outcomes = await this.#outcomesOf(candidates);
-      if (outcomes === null || this.#isStopped) break;
+      if (this.#isStopped) break;
       candidates.forEach((candidate, at) => {
-        if (outcomes[at]! < Outcome.pending) this.#end(candidate, { isCommit: outcomes[at] === Outcome.committed });
+        const outcome = outcomes[at] ?? null;
+        if (outcome === Outcome.pending) confirm(candidate);
+        else if (outcome !== null) this.#end(candidate, { isCommit: outcome === Outcome.committed });
       });
     }
     this.#isAsking = false;
   }
 
-  /** Batches have no transactional id, so every coordinator is asked. Null unless all partitions were searched. */
-  async #outcomesOf(transactions: OpenTransaction[]): Promise<number[] | null> {
+  /**
+   * Batches have no transactional id, so every coordinator is asked. An outcome is null if it may be known only to a
+   * partition of `__transaction_state` that was not searched.
+   */
+  async #outcomesOf(transactions: OpenTransaction[]): Promise<(number | null)[]> {
     const rows = this.#ports.topic.rows();
-    const coordinators = [...new Set(rows.map(({ leader }) => leader))];
-    if (rows.length === 0 || !coordinators.every((broker) => this.#ports.isAble(broker))) return null;
-    const body = { transactions };
+    const coordinators = [...new Set(rows.map(({ leader }) => leader))].filter((broker) => broker >= 0);
+    // A coordinator of an older version cannot be asked, and its producers must not wait for the upgrade.
+    if (!coordinators.every((broker) => this.#ports.isAble(broker))) return transactions.map(() => Outcome.pending);
+    const body = { transactions: transactions.map((one) => ({ ...one, lastTimestampMs: -1 })) };
     const question = {
       api: findTxnOutcomes,
       version: 0,
@@ -89,14 +116,18 @@ export class HangingTransactions {
     };
     const asked = await Promise.all(coordinators.map((broker) => this.#ports.ask(broker, question)));
     const responses = asked.flatMap((one) => (one.kind === "answered" ? [one.body] : []));
-    if (new Set(responses.flatMap(({ searchedPartitions }) => searchedPartitions)).size < rows.length) return null;
-    return transactions.map((_, at) => Math.max(...responses.map(({ outcomes }) => outcomes[at] ?? Outcome.pending)));
+    const searched = new Set(responses.flatMap(({ searchedPartitions }) => searchedPartitions));
+    if (responses.length === 0) return [];
+    return transactions.map((_, at) => {
+      const outcome = Math.max(...responses.map(({ outcomes }) => outcomes[at] ?? Outcome.pending));
+      return outcome === Outcome.abortedOrUnknown && searched.size < rows.length ? null : outcome;
+    });
   }
 
   #end(candidate: Candidate, { isCommit }: { isCommit: boolean }): void {
     const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = candidate;
     candidate.replica.writes.whenReleased(() => {
-      if (!openIn(candidate).some(({ key }) => key === candidate.key)) return;
+      if (!isUnchanged(candidate)) return;
       this.#ports.appendMarker(candidate, { producerId, producerEpoch, coordinatorEpoch, isCommit }, (errorCode) => {
         const fields = { topic, partition, producerId, producerEpoch, outcome: isCommit ? "commit" : "abort" };
         if (errorCode === 0) this.#ports.logger.warn("hanging transaction ended by the partition leader", fields);
@@ -105,17 +136,33 @@ export class HangingTransactions {
   }
 }
 
-function openIn({ topic, partition, replica }: HostedPartition): Candidate[] {
-  if (!replica.isReadyAsLeader) return [];
-  const open = replica.log.producers.describe().filter(({ openSince }) => openSince >= 0);
-  return Array.from(open, ({ producerId, epoch, openSince, lastSequence, lastTimestampMs, coordinatorEpoch }) => ({
-    key: [topic, partition, replica.leaderEpoch, producerId, epoch, openSince, lastSequence, lastTimestampMs].join(" "),
-    topic,
-    partition,
-    replica,
+const isUnchanged = (candidate: Candidate): boolean =>
+  candidate.replica.isReadyAsLeader && keyOf(candidate, candidate.producerId) === candidate.key;
+
+function confirm(candidate: Candidate): void {
+  if (candidate.isUnconfirmed && isUnchanged(candidate)) candidate.replica.writes.confirm(candidate.producerId);
+}
+
+function keyOf({ topicId, partition, replica }: HostedPartition, producerId: number): string {
+  const { producers } = replica.log;
+  const offsets = [producers.openTransactionOf(producerId)?.firstOffset, producers.lastOffsetOf(producerId)];
+  return [topicId, partition, replica.leaderEpoch, replica.lossyEpoch, producerId, ...offsets].join(" ");
+}
+
+function openIn(hosted: HostedPartition): Candidate[] {
+  const { isReadyAsLeader, log, writes } = hosted.replica;
+  if (!isReadyAsLeader) return [];
+  const open = log.producers.describe().filter(({ openSince }) => openSince >= 0);
+  return Array.from(open, ({ producerId, epoch, openSince, coordinatorEpoch }) => ({
+    ...hosted,
+    key: keyOf(hosted, producerId),
     producerId,
     producerEpoch: epoch,
-    lastTimestampMs,
+    firstOffset: openSince,
+    firstLeaderEpoch: log.epochAt(openSince),
+    // A producer snapshot has no last offset for batches without a sequence.
+    lastLeaderEpoch: log.epochAt(higherOffset(openSince, log.producers.lastOffsetOf(producerId))),
     coordinatorEpoch: Math.max(0, coordinatorEpoch),
+    isUnconfirmed: writes.isUnconfirmed(producerId),
   }));
 }

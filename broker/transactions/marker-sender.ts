@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
-import type { BrokerId } from "#base/ids.ts";
+import { type BrokerId, NO_TOPIC_ID } from "#base/ids.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
 import {
   type WriteTxnMarkersRequest,
@@ -11,6 +11,7 @@ import type { AskBroker } from "#protocol/question.ts";
 import { byTopic } from "./by-topic.ts";
 import { type TxnMarker, type Leader, type MarkerBatch, MarkerState, type OwedMarker } from "./marker-state.ts";
 import type { TopicPartition } from "./partition-set.ts";
+import type { WrittenMarker } from "./written-markers.ts";
 
 export interface MarkerPorts {
   readonly clock: Clock;
@@ -21,6 +22,14 @@ export interface MarkerPorts {
 
 /** `written`: every partition has its marker. `fenced`: there is a newer coordinator. */
 export type MarkerOutcome = "written" | "fenced";
+
+export interface MarkerListener {
+  /** Called for each partition whose leader reports where it has committed the marker. */
+  onWritten(marker: WrittenMarker): void;
+  done(outcome: MarkerOutcome): void;
+}
+
+type PartitionResult = WriteTxnMarkersResponse["markers"][number]["topics"][number]["partitions"][number];
 
 /**
  * The names of the connections (lanes) to one broker, each with one request in flight. Markers that arrive while all
@@ -41,7 +50,7 @@ const ANSWER_MS_MAX = 40_000;
 export class MarkerSender {
   readonly #ports: MarkerPorts;
   readonly #state = new MarkerState();
-  readonly #waiting = new Map<TxnMarker, (outcome: MarkerOutcome) => void>();
+  readonly #waiting = new Map<TxnMarker, MarkerListener>();
   /** Lanes with a request in flight, by broker. */
   readonly #taken = new Map<BrokerId, Set<string>>();
   #isDue = false;
@@ -53,9 +62,9 @@ export class MarkerSender {
   }
 
   /** @param partitions  at least one. */
-  send(txnMarker: TxnMarker, partitions: Iterable<TopicPartition>, done: (outcome: MarkerOutcome) => void): void {
+  send(txnMarker: TxnMarker, partitions: Iterable<TopicPartition>, listener: MarkerListener): void {
     this.#state.add(txnMarker, partitions);
-    this.#waiting.set(txnMarker, done);
+    this.#waiting.set(txnMarker, listener);
     this.#flushSoon();
   }
 
@@ -121,11 +130,26 @@ export class MarkerSender {
     });
     taken.delete(lane);
     if (this.#isStopped) return;
-    const codes = asked.kind === "answered" ? codesIn(asked.body) : NO_CODES;
-    const { written, fenced } = this.#state.answered(batch, (marker) => codes.get(nameOf(marker)) ?? null);
+    const results = asked.kind === "answered" ? resultsIn(asked.body) : NO_RESULTS;
+    for (const marker of batch.markers) this.#report(marker, results.get(nameOf(marker))?.position);
+    const { written, fenced } = this.#state.answered(batch, (marker) => results.get(nameOf(marker))?.errorCode ?? null);
     for (const txnMarker of written) this.#finish(txnMarker, "written");
     for (const txnMarker of fenced) this.#finish(txnMarker, "fenced");
     this.#flushSoon();
+  }
+
+  #report({ txnMarker, partition }: OwedMarker, position: PartitionResult["position"]): void {
+    const {
+      topicId = NO_TOPIC_ID,
+      firstOffset = -1,
+      firstLeaderEpoch = -1,
+      highWatermark = -1,
+      leaderEpoch = -1,
+    } = position ?? {};
+    if (highWatermark < 0) return;
+    const { isCommit } = txnMarker;
+    const marker = { topicId, partition, isCommit, firstOffset, firstLeaderEpoch, highWatermark, leaderEpoch };
+    this.#waiting.get(txnMarker)?.onWritten(marker);
   }
 
   #freeLane(broker: BrokerId, isRetry: boolean): string | undefined {
@@ -134,9 +158,9 @@ export class MarkerSender {
   }
 
   #finish(txnMarker: TxnMarker, outcome: MarkerOutcome): void {
-    const done = this.#waiting.get(txnMarker);
+    const listener = this.#waiting.get(txnMarker);
     this.#waiting.delete(txnMarker);
-    done?.(outcome);
+    listener?.done(outcome);
   }
 
   #restIfNeeded(): void {
@@ -158,17 +182,17 @@ function requestOf(markers: readonly OwedMarker[]): WriteTxnMarkersRequest["mark
   }));
 }
 
-const NO_CODES: ReadonlyMap<string, number> = new Map();
+const NO_RESULTS: ReadonlyMap<string, PartitionResult> = new Map();
 
 /** Within one request, a producer id identifies one transaction. */
 const nameOf = ({ topic, partition, txnMarker }: OwedMarker): string => `${txnMarker.producerId} ${topic} ${partition}`;
 
-function codesIn({ markers }: WriteTxnMarkersResponse): Map<string, number> {
-  const codes = new Map<string, number>();
+function resultsIn({ markers }: WriteTxnMarkersResponse): Map<string, PartitionResult> {
+  const results = new Map<string, PartitionResult>();
   for (const { producerId, topics } of markers) {
     for (const { name, partitions } of topics) {
-      for (const one of partitions) codes.set(`${producerId} ${name} ${one.partitionIndex}`, one.errorCode);
+      for (const one of partitions) results.set(`${producerId} ${name} ${one.partitionIndex}`, one);
     }
   }
-  return codes;
+  return results;
 }

@@ -5,9 +5,8 @@ import { KeyedPartition } from "../coordination/keyed-partition.ts";
 import type { Deadline } from "../replication/deadlines.ts";
 import type { IdExchange } from "./id-exchange.ts";
 import { TransactionalIdLimit } from "./id-limit-state.ts";
-import type { MarkerSender } from "./marker-sender.ts";
+import type { MarkerOutcome, MarkerSender } from "./marker-sender.ts";
 import type { TxnMarker } from "./marker-state.ts";
-import type { SearchedState } from "./outcome-state.ts";
 import { partitionsIn, type TopicPartition } from "./partition-set.ts";
 import { StoredTransactions } from "./stored-transactions.ts";
 import { idBytes, partitionsBytes } from "./transaction-memory.ts";
@@ -24,6 +23,7 @@ import {
   verified,
 } from "./transaction-state.ts";
 import type { TransactionSync } from "./transaction-sync.ts";
+import { type WrittenMarker, withMarkers } from "./written-markers.ts";
 
 export interface TransactionPartitionPorts extends CoordinatorPorts {
   readonly exchange: IdExchange;
@@ -70,6 +70,10 @@ interface Entry {
   mayLackPartitions: boolean;
   /** The marker of a prepared transaction, until the partitions have it and the completion is committed. */
   txnMarker: TxnMarker | null;
+  /** What the leaders have reported of `txnMarker` so far. */
+  written: WrittenMarker[] | null;
+  /** The start of the last transaction by the monotonic clock; null if an earlier coordinator started it. */
+  startedAtMs: number | null;
   /** Null while no request waits. */
   waiting: Set<WaitingRequest> | null;
   /** The memory that is counted for the transaction's partitions. */
@@ -94,6 +98,8 @@ const WRITE_RETRY_MS = 500;
  * If there is none, the markers are resent.
  */
 const FENCED_MS = 30_000;
+/** Above this share of the memory limit, states list no markers: ids and open transactions need the rest. */
+const MARKERS_MEMORY_SHARE = 0.5;
 
 /**
  * The transactional ids of one partition of `__transaction_state`, while this broker leads it in one leader epoch. It
@@ -154,8 +160,11 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     return this.isLoaded && this.#unreadable.size === 0 && !this.mayLackRecords;
   }
 
-  states(): Iterable<SearchedState> {
-    return this.#entries.values();
+  /** The state of every id, including the markers that are written but not stored in the state yet. */
+  *states(): Generator<Transaction> {
+    for (const { transaction, written } of this.#entries.values()) {
+      if (transaction !== null) yield withWritten(transaction, written);
+    }
   }
 
   *list(): Generator<ListedTransaction> {
@@ -245,7 +254,7 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     if (decision.kind === "takesProducerId") return void this.#withProducerId(request);
     const { answer } = decision;
     if (decision.kind === "change") {
-      const { next } = decision;
+      const next: Transaction = { ...decision.next, coordinatorEpoch: this.epoch };
       const isUnsyncedCommit = next.status === "PrepareCommit" && request.synced !== state.transaction;
       if (isUnsyncedCommit && this.ports.sync.isRequired(next)) return void this.#syncAndCommit(request, entry!);
       const growth = partitionsBytes(next) - (entry?.partitionsBytes ?? 0);
@@ -274,7 +283,9 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     if (this.#syncing.has(entry)) return reply(refusal(kafkaErrors.CONCURRENT_TRANSACTIONS));
     const transaction = entry.transaction!;
     this.#syncing.add(entry);
-    const result = entry.mayLackPartitions ? "lossy" : await this.ports.sync.syncRecords(transaction);
+    const result = entry.mayLackPartitions
+      ? "lossy"
+      : await this.ports.sync.syncRecords(transaction, entry.startedAtMs);
     this.#syncing.delete(entry);
     const retry = (): void => reply(refusal(kafkaErrors.COORDINATOR_NOT_AVAILABLE));
     if (result === "failed" || entry.transaction !== transaction) return retry();
@@ -331,6 +342,8 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
       mayBeOutdated: false,
       mayLackPartitions: false,
       txnMarker: null,
+      written: null,
+      startedAtMs: null,
       waiting: null,
       partitionsBytes: 0,
     };
@@ -360,7 +373,7 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
       if (this.hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
       entry.write = null;
       entry.isInDoubt = errorCode !== 0;
-      if (errorCode === 0) apply(entry, next);
+      if (errorCode === 0) apply(entry, next, this.ports.clock.monotonic());
       else this.#countPartitions(entry, entry.transaction);
       if (errorCode === 0 && next !== null && isPrepared(next)) this.#sendMarkers(transactionalId, entry, next);
       done(errorCode);
@@ -404,14 +417,17 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     };
     entry.txnMarker = txnMarker;
     if (partitions.size === 0) return this.#complete(transactionalId, entry);
-    this.ports.markers.send(txnMarker, partitionsIn(partitions), (outcome) => {
+    const written: WrittenMarker[] = [];
+    entry.written = written;
+    const done = (outcome: MarkerOutcome): void => {
       if (this.hasEnded) return;
       if (outcome === "written") return this.#complete(transactionalId, entry);
       this.ports.logger.warn("transaction marker fenced by a newer epoch; retrying in 30 s", { transactionalId });
       this.ports.deadlines.after(FENCED_MS, () => {
         if (!this.hasEnded) this.#sendMarkers(transactionalId, entry, transaction);
       });
-    });
+    };
+    this.ports.markers.send(txnMarker, partitionsIn(partitions), { onWritten: (one) => written.push(one), done });
   }
 
   /** Continues a prepared transaction. No marker may be written before its outcome is synced, if it has to be. */
@@ -433,8 +449,12 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     const state = { transaction: entry.transaction, isChanging: false };
     const decision = decide(state, { kind: "complete" }, { nowMs: this.ports.clock.now(), newProducerId: null });
     if (decision.kind !== "change") return;
+    const completed: Transaction = { ...decision.next, coordinatorEpoch: this.epoch };
+    const next = withWritten(completed, entry.written);
+    const { usedBytes, limitBytes } = this.ports.memory;
+    const fits = usedBytes + partitionsBytes(next) - entry.partitionsBytes <= limitBytes * MARKERS_MEMORY_SHARE;
     this.#write(transactionalId, entry, {
-      next: decision.next,
+      next: fits ? next : { ...completed, writtenMarkers: [] },
       done: (errorCode) => {
         if (errorCode === 0) entry.txnMarker = null;
         else this.ports.deadlines.after(WRITE_RETRY_MS, () => this.#complete(transactionalId, entry));
@@ -468,14 +488,13 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     this.#unreadable = stored.unreadable;
     for (const [transactionalId, transaction] of stored.transactions) this.#add(transactionalId, transaction);
     stored.transactions.clear();
-    const lossAtMs = this.ports.clock.now() - this.lossyElectionAgeMs;
     for (const [transactionalId, entry] of [...this.#entries]) {
       const { transaction } = entry;
       if (transaction === null) continue;
       const mustSync = this.ports.sync.isRequired(transaction);
       entry.isInDoubt = mustSync;
       // The state that follows a synced one is synced too, so it cannot have been lost.
-      entry.mayBeOutdated = !mustSync && transaction.updateMs <= lossAtMs;
+      entry.mayBeOutdated = !mustSync && (transaction.coordinatorEpoch ?? -1) < this.lossyEpoch;
       entry.mayLackPartitions = entry.mayBeOutdated;
       // The previous coordinator may have died between the end of a transaction and its last marker.
       if (isPrepared(transaction)) this.#resume(transactionalId, entry, transaction);
@@ -488,11 +507,18 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
   }
 }
 
-function apply(entry: Entry, next: Transaction | null): void {
+function apply(entry: Entry, next: Transaction | null, monotonicMs: number): void {
+  if (next?.status === "Ongoing" && entry.transaction?.status !== "Ongoing") entry.startedAtMs = monotonicMs;
+  if (next === null || !isPrepared(next)) entry.written = null;
   if (next?.producerId !== entry.transaction?.producerId) entry.mayBeOutdated = false;
   if (next === null || next.status === "Empty" || isPrepared(next)) entry.mayLackPartitions = false;
   entry.transaction = next;
 }
+
+const withWritten = (transaction: Transaction, written: readonly WrittenMarker[] | null): Transaction =>
+  written === null
+    ? transaction
+    : { ...transaction, writtenMarkers: withMarkers(transaction.writtenMarkers ?? [], written) };
 
 const isBusy = ({ write, txnMarker }: Entry): boolean => write !== null || txnMarker !== null;
 

@@ -97,3 +97,21 @@ test("a stored state that fences other producer ids is read and written unchange
   expect(transaction).toMatchObject({ producerId: 7, fencesOtherIds: true });
   expect(transactionRecord("x", transaction).value).toEqual(value);
 });
+
+test("a stored state with its coordinator's epoch and a written marker is read and written unchanged", () => {
+  const topicId = "000000000000000000000000000000ab";
+  const fields = ["0001", "0000000000000007", "0000", "000003e8", "04", "01", "0000000000000005", "0000000000000004"];
+  // Partition 1, committed, first offset 16 in leader epoch 2, high watermark 32 in leader epoch 3, no tags.
+  const marker = [topicId, "00000001", "01", "0000000000000010", "00000002", "0000000000000020", "00000003", "00"];
+  const tags = ["02", "924e", "04", "00000009", "934e", "2f", "02", ...marker];
+  const value = Buffer.from([...fields, ...tags].join(""), "hex");
+  const record = readTransactionRecord(transactionRecord("x", null).key, value);
+  const transaction = record.kind === "transaction" ? record.transaction : null;
+  const positions = { firstOffset: 16, firstLeaderEpoch: 2, highWatermark: 32, leaderEpoch: 3 };
+  expect(transaction).toMatchObject({
+    status: "CompleteCommit",
+    coordinatorEpoch: 9,
+    writtenMarkers: [{ partition: 1, isCommit: true, ...positions }],
+  });
+  expect(transactionRecord("x", transaction).value).toEqual(value);
+});

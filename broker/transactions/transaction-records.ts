@@ -2,7 +2,7 @@ import type { StoredRecord } from "../coordination/coordinator-log.ts";
 import { compileReader, compileWriter } from "#protocol/codec.ts";
 import { isMalformed } from "#protocol/malformed.ts";
 import { Reader } from "#protocol/reader.ts";
-import { array, boolean, type Infer, int8, int16, int32, int64, string } from "#protocol/schema.ts";
+import { array, boolean, type Infer, int8, int16, int32, int64, string, topicId } from "#protocol/schema.ts";
 import { Writer } from "#protocol/writer.ts";
 import type { PartitionSet } from "./partition-set.ts";
 import type { Transaction, TransactionStatus } from "./transaction-state.ts";
@@ -22,8 +22,20 @@ const NONE = -1;
  */
 const PREVIOUS_EPOCH_TAG = 10_000;
 const FENCES_OTHER_IDS_TAG = 10_001;
+const COORDINATOR_EPOCH_TAG = 10_002;
+const WRITTEN_MARKERS_TAG = 10_003;
 
 const keyShape = { transactionalId: string };
+
+const writtenMarkerShape = {
+  topicId,
+  partition: int32,
+  isCommit: boolean,
+  firstOffset: int64,
+  firstLeaderEpoch: int32,
+  highWatermark: int64,
+  leaderEpoch: int32,
+};
 
 const valueShape = {
   producerId: int64,
@@ -39,6 +51,8 @@ const valueShape = {
   clientTransactionVersion: int16.since(1).tagged(2).ignorable(),
   previousProducerEpoch: int16.since(1).default(NONE).tagged(PREVIOUS_EPOCH_TAG).ignorable(),
   fencesOtherIds: boolean.since(1).default(false).tagged(FENCES_OTHER_IDS_TAG).ignorable(),
+  coordinatorEpoch: int32.since(1).default(NONE).tagged(COORDINATOR_EPOCH_TAG).ignorable(),
+  writtenMarkers: array(writtenMarkerShape).since(1).tagged(WRITTEN_MARKERS_TAG).ignorable(),
 };
 
 type Value = Infer<typeof valueShape>;
@@ -108,6 +122,8 @@ function transactionOf(value: Value): Transaction | null {
     updateMs: value.transactionLastUpdateTimestampMs,
     version: value.clientTransactionVersion,
     ...(value.fencesOtherIds ? { fencesOtherIds: true } : {}),
+    ...(value.coordinatorEpoch === NONE ? {} : { coordinatorEpoch: value.coordinatorEpoch }),
+    ...(value.writtenMarkers.length === 0 ? {} : { writtenMarkers: value.writtenMarkers }),
   };
 }
 
@@ -127,6 +143,8 @@ const valueOf = (transaction: Transaction): Value => ({
   clientTransactionVersion: transaction.version,
   previousProducerEpoch: transaction.previousEpoch,
   fencesOtherIds: transaction.fencesOtherIds ?? false,
+  coordinatorEpoch: transaction.coordinatorEpoch ?? NONE,
+  writtenMarkers: [...(transaction.writtenMarkers ?? [])],
 });
 
 function written(write: (writer: Writer, value: unknown) => void, version: number, value: unknown): Uint8Array {

@@ -7,6 +7,7 @@ import {
   type TopicPartition,
   withPartitions,
 } from "./partition-set.ts";
+import type { WrittenMarker } from "./written-markers.ts";
 
 /** Kafka's names. A transaction that commits or aborts is first prepared, and complete once all markers are written. */
 export const transactionStatuses = [
@@ -46,6 +47,10 @@ export interface Transaction extends Producer {
   readonly version: number;
   /** A producer was fenced with a new producer id instead of a new epoch, so other ids get PRODUCER_FENCED. */
   readonly fencesOtherIds?: true;
+  /** The epoch of the coordinator that decided this state. Absent in a state of an older version. */
+  readonly coordinatorEpoch?: number;
+  /** The last marker of this id in each partition, as far as it is known. Absent: none. */
+  readonly writtenMarkers?: readonly WrittenMarker[];
 }
 
 /** A transactional id at one moment. */
@@ -280,7 +285,7 @@ function ended({ transaction, isChanging }: IdState, event: EventOf<"end">, nowM
   }
 }
 
-const isOutcome = ({ status }: Transaction, isCommit: boolean): boolean =>
+export const isOutcome = ({ status }: Transaction, isCommit: boolean): boolean =>
   isCommit === (status === "PrepareCommit" || status === "CompleteCommit");
 
 /**

@@ -39,9 +39,14 @@ export class TransactionSync {
     return false;
   }
 
-  /** Never rejects. Leaders of an older version are skipped. */
-  async syncRecords({ partitions, startMs }: Transaction): Promise<SyncResult> {
+  /**
+   * Never rejects. Leaders of an older version are skipped.
+   * @param startedAtMs  by this broker's monotonic clock. Null if another coordinator started the transaction: its
+   *   clock may differ, so any lossy election that a leader remembers may have come after the start.
+   */
+  async syncRecords({ partitions }: Transaction, startedAtMs: number | null): Promise<SyncResult> {
     const ports = this.#ports;
+    const ageMs = startedAtMs === null ? Number.MAX_SAFE_INTEGER : Math.ceil(ports.clock.monotonic() - startedAtMs);
     const unsynced = partitionsIn(partitions).filter((at) => !ports.isSyncedPartition(at));
     const byLeader = Map.groupBy(unsynced, (at) => ports.leaderOf(at));
     const results = await Promise.all(
@@ -51,7 +56,7 @@ export class TransactionSync {
         const asked = await ports.ask(leader, {
           api: syncTxnPartitions,
           version: 0,
-          body: { topics: byTopic(led), transactionAgeMs: Math.ceil(ports.clock.now() - startMs) },
+          body: { topics: byTopic(led), transactionAgeMs: ageMs },
           timeoutMs: RESPONSE_MS_MAX,
           lane: "transaction syncs",
         });

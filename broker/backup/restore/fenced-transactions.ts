@@ -24,7 +24,8 @@ function fenced(transaction: Transaction): Transaction {
   const status = transaction.status === "Ongoing" ? "PrepareAbort" : transaction.status;
   // In version 2, and with a previous epoch, the coordinator would accept some requests as retries.
   const epochs = { producerEpoch: FENCED_EPOCH, previousEpoch: NONE, nextProducerId: NONE, version: 0 };
-  const next: Transaction = { ...transaction, ...epochs, status };
+  // The restored logs may reuse the offsets and leader epochs of the source's markers.
+  const next: Transaction = { ...transaction, ...epochs, status, writtenMarkers: [] };
   if (!isPrepared(next)) return next;
   const completed: TransactionStatus = status === "PrepareCommit" ? "CompleteCommit" : "CompleteAbort";
   return { ...next, status: completed, partitions: NO_PARTITIONS };

@@ -18,7 +18,7 @@ import type { VerificationGuard } from "../../replication/replica-answers.ts";
 import { type ProduceRequest, type ProduceResponse, produce } from "#protocol/apis/00-produce.ts";
 import type { Compression } from "#protocol/records/compression-in-threads.ts";
 import { recompress } from "#protocol/records/recompression.ts";
-import { compressionCodecs, compressionOf, isTransactional } from "#protocol/records/record-batch.ts";
+import { compressionCodecs, compressionOf, isTransactional, producerIdOf } from "#protocol/records/record-batch.ts";
 import {
   type BatchFault,
   type BatchLimits,
@@ -431,6 +431,7 @@ class ProduceOperation {
           guard: result.guard,
         });
       case "refused":
+        if (replica.writes.isUnconfirmed(producerIdOf(batch, 0))) this.#broker.transactions.checkUnconfirmed();
         return this.#end(answer, result.errorCode);
       default: {
         answer.baseOffset = result.baseOffset;

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { NO_EPOCH, type PartitionIndex, plusRecords } from "#base/ids.ts";
+import { NO_EPOCH, NO_OFFSET, NO_TOPIC_ID, type PartitionIndex, plusRecords } from "#base/ids.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import {
   type WriteTxnMarkersRequest,
@@ -11,8 +11,9 @@ import {
 import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import { clusterDenial, isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
-import { type Call, handler } from "../handler.ts";
+import { type Call, handler, NO_LISTENER } from "../handler.ts";
 import { findLeader, topicByName } from "../shared/leaders.ts";
+import type { WrittenMarker } from "../../transactions/written-markers.ts";
 import type { HostedReplica } from "../../replication/hosted-replica.ts";
 
 /*
@@ -24,6 +25,8 @@ import type { HostedReplica } from "../../replication/hosted-replica.ts";
  *
  * In `__consumer_offsets` the group coordinator writes the marker, because the marker applies or discards the offsets
  * that the transaction has staged.
+ *
+ * A coordinator is told where the marker is, as evidence in case a lossy election discards it (docs/adr/0052).
  */
 
 type Marker = WriteTxnMarkersRequest["markers"][number];
@@ -33,6 +36,16 @@ interface TxnMarker {
   readonly end: TransactionEnd;
   readonly transactionVersion: number;
   readonly mustSync: boolean;
+}
+
+interface Target {
+  readonly topic: string;
+  readonly partitionIndex: PartitionIndex;
+}
+
+interface Result {
+  readonly errorCode: number;
+  readonly position?: Omit<WrittenMarker, "partition" | "isCommit">;
 }
 
 /** How long in-sync replicas may take, like Kafka's `request.timeout.ms`. */
@@ -56,15 +69,16 @@ async function write(
   broker: BrokerContext,
 ): Promise<void> {
   const isDenied = !isAllowedOnCluster(call, "ALTER") && clusterDenial(call, "CLUSTER_ACTION") !== null;
+  const writeTo = call.listener === NO_LISTENER ? writeForCoordinator : writeForClient;
   const writes = markers.flatMap((marker) => {
     const { producerId } = marker;
     const txnMarker = txnMarkerOf(marker);
     return marker.topics.flatMap(({ name, partitionIndexes }) =>
       partitionIndexes.map(async (partitionIndex) => {
-        const errorCode = isDenied
-          ? kafkaErrors.CLUSTER_AUTHORIZATION_FAILED
-          : await writeOne(broker, { topic: name, partitionIndex }, txnMarker);
-        return { producerId, name, partitionIndex, errorCode };
+        const result = isDenied
+          ? { errorCode: kafkaErrors.CLUSTER_AUTHORIZATION_FAILED }
+          : await writeTo(broker, { topic: name, partitionIndex }, txnMarker);
+        return { producerId, name, partitionIndex, ...result };
       }),
     );
   });
@@ -82,13 +96,39 @@ async function write(
   });
 }
 
+const writeForClient = (broker: BrokerContext, at: Target, txnMarker: TxnMarker): Promise<Result> =>
+  new Promise((resolve) => writeOne(broker, at, { txnMarker, resolve: (errorCode) => resolve({ errorCode }) }));
+
+async function writeForCoordinator(broker: BrokerContext, at: Target, txnMarker: TxnMarker): Promise<Result> {
+  const replica = broker.replicas.getByName(at.topic, at.partitionIndex);
+  if (replica?.role !== "leader") return writeForClient(broker, at, txnMarker);
+  const { producerId } = txnMarker.end;
+  if (replica.writes.isUnconfirmed(producerId)) {
+    // The marker may belong to a later transaction than the open one. The coordinator retries.
+    broker.transactions.checkUnconfirmed();
+    return { errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
+  }
+  const topicId = topicByName(broker, at.topic).topic?.topicId ?? NO_TOPIC_ID;
+  const firstOffset = replica.log.producers.openTransactionOf(producerId)?.firstOffset ?? NO_OFFSET;
+  const first = {
+    topicId,
+    firstOffset,
+    firstLeaderEpoch: firstOffset < 0 ? NO_EPOCH : replica.log.epochAt(firstOffset),
+  };
+  return new Promise((respond) => {
+    const resolve = (errorCode: number): void => {
+      const { highWatermark, leaderEpoch } = replica;
+      respond(errorCode === 0 ? { errorCode, position: { ...first, highWatermark, leaderEpoch } } : { errorCode });
+    };
+    writeOne(broker, at, { txnMarker, resolve });
+  });
+}
+
 function writeOne(
   broker: BrokerContext,
-  at: { topic: string; partitionIndex: PartitionIndex },
-  txnMarker: TxnMarker,
-): Promise<number> {
-  const { topic, partitionIndex } = at;
-  const { promise, resolve } = Promise.withResolvers<number>();
+  { topic, partitionIndex }: Target,
+  { txnMarker, resolve }: { readonly txnMarker: TxnMarker; readonly resolve: (errorCode: number) => void },
+): void {
   const done = (errorCode: number): void => {
     if (errorCode !== 0 || !txnMarker.mustSync) return resolve(errorCode);
     const replica = broker.replicas.getByName(topic, partitionIndex);
@@ -96,13 +136,11 @@ function writeOne(
     else replica.writes.whenSynced(plusRecords(replica.highWatermark, -1), { timeoutMs: SYNC_MS_MAX }, resolve);
   };
   if (topic === OFFSETS_TOPIC) {
-    broker.groups.endTransaction(partitionIndex, txnMarker.end, txnMarker.transactionVersion, done);
-    return promise;
+    return broker.groups.endTransaction(partitionIndex, txnMarker.end, txnMarker.transactionVersion, done);
   }
   const found = findLeader(broker, topicByName(broker, topic), { partition: partitionIndex, leaderEpoch: NO_EPOCH });
   if (found.kind === "refused") resolve(found.errorCode);
   else append(found.replica, broker.clock, { txnMarker, done });
-  return promise;
 }
 
 function append(

@@ -11,7 +11,8 @@ import { type Call, handler, NO_LISTENER } from "../handler.ts";
 /*
  * FindTxnOutcomes: 0, only on the inter-broker port. ApiVersions does not list it.
  *
- * Behaviour: the coordinator searches only the partitions that it has fully loaded and still leads, and lists them.
+ * Behaviour: the coordinator searches the partitions that it has loaded and still leads. It lists those in which it
+ * cannot have missed a transaction.
  */
 
 async function respond(
@@ -24,11 +25,11 @@ async function respond(
   }
   const { partitions } = broker.transactions;
   const codes = await Promise.all(partitions.map((one) => new Promise<number>((resolve) => one.whenNewest(resolve))));
-  const searched = partitions.filter((partition, at) => codes[at] === 0 && partition.knowsAllIds);
-  const states = searched.values().flatMap((partition) => partition.states());
+  const current = partitions.filter((_, at) => codes[at] === 0);
+  const states = current.values().flatMap((partition) => partition.states());
   call.answer({
     errorCode: 0,
-    searchedPartitions: searched.map(({ index }) => index),
+    searchedPartitions: current.filter(({ knowsAllIds }) => knowsAllIds).map(({ index }) => index),
     outcomes: outcomesOf(transactions, states),
   });
 }

@@ -11,6 +11,7 @@ import type { Producer } from "../../transactions/transaction-state.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
 import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
+import { addPartitionsToTxn } from "#protocol/apis/24-add-partitions-to-txn.ts";
 import { endTxn } from "#protocol/apis/26-end-txn.ts";
 import { writeTxnMarkers } from "#protocol/apis/27-write-txn-markers.ts";
 import { txnOffsetCommit } from "#protocol/apis/28-txn-offset-commit.ts";
@@ -18,11 +19,12 @@ import { syncTxnPartitions } from "#protocol/apis/32020-sync-txn-partitions.ts";
 import { findTxnOutcomes } from "#protocol/apis/32021-find-txn-outcomes.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
-const [PLAIN, SYNCED] = ["t", "synced"];
+const [PLAIN, SYNCED, OTHER] = ["t", "synced", "other"];
 const TOPICS = [PLAIN, SYNCED, OFFSETS_TOPIC, TRANSACTIONS_TOPIC];
 const FIRST = 0 as PartitionIndex;
 const transactionalId = "x";
 const TIMEOUT_MS = 60_000;
+const RETRY_MS = 1000;
 const TWO_ROUNDS_MS = 25_000;
 
 let disk: MemoryDisk;
@@ -38,6 +40,7 @@ beforeEach(async () => {
   const otherTopics = [
     { name: SYNCED, id: 2, config: { "flush.messages": "1" } },
     { name: TRANSACTIONS_TOPIC, id: 3 },
+    { name: OTHER, id: 4 },
   ];
   alone = new Alone(disk, { servesTransactions: true, hasGroups: true, otherTopics });
   epoch = 0;
@@ -85,13 +88,22 @@ const sync = (...topics: string[]): Promise<unknown> => Promise.all(topics.map((
 const init = (): Promise<Producer> =>
   settled(alone.client.request(initProducerId, 5, { transactionalId, transactionTimeoutMs: TIMEOUT_MS }));
 
-async function write({ producerId, producerEpoch }: Producer, name: string, baseSequence = 0): Promise<void> {
+async function write(producer: Producer, name: string, baseSequence = 0): Promise<void> {
+  expect(await send(producer, name, { baseSequence, version: 12 })).toBe(0);
+}
+
+/** The record's timestamp is long before its transaction. */
+async function send(
+  { producerId, producerEpoch }: Producer,
+  name: string,
+  { baseSequence, version }: { baseSequence: number; version: number },
+): Promise<number | undefined> {
   const options = { producer: { id: producerId, epoch: producerEpoch, baseSequence }, isTransactional: true };
-  const records = buildBatch([{ value: "v", timestamp: alone.broker.clock.now() + 50 }], options);
+  const records = buildBatch([{ value: "v", timestamp: 1 }], options);
   const topicData = [{ name, partitionData: [{ index: FIRST, records }] }];
   const body = { transactionalId, acks: -1, timeoutMs: 1000, topicData };
-  const { responses } = await settled(alone.client.request(produce, 12, body));
-  expect(responses[0]!.partitionResponses[0]!.errorCode).toBe(0);
+  const { responses } = await settled(alone.client.request(produce, version, body));
+  return responses[0]!.partitionResponses[0]!.errorCode;
 }
 
 /** Writes one record to each topic, and stages offset 5. */
@@ -126,6 +138,7 @@ describe("a transaction that includes a topic with flush.messages=1", () => {
     if (when === "before") droppedKey = writeTxnMarkers.key;
     expect((await end(producer)).errorCode).toBe(0);
     await losePower();
+    await pass(RETRY_MS);
     expect([await stateIn(PLAIN), await stateIn(SYNCED), await groupOffset()]).toEqual(["committed", "committed", 5]);
   });
 
@@ -208,7 +221,7 @@ describe("any other transaction", () => {
   test("is not ended by a response that is older than its last batch", async () => {
     const producer = await begin(await init(), PLAIN);
     await sync(PLAIN);
-    await losePower();
+    await losePower([TRANSACTIONS_TOPIC]);
     const { promise, resolve } = Promise.withResolvers<void>();
     beforeOutcomes = () => promise;
     await pass(TWO_ROUNDS_MS);
@@ -222,8 +235,8 @@ describe("any other transaction", () => {
     { version: 5, committed: true, lossy: TOPICS, expected: ["committed", 5] },
     { version: 5, committed: false, lossy: TOPICS, expected: ["aborted", -1] },
     { version: 3, committed: true, lossy: [PLAIN, OFFSETS_TOPIC], expected: ["committed", 5] },
-    // The records may belong to a later transaction of the same epoch.
-    { version: 3, committed: true, lossy: TOPICS, expected: ["aborted", -1] },
+    { version: 3, committed: true, lossy: TOPICS, expected: ["committed", 5] },
+    { version: 3, committed: false, lossy: TOPICS, expected: ["aborted", -1] },
   ])("that lost its markers after EndTxn v$version becomes $expected", async ({ lossy, expected, ...options }) => {
     const producer = await begin(await init(), PLAIN);
     await sync(PLAIN, OFFSETS_TOPIC);
@@ -245,6 +258,103 @@ describe("any other transaction", () => {
     expect(await stateIn(PLAIN)).toBe("aborted");
     expect((await end(await begin(await init(), PLAIN))).errorCode).toBe(0);
     expect((await end(producer)).errorCode).toBe(kafkaErrors.PRODUCER_FENCED);
+  });
+});
+
+describe.each([1, 2])("a transaction of version %i that lost its marker", (transactionVersion) => {
+  const isOld = transactionVersion === 1;
+  let producer: Producer;
+
+  beforeEach(async () => {
+    producer = await init();
+  });
+
+  async function add(name: string): Promise<void> {
+    const body = {
+      transactions: [],
+      v3AndBelowTransactionalId: transactionalId,
+      v3AndBelowProducerId: producer.producerId,
+      v3AndBelowProducerEpoch: producer.producerEpoch,
+      v3AndBelowTopics: [{ name, partitions: [FIRST] }],
+    };
+    if (isOld) await settled(alone.client.request(addPartitionsToTxn, 3, body));
+  }
+
+  /** Writes the producer's record number `index` to the topic. Only version 1 continues the sequence. */
+  async function record(name: string, index = 0): Promise<number | undefined> {
+    await add(name);
+    return send(producer, name, isOld ? { baseSequence: index, version: 11 } : { baseSequence: 0, version: 12 });
+  }
+
+  async function finish(committed: boolean): Promise<void> {
+    const response = await end(producer, { committed, version: isOld ? 3 : 5 });
+    expect(response.errorCode).toBe(0);
+    if (!isOld) producer = response;
+  }
+
+  async function loseMarker(committed: boolean): Promise<void> {
+    expect(await record(PLAIN)).toBe(0);
+    await sync(PLAIN);
+    await finish(committed);
+    await sync(TRANSACTIONS_TOPIC);
+    await losePower([PLAIN]);
+  }
+
+  const abortedOffsets = async (): Promise<number[]> => {
+    const { log, lastStableOffset } = replica(PLAIN);
+    expect(lastStableOffset).toBe(log.logEnd);
+    return (await log.abortedBetween(offset(0), log.logEnd)).map(({ firstOffset }) => firstOffset);
+  };
+
+  describe.each([false, true])("with committed=%s", (committed) => {
+    test("keeps its outcome when the next transaction has the other one in another partition", async () => {
+      await loseMarker(committed);
+      expect(await record(OTHER)).toBe(0);
+      await finish(!committed);
+      await pass(TWO_ROUNDS_MS);
+      expect(await abortedOffsets()).toEqual(committed ? [] : [0]);
+    });
+
+    test("is ended before the partition accepts a batch of the next transaction", async () => {
+      await loseMarker(committed);
+      expect(await record(PLAIN, 1)).toBe(kafkaErrors.NOT_ENOUGH_REPLICAS);
+      expect(await record(PLAIN, 1)).toBe(0);
+      await finish(!committed);
+      expect(await abortedOffsets()).toEqual(committed ? [2] : [0]);
+    });
+
+    if (!isOld) return;
+    test("is ended before the partition accepts the marker of the next transaction", async () => {
+      await loseMarker(committed);
+      await add(PLAIN);
+      await finish(!committed);
+      await pass(TWO_ROUNDS_MS);
+      expect(await abortedOffsets()).toEqual(committed ? [] : [0]);
+    });
+  });
+
+  test("stays aborted when the partition has also lost all of the next transaction, which committed", async () => {
+    expect(await record(PLAIN)).toBe(0);
+    await sync(PLAIN);
+    await finish(false);
+    expect(await record(PLAIN, 1)).toBe(0);
+    await finish(true);
+    await sync(TRANSACTIONS_TOPIC);
+    await losePower([PLAIN]);
+    await pass(TWO_ROUNDS_MS);
+    expect(await abortedOffsets()).toEqual([0]);
+  });
+
+  test("differs from one that is still open, which continues after a lossy election", async () => {
+    expect(await record(PLAIN)).toBe(0);
+    await finish(false);
+    expect(await record(PLAIN, 1)).toBe(0);
+    await sync(PLAIN, TRANSACTIONS_TOPIC);
+    await losePower([PLAIN]);
+    await pass(TWO_ROUNDS_MS);
+    expect(await stateIn(PLAIN)).toBe("open");
+    await finish(true);
+    expect(await abortedOffsets()).toEqual([0]);
   });
 });
 

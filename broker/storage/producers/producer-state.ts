@@ -192,6 +192,15 @@ export class ProducerStates {
     return this.#producers.has(producerId);
   }
 
+  openTransactionOf(producerId: number): OpenTransaction | null {
+    return this.#producers.get(producerId)?.transaction ?? null;
+  }
+
+  /** The last offset of the producer's newest batch or marker; −1 when it is not known. */
+  lastOffsetOf(producerId: number): Offset {
+    return this.#producers.get(producerId)?.lastOffset ?? NO_OFFSET;
+  }
+
   /** The number of entries in a snapshot. */
   get storedCount(): number {
     let count = 0;

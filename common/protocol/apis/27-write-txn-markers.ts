@@ -1,6 +1,6 @@
 import { defineApi } from "../api.ts";
 import type { Draft, Infer } from "../schema.ts";
-import { array, boolean, int8, int16, int32, int64, partitionIndex, string } from "../schema.ts";
+import { array, boolean, int8, int16, int32, int64, partitionIndex, string, struct, topicId } from "../schema.ts";
 
 /*
  * WriteTxnMarkers: the coordinator of a transaction tells the leaders of its partitions how it has ended. v1 is
@@ -22,10 +22,19 @@ const request = {
   }),
 };
 
+/** Tidemark's own tag, sent only to brokers: see `WrittenMarker` (broker/transactions/written-markers.ts). */
+const position = struct({
+  topicId,
+  firstOffset: int64.default(-1),
+  firstLeaderEpoch: int32.default(-1),
+  highWatermark: int64.default(-1),
+  leaderEpoch: int32.default(-1),
+}).tagged(10_000);
+
 const response = {
   markers: array({
     producerId: int64,
-    topics: array({ name: string, partitions: array({ partitionIndex, errorCode: int16 }) }),
+    topics: array({ name: string, partitions: array({ partitionIndex, errorCode: int16, position }) }),
   }),
 };
 

@@ -1,6 +1,6 @@
 import { defineApi } from "../api.ts";
 import type { Draft, Infer } from "../schema.ts";
-import { array, int8, int16, int32, int64, string } from "../schema.ts";
+import { array, int8, int16, int32, int64, string, topicId } from "../schema.ts";
 
 /*
  * FindTxnOutcomes: a leader asks a transaction coordinator about transactions that are open in the leader's partitions.
@@ -13,7 +13,12 @@ const request = {
     partition: int32,
     producerId: int64,
     producerEpoch: int16,
-    lastTimestampMs: int64,
+    /** Always −1, with which a coordinator of 0.3.0 commits no transaction of version 1. Later versions ignore it. */
+    lastTimestampMs: int64.default(-1),
+    topicId: topicId.tagged(0),
+    firstOffset: int64.default(-1).tagged(1),
+    firstLeaderEpoch: int32.default(-1).tagged(2),
+    lastLeaderEpoch: int32.default(-1).tagged(3),
   }),
 };
 
