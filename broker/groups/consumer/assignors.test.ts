@@ -113,3 +113,8 @@ test.each([
     members = after(members, shares);
   }
 });
+
+test("a negative partition that a classic leader has assigned takes no real partition's place", () => {
+  const members = [member("m1", [a], new Map([[a, new Set([-1, -2])]]))];
+  expect(told(assignUniformly(members, new Map([[a, 2]])))).toEqual({ m1: "a0 a1" });
+});

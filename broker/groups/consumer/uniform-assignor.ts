@@ -106,7 +106,8 @@ function extremesOf(
 function* formerOf(member: Subscriber, topics: readonly ReadTopic[]): Generator<[TopicId, number]> {
   for (const { id, count } of topics) {
     if (!member.topics.has(id)) continue;
-    for (const partition of member.partitions.get(id) ?? []) if (partition < count) yield [id, partition];
+    // After a migration, the previous partitions are whatever the classic group's leader assigned.
+    for (const at of member.partitions.get(id) ?? []) if (at >= 0 && at < count) yield [id, at];
   }
 }
 
