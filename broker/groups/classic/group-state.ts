@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { stringBytes } from "../../client-state/state-kinds.ts";
 import { withRecords } from "../group-memory.ts";
@@ -553,7 +554,14 @@ export class Group {
     member.aliveUntilMs = nowMs + member.parts.sessionTimeoutMs;
   }
 
-  #enter(state: GroupState): void {
+  #enter(state: Exclude<GroupState, "Dead">): void {
+    const { size, leader } = this.#roster;
+    if (state === "Stable") assert(this.#state === "CompletingRebalance", "assignments follow the join phase");
+    else if (state !== "PreparingRebalance") {
+      assert(this.#state === "PreparingRebalance", "only a rebalance starts a generation");
+      assert((state === "Empty") === (size === 0), "a generation is empty exactly if it has no members");
+      assert(size === 0 || this.#roster.get(leader ?? "")?.isJoining === true, "a generation's leader has joined it");
+    }
     this.#state = state;
     this.#changedAt = this.#ports.now();
   }

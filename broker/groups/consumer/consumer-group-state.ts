@@ -5,6 +5,7 @@ import { LinearPattern } from "#base/linear-pattern.ts";
 import { murmur2 } from "#base/murmur2.ts";
 import { type AdmitsGrowth, memberBytes, NO_MEMORY, withRecords } from "../group-memory.ts";
 import type { Assignor, Partitions, Subscriber } from "./assignment.ts";
+import { checkedAssignment } from "./assignment-checks.ts";
 import type { ConsumerGroupChange, MemberMetadata, ResolvedRegex } from "./group-changes.ts";
 import { ASSIGNMENT_WEIGHTS, GroupTables, regexBytes } from "./group-tables-state.ts";
 import { answerOf, type ConsumerHeartbeat, type HeartbeatAnswer, isFullHeartbeat, refusal } from "./heartbeat.ts";
@@ -432,7 +433,7 @@ export class ConsumerGroup {
       subscriptions.set(said, topics);
       return { id, instanceId: metadata.instanceId, topics, partitions: targets.get(id) ?? NOTHING };
     });
-    const shares = this.#ports.assignors.get(this.assignor)!(subscribers, partitionCounts);
+    const shares = checkedAssignment(this.#ports.assignors.get(this.assignor)!, subscribers, partitionCounts);
     for (const [member, value] of shares) {
       if (!isSame(targets.get(member), value)) this.change({ kind: "memberTarget", member, value });
     }

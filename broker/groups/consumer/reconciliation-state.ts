@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import type { TopicId } from "#base/ids.ts";
 import type { Partitions } from "./assignment.ts";
 
@@ -36,6 +37,35 @@ export const NO_PARTITIONS: HeldPartitions = new Map();
  * revoke follow later. Returns `member` itself when there is nothing to do.
  */
 export function reconciled(member: CurrentAssignment, target: Target): CurrentAssignment {
+  const next = stepped(member, target);
+  if (next !== member) assertStep(member, next, target);
+  return next;
+}
+
+/** `before` may be any stored record, so only what the step has changed is asserted. */
+function assertStep(before: CurrentAssignment, next: CurrentAssignment, target: Target): void {
+  const isRevoking = next.state === "UnrevokedPartitions";
+  assert(isRevoking === next.pendingRevocation.size > 0, "a member is revoking exactly if it has partitions to revoke");
+  assert(isRevoking || next.epoch === target.epoch, "a member that has nothing to revoke is in the target epoch");
+  for (const [topic, partitions] of next.assigned) {
+    for (const at of partitions.keys()) {
+      assert(target.partitions.get(topic)?.has(at), "a member is assigned only partitions of its target");
+      const isNew = !has(before.assigned, topic, at);
+      assert(!isNew || (!isRevoking && target.isFree(topic, at)), "a member gets a partition only after revocations");
+    }
+  }
+  for (const [topic, partitions] of before.assigned) {
+    for (const at of partitions.keys()) {
+      const isHeld = has(next.assigned, topic, at) || has(next.pendingRevocation, topic, at);
+      assert(isHeld, "a member holds a partition until it has revoked it");
+    }
+  }
+}
+
+const has = (held: HeldPartitions, topic: TopicId, partition: number): boolean =>
+  held.get(topic)?.has(partition) === true;
+
+function stepped(member: CurrentAssignment, target: Target): CurrentAssignment {
   switch (member.state) {
     case "Stable":
       return member.epoch === target.epoch ? member : advanced(member, member.epoch, target);

@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, NO_OFFSET, type Offset } from "#base/ids.ts";
 import type { StateBatch, StoredShare } from "../delivery/share-state-store.ts";
@@ -56,6 +57,20 @@ const ASKED: ShareDecision = { kind: "asked" };
 
 /** @param state  null: nothing is known of the partition. */
 export function decide(state: ShareState | null, event: ShareEvent, now: Circumstances): ShareDecision {
+  const decision = decided(state, event, now);
+  if (decision.kind !== "change" || decision.next === null) return decision;
+  const { next, update } = decision;
+  assert(state !== null || event.kind === "initialize", "only an initialization creates share state");
+  if (state === null) return decision;
+  assert(next.leaderEpoch >= state.leaderEpoch, "a fenced leader stays fenced");
+  const isInitialized = event.kind === "initialize";
+  const hasRightEpoch = isInitialized ? next.stateEpoch > state.stateEpoch : next.stateEpoch === state.stateEpoch;
+  assert(hasRightEpoch, "the state epoch increases with each initialization, and only then");
+  assert(update === null || next.startOffset >= state.startOffset, "only a snapshot lowers the start offset");
+  return decision;
+}
+
+function decided(state: ShareState | null, event: ShareEvent, now: Circumstances): ShareDecision {
   switch (event.kind) {
     case "initialize":
       return initialize(state, event, now);

@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { higherOffset, type Offset } from "#base/ids.ts";
 import { Acquisition, type AcquisitionLimits, type OfferedBatches } from "./acquisition-state.ts";
@@ -109,7 +110,7 @@ export class SharePartitionState {
     for (let index = 0; index < stretches.length; index += 2) {
       const [first, last] = [stretches[index]!, stretches[index + 1]!];
       if (first > at) this.#leaveOut(at, (first - 1) as Offset);
-      this.#runs.update(first, last, (run) => {
+      this.#change(first, last, (run) => {
         if (run.state !== available) return run;
         const deliveryCount = run.deliveryCount + 1;
         given.add(run, deliveryCount);
@@ -124,15 +125,14 @@ export class SharePartitionState {
   }
 
   #leaveOut(first: Offset, last: Offset): void {
-    this.#runs.update(first, last, (run) =>
-      run.state === available ? { ...run, state: archived, deliveryCount: 0 } : run,
-    );
+    this.#change(first, last, (run) => (run.state === available ? { ...run, state: archived, deliveryCount: 0 } : run));
   }
 
   /**
    * Returns 0, or the error that rejects the whole acknowledgement: INVALID_REQUEST for records that were never
    * delivered, INVALID_RECORD_STATE for records that the member has not acquired or has already acknowledged. Offsets
    * below the start are complete, and are not an error. `renewed` replaces the lock of records that the member renews.
+   * The acknowledgements must not overlap.
    */
   acknowledge(
     acknowledgements: readonly Acknowledgement[],
@@ -149,7 +149,7 @@ export class SharePartitionState {
         let to = from + 1;
         while (to < types.length && types[to] === type) to++;
         const last = types.length === 1 ? lastOffset : firstOffset + to - 1;
-        this.#runs.update((firstOffset + from) as Offset, last as Offset, (run) => {
+        this.#change((firstOffset + from) as Offset, last as Offset, (run) => {
           if (type === acknowledgeTypes.renew) return { ...run, lock: by.renewed };
           return ending(run, { next: nextFor(type), deliveriesMax: by.deliveriesMax, changes });
         });
@@ -195,8 +195,17 @@ export class SharePartitionState {
     return changes;
   }
 
+  /** Applies a decision of this leader to the runs from `first` to `last`. Loading a stored state bypasses it. */
+  #change(first: Offset, last: Offset, change: (run: RecordRun) => RecordRun): void {
+    this.#runs.update(first, last, (run) => {
+      const next = change(run);
+      if (next !== run) assertTransition(run, next);
+      return next;
+    });
+  }
+
   #forAll(change: (run: RecordRun) => RecordRun): void {
-    this.#runs.update(this.start, (this.end - 1) as Offset, change);
+    this.#change(this.start, (this.end - 1) as Offset, change);
   }
 
   /** The update to store for `changes`, which must be all changes that are not stored yet. */
@@ -214,7 +223,7 @@ export class SharePartitionState {
     as: { readonly isStored: boolean; readonly nowMs: number; readonly deliveriesMax: number },
   ): void {
     for (const { firstOffset, lastOffset } of changes) {
-      this.#runs.update(firstOffset, lastOffset, (run) => {
+      this.#change(firstOffset, lastOffset, (run) => {
         if (run.next === null || run.lock === null) return run;
         if (!as.isStored && run.lock.dueMs > as.nowMs) return { ...run, next: null };
         const released = run.deliveryCount >= as.deliveriesMax ? archived : available;
@@ -240,6 +249,19 @@ export class SharePartitionState {
     const first = this.#runs.all.find(({ state }) => !hasEnded(state));
     this.#runs.moveStart(first?.first ?? this.end);
   }
+}
+
+function assertTransition(before: RecordRun, after: RecordRun): void {
+  assert(!hasEnded(before.state), "an acknowledged or archived record never changes");
+  assert((after.state === acquired) === (after.lock !== null), "exactly the acquired records have a lock");
+  if (before.state === available) {
+    const isDelivered = after.state === acquired && after.deliveryCount === before.deliveryCount + 1;
+    assert(isDelivered || after.state === archived, "an available record is delivered once more, or archived");
+  } else if (after.state === acquired) {
+    assert(after.lock?.memberId === before.lock?.memberId, "a lock never passes to another member");
+    const isReplaced = before.next !== null && after.next !== null && after.next !== before.next;
+    assert(!isReplaced, "an acknowledgement that is being stored is not replaced");
+  } else assert(before.next !== null, "an acquired record changes its state only after a write");
 }
 
 /** Kafka's state 3 is for records that are being moved to a dead-letter topic. */

@@ -1,8 +1,10 @@
+import { assert } from "#base/assert.ts";
 import { CompactMap } from "#base/compact-map.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
 import { murmur2 } from "#base/murmur2.ts";
 import type { Partitions, Subscriber } from "../../consumer/assignment.ts";
+import { assignedIn } from "../../consumer/assignment-checks.ts";
 import { type AdmitsGrowth, assignmentBytes, memberBytes, NO_MEMORY, withRecords } from "../../group-memory.ts";
 import { isKept, NOTHING_KEPT, withInitialized, withInitializing } from "./kept-partitions.ts";
 import type {
@@ -298,7 +300,11 @@ export class ShareGroup {
       }
       return { id, instanceId: null, topics, partitions: this.#targets.get(id) ?? NO_PARTITIONS };
     });
-    for (const [member, value] of assignSimply(subscribers, readable)) {
+    const targets = assignSimply(subscribers, readable);
+    const assigned = assignedIn(targets, subscribers, { isExclusive: false });
+    const initialized = new Map([...readable].filter(([, { size }]) => size > 0));
+    assert(isSame(initialized, assigned), "exactly the initialized partitions of subscribed topics are assigned");
+    for (const [member, value] of targets) {
       if (!isSame(this.#targets.get(member), value)) this.#change({ kind: "memberTarget", member, value });
     }
     this.#change({ kind: "target", value: { epoch } });
