@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
 import type { CoordinatorPorts } from "../coordination/coordinator-partition.ts";
@@ -367,6 +368,7 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     { next, done }: { next: Transaction | null; done: (errorCode: number) => void },
   ): void {
     if (this.log === null || this.hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
+    assert(entry.write === null, "a transactional id has one write at a time");
     entry.write = { next };
     this.#countPartitions(entry, next);
     const onWritten = (errorCode: number): void => {
@@ -404,6 +406,7 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
   }
 
   #sendMarkers(transactionalId: string, entry: Entry, transaction: Transaction): void {
+    assert(entry.transaction === transaction && isPrepared(transaction), "markers follow a committed outcome");
     const { producerId, producerEpoch, status, version, partitions } = transaction;
     const isCommit = status === "PrepareCommit";
     const mustSync = this.ports.sync.isRequired(transaction);
@@ -448,7 +451,7 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     if (this.hasEnded) return;
     const state = { transaction: entry.transaction, isChanging: false };
     const decision = decide(state, { kind: "complete" }, { nowMs: this.ports.clock.now(), newProducerId: null });
-    if (decision.kind !== "change") return;
+    assert(decision.kind === "change", "a prepared transaction can always be completed");
     const completed: Transaction = { ...decision.next, coordinatorEpoch: this.epoch };
     const next = withWritten(completed, entry.written);
     const { usedBytes, limitBytes } = this.ports.memory;

@@ -111,6 +111,41 @@ const EPOCH_MAX = 32_766;
  * that a producer that retries does not use up a second epoch.
  */
 export function decide(state: IdState, event: TransactionEvent, given: Given): Decision {
+  const decision = decided(state, event, given);
+  if (decision.kind === "change") assertTransition(state, decision.next, { event, given });
+  return decision;
+}
+
+/** An abort of a transaction without partitions is complete at once. */
+const AFTER_END: readonly TransactionStatus[] = ["Empty", "Ongoing", "CompleteAbort"];
+const NEXT_STATUSES: Readonly<Record<TransactionStatus, readonly TransactionStatus[]>> = {
+  Empty: AFTER_END,
+  Ongoing: ["Ongoing", "PrepareCommit", "PrepareAbort"],
+  PrepareCommit: ["CompleteCommit"],
+  PrepareAbort: ["CompleteAbort"],
+  CompleteCommit: AFTER_END,
+  CompleteAbort: AFTER_END,
+};
+
+/** The previous state may be any stored record, so only its relation to the next state is asserted. */
+function assertTransition(
+  { transaction: before, isChanging }: IdState,
+  next: Transaction,
+  { event, given }: { readonly event: TransactionEvent; readonly given: Given },
+): void {
+  assert(!isChanging || event.kind === "complete", "a transactional id has one change at a time");
+  const hasNewId = next.producerEpoch === 0 && [given.newProducerId, before?.nextProducerId].includes(next.producerId);
+  if (before === null) return assert(next.status === "Empty" && hasNewId, "a new transactional id starts empty");
+  assert(NEXT_STATUSES[before.status].includes(next.status), "a transaction makes only Kafka's state transitions");
+  const isSameOrBumped =
+    isCurrent(next, before) || isCurrent(next, { ...before, producerEpoch: before.producerEpoch + 1 });
+  assert(hasNewId || isSameOrBumped, "a producer keeps its epoch, gets the next one, or gets an unused producer id");
+  const isRequested = event.kind === "end" && event.isCommit && isCurrent(before, event.producer);
+  assert(next.status !== "PrepareCommit" || isRequested, "only its current producer commits a transaction");
+  assert(!isPrepared(next) || next.partitions === before.partitions, "every partition of a transaction gets a marker");
+}
+
+function decided(state: IdState, event: TransactionEvent, given: Given): Decision {
   const { transaction, isChanging } = state;
   switch (event.kind) {
     case "init":
