@@ -1,8 +1,9 @@
 import { assert } from "#base/assert.ts";
 import { TidemarkError } from "#base/errors.ts";
-import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
+import { FIRST_OFFSET, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { Disk, DiskFile } from "#ports/disk.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
+import { rewriteBytes } from "../storage/recovery/tail-rewrite.ts";
 import { baseOffsetOf, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import { type CopyName, directoryOf, temporaryOf } from "./copy-name.ts";
 
@@ -18,8 +19,15 @@ export async function segmentsIn(disk: Disk, directory: string): Promise<Offset[
   return names.filter((name) => SEGMENT.test(name)).map((name) => Number.parseInt(name, 10) as Offset);
 }
 
-export async function forEachSegment(disk: Disk, directory: string, use: (file: DiskFile) => unknown): Promise<void> {
-  for (const baseOffset of await segmentsIn(disk, directory)) {
+/** Skips the segments before the one that holds offset `from`. */
+export async function forEachSegment(
+  disk: Disk,
+  directory: string,
+  use: (file: DiskFile) => unknown,
+  from: Offset = FIRST_OFFSET,
+): Promise<void> {
+  const bases = await segmentsIn(disk, directory);
+  for (const baseOffset of bases.filter((_, index) => (bases[index + 1] ?? Infinity) > from)) {
     const file = await disk.open(`${directory}/${segmentName(baseOffset)}`);
     try {
       if (file !== null) await use(file);
@@ -27,6 +35,18 @@ export async function forEachSegment(disk: Disk, directory: string, use: (file: 
       await file?.close();
     }
   }
+}
+
+/** Makes a closed log durable. An earlier fsync may have failed, so the unsynced segments are written again. */
+export async function syncSegments(disk: Disk, directory: string, syncedEnd: Offset): Promise<void> {
+  const rewrite = async (file: DiskFile): Promise<void> => {
+    try {
+      await rewriteBytes(file, { from: 0, to: file.sizeBytes });
+    } finally {
+      await file.sync();
+    }
+  };
+  await forEachSegment(disk, directory, rewrite, syncedEnd);
 }
 
 /** A crash leaves no part of the copy. An administrator may have deleted the directory. */

@@ -12,7 +12,7 @@ import { folderOf } from "../storage/directory/data-folder.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import type { Service } from "../tasks/services.ts";
 import type { Task } from "../tasks/task.ts";
-import { copyLogEnd, deleteCopy, forEachSegment, segmentsIn } from "./copy-files.ts";
+import { copyLogEnd, deleteCopy, forEachSegment, segmentsIn, syncSegments } from "./copy-files.ts";
 import { type CopyName, directoryOf, parseDirectory, temporaryOf } from "./copy-name.ts";
 import { type Cursor, type Page, readPage } from "./copy-reader.ts";
 import { LeaderLog, LeaderUnavailable } from "./leader-log.ts";
@@ -211,9 +211,9 @@ export class SetAsideRecords implements RecordKeeper, Service {
     const range = "log" in replica ? rangeOf(replica, keepFrom!) : UNKNOWN_RANGE;
     const name: CopyName = { ...this.#originOf(replica), ...range, reason: "removed" };
     const folder = folderOf(replica.topic, replica.partition);
-    // A retry of a failed fsync proves nothing, and the rename deletes nothing.
+    // The rename deletes nothing, so an error does not prevent it.
     await this.#orWarn(name, async () => {
-      await forEachSegment(disk, folder, (file) => file.sync());
+      await syncSegments(disk, folder, "log" in replica ? replica.log.syncedEnd : FIRST_OFFSET);
       await disk.syncFolder(folder);
     });
     await rename(directoryOf(name));
