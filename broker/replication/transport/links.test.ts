@@ -119,7 +119,10 @@ describe("a stream between brokers", () => {
 
   test.each([
     ["replication channel keeps reopening", (cluster: TestCluster) => cluster.elect(1, [1, 2], { late: [1] })],
-    ["cannot open a replication stream to the leader; retrying", (cluster: TestCluster) => cluster.separate(1, 2)],
+    [
+      "cannot open a replication stream to the leader; retrying",
+      async (cluster: TestCluster) => cluster.separate(1, 2),
+    ],
   ])('that makes no progress warns "%s" after 10 s, and then once a minute', async (message, interrupt) => {
     const cluster = new TestCluster([1, 2], { minIsr: 1 });
     const reasons: unknown[] = [];
