@@ -14,7 +14,7 @@ import type { Address } from "../../client/network/dial.ts";
 import { TopicProducer } from "../../client/producer/topic-producer.ts";
 import { FakeRegistry, withSchemaId } from "../../client/schemas/testing/fake-registry.ts";
 import type { InputOf } from "../../console/api/api.ts";
-import type { OffsetRange } from "../../console/api/records.ts";
+import type { OffsetRange, TailPosition } from "../../console/api/records.ts";
 import type { RunningConsole } from "../../console/server/console-server.ts";
 import { recordsRoutes } from "../../console/server/records/routes.ts";
 import { expectText, inspect, TestBrowser } from "./browser.ts";
@@ -533,6 +533,17 @@ describe("on the server", () => {
       close("close");
       await Promise.all(tails);
     }
+  });
+
+  test("a resumed live tail reports the offsets that its leader epoch has lost", async () => {
+    const query = { topic: "odd", partitions: null, isCommittedOnly: true, filter: null, columns: [] };
+    const tail = (from: TailPosition[]) =>
+      server.stream("records.tail", { ...query, from, partitionCount: 1 }, () => "close");
+    const end = (await tail([]))[0]!.positions[0]!;
+    expect(end).toEqual({ partition: 0, offset: 4, leaderEpoch: expect.any(Number) });
+    expect(await tail([{ ...end, offset: 9 }])).toMatchObject([
+      { positions: [end], notes: [expect.stringContaining("lost offsets 4 to 8 of partition 0")] },
+    ]);
   });
 
   test("a live tail with a filter sees every record, and reading creates no topic", async () => {
