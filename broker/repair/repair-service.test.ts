@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type BrokerId, offset } from "#base/ids.ts";
+import { type BrokerId, leaderEpoch, offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
@@ -126,6 +126,17 @@ test.each([1, 2])("broker %d repairs its replica, and later deletes the quaranti
   expect(await brokers.disk(id).list(QUARANTINE_NAME)).toEqual(["orders-0"]);
   await brokers.cluster.clock.advance(60_000);
   expect([await brokers.disk(id).list(QUARANTINE_NAME), brokers.exchanges]).toEqual([[], 1]);
+});
+
+test("a removed replica supplies the records that no replica has intact", async () => {
+  const brokers = await Brokers.start();
+  const [replicas, removed] = [[1] as BrokerId[], [2, 3] as BrokerId[]];
+  const damaged = [{ broker: replicas[0]!, ranges: [SECOND] }];
+  await brokers.cluster.commit({ replicas, isr: replicas, removed, damaged, leaderEpoch: leaderEpoch(2) });
+  brokers.faults.set(2, "old");
+  await brokers.damage(1);
+  await brokers.cluster.clock.advance(10);
+  expect(await brokers.values(1)).toEqual(VALUES);
 });
 
 test.each(["old", "silent"] as const)("a source that is %s is skipped", async (fault) => {

@@ -7,6 +7,7 @@ import { commonRanges, covers, describeRanges, type OffsetRanges, withRange } fr
 import { Semaphore } from "#base/semaphore.ts";
 import { EXTENSION_MS_MAX, type QueryLogEnds } from "#contract/control.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
+import { replicaShortageOf } from "#contract/removed-copies.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
@@ -208,6 +209,7 @@ export class RepairService implements Service {
   async #attempt(replica: Replica, job: Job): Promise<void> {
     const sources = this.#needsRepair(replica) ? this.sourcesOf(replica) : null;
     if (sources === null) return;
+    sources.push(...this.#removedSourcesOf(replica));
     const { log, highWatermark, start } = replica;
     job.tried = log.damage.ranges;
     // Repair gives up deleted records only below a stored log start, and a follower may not store one for minutes.
@@ -232,6 +234,18 @@ export class RepairService implements Service {
       (cluster.broker(id)?.isFenced === false ? 0 : 2) + (row.isr.includes(id) ? 0 : 1);
     const others = row.replicas.filter((id) => id !== replicas.me).sort((one, other) => rank(one) - rank(other));
     return others.map((id) => this.#sourceAt(id, replica));
+  }
+
+  /** The running brokers that keep a removed copy, which may be the last intact one. */
+  #removedSourcesOf(replica: Replica): Source[] {
+    const { cluster, replicas } = this.#host;
+    const row = cluster.partition(replica.topicId, replica.partition);
+    if (row === undefined || replicaShortageOf(row) === null) return [];
+    const keepers = row.removed.filter((id) => id !== replicas.me && cluster.broker(id)?.isFenced === false);
+    // A broker that has deleted its copy does not respond, and must not be awaited like a replica that is down.
+    return keepers.map(
+      (id) => async (request) => (await this.#sourceAt(id, replica)(request)) ?? { kind: "missing", to: request.to },
+    );
   }
 
   #sourceAt(id: BrokerId, { topicId, partition }: Replica): Source {
