@@ -118,12 +118,13 @@ export class LocalScaling {
   async #drain(brokers: readonly BrokerId[]): Promise<void> {
     const { clock, controller, isStopping, say } = this.#links;
     for (let noticeAtMs = 0; !isStopping(); await sleep(clock, POLL_INTERVAL_MS)) {
-      let [replicas, drained] = [0, 0];
+      let [replicas, kept, drained] = [0, 0, 0];
       for (const broker of brokers) {
         const response = await controllerAdmin(controller(), { kind: "drainBroker", broker, isDraining: true });
         if (response?.kind !== "drainBroker") continue;
         if (response.errorCode !== kafkaErrors.NONE) await this.#reject(response.errorMessage);
         replicas += response.assigned;
+        kept += response.unconfirmed;
         if (response.assigned + response.unconfirmed === 0) drained++;
       }
       // A broker may set records aside until it has deleted its last replica.
@@ -135,7 +136,8 @@ export class LocalScaling {
       if (drained === brokers.length && standing?.condition === "active") return;
       if (clock.monotonic() < noticeAtMs) continue;
       noticeAtMs = clock.monotonic() + NOTICE_MS;
-      say(`scaling down: draining broker ${brokers.join(", ")}; ${replicas} replicas remain`);
+      const keeps = kept === 0 ? "" : `, and ${kept} removed replicas are not deleted yet; see \`tidemark status\``;
+      say(`scaling down: draining broker ${brokers.join(", ")}; ${replicas} replicas remain${keeps}`);
     }
   }
 

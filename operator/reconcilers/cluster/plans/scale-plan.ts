@@ -63,6 +63,12 @@ function awaitedRelease({ brokers }: ClusterOverview, wanted: number): Condition
   return warning === null ? null : condition("False", "ScaleDownRefused", `${warning} The scale-down then continues.`);
 }
 
+function keptNote({ brokers }: ClusterOverview, leaving: readonly BrokerId[]): string {
+  const kept = brokers.reduce((sum, { id, retained }) => sum + (leaving.includes(id) ? retained : 0), 0);
+  if (kept === 0) return "";
+  return ` ${kept} of them have moved, but their old copies are kept until the partitions can spare them.`;
+}
+
 function planDown(
   { wanted, brokersPerNode, present, pods }: ScaleInput,
   { status, leaving, requests }: { status: ClusterOverview; leaving: readonly BrokerId[]; requests: MoveRequest[] },
@@ -114,7 +120,7 @@ function planDown(
     busy.length === 0
       ? `Broker ${leaving.join(", ")} is drained and is being removed.`
       : `Draining broker ${busy.map(({ broker }) => broker).join(", ")}: ${partitions} partitions ` +
-        `remain${bytes === null ? "" : `, ${bytes} bytes to copy`}.`;
+        `remain${bytes === null ? "" : `, ${bytes} bytes to copy`}.${keptNote(status, leaving)}`;
   return {
     replicas,
     requests,
