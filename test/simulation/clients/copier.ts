@@ -175,7 +175,8 @@ export class Copier {
     const { random, process } = this.#client;
     const { keys } = this.#options;
     return Array.from({ length: random.between(1, 4) }, () => {
-      const timestamp = process.clock.now() + this.#skewMs;
+      // The oracle expects that no record is compacted before its timestamp.
+      const timestamp = process.clock.now() + (keys === null ? this.#skewMs : -Math.abs(this.#skewMs));
       const value = `${name}${NAME_END}${this.#serial++}${".".repeat(random.below(PADDING_BYTES_MAX))}`;
       if (keys === null) return { value, timestamp };
       const key = `key-${Math.floor(process.clock.monotonic() / keys.changeMs) + random.below(keys.count)}`;
