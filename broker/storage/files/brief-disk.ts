@@ -8,12 +8,14 @@ const AT_ONCE_MAX = 16;
  * A caller that has such a file open must not wait for another one.
  */
 export class BriefDisk implements Disk {
+  readonly space?: NonNullable<Disk["space"]>;
   readonly #disk: Disk;
   #free = AT_ONCE_MAX;
   readonly #waiting: (() => void)[] = [];
 
   constructor(disk: Disk) {
     this.#disk = disk;
+    if (disk.space !== undefined) this.space = disk.space.bind(disk);
   }
 
   /** Allows `count` more files at a time from now on. */
