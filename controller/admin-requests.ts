@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, partitionIndex, type TopicId, topicId } from "#base/ids.ts";
 import { below, type Random } from "#base/random.ts";
-import type { AdminRequest, AdminResponse, ToBroker } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse, PartitionName, ToBroker } from "#contract/control.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { Components } from "./components.ts";
 import type { EventResult, Move } from "./machine/decision.ts";
@@ -22,13 +22,13 @@ export interface AdminLinks
   send(broker: BrokerId, message: ToBroker): boolean;
   review(): void;
   reviewStoreUse(): void;
-  knownEnds(): PartitionEnds[];
+  collectEnds(partitions: readonly PartitionName[] | null): Promise<PartitionEnds[]>;
 }
 
 /** Answers an administrative request, once whatever it changed is committed. Always resolves. */
 export async function answerAdmin(request: AdminRequest, links: AdminLinks): Promise<AdminResponse> {
-  if (request.kind === "electLeaders" && request.election === "preferred") {
-    return electPreferred(request.partitions, links);
+  if (request.kind === "electLeaders") {
+    return (request.election === "preferred" ? electPreferred : electUnclean)(request.partitions, links);
   }
   if (request.kind === "listReassignments") {
     return { kind: "listReassignments", reassignments: links.reassigner.list(request.partitions) };
@@ -90,6 +90,7 @@ function failedOf(answer: EventResult | null): AdminResponse {
 
 /** Those that the controller answers by itself. */
 type Undecided =
+  | "electLeaders"
   | "listReassignments"
   | "rebalance"
   | "skipDamaged"
@@ -112,8 +113,6 @@ function eventOf(request: Exclude<AdminRequest, { kind: Undecided }>, links: Adm
       return { kind: "partitionsCreateRequested", request, start };
     case "alterConfigs":
       return { kind: "configsAlterRequested", request };
-    case "electLeaders":
-      return { kind: "uncleanElectionRequested", partitions: request.partitions, ends: links.knownEnds() };
     case "alterReassignments":
       return { kind: "reassignmentRequested", request };
     case "drainBroker":
@@ -147,6 +146,16 @@ function eventOf(request: Exclude<AdminRequest, { kind: Undecided }>, links: Adm
     case "alterQuotas":
       return { kind: "quotasAlterRequested", request };
   }
+}
+
+async function electUnclean(partitions: readonly Named[] | null, links: AdminLinks): Promise<AdminResponse> {
+  const names = partitions?.flatMap(({ topic, partition }) => {
+    const topicId = topicByName(links.state(), topic)?.topicId;
+    return topicId === undefined || partition < 0 ? [] : { topicId, partition: partitionIndex(partition) };
+  });
+  const event: Event = { kind: "uncleanElectionRequested", partitions, ends: await links.collectEnds(names ?? null) };
+  const answer = await new Promise<EventResult | null>((done) => links.submit(event, done));
+  return answer?.kind === "admin" ? answer.response : failedOf(answer);
 }
 
 async function electPreferred(asked: readonly Named[] | null, links: AdminLinks): Promise<AdminResponse> {

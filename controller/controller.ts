@@ -285,7 +285,7 @@ export class Controller {
       submit: (event, done) => queue.submit(event, done),
       review: () => queue.review(),
       reviewStoreUse: () => queue.reviewStoreUse(),
-      knownEnds: () => comparison.known(),
+      collectEnds: (partitions) => comparison.collect(partitions),
       publishEvent: (event) => active.events.publish(event),
       askEnd: (broker, partition) => comparison.askEnd(broker, partition),
       hasSession: (broker) => sessions.holder(broker) !== null,

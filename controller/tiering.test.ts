@@ -94,8 +94,11 @@ class Site extends TestCluster {
   async electUncleanly(): Promise<void> {
     this.broker(1).propose(this.row(), [{ broker: 1, brokerEpoch: this.broker(1).registered!.brokerEpoch }]);
     await settle();
+    for (const broker of this.brokers) broker.logEnd = 0;
     await this.kill(1);
-    await this.admin({ kind: "electLeaders", election: "unclean", partitions: null });
+    const elected = this.admin({ kind: "electLeaders", election: "unclean", partitions: null });
+    await this.pass(500);
+    await elected;
   }
 }
 

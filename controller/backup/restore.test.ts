@@ -238,6 +238,7 @@ describe("loading", () => {
     const cluster = await imported(offerOf({ topics: [TIERED] }), WITH_BOTH);
     cluster.broker(1).propose(cluster.row(), [{ broker: 1, brokerEpoch: cluster.broker(1).registered!.brokerEpoch }]);
     await cluster.pass(50);
+    for (const broker of cluster.brokers) broker.logEnd = 0;
     cluster.broker(1).die();
     await cluster.pass(500);
     await cluster.admin({ kind: "electLeaders", election: "unclean", partitions: null });

@@ -126,3 +126,78 @@ test("no timeout ends the wait for the only replica that is still eligible", asy
   await cluster.pass(10_000);
   expect(waitOf(cluster)).toEqual(["EligibleReplicaDown", [2]]);
 });
+
+/** Replaces the controller. No broker has connected to the new one yet. */
+async function failOver(cluster: TestCluster): Promise<void> {
+  await cluster.controller.stop();
+  cluster.controller = cluster.newController();
+  await cluster.controller.start();
+}
+
+function reconnect(cluster: TestCluster, id: number, logEnd: number | null): void {
+  Object.assign(cluster.broker(id), { process: "answers", logEnd }).dial(cluster.controller);
+}
+
+async function force(cluster: TestCluster, meanwhile: () => Promise<void>): Promise<unknown> {
+  const response = cluster.admin({ kind: "electLeaders", election: "unclean", partitions: null });
+  await meanwhile();
+  return await response;
+}
+
+const WAYS_TO_END_A_WAIT: [string, Record<string, string>, typeof force][] = [
+  ["a forced election", {}, force],
+  ["unclean.leader.election.enable", { "unclean.leader.election.enable": "true" }, (_, run) => run()],
+];
+
+test.each(WAYS_TO_END_A_WAIT)("after a failover, %s waits for a registered replica", async (_, config, endWait) => {
+  const cluster = await afterOutage(config);
+  // Brokers 1 and 3 register, and the controller fails before they report their logs.
+  for (const id of [1, 3]) {
+    const incarnation = `${id}b` as Incarnation;
+    await cluster.join(new FakeBroker(id, { abilities: ABILITIES, incarnation, bootId: "boot-2" }));
+  }
+  await failOver(cluster);
+  reconnect(cluster, 1, 10);
+  await cluster.pass(300);
+  await endWait(cluster, async () => {
+    await cluster.pass(2500);
+    reconnect(cluster, 3, 20);
+    await cluster.pass(500);
+  });
+  expect(cluster.row().leader).toBe(3);
+});
+
+test.each(WAYS_TO_END_A_WAIT)("after a failover, %s lets a fenced broker reconnect", async (_, config, endWait) => {
+  const cluster = await afterOutage(config);
+  await failOver(cluster);
+  await restart(cluster, 1, { bootId: "boot-2" });
+  await endWait(cluster, async () => {
+    await cluster.pass(1000);
+    await restart(cluster, 3, { logEnd: 20 });
+    await cluster.pass(1500);
+  });
+  expect(cluster.row().leader).toBe(3);
+});
+
+test("a forced election names a running replica that does not respond, which counts as absent after 30 s", async () => {
+  const cluster = await afterOutage({ "log.comparison.timeout.ms": "-1" });
+  await restart(cluster, 1, {});
+  await cluster.join(new FakeBroker(2, { abilities: ABILITIES, incarnation: "2b" as Incarnation }));
+  expect(await force(cluster, () => cluster.pass(5500))).toMatchObject({
+    partitions: [{ errorCode: 83, errorMessage: expect.stringContaining("broker 2 has not reported its log") }],
+  });
+  await cluster.pass(25_000);
+  expect(waitOf(cluster)).toEqual(["UncleanShutdown", [2]]);
+  await force(cluster, () => cluster.pass(50));
+  expect(cluster.row().leader).toBe(1);
+});
+
+test("a running replica that never responds does not block an expired wait", async () => {
+  const cluster = await afterOutage();
+  await restart(cluster, 1, {});
+  await cluster.join(new FakeBroker(2, { abilities: ABILITIES, incarnation: "2b" as Incarnation }));
+  await cluster.pass(29_000);
+  expect(cluster.row().leader).toBe(-1);
+  await cluster.pass(1500);
+  expect(cluster.row().leader).toBe(1);
+});

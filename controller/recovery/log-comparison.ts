@@ -1,5 +1,7 @@
-import { type Clock, every, type Timer } from "#base/clock.ts";
-import { type BrokerId, type Offset, partitionKey } from "#base/ids.ts";
+import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
+import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, NO_EPOCH, type Offset, partitionKey } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { addCount, getOrCreate } from "#base/maps.ts";
 import type { WaitLimits } from "#contract/config-values.ts";
 import { EXTENSION_MS_MAX, type LogEnds, type PartitionName, type QueryLogEnds } from "#contract/control.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
@@ -9,14 +11,18 @@ import { mayElect } from "../machine/decide/log-ends-reported.ts";
 import type { Event, PartitionEnds, ReplicaEnd } from "../machine/events.ts";
 import { greatestEnd } from "../machine/log-comparison/best-log.ts";
 import { type Findings, findingsOf } from "../machine/log-comparison/findings.ts";
-import { hasWaitExpired } from "../machine/log-comparison/wait-limits.ts";
+import { hasWaitExpired, SILENCE_MS_MAX } from "../machine/log-comparison/wait-limits.ts";
 import { canReportEnd, needsComparison } from "../machine/offline-partitions.ts";
-import { clusterConfigOf, hasLeader, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
+import { clusterConfigOf, hasLeader, isAlive, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
 import type { SessionHolder } from "../sessions/session.ts";
 
 const TICK_MS = 250;
 /** A query without a response is retried after this time. */
 const RETRY_MS = 2000;
+/** After a takeover, a broker that is fenced may be running. It connects within this time. */
+const RECONNECT_MS = 2000;
+/** How long a forced election waits for the running replicas. Clients wait 10 s or more for its result. */
+const FORCED_WAIT_MS = 5000;
 /** A restarted broker makes an extension start again, but a crash loop must not postpone the election for ever. */
 const EXTENSION_ATTEMPTS_MAX = 10;
 
@@ -31,7 +37,9 @@ interface Comparison {
   lossSinceMs: number | null;
   /** When each broker first reported its log. A restart does not reset it, so a crash loop cannot prolong a wait. */
   readonly respondedAtMs: Map<BrokerId, number>;
-  /** One entry for each broker that has responded. */
+  /** Since when each live process has owed a response. */
+  readonly silentSinceMs: Map<BrokerEpoch, number>;
+  /** One entry for each broker that has responded, or has been silent for too long. */
   ends: readonly ReplicaEnd[];
   /** When the brokers that had a session and had not responded were last queried. */
   askedAtMs: number | null;
@@ -61,23 +69,28 @@ export interface ComparisonLinks {
  */
 export class LogComparison {
   readonly #clock: Clock;
+  readonly #logger: Logger;
   readonly #links: ComparisonLinks;
   readonly #open = new Map<string, Comparison>();
   /** Where the next tick continues. */
   #turn = this.#open.values();
   #ticker: Timer | null = null;
   #query = 0;
+  /** Until then no election passes over a fenced broker. */
+  #reconnectEndMs = Number.NEGATIVE_INFINITY;
   /** When each broker last finished an extension. Its other extensions may have been queued until then. */
   readonly #extendedAtMs = new Map<BrokerId, number>();
   /** Callers of `askEnd`, by query. */
   readonly #askers = new Map<number, (logEnd: Offset | null) => void>();
 
-  constructor(ports: { clock: Clock }, links: ComparisonLinks) {
+  constructor(ports: { clock: Clock; logger: Logger }, links: ComparisonLinks) {
     this.#clock = ports.clock;
+    this.#logger = ports.logger;
     this.#links = links;
   }
 
   start(): void {
+    if (this.#links.state().brokers.size > 0) this.#reconnectEndMs = this.#clock.monotonic() + RECONNECT_MS;
     for (const { row } of partitionsWhere(this.#links.state(), (one) => !hasLeader(one))) this.#look(row);
     this.#ticker = every(this.#clock, TICK_MS, () => this.#advance(this.#nextInTurn()));
   }
@@ -87,12 +100,20 @@ export class LogComparison {
     this.#open.clear();
   }
 
-  /** The log ends reported so far, for an election that an administrator requests. */
-  known(): PartitionEnds[] {
+  /**
+   * The log ends for an election that an administrator requests. Waits a few seconds for the running replicas.
+   * @param partitions  null: all offline partitions.
+   */
+  async collect(partitions: readonly PartitionName[] | null): Promise<PartitionEnds[]> {
+    const deadlineMs = this.#clock.monotonic() + FORCED_WAIT_MS;
+    const keys = partitions?.map(partitionKey) ?? [...this.#open.keys()];
+    while (keys.some((key) => this.#expectsResponse(key)) && this.#clock.monotonic() < deadlineMs) {
+      await sleep(this.#clock, TICK_MS);
+    }
     return [...this.#open.values()].map(({ name, ends }) => ({ ...name, ends }));
   }
 
-  /** The brokers that have responded that they cannot open the log of an offline partition. */
+  /** The running brokers that cannot open the log of an offline partition, or do not respond. */
   unreadable(partition: PartitionName): BrokerId[] {
     const ends = this.#open.get(partitionKey(partition))?.ends ?? [];
     return ends.filter(({ isUnreadable }) => isUnreadable === true).map(({ broker }) => broker);
@@ -145,6 +166,18 @@ export class LogComparison {
     this.#advance(answered);
   }
 
+  #expectsResponse(key: string): boolean {
+    const state = this.#links.state();
+    const comparison = this.#open.get(key);
+    const row = comparison === undefined ? null : partitionOf(state, comparison.name);
+    if (comparison === undefined || row === null || hasLeader(row)) return false;
+    return this.#mayReconnect(row) || findingsOf(state, row, comparison.ends).unanswered.length > 0;
+  }
+
+  #mayReconnect({ replicas }: PartitionRow): boolean {
+    return this.#clock.monotonic() < this.#reconnectEndMs && !replicas.every((id) => isAlive(this.#links.state(), id));
+  }
+
   *#nextInTurn(): Generator<Comparison> {
     for (let left = Math.min(this.#open.size, TICK_COMPARISONS_MAX); left > 0 && this.#open.size > 0; ) {
       const next = this.#turn.next();
@@ -177,6 +210,7 @@ export class LogComparison {
       firstQuery: this.#query + 1,
       lossSinceMs,
       respondedAtMs: new Map(),
+      silentSinceMs: new Map(),
       ends: [],
       askedAtMs: null,
       isSubmitted: false,
@@ -189,6 +223,7 @@ export class LogComparison {
     const nowMs = this.#clock.monotonic();
     const questions = new Map([...state.brokers.keys()].map((broker) => [broker, [] as PartitionName[]]));
     const limits = clusterConfigOf(state);
+    const silent = new Map<BrokerId, number>();
     for (const comparison of comparisons) {
       const row = partitionOf(state, comparison.name);
       if (row === null || hasLeader(row)) {
@@ -200,7 +235,14 @@ export class LogComparison {
         comparison.askedAtMs = nowMs;
         for (const broker of missing) questions.get(broker)?.push(comparison.name);
       }
+      for (const broker of this.#expireSilence(comparison, missing)) addCount(silent, broker, 1);
       this.#submitIfDue(comparison, row, limits);
+    }
+    for (const [broker, partitions] of silent) {
+      this.#logger.warn("running broker has not reported its logs; its replicas count as absent", {
+        broker,
+        partitions,
+      });
     }
     for (const [broker, partitions] of questions) if (partitions.length > 0) this.#ask(broker, partitions);
   }
@@ -212,6 +254,27 @@ export class LogComparison {
       const end = ends.find((one) => one.broker === broker && one.isUnreadable !== true);
       return end?.brokerEpoch !== state.brokers.get(broker)?.epoch;
     });
+  }
+
+  /** Records an unreadable log for each process that has been silent for too long, and returns these brokers. */
+  #expireSilence(comparison: Comparison, missing: readonly BrokerId[]): BrokerId[] {
+    const { ends, silentSinceMs } = comparison;
+    const nowMs = this.#clock.monotonic();
+    const { brokers } = this.#links.state();
+    const silent = missing
+      .map((broker) => ({ broker, brokerEpoch: brokers.get(broker)!.epoch }))
+      .filter(({ brokerEpoch }) => !ends.some((end) => end.brokerEpoch === brokerEpoch));
+    for (const epoch of silentSinceMs.keys()) {
+      if (!silent.some(({ brokerEpoch }) => brokerEpoch === epoch)) silentSinceMs.delete(epoch);
+    }
+    const expired = silent.filter(
+      ({ brokerEpoch }) => nowMs - getOrCreate(silentSinceMs, brokerEpoch, () => nowMs) >= SILENCE_MS_MAX,
+    );
+    for (const process of expired) {
+      const others = comparison.ends.filter(({ broker }) => broker !== process.broker);
+      comparison.ends = others.concat({ ...process, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET, isUnreadable: true });
+    }
+    return expired.map(({ broker }) => broker);
   }
 
   /** A broker without a session is queried when it registers. */
@@ -248,9 +311,10 @@ export class LogComparison {
     const findings = findingsOf(state, row, comparison.ends);
     const ageMs = (sinceMs: number | null): number => (sinceMs === null ? -1 : this.#clock.monotonic() - sinceMs);
     const responseMs = (broker: BrokerId): number => ageMs(comparison.respondedAtMs.get(broker) ?? null);
-    const isWaiting = findings.wait.brokers.length > 0 || !findings.isAnswered;
+    const isWaiting = findings.wait.brokers.length > 0 || findings.unanswered.length > 0;
     const isExpired =
       isWaiting && hasWaitExpired(findings, { responseMs, lossMs: ageMs(comparison.lossSinceMs) }, limits);
+    if (isWaiting && this.#mayReconnect(row)) return;
     const isDue = mayElect(state, findings, { isExpired });
     if (isDue ? this.#awaitsExtension(comparison, findings) : findings.row === row) return;
     comparison.isSubmitted = true;

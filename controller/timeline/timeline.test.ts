@@ -136,7 +136,7 @@ describe("an offline partition", () => {
     const cluster = await started([1, 2], { "min.insync.replicas": "1", "unclean.leader.election.enable": isEnabled });
     await kill(cluster, 2, 1);
     const elect = async (): Promise<void> => {
-      await restart(cluster, 2);
+      await cluster.join(Object.assign(new FakeBroker(2, { incarnation: "2b" as Incarnation }), { logEnd: 10 }));
       await cluster.admin({ kind: "electLeaders", election: "unclean", partitions: null });
     };
     expect((await eventsDuring(cluster, elect)).at(-1)).toBe(`${cause}(): elected t[0], possible-loss t[0]`);

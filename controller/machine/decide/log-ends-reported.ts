@@ -20,12 +20,12 @@ export function decideLogEndsReported(state: State, event: Extract<Event, { kind
 }
 
 export function mayElect(state: State, findings: Findings, { isExpired }: { isExpired: boolean }): boolean {
-  const { row, ends, wait, isAnswered } = findings;
+  const { row, ends, wait, unanswered } = findings;
   // A replica that needs no comparison is about to be elected.
   const hasEligible = row.elr.some((broker) => !isUncompared(row, broker) && canReportEnd(state, row, broker));
   if (ends.length === 0 || row.isr.length > 0 || hasEligible) return false;
   // An older broker does not respond for a log that it cannot open.
-  if (!isAnswered) return isExpired && !comparesLogs(state);
+  if (unanswered.length > 0) return isExpired && !comparesLogs(state);
   if (wait.brokers.length === 0 || isExpired) return true;
   // A replica that is still being added may be empty. Only an administrator may elect it.
   const hasOriginal = ends.some(({ broker }) => !row.adding.includes(broker));

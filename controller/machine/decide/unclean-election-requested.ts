@@ -8,14 +8,16 @@ import { type Decision, decided } from "../decision.ts";
 import type { Event, ReplicaEnd } from "../events.ts";
 import { electBestLog } from "../log-comparison/election.ts";
 import { findingsOf } from "../log-comparison/findings.ts";
+import { SILENCE_MS_MAX } from "../log-comparison/wait-limits.ts";
 import { canReportEnd } from "../offline-partitions.ts";
 import { elect, ledAlone, revised } from "../partition-election.ts";
 import { originalOf } from "../reassignment.ts";
 import { allPartitions, hasLeader, type State, topicByName } from "../state.ts";
 
 type Answered = Extract<AdminResponse, { kind: "electLeaders" }>["partitions"][number];
+type Result = Pick<Answered, "errorCode" | "errorMessage">;
 
-/** A person accepts that records may be lost: the live replica with the longest known log leads. */
+/** An administrator accepts the loss of the records that only absent replicas have. The best running replica leads. */
 export function decideUncleanElectionRequested(
   state: State,
   event: Extract<Event, { kind: "uncleanElectionRequested" }>,
@@ -26,33 +28,29 @@ export function decideUncleanElectionRequested(
   const partitions: Answered[] = [];
   for (const asked of event.partitions ?? offlinePartitions(state)) {
     const { topic, row } = find(state, asked);
-    const outcome = topic === null || row === null ? null : electUnclean(state, { topic, row }, ends);
-    if (row !== null && outcome !== null && typeof outcome !== "number" && !done.has(nameOf(row))) {
-      done.add(nameOf(row));
+    const outcome = topic === null || row === null ? UNKNOWN : electUnclean(state, { topic, row }, ends);
+    const isRejected = "errorCode" in outcome;
+    if (!isRejected && !done.has(nameOf(outcome))) {
+      done.add(nameOf(outcome));
       changes.push({ kind: "partition", row: outcome });
     }
-    partitions.push({ ...asked, ...answerOf(outcome) });
+    partitions.push({ ...asked, ...(isRejected ? outcome : ELECTED) });
   }
   return decided(changes, { kind: "admin", response: { kind: "electLeaders", partitions } });
 }
 
 const nameOf = ({ topicId, partition }: PartitionName): string => `${topicId satisfies TopicId}/${partition}`;
 
-function answerOf(outcome: PartitionRow | number | null): { errorCode: number; errorMessage: string | null } {
-  switch (outcome) {
-    case null:
-      return { errorCode: kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: "No such partition." };
-    case kafkaErrors.ELECTION_NOT_NEEDED:
-      return { errorCode: kafkaErrors.ELECTION_NOT_NEEDED, errorMessage: "The partition already has a leader." };
-    case kafkaErrors.ELIGIBLE_LEADERS_NOT_AVAILABLE:
-      return {
-        errorCode: kafkaErrors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
-        errorMessage: "No replica of the partition is online.",
-      };
-    default:
-      return { errorCode: kafkaErrors.NONE, errorMessage: null };
-  }
-}
+const ELECTED: Result = { errorCode: kafkaErrors.NONE, errorMessage: null };
+const UNKNOWN: Result = { errorCode: kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: "No such partition." };
+const NOT_NEEDED: Result = {
+  errorCode: kafkaErrors.ELECTION_NOT_NEEDED,
+  errorMessage: "The partition already has a leader.",
+};
+const unavailable = (errorMessage: string): Result => ({
+  errorCode: kafkaErrors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
+  errorMessage,
+});
 
 function* offlinePartitions(state: State): Generator<{ topic: string; partition: number }> {
   for (const { topic, row } of allPartitions(state)) {
@@ -70,14 +68,20 @@ function electUnclean(
   state: State,
   { topic, row }: { topic: TopicRow; row: PartitionRow },
   ends: ReadonlyMap<string, readonly ReplicaEnd[]>,
-): PartitionRow | number {
-  if (hasLeader(row)) return kafkaErrors.ELECTION_NOT_NEEDED;
+): PartitionRow | Result {
+  if (hasLeader(row)) return NOT_NEEDED;
   const circumstances = circumstancesOf(state, topic);
   const clean = elect(row, row, { ...circumstances, isUncleanAllowed: false });
   if (hasLeader(clean)) return clean;
   const findings = findingsOf(state, row, ends.get(nameOf(row)) ?? []);
+  if (findings.unanswered.length > 0) {
+    return unavailable(
+      `The running replica on broker ${findings.unanswered.join(", ")} has not reported its log, which may be the ` +
+        `best one. Retry: a replica counts as absent after ${SILENCE_MS_MAX / 1000} s without a response.`,
+    );
+  }
   if (findings.ends.length > 0) return revised(row, electBestLog(state, findings));
   // Replicas that are only being added come last, because they may be empty.
   const any = [...row.elr, ...originalOf(row), ...row.adding].find((broker) => canReportEnd(state, row, broker));
-  return any === undefined ? kafkaErrors.ELIGIBLE_LEADERS_NOT_AVAILABLE : ledAlone(row, any);
+  return any === undefined ? unavailable("No replica of the partition is online.") : ledAlone(row, any);
 }

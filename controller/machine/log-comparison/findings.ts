@@ -15,8 +15,8 @@ export interface Findings {
   /** The readable logs of the registered processes. */
   readonly ends: readonly ReplicaEnd[];
   readonly wait: ElectionWait;
-  /** Every live replica has responded. */
-  readonly isAnswered: boolean;
+  /** The live replicas that have not responded. */
+  readonly unanswered: readonly BrokerId[];
 }
 
 /** @param offline  has no leader. */
@@ -30,7 +30,8 @@ export function findingsOf(state: State, offline: PartitionRow, reported: readon
   const attendance = { isPresent, comparesLogs: comparesLogs(state) };
   // The members of a partition that is being restored start with empty logs.
   const row = attendance.comparesLogs && offline.awaitsRestore !== true ? withProvenLosses(offline, ends) : offline;
-  return { row, ends, wait: electionWaitOf(row, attendance), isAnswered: responses.length === live.length };
+  const unanswered = live.filter((id) => !responses.some(({ broker }) => broker === id));
+  return { row, ends, wait: electionWaitOf(row, attendance), unanswered };
 }
 
 /** Moves ELR members whose logs end below a high watermark to `lost`, and records a loss that all logs share. */

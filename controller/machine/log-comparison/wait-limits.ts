@@ -2,6 +2,9 @@ import type { BrokerId } from "#base/ids.ts";
 import type { WaitLimits } from "#contract/config-values.ts";
 import type { Findings } from "./findings.ts";
 
+/** A running replica that has not responded for this long counts as absent, like one that cannot open its log. */
+export const SILENCE_MS_MAX = 30_000;
+
 export interface WaitAges {
   /** Since the broker first reported its log; −1 if it has not. */
   responseMs(broker: BrokerId): number;

@@ -3,8 +3,10 @@ import {
   brokerEpoch,
   brokerId,
   controllerEpoch,
+  FIRST_OFFSET,
   type Incarnation,
   leaderEpoch,
+  NO_EPOCH,
   offset,
   partitionEpoch,
   partitionIndex,
@@ -23,7 +25,7 @@ import { apply } from "../apply.ts";
 import type { Change } from "../changes.ts";
 import { decide } from "../decide.ts";
 import type { EventResult } from "../decision.ts";
-import type { Event } from "../events.ts";
+import type { Event, PartitionEnds } from "../events.ts";
 import { checkInvariants } from "../invariants.ts";
 import { drainMoves, rebalanceMoves } from "../relocations.ts";
 import { movesFromDamaged, preferredStanding } from "../leader-moves.ts";
@@ -328,7 +330,8 @@ export class Scenario {
           const [topic, partition] = split(word, "-");
           return { topic, partition: Number(partition) };
         });
-        return { kind: "uncleanElectionRequested", partitions: partitions.length === 0 ? null : partitions, ends: [] };
+        const ends = unreadableEnds(this.#state);
+        return { kind: "uncleanElectionRequested", partitions: partitions.length === 0 ? null : partitions, ends };
       }
       default:
         return null;
@@ -519,4 +522,11 @@ export function replay(transcript: string): string {
 function locationOf([id, place]: readonly [string, string]) {
   const [rack = "", node] = place.split("/");
   return { broker: brokerId(Number(id)), rack: rack || null, ...(node === undefined ? {} : { node }) };
+}
+
+/** Every broker has responded, but none could open its logs. */
+function unreadableEnds(state: State): PartitionEnds[] {
+  const tail = { lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET, isUnreadable: true };
+  const ends = [...state.brokers.values()].map(({ id, epoch }) => ({ ...tail, broker: id, brokerEpoch: epoch }));
+  return [...allPartitions(state)].map(({ row: { topicId, partition } }) => ({ topicId, partition, ends }));
 }
