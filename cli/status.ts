@@ -11,6 +11,7 @@ import { type DamagedPartition, damageLines } from "./damage/damage-report.ts";
 import type { ClusterFile } from "./local/cluster-file.ts";
 import { controllerStatus } from "./local/controller-client.ts";
 import { controllerLiveness } from "./local/process-liveness.ts";
+import { lossLines } from "./loss-report.ts";
 import { balancingLines, healingLines } from "./reassign/moves-report.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { recoveryAdvice } from "./terminal/recovery-advice.ts";
@@ -101,7 +102,7 @@ function report(
   lines.push(...waitLines(answer, data), ...tieringLines(answer.tiering, { data }));
   lines.push(...disabledBackupLines(answer.disabledBackup));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
-  lines.push(...setAsideLines(answer.brokers));
+  lines.push(...lossLines(answer), ...setAsideLines(answer.brokers));
   lines.push(...damageLines(damaged, { data, isDataNamed: true }));
   return `${lines.map(printable).join("\n")}\n`;
 }

@@ -20,6 +20,7 @@ import { MovePlanner } from "./moves/move-planner.ts";
 import { PreferredLeaders } from "./moves/preferred-leaders.ts";
 import { Reassigner } from "./moves/reassigner.ts";
 import { LogComparison } from "./recovery/log-comparison.ts";
+import { LossChecks } from "./recovery/loss-checks.ts";
 import { BrokerSessions } from "./sessions/broker-sessions.ts";
 import { FailureDetector, type LostBroker } from "./sessions/failure-detector.ts";
 import type { MetadataFeed } from "./sessions/metadata-feed.ts";
@@ -73,6 +74,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const detector = new FailureDetector(ports, { sessionTimeoutMs, onLost });
   const handOvers = new HandOvers(ports, { submit, send });
   const comparison = new LogComparison(ports, { submit, state, send });
+  const lossChecks = new LossChecks(ports, { submit, state, askEnds: (id, names) => comparison.askEnds(id, names) });
   const { controllerEpoch } = queue.state.version;
   const events: EventFeed = new EventFeed(ports, { controllerEpoch, receivers: () => sessions.registered() });
   const backupReports = new BackupReports(ports, queue);
@@ -109,5 +111,5 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const previews = new Previews(planner);
   const raises = new ReplicationRaises(ports.clock, host);
   const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner, automaticMoves, balancer, raises];
-  return { ...shared, balancer, previews, sessions, reassigner, automaticMoves, tasks };
+  return { ...shared, balancer, previews, sessions, reassigner, automaticMoves, tasks: [...tasks, lossChecks] };
 }

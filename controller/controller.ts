@@ -13,6 +13,7 @@ import {
   type ControllerAnnouncement,
   type Delta,
   HEARTBEAT_INTERVAL_MS,
+  type PartitionName,
 } from "#contract/control.ts";
 import type { ControllerCondition, ControllerStatus, MetadataProblem } from "#contract/controller-status.ts";
 import { isNewer, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
@@ -396,16 +397,21 @@ export class Controller {
     active.events.onCommitted(before, steps);
   }
 
-  #report({ elected, offline, unclean }: ElectionCounts): void {
+  #report({ elected, offline, unclean, lossless }: ElectionCounts): void {
     if (elected > 0) this.#ports.logger.info("leaders elected", { partitions: elected });
     if (offline > 0) this.#ports.logger.warn("partitions are offline, waiting for a leader", { partitions: offline });
-    if (unclean.length === 0) return;
-    this.#uncleanElections += unclean.length;
-    const names = unclean.slice(0, NAMED_MAX).map(({ topicId, partition }) => `${topicId}-${partition}`);
-    this.#ports.logger.warn("elected replicas that may lack acknowledged records", {
-      partitions: unclean.length,
-      names,
+    const fieldsOf = (partitions: readonly PartitionName[]): Record<string, unknown> => ({
+      partitions: partitions.length,
+      names: partitions.slice(0, NAMED_MAX).map(({ topicId, partition }) => `${topicId}-${partition}`),
     });
+    this.#uncleanElections += unclean.length;
+    if (unclean.length > 0) {
+      this.#ports.logger.warn("elected replicas that may lack acknowledged records", fieldsOf(unclean));
+    }
+    if (lossless.length > 0) {
+      const message = "nothing was lost in an unclean election: the leader has every record of the returned replicas";
+      this.#ports.logger.info(message, fieldsOf(lossless));
+    }
   }
 
   #onLost(lost: readonly LostBroker[], cause: LossCause): void {

@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { Registry } from "prom-client";
 import { registerMetrics } from "#adapters/metrics-registry.ts";
-import { brokerId, controllerEpoch } from "#base/ids.ts";
+import { brokerId, controllerEpoch, leaderEpoch } from "#base/ids.ts";
 import { Metrics } from "#base/metrics.ts";
 import { addControllerMetrics, type MeasuredCluster } from "./cluster-metrics.ts";
 import { brokerWith, idOf, overviewWith, partitionWith } from "./reconcilers/testing/fake-controls.ts";
@@ -23,7 +23,12 @@ test("a controller tells of its cluster's brokers and partitions, by the cluster
       version: { controllerEpoch: controllerEpoch(3), sequence: 9 },
       uncleanElections: 1,
       brokers: [brokerWith(0), brokerWith(1), brokerWith(2, { isFenced: true })],
-      partitions: [partition(0, [0, 1, 2]), partition(1, [1]), partition(-1, []), partition(0, [0, 1], [3])],
+      partitions: [
+        { ...partition(0, [0, 1, 2]), lossCheck: { leaderEpoch: leaderEpoch(0), result: "none" } },
+        partition(1, [1]),
+        partition(-1, []),
+        partition(0, [0, 1], [3]),
+      ],
       deletions: ["b", "c"].map((name) => ({ topicId: idOf(name), name, waitingFor: [] })),
     }),
     heap: { usedBytes: 5, limitBytes: 8 },
@@ -51,6 +56,9 @@ test("a controller tells of its cluster's brokers and partitions, by the cluster
     `tidemark_controller_partitions_without_intact_copy{${of}} 0`,
     `tidemark_controller_deletions{${of}} 2`,
     `tidemark_controller_unclean_elections_total{${of}} 1`,
+    `tidemark_controller_partitions_elected_uncleanly{${of},loss="pending"} 0`,
+    `tidemark_controller_partitions_elected_uncleanly{${of},loss="possible"} 0`,
+    `tidemark_controller_partitions_elected_uncleanly{${of},loss="none"} 1`,
     `tidemark_controller_heap_bytes{${of}} 5`,
     `tidemark_controller_heap_limit_bytes{${of}} 8`,
     `tidemark_controller_restarts_total{${of},reason="outOfMemory"} 2`,

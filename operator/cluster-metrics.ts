@@ -1,4 +1,5 @@
 import type { Labels, Metrics, Sample } from "#base/metrics.ts";
+import { LOSS_RESULTS } from "#contract/loss-check.ts";
 import type { SupervisedController } from "./hosting/supervised-controller.ts";
 import { addMoveMetrics } from "./move-metrics.ts";
 import type { ClusterOverview } from "./ports/cluster-overview.ts";
@@ -75,6 +76,7 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
     "Unclean leader elections since this controller became active.",
     each(({ uncleanElections }) => uncleanElections),
   );
+  addLossGauge(metrics, clusters);
   addMoveMetrics(metrics, () =>
     Array.from(clusters(), (one) => ({ labels: labelsOf(one), overview: one.lastOverview })),
   );
@@ -94,6 +96,18 @@ function addDamageGauges(
     "Partitions with offsets that no replica can read.",
     (one) => one.partitions.noIntactCopy.count,
   );
+}
+
+function addLossGauge(metrics: Metrics, clusters: () => Iterable<MeasuredCluster>): void {
+  const help =
+    "Partitions with a recent unclean election, by its loss of records: pending (awaited replicas have not " +
+    "returned), possible, none. The last two are kept for an hour.";
+  metrics.gauge("tidemark_controller_partitions_elected_uncleanly", help, function* () {
+    for (const one of clusters()) {
+      const { lossResults } = one.lastOverview;
+      for (const loss of LOSS_RESULTS) yield { labels: { ...labelsOf(one), loss }, value: lossResults[loss] ?? 0 };
+    }
+  });
 }
 
 function addHostingMetrics(metrics: Metrics, clusters: () => Iterable<MeasuredCluster>): void {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
-import { brokerId, leaderEpoch, offset } from "#base/ids.ts";
+import { brokerId, controllerEpoch, leaderEpoch, offset } from "#base/ids.ts";
 import { TestCluster } from "./testing/test-cluster.ts";
 
 let cluster: TestCluster;
@@ -66,4 +66,27 @@ test("a replica of an offline partition reports no log end while its writes are 
     return cluster.said.at(-1)?.message;
   });
   expect(reports).toMatchObject([{ ends: [{ logEnd: 6 }] }, { ends: [{ isUnreadable: true }] }]);
+});
+
+test("an awaited replica reports the log with which it returned, also after it has caught up", async () => {
+  await cluster.kill(3);
+  await cluster.elect(2, [1, 2]);
+  const elected = { lastEpoch: leaderEpoch(1), logEnd: offset(5) };
+  const pending = { result: "pending", controllerEpoch: controllerEpoch(1), elected } as const;
+  const { leaderEpoch: lossyEpoch } = cluster.row;
+  const awaited = [1, 3].map((id) => ({ broker: brokerId(id) }));
+  await cluster.commit({ lossCheck: { ...pending, leaderEpoch: lossyEpoch, awaited } });
+  await cluster.clock.advance(100);
+  cluster.produce(2, "f");
+  await cluster.startBroker(3);
+  await cluster.clock.advance(1000);
+  const reports = [3, 1].map((id) => {
+    cluster.manager(id).onDirective({ type: "queryLogEnds", query: 1, partitions: [cluster.row] });
+    return cluster.said.at(-1)?.message;
+  });
+  // Broker 1 was already following the leader when it learned of the check.
+  expect(reports).toMatchObject([
+    { ends: [{ logEnd: 6, returned: elected }] },
+    { ends: [{ logEnd: 6, returned: undefined }] },
+  ]);
 });

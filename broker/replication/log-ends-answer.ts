@@ -6,6 +6,7 @@ import type { ClusterView, ControllerLink } from "./cluster-view.ts";
 import type { RecordKeeper } from "./follower/possibly-committed.ts";
 import { logTailOf } from "./log-tail.ts";
 import type { Replica } from "./replica.ts";
+import { returnedLogOf } from "./returned-logs.ts";
 
 interface AskedBroker {
   readonly me: BrokerId;
@@ -27,7 +28,8 @@ export function logEndsOf(broker: AskedBroker, query: QueryLogEnds): LogEnds {
     if (replica !== undefined && replica.damageReport.failure === undefined && !isUnsettled) {
       const { missingEnd, start } = replica;
       const strandedEnd = broker.keeper?.pending.endOf(replica);
-      return [{ topicId, partition, ...logTailOf(replica), missingEnd, strandedEnd, logStart: start.propagated }];
+      const tail = { ...logTailOf(replica), missingEnd, strandedEnd, logStart: start.propagated };
+      return [{ topicId, partition, ...tail, returned: returnedLogOf(replica) }];
     }
     // A directory that cannot be opened may hold committed records, so it counts like a broker that is down.
     const empty = { topicId, partition, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET };

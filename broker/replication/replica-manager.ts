@@ -35,6 +35,7 @@ import { RemovedReplicas } from "./removed-replicas.ts";
 import { Replica } from "./replica.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaTable } from "./replica-table.ts";
+import { noteReturn } from "./returned-logs.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { TopicTraffics } from "./topic-traffic.ts";
 import { Upkeep, type UpkeepOptions } from "./cleanup/upkeep.ts";
@@ -371,6 +372,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       if (replica !== undefined) this.#setAside(replica, "the partition is no longer assigned to this broker");
       return;
     }
+    if (replica !== undefined) noteReturn(replica, row, this.me);
     if (replica !== undefined) return this.#applyRow(replica, row);
     const topic = this.cluster.topic(topicId)?.name;
     if (topic === undefined) return;

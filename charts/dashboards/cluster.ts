@@ -29,7 +29,8 @@ const now = [
   }),
   stat({
     title: "Unclean elections",
-    description: "In the last 24 hours. Each may have lost acknowledged records.",
+    description:
+      "In the last 24 hours. Each may have lost acknowledged records, unless 'Loss in unclean elections' shows none.",
     query: `max(increase(tidemark_controller_unclean_elections_total${ofController()}[1d]))`,
     badFrom: 1,
   }),
@@ -241,6 +242,13 @@ const damage = [
       { query: `sum by (pod) (tidemark_replicas_failed${c})`, legend: "{{pod}} failed" },
       { query: `sum by (pod) (increase(tidemark_damage_found_total${c}[$__rate_interval]))`, legend: "{{pod}} found" },
     ],
+  }),
+  graph({
+    title: "Loss in unclean elections",
+    description:
+      "Partitions by result. pending: awaited replicas have not returned. none: nothing was lost. " +
+      "Runbook: tidemark-unclean-election.",
+    lines: [{ query: controllerGauge("tidemark_controller_partitions_elected_uncleanly", "loss"), legend: "{{loss}}" }],
   }),
   graph({
     title: "Oldest unsynced record",

@@ -17,6 +17,7 @@ const managed = { tidemark_namespace: "shop", tidemark_cluster: "log" };
 const broker = `namespace="shop",tidemark_cluster="log",pod="log-broker-0"`;
 const other = `namespace="shop",tidemark_cluster="log",pod="log-broker-1"`;
 const controller = `tidemark_namespace="shop",tidemark_cluster="log"`;
+const electedUncleanly = "tidemark_controller_partitions_elected_uncleanly";
 
 export const cases: readonly Case[] = [
   {
@@ -61,6 +62,31 @@ export const cases: readonly Case[] = [
     alert: "TidemarkUncleanElection",
     series: { [`tidemark_controller_unclean_elections_total{${controller}}`]: "0x4 1x40" },
     firesAtMinute: 6,
+    clearAtMinute: 25,
+    labels: managed,
+  },
+  {
+    // The late replica returns after a failover of the controller, and shows that nothing was lost.
+    alert: "TidemarkUncleanElection",
+    series: {
+      [`tidemark_controller_unclean_elections_total{${controller},pod="a"}`]: "0x4 1x1 stale",
+      [`${electedUncleanly}{${controller},pod="a",loss="pending"}`]: "0x4 1x1 stale",
+      [`${electedUncleanly}{${controller},pod="b",loss="pending"}`]: "_x7 1x2 0x30",
+      [`${electedUncleanly}{${controller},pod="b",loss="none"}`]: "_x7 0x2 1x30",
+    },
+    firesAtMinute: 9,
+    clearAtMinute: 10,
+    labels: managed,
+  },
+  {
+    // Only one of two partitions has lost nothing.
+    alert: "TidemarkUncleanElection",
+    series: {
+      [`tidemark_controller_unclean_elections_total{${controller}}`]: "0x4 2x40",
+      [`${electedUncleanly}{${controller},loss="possible"}`]: "0x6 1x40",
+      [`${electedUncleanly}{${controller},loss="none"}`]: "0x6 1x40",
+    },
+    firesAtMinute: 15,
     clearAtMinute: 25,
     labels: managed,
   },

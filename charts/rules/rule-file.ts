@@ -25,7 +25,7 @@ const words = new Set(
   [
     "and or unless by without on ignoring group_left group_right offset bool inf nan",
     "min_over_time max_over_time sum min max avg count topk bottomk quantile stddev rate irate increase delta deriv",
-    "histogram_quantile absent clamp_min clamp_max label_replace vector time",
+    "last_over_time histogram_quantile absent clamp_min clamp_max label_replace vector time",
   ]
     .join(" ")
     .split(" "),

@@ -48,6 +48,7 @@ export const CAUSES: Readonly<Record<EventCause, CauseWording>> = {
   "unclean-election-requested": warning("election", () => "an administrator requested an unclean leader election"),
   "log-comparison": info("election", () => "no replica was known to be complete, so their logs were compared"),
   "log-comparison-timeout": warning("election", () => "log comparison timed out while replicas were still missing"),
+  "loss-check": info("election", (who) => `the log on ${who} was compared with the log of an unclean election`),
   "log-conflict": warning("repair", (who) => `the log on ${who} conflicted with the leader's log`),
   "damage-found": warning("repair", (who) => `${who} found damaged records`),
   "damage-cleared": info("repair", (who) => `the damage on ${who} was repaired or skipped`),
@@ -101,6 +102,7 @@ const effect = (severity: Severity, singular: string, plural = singular): Effect
 export const EFFECTS: Readonly<Record<EventEffect, EffectWording>> = {
   offline: effect("error", "went offline"),
   "possible-loss": effect("error", "may have lost acknowledged records"),
+  "no-loss": effect("info", "lost no acknowledged records"),
   "records-discarded": effect("error", "lost the records that no replica could read"),
   "under-min-isr": effect("error", "is below min.insync.replicas", "are below min.insync.replicas"),
   "awaits-store": effect("warning", "waits for the object store", "wait for the object store"),

@@ -147,7 +147,8 @@ export interface IsrProposal extends PartitionName {
 export interface LogEnds {
   readonly type: "logEnds";
   readonly query: number;
-  readonly ends: readonly (PartitionName & LogTail)[];
+  /** `returned`: the intact log with which a replica that the row's `lossCheck` awaits has returned. */
+  readonly ends: readonly (PartitionName & LogTail & { readonly returned?: LogTail | undefined })[];
 }
 
 /**

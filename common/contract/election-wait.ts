@@ -40,6 +40,13 @@ export const isUncompared = (row: PartitionRow, broker: BrokerId): boolean =>
 export const awaitedReplicas = ({ replicas, lost, incomplete = [] }: PartitionRow): readonly BrokerId[] =>
   lost.every((broker) => incomplete.includes(broker)) ? replicas : lost;
 
+/** The replicas whose logs a clean election compares. @param row  has an ISR or ELR. */
+export function comparedReplicas({ replicas, isr, elr, lost, minIsr }: PartitionRow): readonly BrokerId[] {
+  const eligible = [...isr, ...elr];
+  // A member that may have lost records, or its whole disk, cannot confirm the candidate's log end.
+  return lost.length > 0 || eligible.length < minIsr ? replicas : eligible;
+}
+
 /** @param row  has no leader. */
 export function electionWaitOf(row: PartitionRow, attendance: Attendance): ElectionWait {
   const wait = (reason: WaitReason, awaited: readonly BrokerId[]): ElectionWait => ({
@@ -47,11 +54,7 @@ export function electionWaitOf(row: PartitionRow, attendance: Attendance): Elect
     brokers: awaited.filter((broker) => !attendance.isPresent(broker)),
   });
   const eligible = [...row.isr, ...row.elr];
-  if (eligible.some((broker) => attendance.isPresent(broker))) {
-    // A member that may have lost records, or its whole disk, cannot confirm the candidate's log end.
-    const isUnconfirmed = row.lost.length > 0 || eligible.length < row.minIsr;
-    return wait("UncleanShutdown", isUnconfirmed ? row.replicas : eligible);
-  }
+  if (eligible.some((broker) => attendance.isPresent(broker))) return wait("UncleanShutdown", comparedReplicas(row));
   if (eligible.length > 0) return wait(row.missingEnd === undefined ? "EligibleReplicaDown" : "ProvenLoss", eligible);
   if (row.missingEnd !== undefined) return wait("ProvenLoss", row.replicas);
   const members = wait("PossibleLoss", awaitedReplicas(row));

@@ -112,10 +112,24 @@ export const replicaDamage = {
   unavailable: optional(offsetRanges),
   failure: optional(failureId),
 };
+const pendingLossCheck = object({
+  controllerEpoch: whole(0),
+  elected: object({
+    lastEpoch: whole(-1),
+    logEnd: whole(0),
+    highWatermark: optional(whole(0)),
+    earlierEpochs: optional(list(object({ epoch: whole(-1), endOffset: whole(0) }))),
+  }),
+  awaited: list(object({ broker: whole(0), brokerEpoch: optional(whole(0)) })),
+});
+const anyLossCheck = object({ leaderEpoch: whole(0), result: text });
+const lossCheck: Check = (value) =>
+  anyLossCheck(value) && ((value as { result: string }).result !== "pending" || pendingLossCheck(value));
 /** The fields of a partition's row that are absent while nothing has gone wrong. */
 export const partitionFaults = {
   damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))),
   lossyEpoch: optional(whole(0)),
+  lossCheck: optional(lossCheck),
   incomplete: optional(brokerIds),
   uncompared: optional(brokerIds),
   missingEnd: optional(whole(0)),

@@ -14,6 +14,7 @@ import type { Able } from "./abilities.ts";
 import type { BackupRow, CappedReplication, TopicRestore } from "./backup.ts";
 import type { MoveCause } from "./balancing.ts";
 import type { Substitute } from "./healing.ts";
+import type { LossCheck } from "./loss-check.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
 import type { RestoreRow } from "./restore.ts";
 import type { GroupConfigRow } from "./group-settings.ts";
@@ -81,6 +82,8 @@ export interface PartitionRow {
    * that was not clean, or by a log conflict (docs/adr/0043). Absent: none, or all replicas have been in sync since.
    */
   readonly lossyEpoch?: LeaderEpoch | undefined;
+  /** Whether the latest lossy election has lost records. Only reports use it. Absent: there was none recently. */
+  readonly lossCheck?: LossCheck | undefined;
   /**
    * The topic is tiered, and a leader was elected that may lack records which are in the object store. No leader serves
    * until it has compared its log with the manifest (`storeChecked`), or an administrator overrides that.

@@ -17,6 +17,7 @@ import { decideDrainRequested } from "./decide/drain-requested.ts";
 import { decideHandOverAnswered } from "./decide/hand-over-answered.ts";
 import { decideIsrProposed } from "./decide/isr-proposed.ts";
 import { decideLogEndsReported } from "./decide/log-ends-reported.ts";
+import { decideLossChecks } from "./decide/loss-checks.ts";
 import { decideManagedUserRemovalRequested } from "./decide/managed-user-removal-requested.ts";
 import { decideMovesPlanned } from "./decide/moves-planned.ts";
 import { decidePartitionsCreateRequested } from "./decide/partitions-create-requested.ts";
@@ -70,6 +71,10 @@ function decideEvent(state: State, event: Event): Decision {
       return decideSyncedReported(state, event);
     case "logEndsReported":
       return decideLogEndsReported(state, event);
+    case "lossChecksInherited":
+    case "lossChecksAnswered":
+    case "lossChecksExpired":
+      return decideLossChecks(state, event);
     case "handOverAnswered":
       return decideHandOverAnswered(state, event);
     case "setAsideReported":

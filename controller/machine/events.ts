@@ -63,6 +63,20 @@ export type Event =
     }
   /** `expired`: the wait whose time limit has passed, so that the best of the reported logs leads. */
   | { readonly kind: "logEndsReported"; readonly partition: PartitionEnds; readonly expired: WaitReason | null }
+  /** A controller has taken over rows that have a `lossCheck`. */
+  | { readonly kind: "lossChecksInherited" }
+  /** A broker has reported the logs with which it returned after lossy elections. Null: the log proves nothing. */
+  | {
+      readonly kind: "lossChecksAnswered";
+      readonly broker: BrokerId;
+      readonly brokerEpoch: BrokerEpoch;
+      readonly logs: readonly (PartitionName & { readonly returned: LogTail | null })[];
+    }
+  /** The results of these checks have been shown for long enough. */
+  | {
+      readonly kind: "lossChecksExpired";
+      readonly checks: readonly (PartitionName & { readonly leaderEpoch: LeaderEpoch })[];
+    }
   | {
       readonly kind: "handOverAnswered";
       readonly broker: BrokerId;

@@ -5,6 +5,7 @@ import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { damageOfReplicas } from "./damage.ts";
 import { type Membership, settleMembership } from "./elr.ts";
+import { withCurrentLossCheck } from "./log-comparison/current-loss-check.ts";
 
 /** What an election needs to know about the brokers. */
 export interface Circumstances {
@@ -21,7 +22,7 @@ export const nextLeaderEpoch = (row: PartitionRow): LeaderEpoch => leaderEpoch(r
 
 /** The changed row with its next partition epoch, or the same object when nothing differs. */
 export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "partitionEpoch">>): PartitionRow {
-  const next = tidied(withCurrentMove(withCurrentComparison({ ...row, ...changed })));
+  const next = tidied(withCurrentLossCheck(row, withCurrentMove(withCurrentComparison({ ...row, ...changed }))));
   const isSame =
     next.leader === row.leader &&
     next.leaderEpoch === row.leaderEpoch &&
@@ -29,6 +30,7 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     next.synced === row.synced &&
     next.damaged === row.damaged &&
     next.lossyEpoch === row.lossyEpoch &&
+    next.lossCheck === row.lossCheck &&
     next.missingEnd === row.missingEnd &&
     next.missedDeletion === row.missedDeletion &&
     next.moveCause === row.moveCause &&

@@ -80,8 +80,8 @@ export class LogComparison {
   #reconnectEndMs = Number.NEGATIVE_INFINITY;
   /** When each broker last finished an extension. Its other extensions may have been queued until then. */
   readonly #extendedAtMs = new Map<BrokerId, number>();
-  /** Callers of `askEnd`, by query. */
-  readonly #askers = new Map<number, (logEnd: Offset | null) => void>();
+  /** Callers of `askEnds`, by query. */
+  readonly #askers = new Map<number, (ends: LogEnds["ends"]) => void>();
 
   constructor(ports: { clock: Clock; logger: Logger }, links: ComparisonLinks) {
     this.#clock = ports.clock;
@@ -121,15 +121,21 @@ export class LogComparison {
 
   /** Queries one replica for its log end, outside any comparison. Resolves to null if there is no response. */
   async askEnd(broker: BrokerId, partition: PartitionName): Promise<Offset | null> {
-    const { promise, resolve } = Promise.withResolvers<Offset | null>();
+    const [end] = (await this.askEnds(broker, [partition])) ?? [];
+    return end === undefined || end.isUnreadable === true ? null : end.logEnd;
+  }
+
+  /** Like `askEnd`, for several partitions. */
+  async askEnds(broker: BrokerId, partitions: readonly PartitionName[]): Promise<LogEnds["ends"] | null> {
+    const { promise, resolve } = Promise.withResolvers<LogEnds["ends"] | null>();
     const query = this.#query + 1;
     this.#askers.set(query, resolve);
     const timer = this.#clock.after(RETRY_MS, () => resolve(null));
-    this.#ask(broker, [partition]);
-    const logEnd = await promise;
+    this.#ask(broker, partitions);
+    const ends = await promise;
     timer.cancel();
     this.#askers.delete(query);
-    return logEnd;
+    return ends;
   }
 
   onCommitted(changes: readonly Change[]): void {
@@ -145,8 +151,7 @@ export class LogComparison {
   }
 
   onLogEnds({ broker, epoch: brokerEpoch }: SessionHolder, message: LogEnds): void {
-    const [first] = message.ends;
-    this.#askers.get(message.query)?.(first === undefined || first.isUnreadable === true ? null : first.logEnd);
+    this.#askers.get(message.query)?.(message.ends);
     const answered: Comparison[] = [];
     for (const { topicId, partition, ...tail } of message.ends) {
       const comparison = this.#open.get(partitionKey({ topicId, partition }));

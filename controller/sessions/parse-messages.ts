@@ -224,6 +224,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
         logStart: optional(whole(0)),
         strandedEnd: optional(whole(0)),
         isUnreadable: optional(flag),
+        returned: optional(object({ lastEpoch: whole(-1), logEnd: whole(0) })),
       }),
     ),
   }),

@@ -52,6 +52,8 @@ export function commonCause(state: State, event: Event): Cause | null {
       return handOverCause(event);
     case "logEndsReported":
       return comparisonCause(state, event);
+    case "lossChecksAnswered":
+      return because("loss-check", event.broker);
     case "conflictChecked":
       return because("log-conflict", event.conflict.follower);
     case "damageReported":

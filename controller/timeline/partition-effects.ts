@@ -3,6 +3,7 @@ import type { EventEffect } from "#contract/cluster-events.ts";
 import { isSameList } from "#contract/packed-partitions.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { isProvenLossless } from "../machine/election-counts.ts";
 import { isReassigning, originalOf, targetOf } from "../machine/reassignment.ts";
 import { hasLeader } from "../machine/state.ts";
 
@@ -18,6 +19,7 @@ export function effectsOf(revision: Revision): EventEffect[] {
   const effects: EventEffect[] = [];
   if (after.leader !== before.leader) effects.push(hasLeader(after) ? "elected" : "offline");
   if (isLossy(revision)) effects.push("possible-loss");
+  if (isProvenLossless(revision)) effects.push("no-loss");
   if (hasLeader(before) && hasLeader(after)) effects.push(...isrEffects(revision));
   else if (hasLeader(after) && isUnderMinIsr(after)) effects.push("under-min-isr");
   const reassignment = reassignmentEffect(revision);

@@ -2,6 +2,7 @@ import type { BrokerId, TopicId } from "#base/ids.ts";
 import { addCount } from "#base/maps.ts";
 import type { RegisteredBroker } from "#contract/controller-status.ts";
 import { misplacedReplica, shareNode } from "#contract/failure-domains.ts";
+import { type LossResult, lossResultOf } from "#contract/loss-check.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { StopLimit } from "../ports/cluster-overview.ts";
 import { mark, type Step } from "./counts.ts";
@@ -25,6 +26,7 @@ export class Census {
   readonly unconfirmed = new Map<BrokerId, number>();
   readonly retained = new Map<BrokerId, number>();
   readonly factors = new Map<number, number>();
+  readonly lossResults = new Map<LossResult, number>();
   readonly unsettled = new Set<PartitionRow>();
   readonly misplaced = new Set<PartitionRow>();
   readonly crowded = new Set<PartitionRow>();
@@ -79,6 +81,8 @@ export class Census {
       for (const broker of row.removed) addCount(this.retained, broker, step);
     }
     addCount(this.factors, targetFactor(row), step);
+    const lossResult = lossResultOf(row);
+    if (lossResult !== null) addCount(this.lossResults, lossResult, step);
     if (isUnsettled(row)) mark(this.unsettled, row, step);
     if (this.#locations !== "") this.#stepNodes(row, step);
     this.#shared?.census.step(row, step);

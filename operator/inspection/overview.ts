@@ -84,6 +84,7 @@ export function overviewOf(
       ...problemsOf(unsettled, { view, tally }),
     },
     partitionsOutOfSync: unsettled.filter(({ isr, replicas }) => isr.length < replicas.length).length,
+    lossResults: Object.fromEntries(census.lossResults),
     urgentlyMissed: brokersIn(unsettled, (row) => [
       ...(isAtRisk(row) ? row.replicas.filter((id) => isMissing(row, id)) : []),
       ...(row.isr.some((id) => isOnlyRepairSource(row, id)) ? damagedBrokers(row) : []),

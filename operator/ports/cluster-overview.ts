@@ -2,6 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { BrokerStatus, ControllerStanding } from "#contract/controller-status.ts";
 import type { ElectionWait } from "#contract/election-wait.ts";
+import type { LossResult } from "#contract/loss-check.ts";
 import type { CurrentUser } from "#contract/managed-user.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { TopicRow } from "#contract/rows.ts";
@@ -101,6 +102,8 @@ export interface ClusterOverview extends Omit<ControllerStanding, "brokers"> {
   readonly partitions: PartitionHealth;
   /** Partitions with any replica outside the ISR, also one that is being added or removed. */
   readonly partitionsOutOfSync: number;
+  /** Partitions by the result of their `lossCheck`. Absent: 0. */
+  readonly lossResults: Readonly<Partial<Record<LossResult, number>>>;
   /** Brokers that are missing or damaged in partitions which cannot lose another one. */
   readonly urgentlyMissed: readonly BrokerId[];
   readonly stopLimits: readonly StopLimit[];

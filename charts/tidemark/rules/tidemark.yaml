@@ -45,6 +45,10 @@ groups:
       - alert: TidemarkUncleanElection
         expr: |-
           max by (tidemark_namespace, tidemark_cluster) (increase(tidemark_controller_unclean_elections_total[15m])) > 0
+          unless (
+            max by (tidemark_namespace, tidemark_cluster) (last_over_time(tidemark_controller_partitions_elected_uncleanly{loss="none"}[2m])) > 0
+            unless max by (tidemark_namespace, tidemark_cluster) (last_over_time(tidemark_controller_partitions_elected_uncleanly{loss!="none"}[2m])) > 0
+          )
         for: 0s
         labels:
           severity: critical

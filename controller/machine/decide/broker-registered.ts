@@ -10,6 +10,7 @@ import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { isIncomplete, settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
+import { checkAfterReturn } from "../log-comparison/loss-check.ts";
 import { comparesLogs } from "../offline-partitions.ts";
 import { type Circumstances, elect, revised } from "../partition-election.ts";
 import {
@@ -43,7 +44,8 @@ export function decideBrokerRegistered(state: State, event: Extract<Event, { kin
       known.heapLimitBytes === registration.heapLimitBytes;
     const broker = isWhole ? { ...known, isFenced: false } : recordOf(registration, known.epoch, known);
     const changes: Change[] = known.isFenced || !isWhole ? [{ kind: "broker", broker }] : [];
-    return decided(changes, { kind: "registered", brokerEpoch: known.epoch });
+    const checks = known.isFenced ? checksAfterReconnection(state, known) : [];
+    return decided([...checks, ...changes], { kind: "registered", brokerEpoch: known.epoch });
   }
   const epoch = brokerEpoch(state.nextBrokerEpoch);
   const entry: Change[] = [
@@ -102,6 +104,21 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
   };
 }
 
+function checksAfterReconnection(state: State, { id: broker, epoch: brokerEpoch }: BrokerRecord): Change[] {
+  return partitionsWhere(state, ({ lossCheck }) => lossCheck !== undefined).flatMap(({ row }) => {
+    const lossCheck = checkAfterReturn(state, row, { broker, brokerEpoch, isIntact: true });
+    return lossCheck === row.lossCheck ? [] : { kind: "partition", row: revised(row, { lossCheck }) };
+  });
+}
+
+function checkAfterRestart(state: State, { row, known, registration }: Restart): PartitionRow["lossCheck"] {
+  if (row.lossCheck === undefined) return undefined;
+  // `synced` describes the current ISR, so it says nothing about the page cache of a replica that was absent.
+  const isIntact =
+    known.storageId !== UNKNOWN_STORAGE && remainderOf(known, registration, { ...row, synced: false }) === "whole";
+  return checkAfterReturn(state, row, { broker: known.id, brokerEpoch: brokerEpoch(state.nextBrokerEpoch), isIntact });
+}
+
 function consequencesOf(state: State, known: BrokerRecord, registration: Registration): Change[] {
   const changes: Change[] = [];
   const mustCompare =
@@ -111,7 +128,12 @@ function consequencesOf(state: State, known: BrokerRecord, registration: Registr
     const damaged = damageAfterRestart(row, known, registration);
     const base = damaged === row.damaged ? row : { ...row, damaged };
     const circumstances = circumstancesOf(state, topic, { successor: successors?.get(row) });
-    const next = rowAfterRestart({ row: base, known, registration, mustCompare }, circumstances);
+    const restart = { row: base, known, registration, mustCompare };
+    const lossCheck = checkAfterRestart(state, restart);
+    const next = rowAfterRestart(
+      lossCheck === row.lossCheck ? restart : { ...restart, row: { ...base, lossCheck } },
+      circumstances,
+    );
     if (next !== row) changes.push({ kind: "partition", row: revised(row, { ...next, damaged }) });
   }
   return changes;

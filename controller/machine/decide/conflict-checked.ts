@@ -1,3 +1,4 @@
+import { possibleLoss } from "#contract/loss-check.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -19,8 +20,13 @@ export function decideConflictChecked(state: State, event: Checked): Decision {
     return decided([{ kind: "partition", row: next }], { kind: "moved", isMoved: next.leader !== broker });
   }
   // Records that an earlier lossy election discarded are already counted.
-  const isNewLoss = verdict === "superseded" && conflict.isCommitted && (row.lossyEpoch ?? -1) <= conflict.lastEpoch;
-  const next = isNewLoss ? revised(row, { lossyEpoch: row.leaderEpoch }) : row;
+  const isLoss = verdict === "superseded" && conflict.isCommitted;
+  const isNewLoss = isLoss && (row.lossyEpoch ?? -1) <= conflict.lastEpoch;
+  const lossyEpoch = isNewLoss ? row.leaderEpoch : row.lossyEpoch;
+  // A replica that the election did not wait for may have committed records too.
+  const isDisproved = isLoss && row.lossCheck !== undefined && row.lossCheck.result !== "possible";
+  const lossCheck = isDisproved ? possibleLoss(lossyEpoch ?? row.leaderEpoch) : row.lossCheck;
+  const next = isLoss ? revised(row, { lossyEpoch, lossCheck }) : row;
   return decided(next === row ? [] : [{ kind: "partition", row: next }], { kind: "truncate" });
 }
 

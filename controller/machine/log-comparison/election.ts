@@ -8,6 +8,7 @@ import { isLeaving, type State } from "../state.ts";
 import { greatestEnd, isCurrent, isLastIsrKnown, isLastMember } from "./best-log.ts";
 import type { Findings } from "./findings.ts";
 import { compareEnds } from "./log-order.ts";
+import { checkOfElection } from "./loss-check.ts";
 
 /**
  * Elects the best of the logs that were reported. The election is clean if one of them belongs to an ELR member, and no
@@ -19,10 +20,13 @@ export function electBestLog(state: State, findings: Findings): PartitionRow {
   assert(best !== null, "an election by log comparison has a candidate");
   const equal = ends.filter((end) => compareEnds(end, best) === 0).map(({ broker }) => broker);
   const winner = { leader: best.broker, equal, short: shortMembers(findings, best) };
-  const next = wait.reason === "UncleanShutdown" ? afterCrash(state, findings, winner) : afterLoss(findings, winner);
+  const led = wait.reason === "UncleanShutdown" ? afterCrash(state, findings, winner) : afterLoss(findings, winner);
+  const { leaderEpoch, lossyEpoch } = led;
+  const isLossy = lossyEpoch === leaderEpoch;
+  const next = isLossy ? { ...led, lossCheck: checkOfElection(state, findings, { best, leaderEpoch }) } : led;
   const logStart = lowerOffset(deletedEndOf(findings), best.logEnd);
   if (logStart <= (best.logStart ?? FIRST_OFFSET)) return next;
-  return { ...next, missedDeletion: { leaderEpoch: next.leaderEpoch, logStart } };
+  return { ...next, missedDeletion: { leaderEpoch, logStart } };
 }
 
 interface Winner {

@@ -41,7 +41,7 @@ export function compareMembers(a: LogTail, b: LogTail): number {
 export const continues = (tail: LogTail, { prefix }: { prefix: LogTail }): boolean =>
   tail.logEnd > prefix.logEnd && hasRecord(tail, { epoch: prefix.lastEpoch, endOffset: prefix.logEnd });
 
-const hasRecord = (tail: LogTail, { epoch, endOffset }: EpochEnd): boolean =>
+export const hasRecord = (tail: LogTail, { epoch, endOffset }: EpochEnd): boolean =>
   epochsOf(tail).some((own) => own.epoch === epoch && own.endOffset >= endOffset);
 
 function lacksCommits(tail: LogTail, { of: other }: { of: LogTail }): boolean {

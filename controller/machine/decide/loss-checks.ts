@@ -1,0 +1,44 @@
+import { type LossCheck, lossResultOf } from "#contract/loss-check.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { Change } from "../changes.ts";
+import { type Decision, decided } from "../decision.ts";
+import type { Event } from "../events.ts";
+import { checkAfterReport, checkAfterTakeover } from "../log-comparison/loss-check.ts";
+import { revised } from "../partition-election.ts";
+import { hasLeader, partitionOf, partitionsWhere, type State } from "../state.ts";
+
+type LossCheckEvent = Extract<Event, { kind: `lossChecks${string}` }>;
+
+/** Changes only the `lossCheck` of rows. */
+export function decideLossChecks(state: State, event: LossCheckEvent): Decision {
+  const changes: Change[] = [];
+  for (const [row, lossCheck] of checksAfter(state, event)) {
+    if (lossCheck !== row.lossCheck) changes.push({ kind: "partition", row: revised(row, { lossCheck }) });
+  }
+  return decided(changes);
+}
+
+function* checksAfter(state: State, event: LossCheckEvent): Generator<[PartitionRow, LossCheck | undefined]> {
+  switch (event.kind) {
+    case "lossChecksInherited":
+      for (const { row } of partitionsWhere(state, ({ lossCheck }) => lossCheck !== undefined)) {
+        yield [row, checkAfterTakeover(state, row)];
+      }
+      return;
+    case "lossChecksAnswered": {
+      const { broker, brokerEpoch, logs } = event;
+      if (state.brokers.get(broker)?.epoch !== brokerEpoch) return;
+      for (const { returned, ...name } of logs) {
+        const row = partitionOf(state, name);
+        // The election that an offline partition waits for may be lossy too.
+        if (row !== null && hasLeader(row)) yield [row, checkAfterReport(state, row, { brokerEpoch, returned })];
+      }
+      return;
+    }
+    case "lossChecksExpired":
+      for (const { leaderEpoch, ...name } of event.checks) {
+        const row = partitionOf(state, name);
+        if (row?.lossCheck?.leaderEpoch === leaderEpoch && lossResultOf(row) !== "pending") yield [row, undefined];
+      }
+  }
+}

@@ -1,0 +1,98 @@
+import type { BrokerEpoch, BrokerId, LeaderEpoch } from "#base/ids.ts";
+import { comparedReplicas } from "#contract/election-wait.ts";
+import type { LogTail } from "#contract/log-tail.ts";
+import {
+  type LossCheck,
+  lossResultOf,
+  type PendingLossCheck,
+  pendingCheckOf,
+  possibleLoss,
+} from "#contract/loss-check.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { isIncomplete } from "../elr.ts";
+import type { ReplicaEnd } from "../events.ts";
+import { isAlive, type State } from "../state.ts";
+import type { Findings } from "./findings.ts";
+import { hasRecord } from "./log-order.ts";
+
+/* The transitions of a row's `lossCheck` (docs/adr/0043). Every doubt ends a check with the result `possible`. */
+
+/** The check of a lossy election. It is pending if the absent replicas could have made the election clean. */
+export function checkOfElection(
+  state: State,
+  { row, ends, wait }: Findings,
+  { best, leaderEpoch }: { best: ReplicaEnd; leaderEpoch: LeaderEpoch },
+): LossCheck {
+  const absent = comparedReplicas(row).filter((id) => !ends.some(({ broker }) => broker === id));
+  // A broker with a session learns of the election at once, although it has not reported its log.
+  const isWitness = (id: BrokerId): boolean =>
+    !isAlive(state, id) && !row.lost.includes(id) && !isIncomplete(row, id) && !isDamaged(row, id);
+  const hasEarlierLoss = row.lossyEpoch !== undefined || (lossResultOf(row) ?? "none") !== "none";
+  const { broker, lastEpoch, logEnd, highWatermark, earlierEpochs } = best;
+  const isProvable =
+    (wait.reason === "UncleanShutdown" || wait.reason === "EligibleReplicaDown") &&
+    absent.length > 0 &&
+    absent.every(isWitness) &&
+    !isDamaged(row, broker) &&
+    highWatermark !== undefined &&
+    row.awaitsRestore !== true &&
+    !hasEarlierLoss;
+  if (!isProvable) return possibleLoss(leaderEpoch);
+  return {
+    leaderEpoch,
+    result: "pending",
+    controllerEpoch: state.version.controllerEpoch,
+    elected: { lastEpoch, logEnd, highWatermark, ...(earlierEpochs === undefined ? {} : { earlierEpochs }) },
+    awaited: absent.map((id) => ({ broker: id })),
+  };
+}
+
+/** False if a controller that does not maintain checks may have been active: a replica may have returned unnoticed. */
+const isMaintained = (state: State, check: PendingLossCheck): boolean =>
+  check.controllerEpoch >= state.version.controllerEpoch - 1;
+
+/** A controller has taken over. */
+export function checkAfterTakeover(state: State, row: PartitionRow): LossCheck | undefined {
+  const check = pendingCheckOf(row);
+  const { controllerEpoch } = state.version;
+  if (check === null || check.controllerEpoch === controllerEpoch) return row.lossCheck;
+  return isMaintained(state, check) ? { ...check, controllerEpoch } : possibleLoss(check.leaderEpoch);
+}
+
+/** Only the first process that returns can report its log as it was at the election, because it may truncate it. */
+export function checkAfterReturn(
+  state: State,
+  row: PartitionRow,
+  { broker, brokerEpoch, isIntact }: { broker: BrokerId; brokerEpoch: BrokerEpoch; isIntact: boolean },
+): LossCheck | undefined {
+  const check = pendingCheckOf(row);
+  const entry = check?.awaited.find((one) => one.broker === broker);
+  if (check === null || entry === undefined) return row.lossCheck;
+  const isFirst = (entry.brokerEpoch ?? brokerEpoch) === brokerEpoch;
+  if (!isFirst || !isIntact || !isMaintained(state, check)) return possibleLoss(check.leaderEpoch);
+  if (entry.brokerEpoch !== undefined) return check;
+  return { ...check, awaited: check.awaited.map((one) => (one === entry ? { broker, brokerEpoch } : one)) };
+}
+
+/** @param returned  the log with which the process has returned; null if the broker does not vouch for it. */
+export function checkAfterReport(
+  state: State,
+  row: PartitionRow,
+  { brokerEpoch, returned }: { brokerEpoch: BrokerEpoch; returned: LogTail | null },
+): LossCheck | undefined {
+  const check = pendingCheckOf(row);
+  if (check === null || !check.awaited.some((one) => one.brokerEpoch === brokerEpoch)) return row.lossCheck;
+  const { leaderEpoch, elected } = check;
+  if (returned === null || !isMaintained(state, check) || !confirms(returned, { elected })) {
+    return possibleLoss(leaderEpoch);
+  }
+  const awaited = check.awaited.filter((one) => one.brokerEpoch !== brokerEpoch);
+  return awaited.length === 0 ? { leaderEpoch, result: "none" } : { ...check, awaited };
+}
+
+/** Whether a log is a prefix of the elected log. One that lacks committed records proves nothing. */
+function confirms({ lastEpoch, logEnd }: LogTail, { elected }: { elected: LogTail }): boolean {
+  if (logEnd < (elected.highWatermark ?? elected.logEnd)) return false;
+  return logEnd === 0 || hasRecord(elected, { epoch: lastEpoch, endOffset: logEnd });
+}
