@@ -208,6 +208,7 @@ export class Run {
   #until(isDone: () => boolean, goOn: () => boolean): void {
     while (!isDone() && goOn() && this.#scheduler.executed < EVENTS_MAX) {
       if (!this.#scheduler.step()) return;
+      this.#oracle.poll(this.#cluster.brokers);
       this.#coordinatorCommits.poll();
       this.#backup?.poll();
     }

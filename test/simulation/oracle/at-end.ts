@@ -50,6 +50,9 @@ export function checkAtEnd(facts: Facts): void {
   for (const partition of alive(facts)) {
     if (facts.isVolatile(partition.topicId)) continue;
     for (const broker of partition.row?.replicas ?? []) {
+      if (facts.isUnsettled(partition, broker)) {
+        facts.fail(1, `${partition.name}: broker ${broker} is in sync, but has not reported its lost writes`);
+      }
       const mirror = partition.mirrors.get(broker);
       for (let offset = expectedFrom(partition, mirror); offset < partition.committed.length; offset++) {
         const id = partition.committed[offset];

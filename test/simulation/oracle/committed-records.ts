@@ -1,7 +1,7 @@
 import { offsetOfName, RESET_SUFFIX } from "../../../broker/storage/files/file-names.ts";
 import { holds } from "./compacted-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
-import type { LedgerRecord, Permit } from "./ledger.ts";
+import type { LedgerRecord, PermittedElection } from "./ledger.ts";
 import { evidenceOf } from "./ledger-evidence.ts";
 import { GONE } from "./record-names.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
@@ -142,7 +142,7 @@ export function checkMember(facts: Facts, partition: PartitionFacts, broker: num
 export function discard(
   facts: Facts,
   partition: PartitionFacts,
-  { offset, permit }: { offset: number; permit: Permit | null },
+  { offset, permit }: { offset: number; permit: PermittedElection | null },
 ): void {
   const records = partition.ledger.latest.splice(offset).filter((record) => record !== undefined);
   for (const mirror of partition.mirrors.values()) {
@@ -161,7 +161,7 @@ export function discard(
 function lose(
   facts: Facts,
   partition: PartitionFacts,
-  { offset, records, permit }: { offset: number; records: readonly LedgerRecord[]; permit: Permit | null },
+  { offset, records, permit }: { offset: number; records: readonly LedgerRecord[]; permit: PermittedElection | null },
 ): void {
   partition.lostFrom = Math.min(partition.lostFrom, offset);
   for (const record of records) record.loss = evidenceOf(facts, partition, { record, permit });

@@ -1,9 +1,11 @@
 import type { ToController } from "#contract/control.ts";
+import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { entryIn } from "./entry-in.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { RowChange } from "./invariant.ts";
-import type { Permit } from "./ledger.ts";
+import { hasShortLog, isProvenShort } from "./proven-losses.ts";
+import type { Permit, PermittedElection } from "./ledger.ts";
 
 /** The documented defaults. The oracle does not take them from the product. */
 const DEFAULT_WAITS_MS = {
@@ -18,8 +20,7 @@ interface Answer {
   readonly atMs: number;
   /** No power loss can have shortened the log. */
   readonly hasKeptWrites: boolean;
-  /** The log ends below its checkpointed high watermark. */
-  readonly isShort: boolean;
+  readonly isUnreadable: boolean;
 }
 
 /** Decides from the settings and the simulator's own clock whether an election was permitted to lose records. */
@@ -34,9 +35,7 @@ export class ElectionPermits {
   }
 
   brokerSaid(broker: number, message: ToController): void {
-    for (const { topicId, partition: index, logEnd, missingEnd = 0 } of message.type === "logEnds"
-      ? message.ends
-      : []) {
+    for (const { topicId, partition: index, isUnreadable = false } of message.type === "logEnds" ? message.ends : []) {
       const partition = this.#facts.partition(topicId, index);
       if (partition.row?.leader !== -1) continue;
       const hasKeptWrites = !partition.torn.has(broker) || this.#facts.syncsEveryRecord(topicId);
@@ -44,14 +43,31 @@ export class ElectionPermits {
         broker,
         atMs: this.#facts.nowMs,
         hasKeptWrites,
-        isShort: logEnd < missingEnd,
+        isUnreadable,
       });
     }
   }
 
   /** Must be called for every row. Null unless the row reports a lossy election, and that election was permitted. */
+  electionOf(change: RowChange): PermittedElection | null {
+    const { partition, before, after } = change;
+    const answers = this.#answers.get(partition) ?? [];
+    const permit = this.rowCommitted(change);
+    if (permit === null || before === null) return null;
+    const present = before.replicas.filter(
+      (id) =>
+        this.#facts.registry.get(id)?.isFenced === false &&
+        !this.#facts.isUnsettled(partition, id) &&
+        !hasFailed(before, id) &&
+        answers.findLast(({ broker }) => broker === id)?.isUnreadable !== true,
+    );
+    return { leaderEpoch: after.leaderEpoch, permit, present };
+  }
+
   rowCommitted({ partition, before, after }: RowChange): Permit | null {
-    const hasLoss = after.leader < 0 && (partition.members.length === 0 || after.missingEnd !== undefined);
+    const hasLoss =
+      after.leader < 0 &&
+      (partition.members.length === 0 || (after.missingEnd !== undefined && hasShortLog(partition)));
     if (hasLoss) entryIn(this.#lossSinceMs, partition, () => this.#facts.nowMs);
     if (before === null || after.leader < 0 || after.leaderEpoch === before.leaderEpoch) return null;
     const answers = this.#answers.get(partition) ?? [];
@@ -63,8 +79,7 @@ export class ElectionPermits {
     if (partition.electionRequests.size > 0) return "forcedElection";
     if (this.#hasPassed("unclean.recovery.timeout.ms", lossSinceMs)) return "expiredWait";
     // No other timeout ends the wait after a proven loss.
-    const isShort = answers.findLast(({ broker }) => broker === after.leader)?.isShort === true;
-    if (isShort && [...before.elr, ...before.lost].includes(after.leader)) return null;
+    if (isProvenShort(partition, after.leader) && [...before.elr, ...before.lost].includes(after.leader)) return null;
     return this.#hasWaitExpired(before, answers) ? "expiredWait" : null;
   }
 

@@ -6,7 +6,7 @@ import { ElectionPermits } from "./election-permits.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
 import { knowsDeletions } from "./invariant-1-deleted-stays-deleted.ts";
-import type { Permit } from "./ledger.ts";
+import type { PermittedElection } from "./ledger.ts";
 import { holdersOf } from "./ledger-evidence.ts";
 import { noteLossyElection } from "./lossy-elections.ts";
 import { GONE } from "./record-names.ts";
@@ -36,7 +36,7 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
     },
     rowCommitted(change) {
       const { partition } = change;
-      const permit = permits.rowCommitted(change);
+      const permit = permits.electionOf(change);
       if (isLossyElection(change)) {
         const offset = firstDiscarded(facts, change, permit);
         if (offset !== null) discard(facts, partition, { offset, permit });
@@ -73,13 +73,17 @@ function isLossyElection(change: RowChange): change is Election {
 }
 
 /** Follows a lossy election. Returns the first committed offset that it discards; null if there is none. */
-function firstDiscarded(facts: Facts, { partition, before, after }: Election, permit: Permit | null): number | null {
+function firstDiscarded(
+  facts: Facts,
+  { partition, before, after }: Election,
+  permit: PermittedElection | null,
+): number | null {
   const { leader, leaderEpoch } = after;
   const elected = partition.mirrors.get(leader);
   endWhereRecovered(partition, { before, after });
   if (permit !== null) {
-    facts.counters[`${permit}s`]++;
-    partition.ledger.permits.push({ leaderEpoch, permit });
+    facts.counters[`${permit.permit}s`]++;
+    partition.ledger.permits.push(permit);
   }
   // The elected log is authoritative, also where it restores records that an earlier election had discarded.
   if (permit !== null || partition.unclean !== null) {

@@ -1,7 +1,7 @@
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
-import type { Evidence, LedgerRecord, Permit } from "./ledger.ts";
+import type { Evidence, LedgerRecord, PermittedElection } from "./ledger.ts";
 import { meaningOfBatch, meaningOfCoordinatorRecord } from "./record-meaning.ts";
 import { GONE } from "./record-names.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
@@ -62,16 +62,20 @@ function extendersOf({ row, mirrors }: PartitionFacts, { offset, leaderEpoch, st
 export function evidenceOf(
   facts: Facts,
   partition: PartitionFacts,
-  { record, permit }: { record: LedgerRecord; permit: Permit | null },
+  { record, permit }: { record: LedgerRecord; permit: PermittedElection | null },
 ): Evidence {
   const { offset, leaderEpoch } = record;
   const isCompacted = partition.isCompacted && partition.goneIn[offset] === leaderEpoch;
+  const extenders = extendersOf(partition, record);
+  // A forced election does not wait for the replicas to fill each other's gaps.
+  const skipped = permit?.permit === "forcedElection" ? extenders : [];
   return {
     atMs: facts.nowMs,
-    heldBy: [...holdersOf(partition, record), ...extendersOf(partition, record)],
+    heldBy: [...holdersOf(partition, record), ...extenders],
     deletedBy: [...new Set(record.deletedBy)],
     isStranded: (record.strandedOn?.size ?? 0) > 0,
-    permit,
+    permit: permit?.permit ?? null,
+    present: permit?.present.filter((broker) => !skipped.includes(broker)) ?? [],
     isObsolete: isCompacted || partition.isDeletedAt(offset),
     isDestroyed: partition.destroyed.has(offset),
     hadPowerLoss: partition.powerLostAtMs >= record.writtenAtMs,

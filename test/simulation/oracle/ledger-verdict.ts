@@ -34,7 +34,9 @@ function isMissing(facts: Facts, partition: PartitionFacts, { offset, id, loss }
   return offset >= expectedFrom(partition, mirror) && !holds(facts, partition, { mirror, offset, id });
 }
 
-function objectionTo({ heldBy, deletedBy, mustBeSynced }: Evidence): string {
+function objectionTo({ heldBy, deletedBy, mustBeSynced, present }: Evidence): string {
+  const ignored = heldBy.filter((broker) => present.includes(broker));
+  if (ignored.length > 0) return `brokers [${ignored.join()}] had an intact copy, and were present at the election`;
   if (heldBy.length > 0) return `brokers [${heldBy.join()}] had an intact copy, and no lossy election was permitted`;
   if (deletedBy.length > 0) return `brokers [${deletedBy.join()}] had deleted an intact copy`;
   return mustBeSynced ? "it had to be synced" : "no broker lost power after it was written";

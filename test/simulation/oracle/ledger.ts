@@ -4,6 +4,14 @@ import { entryIn } from "./entry-in.ts";
 /** What permits an election to lose records of which a replica has a copy. */
 export type Permit = "uncleanElection" | "forcedElection" | "expiredWait";
 
+/** A lossy election that was permitted. */
+export interface PermittedElection {
+  readonly leaderEpoch: number;
+  readonly permit: Permit;
+  /** The replicas that it could have elected. Their copies are not excused. */
+  readonly present: readonly number[];
+}
+
 /** Why a committed record is missing. `unexcused` fails the run. */
 export const lossCauses = [
   "powerLoss",
@@ -34,6 +42,8 @@ export interface Evidence {
   readonly isStranded: boolean;
   /** Null unless the election was reported as lossy, and was permitted. */
   readonly permit: Permit | null;
+  /** The replicas that the permitted election could have elected. */
+  readonly present: readonly number[];
   /** Retention, deletion or compaction had already removed the record from some replica. */
   readonly isObsolete: boolean;
   /** Disk faults destroyed the copies, and an administrator skips the offset. */
@@ -45,7 +55,12 @@ export interface Evidence {
 /** The rule for a missing record. Null: the record was due for removal, so it is not lost. */
 export function causeOf(evidence: Evidence): LossCause | null {
   if (evidence.isObsolete) return null;
-  if (evidence.heldBy.length + evidence.deletedBy.length > 0) return evidence.permit ?? "unexcused";
+  const { heldBy, deletedBy, present } = evidence;
+  if (heldBy.length + deletedBy.length > 0) {
+    const isAbsent = (broker: number): boolean => !present.includes(broker);
+    const isOnlyOnAbsent = heldBy.every(isAbsent) && [...heldBy, ...deletedBy].some(isAbsent);
+    return (isOnlyOnAbsent ? evidence.permit : null) ?? "unexcused";
+  }
   if (evidence.isDestroyed) return "allCopiesDamaged";
   if (!evidence.hadPowerLoss || evidence.mustBeSynced) return "unexcused";
   return evidence.isStranded ? "afterGap" : "powerLoss";
@@ -71,7 +86,7 @@ export class Ledger {
   /** By offset: the entry that was committed last. */
   readonly latest: (LedgerRecord | undefined)[] = [];
   /** The lossy elections that were permitted, oldest first. */
-  readonly permits: { readonly leaderEpoch: number; readonly permit: Permit }[] = [];
+  readonly permits: PermittedElection[] = [];
   /** By offset: the records of all leader epochs, committed or not. */
   readonly #written = new Map<number, LedgerRecord[]>();
 
@@ -99,8 +114,8 @@ export class Ledger {
     for (const same of this.writtenAt(record.offset)) if (same.id === record.id) same.loss = null;
   }
 
-  /** The permit of the first lossy election after that leader epoch. */
-  permitAfter(leaderEpoch: number): Permit | null {
-    return this.permits.find((one) => one.leaderEpoch > leaderEpoch)?.permit ?? null;
+  /** The first permitted election after that leader epoch. */
+  permitAfter(leaderEpoch: number): PermittedElection | null {
+    return this.permits.find((one) => one.leaderEpoch > leaderEpoch) ?? null;
   }
 }

@@ -19,6 +19,8 @@ export class StrandedCopies {
   readonly #facts: Facts;
   readonly #broker: number;
   #copies: Copies = new Map();
+  /** The part of `#copies` that is in pending copies. */
+  #pending: Copies = new Map();
 
   constructor(facts: Facts, broker: number) {
     this.#facts = facts;
@@ -28,7 +30,8 @@ export class StrandedCopies {
   /** Reads the disk again. The broker is not to blame for what has disappeared. */
   reread(root: FolderNode, mirrors: Iterable<ReplicaMirror>): void {
     for (const record of this.#copies.keys()) record.strandedOn?.delete(this.#broker);
-    this.#copies = this.#setAside(root, { isPending: true });
+    this.#pending = this.#setAside(root, { isPending: true });
+    this.#copies = new Map(this.#pending);
     for (const mirror of mirrors) {
       if (!mirror.hasOtherBytes) continue;
       const partition = this.#facts.partition(mirror.topicId, mirror.partition);
@@ -41,21 +44,33 @@ export class StrandedCopies {
 
   /** The broker has truncated, removed or renamed something. */
   check(root: FolderNode, mirrors: Iterable<ReplicaMirror>): void {
-    const [facts, broker, before] = [this.#facts, this.#broker, this.#copies];
+    const [facts, broker, before, pending] = [this.#facts, this.#broker, this.#copies, this.#pending];
     if (before.size === 0 && !hasPendingCopy(root)) return;
     this.reread(root, mirrors);
     let reported: Copies | undefined;
     for (const [record, partition] of before) {
       const { offset, leaderEpoch, id } = record;
-      if (this.#copies.has(record) || partition.mirrors.get(broker)?.epochAt(offset) === leaderEpoch) continue;
+      if (this.#copies.has(record)) continue;
+      const isInLog = partition.mirrors.get(broker)?.epochAt(offset) === leaderEpoch;
+      if (isInLog && !(pending.has(record) && this.#isUnsynced(partition, record))) continue;
       reported ??= this.#setAside(root, { isPending: false });
       if (reported.has(record) || partition.isDeleted || facts.isVolatile(partition.topicId)) continue;
+      const what = `the committed offset ${offset} of leader epoch ${leaderEpoch}`;
+      if (isInLog) return facts.fail(1, `${partition.name}: broker ${broker} deleted its only synced copy of ${what}`);
       record.deletedBy.push(broker);
       const isRestored = partition.mirrors.get(partition.row?.leader ?? -1)?.idAt(offset) === id;
       if (record.loss === null || isRestored || partition.isDeletedAt(offset)) continue;
-      const what = `the committed offset ${offset} of leader epoch ${leaderEpoch}`;
       facts.fail(1, `${partition.name}: broker ${broker} deleted ${what}, which followed a gap, without reporting it`);
     }
+  }
+
+  /** Whether a power loss could take a committed record from the log. A removed replica relies on the others. */
+  #isUnsynced({ mirrors, ledger, row }: PartitionFacts, record: LedgerRecord): boolean {
+    const mirror = mirrors.get(this.#broker)!;
+    if (!ledger.entries.has(record) || row?.replicas.some((id) => id === this.#broker) !== true) return false;
+    const { at, sizeBytes, isIntact } = mirror.batches[mirror.batchIndexOf(record.offset)]!;
+    const segment = mirror.files.findLast(({ start }) => start <= record.offset);
+    return isIntact && segment?.file.isOnPlatter({ from: at, to: at + sizeBytes }) === false;
   }
 
   /** A copy counts only if a power loss would leave it under a name that no broker deletes. */

@@ -1,3 +1,4 @@
+import { CHECKPOINTS_NAME, decodeCheckpoints } from "../../../broker/storage/directory/checkpoint-format.ts";
 import { REMOTE_STATE_NAME } from "../../../broker/storage/files/file-names.ts";
 import type { RemoteState } from "../../../broker/storage/remote/remote-state.ts";
 import { decodeTiers } from "../../../broker/storage/remote/tiers-file.ts";
@@ -8,6 +9,7 @@ import type { Facts, PartitionFacts } from "./facts.ts";
 import type { FileMirror } from "./file-mirror.ts";
 import { type GoneRecord, isLog, isSwap, ReplicaMirror } from "./replica-mirror.ts";
 import { StrandedCopies } from "./stranded-copies.ts";
+import { UnsyncedAges } from "./unsynced-ages.ts";
 
 export interface VolumeEvents {
   grew(mirror: ReplicaMirror, fromOffset: number): void;
@@ -38,6 +40,7 @@ function topicIdOf(folder: FolderNode): string | null {
 
 /** Keeps a mirror of every replica on one broker's disk. */
 export class VolumeWatch implements VolumeListener {
+  readonly unsynced: UnsyncedAges;
   readonly #facts: Facts;
   readonly #broker: number;
   readonly #volume: Volume;
@@ -53,13 +56,15 @@ export class VolumeWatch implements VolumeListener {
     this.#volume = what.volume;
     this.#events = events;
     this.#stranded = new StrandedCopies(facts, what.broker);
+    this.unsynced = new UnsyncedAges(facts, what.broker);
   }
 
-  written(file: FileNode, position: number, _length: number): void {
+  written(file: FileNode, position: number, length: number): void {
     if (!isLog(file.name) || file.parent === null || file.isLost) return;
     const known = this.#mirrors.get(file.parent);
     const mirror = known ?? this.#mirrorOf(file.parent);
     if (mirror === null) return;
+    this.unsynced.written(mirror, file, { from: position, to: position + length });
     const before = known === undefined ? mirror.start : mirror.end;
     if (!mirror.append(file, position)) return this.#rebuild(mirror, false);
     this.#compareDamage(mirror, before);
@@ -68,6 +73,7 @@ export class VolumeWatch implements VolumeListener {
 
   truncated(file: FileNode): void {
     if (!isLog(file.name) || file.parent === null || file.isLost) return;
+    this.unsynced.forget(file, { from: file.sizeBytes, to: Number.POSITIVE_INFINITY });
     const mirror = this.#mirrors.get(file.parent);
     if (mirror !== undefined) this.#rebuild(mirror, false);
   }
@@ -81,6 +87,7 @@ export class VolumeWatch implements VolumeListener {
   }
 
   changedOutside(): void {
+    this.unsynced.forgetSettled();
     const before = new Map(this.#mirrors);
     this.#mirrors.clear();
     for (const mirror of before.values()) this.#forget(mirror);
@@ -99,6 +106,18 @@ export class VolumeWatch implements VolumeListener {
       if (![...this.#mirrors.keys()].includes(old.folder)) this.#events.changed(old, old.start, true);
     }
     this.#stranded.reread(this.#volume.root, this.#mirrors.values());
+  }
+
+  /** A process starts. A high watermark proves a loss only if both of its checkpoints are intact, and agree. */
+  noteProvenLosses(): void {
+    const [own, kafka] = [CHECKPOINTS_NAME, HIGH_WATERMARKS].map((name) => this.#volume.file(name));
+    if (!own || !kafka || this.#facts.damagedBrokers.has(this.#broker)) return;
+    const { entries } = decodeCheckpoints(own.content);
+    this.#readCheckpoint(kafka, (partition, highWatermark) => {
+      const { folder, end } = partition.mirrors.get(this.#broker)!;
+      const isAgreed = entries.get(folder.name)?.highWatermark === highWatermark;
+      if (isAgreed && end < highWatermark) partition.provenEnds.set(this.#broker, highWatermark);
+    });
   }
 
   #rootNameChanged(root: FolderNode, name: string): void {
@@ -123,6 +142,7 @@ export class VolumeWatch implements VolumeListener {
   /** The folder does not belong to the partition any more. */
   #drop(mirror: ReplicaMirror): void {
     this.#mirrors.delete(mirror.folder);
+    this.#facts.partition(mirror.topicId, mirror.partition).failed.delete(this.#broker);
     this.#forget(mirror);
     this.#stranded.check(this.#volume.root, this.#mirrors.values());
     this.#events.changed(mirror, mirror.start, false);
