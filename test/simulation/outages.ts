@@ -1,12 +1,25 @@
 import { forceElections } from "./forced-elections.ts";
+import type { SimulatedClient } from "./workload.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
 import type { BrokerSlot } from "./world/hosts.ts";
 import type { SeededRandom } from "./world/random.ts";
+
+/**
+ * - `lull`: before the first outage the disks are slow, and then the logs are idle.
+ * - `write-back`: the late broker stops, and the others lose power just after the kernel has written one replica of
+ *   each partition back. The election then has logs of different lengths to choose from.
+ */
+export type OutageVariant = "lull" | "write-back";
 
 /** A late broker returns before or after the short waits of plan.ts have expired. */
 const LATE_MS = [700, 1800, 4000];
 /** Share of the seeds in which an administrator does not wait for the late broker. */
 const FORCED_SHARE = 0.25;
+/** An fsync then takes a large part of the second between two background syncs. */
+const LULL_SLOWNESS = 150;
+const SLOW_MS = 1500;
+/** Longer than the `log.unsynced.max.age.ms` of a seed with a lull. */
+const LULL_MS = 2000;
 
 /**
  * Takes all brokers down, and brings one of them back late. Independent faults rarely line up like this, although
@@ -14,20 +27,29 @@ const FORCED_SHARE = 0.25;
  */
 export class Outages {
   readonly #cluster: SimulatedCluster;
+  readonly #client: SimulatedClient;
+  readonly #variant: OutageVariant | null;
   readonly #random: SeededRandom;
   /** Null: no election is forced. */
   readonly #forcing: SeededRandom | null;
   #isOver = false;
 
-  constructor(cluster: SimulatedCluster, random: SeededRandom) {
+  constructor(
+    cluster: SimulatedCluster,
+    setting: { client: SimulatedClient; variant: OutageVariant | null },
+    random: SeededRandom,
+  ) {
     this.#cluster = cluster;
+    this.#client = setting.client;
+    this.#variant = setting.variant;
     this.#random = random;
     const forcing = random.split("forced elections");
     this.#forcing = forcing.chance(FORCED_SHARE) ? forcing : null;
   }
 
   start(): void {
-    this.#later(this.#random.between(1000, 4000), () => this.#begin());
+    if (this.#variant === "lull") this.#lull();
+    else this.#next();
   }
 
   /** `Faults.stop` starts the brokers that are still down. */
@@ -41,10 +63,31 @@ export class Outages {
     });
   }
 
+  #next(): void {
+    this.#later(this.#random.between(1000, 4000), () => this.#begin());
+  }
+
+  /** The last write of a log often overlaps an fsync, and no later write makes the broker sync it. */
+  #lull(): void {
+    const { brokers, network } = this.#cluster;
+    this.#cluster.say("fault lull: the disks are slow, and then no client reaches a broker");
+    for (const { device } of brokers) device.slowness = LULL_SLOWNESS;
+    this.#later(SLOW_MS + this.#random.between(0, 1000), () => {
+      const ways = this.#client.hosts.flatMap((from) => brokers.map(({ host: to }) => ({ from, to })));
+      for (const way of ways) network.cut(way);
+      for (const { device } of brokers) device.slowness = 1;
+      this.#later(LULL_MS, () => {
+        network.heal(ways);
+        this.#begin();
+      });
+    });
+  }
+
   #begin(): void {
     const [cluster, random] = [this.#cluster, this.#random];
     const late = random.pick(cluster.brokers);
-    const how = random.pick(["stops", "stops", "crashes", "loses power", "loses power"]);
+    const ways = ["stops", "stops", "crashes", "loses power", "loses power"];
+    const how = this.#variant === "write-back" ? "stops" : random.pick(ways);
     cluster.oracle.facts.counters.outages++;
     cluster.say(`fault outage: ${late.name} ${how}, and returns late`);
     late.isHeldDown = true;
@@ -59,7 +102,8 @@ export class Outages {
   #takeOthersDown(late: BrokerSlot): void {
     const [cluster, random] = [this.#cluster, this.#random];
     const others = cluster.brokers.filter((slot) => slot !== late);
-    const powerShare = random.pick([0, 0.5, 1, 1, 1]);
+    if (this.#variant === "write-back") this.#writeBackOneReplica();
+    const powerShare = this.#variant === "write-back" ? 1 : random.pick([0, 0.5, 1, 1, 1]);
     const machines = others.filter(() => random.chance(powerShare)).map(({ machine }) => machine);
     if (machines.length > 0) cluster.powerOff(machines);
     for (const slot of others) {
@@ -68,11 +112,21 @@ export class Outages {
     }
     const forcing = this.#forcing;
     if (forcing !== null) this.#later(forcing.between(100, 2000), () => forceElections(cluster, forcing));
-    this.#later(random.pick(LATE_MS), () => {
+    this.#later(random.pick(this.#variant === "write-back" ? LATE_MS.slice(1) : LATE_MS), () => {
       late.isHeldDown = false;
       this.#bringBack(late);
-      this.start();
+      this.#next();
     });
+  }
+
+  #writeBackOneReplica(): void {
+    const { brokers, oracle } = this.#cluster;
+    for (const { row, mirrors } of oracle.facts.partitions.values()) {
+      const inSync = (row?.isr ?? []).flatMap((id) => mirrors.get(id) ?? []);
+      if (inSync.length === 0) continue;
+      const { broker, folder } = this.#random.pick(inSync);
+      brokers[broker]?.volume.writeBack(folder);
+    }
   }
 
   #bringBack(slot: BrokerSlot): void {

@@ -134,7 +134,8 @@ export class Run {
       random.split("faults"),
       options.hasDelayedAcks ? "delayedAck" : options.hasStaleCoordinators ? "isolate" : undefined,
     );
-    this.#outages = options.hasOutages ? new Outages(this.#cluster, random.split("outages")) : null;
+    const ofOutages = { client: this.#client, variant: this.#plan.outageVariant };
+    this.#outages = options.hasOutages ? new Outages(this.#cluster, ofOutages, random.split("outages")) : null;
     this.#hasFaults = !hasOwnFaults || random.split("other faults").chance(0.5);
     const { damage, tiering, healing, cluster } = this.#plan;
     const setting = { client: this.#client, hasReassignments: this.#reassignments.isActive || healing !== null };

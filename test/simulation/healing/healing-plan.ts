@@ -2,6 +2,8 @@ import { DEFAULT_BALANCING, type MoveOptions } from "#contract/balancing.ts";
 import type { SeededRandom } from "../world/random.ts";
 
 export const COOLDOWN_MS = 6000;
+/** Of the seeds with outages and without an obstacle. */
+const LAST_COPY_SHARE = 0.7;
 
 const obstacles = [
   "disabled",
@@ -24,9 +26,11 @@ export interface HealingPlan {
   /** By broker. A machine is both the broker's node and its rack. */
   readonly machineOf: readonly number[];
   readonly moves: MoveOptions;
+  /** One broker is lost, just as the others lose power. It returns with records that forced elections have dropped. */
+  readonly losesLastCopy: boolean;
 }
 
-export function healingPlanOf(random: SeededRandom): HealingPlan {
+export function healingPlanOf(random: SeededRandom, { hasOutages = false }: { hasOutages?: boolean }): HealingPlan {
   const obstacle = random.chance(0.6) ? random.pick(obstacles) : null;
   const isLarge = obstacle === "halfDown" || obstacle === "noLeader" || obstacle === "manualMove";
   const brokerCount = obstacle === "fullDisk" ? 4 : isLarge ? 6 : random.pick([4, 4, 5, 6]);
@@ -41,5 +45,6 @@ export function healingPlanOf(random: SeededRandom): HealingPlan {
     afterMs: random.pick([1500, 3000, 5000]),
     machineOf: Array.from({ length: brokerCount }, (_, id) => (obstacle === "sharedNode" ? id % 3 : id)),
     moves: { balancing, isPaused: obstacle === "paused", isRolling: obstacle === "rolling" },
+    losesLastCopy: hasOutages && obstacle === null && random.split("last copy").chance(LAST_COPY_SHARE),
   };
 }

@@ -1,5 +1,6 @@
 import { brokerId } from "#base/ids.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
+import { forceElections } from "../forced-elections.ts";
 import { MoveGuards } from "../oracle/invariant-29-move-guards.ts";
 import { notReplicated, notReturned } from "../oracle/invariant-30-replication-returns.ts";
 import type { SimulatedClient } from "../workload.ts";
@@ -13,6 +14,7 @@ const GIBIBYTE = 2 ** 30;
 const FULL_DISK = { sizeBytes: 1000 * GIBIBYTE, freeBytes: 2 * GIBIBYTE };
 const SETTLE_WITHIN_MS = 60_000;
 const CHECK_EVERY_MS = 250;
+const FORCE_EVERY_MS = 500;
 
 /** Runs the simulation until `isDone`, or until an invariant is broken. */
 type RunUntil = (isDone: () => boolean) => void;
@@ -46,6 +48,7 @@ export class SimulatedHealing {
     const { brokers } = this.#cluster;
     const racks = brokers.map(({ id, machine }) => ({ broker: brokerId(id), rack: machine.name, node: machine.name }));
     this.#client.admin({ kind: "setRacks", racks });
+    if (this.#plan.losesLastCopy) return this.#later(this.#random.between(200, 900), () => this.#loseLastCopy());
     const latestMs = this.#plan.obstacle === null ? 9000 : 1500;
     for (const slot of this.#victims()) this.#later(this.#random.between(500, latestMs), () => this.#lose(slot));
   }
@@ -59,7 +62,7 @@ export class SimulatedHealing {
     for (const slot of lost) {
       const isNeeded = [...this.#guards.rows()].some(({ replicas }) => replicas.includes(brokerId(slot.id)));
       // New topics need enough live brokers.
-      const maySpare = !isNeeded && lost.length === 1 && !this.#flapping.has(slot);
+      const maySpare = !isNeeded && lost.length === 1 && !this.#flapping.has(slot) && !this.#plan.losesLastCopy;
       if (maySpare && this.#random.chance(0.6)) {
         facts.goneBrokers.add(slot.id);
         facts.counters.goneBrokers++;
@@ -114,6 +117,24 @@ export class SimulatedHealing {
       // Around the time at which its replicas are being copied.
       this.#later(this.#plan.afterMs + this.#random.between(0, 1200), () => this.#bringBack(slot));
     }
+  }
+
+  #loseLastCopy(): void {
+    const [cluster, random] = [this.#cluster, this.#random];
+    const holders = [...this.#guards.rows()].flatMap(({ isr }) => isr.map((id) => cluster.brokers[id]!));
+    const slot = random.pick(holders.length > 0 ? holders : cluster.brokers);
+    cluster.say(`fault healing: ${slot.name} is lost, and the other brokers lose power`);
+    slot.isLost = true;
+    cluster.crashBroker(slot);
+    const machines = cluster.brokers.filter((other) => other !== slot).map(({ machine }) => machine);
+    cluster.powerOff(machines);
+    for (const machine of machines) this.#later(random.between(50, 400), () => cluster.powerOn(machine));
+    const force = (): void => {
+      if (!slot.isLost) return;
+      forceElections(cluster, random);
+      this.#later(FORCE_EVERY_MS, force);
+    };
+    this.#later(FORCE_EVERY_MS, force);
   }
 
   #restartAgain(slot: BrokerSlot): void {

@@ -1,3 +1,4 @@
+import { excuseBugs } from "./excuse-plants.ts";
 import { healingBugs } from "./healing-plants.ts";
 import type { InjectedBug } from "./injected-bug.ts";
 
@@ -482,5 +483,6 @@ export const injectedBugs: readonly InjectedBug[] = [
     story: "a restore point passes verification although a remote segment is lost",
     needs: "backup",
   },
+  ...excuseBugs,
   ...healingBugs,
 ];
