@@ -64,7 +64,7 @@ test("the records of a late replica are reported, exported, produced again and r
   await until(async () => (await site.status())?.brokers[1]?.setAside?.copies === 2);
   const copies = await site.json<{ id: string }[]>("set-aside", "list");
   expect(copies).toMatchObject([
-    { topic: "removed", broker: 1, from: 0, to: 2, reason: "removed" },
+    { topic: "removed", broker: 1, from: 1, to: 2, reason: "removed" },
     { topic: "truncated", broker: 1, from: 1, to: 2, reason: "truncated" },
   ]);
   expect((await site.told("status")).out).toContain("set aside on broker 1");
