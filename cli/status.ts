@@ -12,7 +12,7 @@ import type { ClusterFile } from "./local/cluster-file.ts";
 import { controllerStatus } from "./local/controller-client.ts";
 import { controllerLiveness } from "./local/process-liveness.ts";
 import { lossLines } from "./loss-report.ts";
-import { balancingLines, healingLines } from "./reassign/moves-report.ts";
+import { balancingLines, healingLines, keptCopyLines } from "./reassign/moves-report.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { recoveryAdvice } from "./terminal/recovery-advice.ts";
 import { idCell, jsonText, type Output, table } from "./terminal/table.ts";
@@ -98,7 +98,7 @@ function report(
   if (troubled.length > 0) {
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
-  lines.push(...healingLines(answer.healing));
+  lines.push(...healingLines(answer.healing), ...keptCopyLines(answer));
   lines.push(...waitLines(answer, data), ...tieringLines(answer.tiering, { data }));
   lines.push(...disabledBackupLines(answer.disabledBackup));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));

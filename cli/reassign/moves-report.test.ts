@@ -1,7 +1,8 @@
 import { expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
+import type { ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
-import { balancingLines, healingLines } from "./moves-report.ts";
+import { balancingLines, healingLines, keptCopyLines } from "./moves-report.ts";
 
 const broker = brokerId(3);
 const idle: HealingStatus = { afterMs: 600_000, brokers: [], movingPartitions: 0, queuedPartitions: 0, blocked: [] };
@@ -23,6 +24,19 @@ test("status shows the remedy instead of a countdown while healing is off", () =
   expect(healingLines({ ...idle, afterMs: null, brokers, blocked }).slice(1)).toEqual([
     "broker 3 has 9 replicas out of sync",
     "healing is blocked (Disabled): Turn it on.",
+  ]);
+});
+
+test("status shows why a running broker keeps removed replicas", () => {
+  const row = { topicId: "id", removed: [3, 4], removing: [], leader: 1, isr: [1], minIsr: 2 };
+  const status = {
+    brokers: [3, 4].map((id) => ({ id, isFenced: id === 4 })),
+    topics: [{ topicId: "id", name: "t" }],
+    partitions: [row, row, { ...row, leader: -1 }].map((one, partition) => ({ ...one, partition })),
+  };
+  expect(keptCopyLines(status as unknown as ControllerStatus).slice(1)).toEqual([
+    "broker 3 keeps 2 removed replicas (t-0, …): the partition has fewer than min.insync.replicas intact in-sync replicas",
+    "broker 3 keeps 1 removed replica (t-2): the partition has no leader",
   ]);
 });
 

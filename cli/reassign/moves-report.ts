@@ -1,5 +1,7 @@
 import type { BalancingStatus, BrokerLoad } from "#contract/balancing.ts";
+import type { ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
+import { KEEP_REASONS, keepReasonOf } from "#contract/removed-copies.ts";
 import { table } from "../terminal/table.ts";
 import { bytesText, counted, spanText } from "../terminal/units.ts";
 
@@ -22,6 +24,20 @@ export function healingLines(healing: HealingStatus | undefined): string[] {
   for (const { reason, message } of blocked) {
     lines.push(`healing is blocked (${reason}): ${message}`);
   }
+  return lines.length === 0 ? [] : ["", ...lines];
+}
+
+/** The lines of `tidemark status` about the removed replicas that running brokers have not deleted yet. */
+export function keptCopyLines(status: Pick<ControllerStatus, "brokers" | "topics" | "partitions">): string[] {
+  const names = new Map(status.topics.map(({ topicId, name }) => [topicId, name]));
+  const lines = status.brokers.flatMap(({ id, isFenced }) => {
+    const rows = isFenced ? [] : status.partitions.filter(({ removed }) => removed.includes(id));
+    return Array.from(Map.groupBy(rows, keepReasonOf), ([reason, kept]) => {
+      const { topicId, partition } = kept[0]!;
+      const which = `${names.get(topicId) ?? topicId}-${partition}${kept.length > 1 ? ", …" : ""}`;
+      return `broker ${id} keeps ${counted(kept.length, "removed replica")} (${which}): ${KEEP_REASONS[reason]}`;
+    });
+  });
   return lines.length === 0 ? [] : ["", ...lines];
 }
 
