@@ -66,7 +66,7 @@ beforeEach(async () => {
   } as never as AdminHost);
 });
 
-test("a time after the newest restore point has a warning unless the coordinator knows the cluster as idle", async () => {
+test("a time after the newest restore point has a warning unless the cluster was idle", async () => {
   written.clock.jump(3_600_000);
   const target = { timeMs: written.clock.now() };
   expect((await admin.pin("a", target)).warnings).toEqual([expect.stringContaining("no restore point was written")]);

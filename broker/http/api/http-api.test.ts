@@ -189,7 +189,7 @@ describe("a stream of events", () => {
     await reader.cancel();
   });
 
-  test("reports a truncation although new records have taken the lost offsets, and continues at the divergence", async () => {
+  test("reports a truncation whose offsets were reused, and continues at the divergence", async () => {
     world.append("1");
     // The fake cannot truncate, so it has the new records already, while it reports their offsets in epoch 0.
     world.replica.leaderEpoch = leaderEpoch(1);
