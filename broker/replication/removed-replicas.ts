@@ -115,10 +115,15 @@ export class RemovedReplicas {
     const { keeper } = this.#host;
     const [row, replica] = [this.#rowOf(copy)!, this.#host.get(name.topicId, name.partition)];
     if (keeper === undefined) return this.#delete(name);
-    const isWanted = (): boolean =>
-      this.#isSpare(copy) &&
-      this.#rowOf(copy)?.leaderEpoch === row.leaderEpoch &&
-      this.#host.get(name.topicId, name.partition) === replica;
+    // The keeper skips work while the result is false, so it stays false even if the partition recovers.
+    let isUninterrupted = true;
+    const isWanted = (): boolean => {
+      isUninterrupted &&=
+        this.#isSpare(copy) &&
+        this.#rowOf(copy)?.leaderEpoch === row.leaderEpoch &&
+        this.#host.get(name.topicId, name.partition) === replica;
+      return isUninterrupted;
+    };
     const outcome = await keeper.keepMissing(replica ?? name, { row, isWanted });
     if (outcome !== null && isWanted()) this.#delete(name, outcome.keepFrom);
   }

@@ -229,6 +229,27 @@ test.each<[string, Partial<PartitionRow>]>([
   expect([store().removed, isConfirmed(), cluster.failures]).toEqual([[FOLDER], true, []]);
 });
 
+test.each(["syncFolder", "remove"] as const)(
+  "a removed replica repeats a copy that a shortage of replicas has interrupted, although the shortage ends before %s",
+  async (step) => {
+    await diverge();
+    const { disk } = store();
+    const commitBefore = (method: "makeFolder" | typeof step, change: Partial<PartitionRow>): void => {
+      const original = disk[method].bind(disk);
+      disk[method] = async (path: string) => {
+        disk[method] = original;
+        await cluster.commit(change);
+        await original(path);
+      };
+    };
+    commitBefore("makeFolder", { minIsr: 2 });
+    commitBefore(step, { minIsr: 1 });
+    await remove();
+    await pass(2000);
+    expect([store().removed, await setAside()]).toEqual([[FOLDER], ["b", "c"]]);
+  },
+);
+
 test("a removed replica keeps its log until the leader responds", async () => {
   await diverge([]);
   await remove({ minIsr: 2, lossyEpoch: undefined });
