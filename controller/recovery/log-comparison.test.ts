@@ -1,6 +1,7 @@
 import { expect, test } from "@jest/globals";
 import type { Incarnation, StorageId } from "#base/ids.ts";
 import { ABILITIES } from "#contract/abilities.ts";
+import type { Registration } from "#contract/control.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 
 const LIMITS = { "log.comparison.timeout.ms": "3000", "log.comparison.loss.timeout.ms": "6000" };
@@ -20,9 +21,11 @@ async function afterOutage(config = {}): Promise<TestCluster> {
 }
 
 /** Starts a new process, which reports `tail` for its log. */
-async function restart(cluster: TestCluster, id: number, { bootId = "boot-1", ...tail }: Record<string, unknown>) {
+async function restart(cluster: TestCluster, id: number, options: Partial<Registration> & Record<string, unknown>) {
+  const { bootId = "boot-1", storageId, predecessors, ...tail } = options;
+  const disk = { bootId, ...(storageId && { storageId }), ...(predecessors && { predecessors }) };
   const incarnation = `${id}-${cluster.brokers.length}` as Incarnation;
-  const broker = await cluster.join(new FakeBroker(id, { abilities: ABILITIES, incarnation, bootId: String(bootId) }));
+  const broker = await cluster.join(new FakeBroker(id, { abilities: ABILITIES, incarnation, ...disk }));
   const { query, partitions } = broker.received.findLast((message) => message.type === "queryLogEnds")!;
   broker.say({ type: "logEnds", query, ends: [{ ...partitions[0], lastEpoch: 0, logEnd: 10, ...tail }] });
   await cluster.pass(50);
@@ -120,11 +123,42 @@ test("a proven loss is awaited until unclean.recovery.timeout.ms", async () => {
   expect(cluster.row().leader).toBe(1);
 });
 
-test("no timeout ends the wait for the only replica that is still eligible", async () => {
-  const cluster = await afterOutage({ "unclean.recovery.timeout.ms": "0" });
-  await restart(cluster, 1, { bootId: "boot-2", missingEnd: 100 });
+test("a rebooted member's response starts unclean.recovery.timeout.ms for an eligible replica", async () => {
+  const cluster = await afterOutage({ "unclean.recovery.timeout.ms": "9000" });
+  await restart(cluster, 3, {});
+  await cluster.pass(5000);
+  await restart(cluster, 1, { bootId: "boot-2" });
+  await cluster.pass(8000);
+  expect(waitOf(cluster)).toEqual(["EligibleReplicaDown", [2]]);
+  await cluster.pass(1500);
+  expect([cluster.row().leader, cluster.controller.status().uncleanElections]).toEqual([1, 1]);
+});
+
+test("by default, no timeout ends the wait for an eligible replica", async () => {
+  const cluster = await afterOutage();
+  await restart(cluster, 1, { bootId: "boot-2" });
   await cluster.pass(10_000);
   expect(waitOf(cluster)).toEqual(["EligibleReplicaDown", [2]]);
+});
+
+test.each<[string, (cluster: TestCluster) => Promise<unknown>]>([
+  ["was out of sync", (cluster) => restart(cluster, 3, { bootId: "boot-2" })],
+  ["has a new disk", (cluster) => restart(cluster, 1, { bootId: "boot-2", storageId: "new" as StorageId, logEnd: 0 })],
+  ["has lost its directory", (cluster) => restart(cluster, 1, { bootId: "boot-2", logEnd: 0, missingEnd: 10 })],
+  ["has an older copy of its disk", (cluster) => restart(cluster, 1, { bootId: "boot-2", predecessors: [] })],
+  [
+    "is down again",
+    async (cluster) => {
+      await restart(cluster, 3, {});
+      await restart(cluster, 1, { bootId: "boot-2" });
+      cluster.broker(1).die();
+    },
+  ],
+])("a replica that %s does not limit the wait for an eligible replica", async (_, arrange) => {
+  const cluster = await afterOutage({ "unclean.recovery.timeout.ms": "8000" });
+  await arrange(cluster);
+  await cluster.pass(10_000);
+  expect(waitOf(cluster)).toEqual(["EligibleReplicaDown", expect.arrayContaining([2])]);
 });
 
 /** Replaces the controller. No broker has connected to the new one yet. */
@@ -147,6 +181,7 @@ async function force(cluster: TestCluster, meanwhile: () => Promise<void>): Prom
 const WAYS_TO_END_A_WAIT: [string, Record<string, string>, typeof force][] = [
   ["a forced election", {}, force],
   ["unclean.leader.election.enable", { "unclean.leader.election.enable": "true" }, (_, run) => run()],
+  ["an expired timeout", { "unclean.recovery.timeout.ms": "0" }, (_, run) => run()],
 ];
 
 test.each(WAYS_TO_END_A_WAIT)("after a failover, %s waits for a registered replica", async (_, config, endWait) => {

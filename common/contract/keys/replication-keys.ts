@@ -65,7 +65,7 @@ export const replicationKeys: ConfigKeyDrafts = {
     defaultValue: "-1",
     least: -1,
     doc:
-      "How long an election waits for absent replicas if the last in-sync replicas all lost their page cache, or a " +
-      "checkpoint proves a loss. -1: until they return or an administrator forces an election.",
+      "How long an election waits for absent replicas if the running last in-sync replicas have lost their page " +
+      "cache, or a checkpoint proves a loss. -1: until they return or an administrator forces an election.",
   },
 };

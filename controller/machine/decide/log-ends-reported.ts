@@ -4,6 +4,7 @@ import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { electBestLog } from "../log-comparison/election.ts";
 import { type Findings, findingsOf } from "../log-comparison/findings.ts";
+import { rebootedMembers } from "../log-comparison/wait-limits.ts";
 import { canReportEnd, comparesLogs } from "../offline-partitions.ts";
 import { revised } from "../partition-election.ts";
 import { hasLeader, partitionOf, type State } from "../state.ts";
@@ -13,8 +14,10 @@ export function decideLogEndsReported(state: State, event: Extract<Event, { kind
   const row = partitionOf(state, event.partition);
   if (row === null || !state.topics.has(row.topicId) || hasLeader(row)) return decided([]);
   const findings = findingsOf(state, row, event.partition.ends);
-  // The wait may have changed since the event was submitted.
-  const isExpired = event.expired === findings.wait.reason;
+  // Since the event was submitted, the wait may have changed, or the replica that started its timer may have left.
+  const { reason } = findings.wait;
+  const hasTimer = reason !== "EligibleReplicaDown" || rebootedMembers(findings).length > 0;
+  const isExpired = event.expired === reason && hasTimer;
   const next = mayElect(state, findings, { isExpired }) ? revised(row, electBestLog(state, findings)) : findings.row;
   return decided(next === row ? [] : [{ kind: "partition", row: next }]);
 }

@@ -1,5 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { WaitLimits } from "#contract/config-values.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
+import { isIncomplete } from "../elr.ts";
 import type { Findings } from "./findings.ts";
 
 /** A running replica that has not responded for this long counts as absent, like one that cannot open its log. */
@@ -14,14 +16,26 @@ export interface WaitAges {
 
 const isOver = ({ ageMs, limitMs }: { ageMs: number; limitMs: number }): boolean => limitMs >= 0 && ageMs >= limitMs;
 
+/**
+ * The last in-sync replicas that have responded and have lost only their page cache. An empty log that once had
+ * committed records may have lost its directory.
+ */
+export function rebootedMembers({ row, ends }: Findings): BrokerId[] {
+  return ends
+    .filter(({ logEnd, missingEnd }) => logEnd > 0 || missingEnd === undefined)
+    .map(({ broker }) => broker)
+    .filter((broker) => row.lost.includes(broker) && !isIncomplete(row, broker) && !isDamaged(row, broker));
+}
+
 /** Whether a setting ends the wait for the absent replicas. */
-export function hasWaitExpired({ row, wait }: Findings, ages: WaitAges, limits: WaitLimits): boolean {
+export function hasWaitExpired(findings: Findings, ages: WaitAges, limits: WaitLimits): boolean {
+  const { row, wait } = findings;
   const oldestMs = (candidates: readonly BrokerId[]): number =>
     Math.max(...candidates.map((id) => ages.responseMs(id)));
   const isRecoveryOver = isOver({ ageMs: ages.lossMs, limitMs: limits.uncleanRecoveryTimeoutMs });
   switch (wait.reason) {
     case "EligibleReplicaDown":
-      return false;
+      return isOver({ ageMs: oldestMs(rebootedMembers(findings)), limitMs: limits.uncleanRecoveryTimeoutMs });
     case "UncleanShutdown":
       return isOver({ ageMs: oldestMs(row.elr), limitMs: limits.logComparisonTimeoutMs });
     case "OutOfSyncReplicaDown": {

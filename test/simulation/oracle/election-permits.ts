@@ -21,6 +21,8 @@ interface Answer {
   /** No power loss can have shortened the log. */
   readonly hasKeptWrites: boolean;
   readonly isUnreadable: boolean;
+  /** The log once had committed records, and is empty. */
+  readonly isEmptied: boolean;
 }
 
 /** Decides from the settings and the simulator's own clock whether an election was permitted to lose records. */
@@ -35,7 +37,9 @@ export class ElectionPermits {
   }
 
   brokerSaid(broker: number, message: ToController): void {
-    for (const { topicId, partition: index, isUnreadable = false } of message.type === "logEnds" ? message.ends : []) {
+    for (const { topicId, partition: index, logEnd, missingEnd, isUnreadable = false } of message.type === "logEnds"
+      ? message.ends
+      : []) {
       const partition = this.#facts.partition(topicId, index);
       if (partition.row?.leader !== -1) continue;
       const hasKeptWrites = !partition.torn.has(broker) || this.#facts.syncsEveryRecord(topicId);
@@ -44,6 +48,7 @@ export class ElectionPermits {
         atMs: this.#facts.nowMs,
         hasKeptWrites,
         isUnreadable,
+        isEmptied: logEnd === 0 && missingEnd !== undefined,
       });
     }
   }
@@ -78,6 +83,7 @@ export class ElectionPermits {
     if (this.#facts.allowsUnclean(partition.topicId)) return "uncleanElection";
     if (partition.electionRequests.size > 0) return "forcedElection";
     if (this.#hasPassed("unclean.recovery.timeout.ms", lossSinceMs)) return "expiredWait";
+    if (this.#hasRebootWaitExpired(before, answers)) return "expiredWait";
     // No other timeout ends the wait after a proven loss.
     if (isProvenShort(partition, after.leader) && [...before.elr, ...before.lost].includes(after.leader)) return null;
     return this.#hasWaitExpired(before, answers) ? "expiredWait" : null;
@@ -86,6 +92,14 @@ export class ElectionPermits {
   #hasPassed(key: keyof typeof DEFAULT_WAITS_MS, sinceMs: number): boolean {
     const waitMs = Number(this.#facts.config[key] ?? DEFAULT_WAITS_MS[key]);
     return waitMs >= 0 && this.#facts.nowMs - sinceMs >= waitMs;
+  }
+
+  /** The wait for an eligible replica is timed from the answer of a last member that has lost only its page cache. */
+  #hasRebootWaitExpired({ lost, incomplete = [] }: PartitionRow, answers: readonly Answer[]): boolean {
+    const rebooted: readonly number[] = lost.filter((broker) => !incomplete.includes(broker));
+    return answers
+      .filter(({ broker, isUnreadable, isEmptied }) => rebooted.includes(broker) && !isUnreadable && !isEmptied)
+      .some(({ atMs }) => this.#hasPassed("unclean.recovery.timeout.ms", atMs));
   }
 
   #hasWaitExpired({ isr, elr, lost }: PartitionRow, answers: readonly Answer[]): boolean {

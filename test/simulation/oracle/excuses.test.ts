@@ -148,6 +148,26 @@ test.each([GroupOracle, OwnerOracle])("a lost commit leaves other commits and ow
   expect(history.facts.violation?.invariant).toBe(7);
 });
 
+test.each<[string, Permit | null, { lost?: number[]; incomplete?: number[]; logEnd?: number; atMs?: number }]>([
+  ["has lost its page cache", "expiredWait", {}],
+  ["has answered too recently", null, { atMs: 599 }],
+  ["was out of sync", null, { lost: [] }],
+  ["has a damaged disk", null, { incomplete: [0] }],
+  ["was emptied", null, { logEnd: 0 }],
+])("while an eligible replica is absent, electing a replica that %s has the permit %s", (_, permit, options) => {
+  const { logEnd = 5, atMs = 600, ...members } = options;
+  const history = new History();
+  const [permits, partition] = [new ElectionPermits(history.facts), history.facts.partition("orders", 0)];
+  const before = rowWith({ leader: -1, leaderEpoch: 1, elr: [2], lost: [0], ...members });
+  partition.row = before;
+  history.nowMs = 100;
+  const ends = [{ topicId: "orders", partition: 0, lastEpoch: 0, logEnd, missingEnd: 10 }];
+  permits.brokerSaid(0, { type: "logEnds", query: 1, ends } as never);
+  history.nowMs = atMs;
+  const after = rowWith({ leader: 0, leaderEpoch: 2, lossyEpoch: 2 });
+  expect(permits.rowCommitted({ partition, before, after, controllerEpoch: 1 })).toBe(permit);
+});
+
 test.each<[string, Permit | null, { atMs?: number; elr?: number[]; isForced?: true; lossyEpoch?: number }]>([
   ["precedes the recovery timeout", null, { atMs: 499 }],
   ["follows the recovery timeout", "expiredWait", { atMs: 500 }],
