@@ -1,4 +1,3 @@
-import { TidemarkError } from "#base/errors.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { IndexSummary } from "#ports/compactor.ts";
 import {
@@ -10,6 +9,7 @@ import {
   leaderEpochOf,
 } from "#protocol/records/record-batch.ts";
 import { CLEANED_SUFFIX, segmentNames } from "../files/file-names.ts";
+import { SpaceGuard } from "../files/space-guard.ts";
 import { batchPlaceOf } from "../indexes/index-builder.ts";
 import type { IndexFile } from "../indexes/index-file.ts";
 import { noTimestamp, Segment } from "../segment.ts";
@@ -20,10 +20,6 @@ import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 const PENDING_ENTRIES_MAX = 4096;
 /** Synced piece by piece, so that no sync is long and others' syncs do not wait for it. */
 const UNSYNCED_BYTES_MAX = 16 * 1024 * 1024;
-/** The free disk space is checked whenever this much has been written. */
-const SPACE_CHECK_BYTES = 1024 * 1024;
-/** Compaction leaves this much free space, because the broker exits if an append finds the disk full. */
-const FREE_BYTES_MIN = 4 * 1024 * 1024;
 
 /** What was written, as the new segment's owner has to know it. */
 export interface CleanedSegment {
@@ -43,11 +39,11 @@ export class CleanedWriter {
   readonly #shared: SharedStorage;
   readonly #segment: Segment;
   readonly #indexIntervalBytes: number;
+  readonly #space: SpaceGuard;
   #chunks: Uint8Array[] = [];
   #chunkBytes = 0;
   #writtenBytes = 0;
   #unsyncedBytes = 0;
-  #nextSpaceCheckBytes = SPACE_CHECK_BYTES;
   #gap: { readonly baseOffset: Offset; lastOffset: Offset; readonly leaderEpoch: LeaderEpoch } | null = null;
   /** Whether two placeholders became one. */
   hasMerged = false;
@@ -76,6 +72,7 @@ export class CleanedWriter {
       nowMs: 0,
       suffix: CLEANED_SUFFIX,
     });
+    this.#space = new SpaceGuard(shared.disk, `compact ${this.#segment.path}`);
   }
 
   /** Bytes that wait for `flush`. */
@@ -120,7 +117,7 @@ export class CleanedWriter {
   async flush(): Promise<void> {
     const segment = this.#segment;
     if (this.#chunkBytes > 0) {
-      if (this.#writtenBytes + this.#chunkBytes > this.#nextSpaceCheckBytes) await this.#requireSpace();
+      await this.#space.require({ from: this.#writtenBytes, to: this.#writtenBytes + this.#chunkBytes });
       const chunks = this.#chunks;
       await this.#shared.files.use(segment.path, { create: true }, (file) => file.write(chunks, this.#writtenBytes));
       this.#writtenBytes += this.#chunkBytes;
@@ -130,15 +127,6 @@ export class CleanedWriter {
     }
     if (segment.offsetIndex.file.pendingCount >= PENDING_ENTRIES_MAX) await segment.persistIndexes();
     if (this.#unsyncedBytes >= UNSYNCED_BYTES_MAX) await this.#sync();
-  }
-
-  async #requireSpace(): Promise<void> {
-    const space = await this.#shared.disk.space?.().catch(() => undefined);
-    const allowedBytes = this.#chunkBytes + SPACE_CHECK_BYTES;
-    if (space !== undefined && space.freeBytes < allowedBytes + FREE_BYTES_MIN) {
-      throw new TidemarkError("DISK_FULL", `the disk has no space to compact ${this.#segment.path}; expand the disk`);
-    }
-    this.#nextSpaceCheckBytes = this.#writtenBytes + allowedBytes;
   }
 
   async #sync(): Promise<void> {

@@ -4,6 +4,7 @@ import type { Offset } from "#base/ids.ts";
 import { covers } from "#base/offset-ranges.ts";
 import { type ReadableFile, surveySegment, zeroingUnreadable } from "../damage/segment-survey.ts";
 import { CLEANED_SUFFIX, logName } from "../files/file-names.ts";
+import { SpaceGuard } from "../files/space-guard.ts";
 import type { LogCore } from "../log-core.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { Segment } from "../segment.ts";
@@ -34,6 +35,7 @@ export class SegmentCopy {
   readonly #folder: LogFolder;
   readonly #segment: Segment;
   readonly #path: string;
+  readonly #space: SpaceGuard;
   /** The original is copied up to this position. */
   #copiedTo = 0;
   #pending: Uint8Array[] = [];
@@ -48,6 +50,7 @@ export class SegmentCopy {
     this.#segment = segment;
     this.name = `${logName(segment.baseOffset)}.repair${CLEANED_SUFFIX}`;
     this.#path = `${folder.path}/${this.name}`;
+    this.#space = new SpaceGuard(folder.shared.disk, `repair ${segment.path}`);
   }
 
   /** Runs `work`, and then deletes the copy unless `work` has renamed it. */
@@ -121,6 +124,7 @@ export class SegmentCopy {
     const [bytes, position] = [Buffer.concat(this.#pending), this.#writtenBytes];
     const end = position + bytes.length;
     if (end > SEGMENT_BYTES_MAX) throw new TidemarkError("BAD_INPUT", `${this.#segment.path} would exceed 2 GiB`);
+    await this.#space.require({ from: position, to: end });
     assertOpen(this.#log);
     const mustSync = isLast || end - this.#syncedBytes >= UNSYNCED_BYTES_MAX;
     await this.#folder.shared.files.use(this.#path, { create: true }, async (file) => {
