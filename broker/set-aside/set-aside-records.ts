@@ -195,8 +195,8 @@ export class SetAsideRecords implements RecordKeeper, Service {
   }
 
   /**
-   * Sets aside the whole directory of a closed log with a `keepFrom`. A log that could not be opened cannot be compared,
-   * so it is set aside after any possibly lossy election. False if the caller may delete the directory.
+   * Sets aside the whole directory of a closed log with a `keepFrom`. A log that could not be opened cannot be
+   * compared, so it is set aside after any possibly lossy election. False if the caller may delete the directory.
    * @param rename  durably gives the partition's directory another name
    */
   async keepRemoved(

@@ -2,6 +2,7 @@ import { expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
 import type { ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
+import { KEEP_REASONS } from "#contract/removed-copies.ts";
 import { balancingLines, healingLines, keptCopyLines } from "./moves-report.ts";
 
 const broker = brokerId(3);
@@ -35,7 +36,7 @@ test("status shows why a running broker keeps removed replicas", () => {
     partitions: [row, row, { ...row, leader: -1 }].map((one, partition) => ({ ...one, partition })),
   };
   expect(keptCopyLines(status as unknown as ControllerStatus).slice(1)).toEqual([
-    "broker 3 keeps 2 removed replicas (t-0, …): the partition has fewer than min.insync.replicas intact in-sync replicas",
+    `broker 3 keeps 2 removed replicas (t-0, …): ${KEEP_REASONS.belowMinIsr}`,
     "broker 3 keeps 1 removed replica (t-2): the partition has no leader",
   ]);
 });

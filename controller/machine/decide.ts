@@ -47,8 +47,8 @@ import { decideUserManageRequested } from "./decide/user-manage-requested.ts";
 import { decideUsersAlterRequested } from "./decide/users-alter-requested.ts";
 import type { Decision } from "./decision.ts";
 import type { Event } from "./events.ts";
-import { withSyncWaits } from "./reassignment.ts";
 import type { State } from "./state.ts";
+import { withSyncWaits } from "./sync-waits.ts";
 import { withStoreChecks } from "./tiering/store-check.ts";
 
 /** Every decision of the controller. An event goes in; the changes to commit, and an answer, come out. */

@@ -2,14 +2,12 @@ import type { BrokerId } from "#base/ids.ts";
 import { withoutRange } from "#base/offset-ranges.ts";
 import { can, SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
 import { damagedOnAll, damageOf, isDamaged } from "#contract/partition-damage.ts";
-import { intactHolders, replicaShortageOf } from "#contract/removed-copies.ts";
+import { replicaShortageOf } from "#contract/removed-copies.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { Change } from "./changes.ts";
-import type { Decision } from "./decision.ts";
 import { settleMembership } from "./elr.ts";
 import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "./min-isr.ts";
 import { nextLeaderEpoch, revised } from "./partition-election.ts";
-import { hasLeader, partitionOf, type State } from "./state.ts";
+import { hasLeader, type State } from "./state.ts";
 
 export const isReassigning = ({ adding, removing }: PartitionRow): boolean => adding.length + removing.length > 0;
 
@@ -122,7 +120,7 @@ export const awaitsTargetSync = (state: State, row: PartitionRow): boolean =>
 export const awaitsUpgrade = (state: State, row: PartitionRow): boolean =>
   awaitsTargetSync(state, row) && !canSync(state, targetOf(row));
 
-const canSync = (state: State, brokers: readonly BrokerId[]): boolean =>
+export const canSync = (state: State, brokers: readonly BrokerId[]): boolean =>
   brokers.every((id) => can(state.brokers.get(id) ?? {}, SYNCS_REASSIGNMENTS));
 
 /**
@@ -150,21 +148,4 @@ export function completed(
   const awaitsSync = (isSmaller || isShort || !isTargetSynced) && canSync(state, next.replicas) ? true : undefined;
   const startsEpoch = isSmaller && next.leaderEpoch <= before.leaderEpoch;
   return { ...next, awaitsSync, leaderEpoch: startsEpoch ? nextLeaderEpoch(before) : next.leaderEpoch };
-}
-
-/**
- * Sets `awaitsSync` again wherever the decision leaves a partition with `removed` brokers short of replicas, or gives it
- * an intact in-sync replica that the last sync did not cover. Brokers of version 0.3.0 keep their copies only then.
- */
-export function withSyncWaits(state: State, decision: Decision): Decision {
-  const mustWait = (row: PartitionRow): boolean => {
-    if (row.removed.length === 0 || row.awaitsSync === true || !canSync(state, row.replicas)) return false;
-    const synced = intactHolders(partitionOf(state, row) ?? row);
-    return replicaShortageOf(row) !== null || intactHolders(row).some((broker) => !synced.includes(broker));
-  };
-  const marked = (change: Change): Change =>
-    change.kind === "partition" && mustWait(change.row)
-      ? { kind: "partition", row: { ...change.row, awaitsSync: true } }
-      : change;
-  return { ...decision, commits: decision.commits.map((changes) => changes.map(marked)) };
 }

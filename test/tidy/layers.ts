@@ -131,7 +131,18 @@ const broker: readonly Layer[] = [
   },
   {
     path: "broker/set-aside",
-    may: [base, ports, contract, tasks, "broker/storage", "broker/replication", "common/protocol/records/record-batch"],
+    may: [
+      base,
+      ports,
+      contract,
+      tasks,
+      "broker/storage",
+      "broker/replication",
+      "broker/peers/offset-request",
+      "common/protocol/apis/23-offset-for-leader-epoch",
+      "common/protocol/question",
+      "common/protocol/records/record-batch",
+    ],
     hint: "the broker stores and serves set-aside batches; the client decodes them",
   },
   {
