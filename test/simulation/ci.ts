@@ -14,13 +14,13 @@ import { jobsOf, Tally } from "./tally.ts";
 
 /** The seeds of each further form, as a share of the ordinary seeds. A `+` combines two modes of `--with`. */
 const SHARES = [
-  ["tiering", 0.11],
+  ["tiering", 0.1],
   ["outages", 0.1],
-  ["healing", 0.06],
+  ["healing", 0.1],
   ["backup", 0.1],
-  ["healing+outages", 0.04],
-  ["healing+damage", 0.04],
-  ["tiering+outages", 0.04],
+  ["healing+outages", 0.03],
+  ["healing+damage", 0.03],
+  ["tiering+outages", 0.03],
 ] as const;
 
 async function main(): Promise<void> {
