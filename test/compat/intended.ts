@@ -45,6 +45,31 @@ export interface Corrected {
 
 export const corrected: readonly Corrected[] = [
   {
+    title: "`unclean.recovery.timeout.ms` also limits the wait for an absent broker after a reboot of all machines",
+    reason: "Partitions stayed offline whatever the setting was.",
+    test: "controller/recovery/log-comparison.test.ts",
+  },
+  {
+    title: "A requested unclean election waits up to 5 s for the running replicas",
+    reason: "Just after a controller failover, it could elect a short log beside a complete one.",
+    test: "controller/recovery/log-comparison.test.ts",
+  },
+  {
+    title: "A removed replica stays on disk while its partition is offline or below `min.insync.replicas`",
+    reason: "A returning broker deleted the last copy of a partition.",
+    test: "broker/set-aside/set-aside-records.test.ts",
+  },
+  {
+    title: "After a lossy election, an open transaction continues only once its coordinator has confirmed it",
+    reason: "A transaction that had lost its marker took the outcome of the next one.",
+    test: "broker/handlers/transactions/power-loss.test.ts",
+  },
+  {
+    title: "Only on ext4 does a broker that runs as root count reserved blocks as free",
+    reason: "The broker counted blocks that it could not write, and exited on a full disk.",
+    test: "common/adapters/file-system-space.test.ts",
+  },
+  {
     title: "Requests to an object store honour `HTTPS_PROXY` and `HTTP_PROXY`",
     reason: "A store behind a mandatory proxy was unreachable.",
     test: "common/adapters/object-store/s3-store.test.ts",
