@@ -1,14 +1,16 @@
-import { describe, expect, test } from "@jest/globals";
+import { afterEach, describe, expect, jest, test } from "@jest/globals";
 import { brokerId, type LeaderEpoch, type PartitionEpoch, type TopicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { replaceFile } from "#ports/disk.ts";
 import type { Broker } from "./broker.ts";
 import type { MetadataRows } from "#contract/rows.ts";
+import { Peers } from "./peers/peers.ts";
+import { askingLog } from "./set-aside/testing/leader-responses.ts";
 import { DataFolder } from "./storage/directory/data-folder.ts";
 import { defaultLogConfig } from "./storage/log-config.ts";
 import { PartitionLog } from "./storage/partition-log.ts";
-import { batchOf } from "./storage/testing/log-fixture.ts";
+import { batchOf, LogFixture } from "./storage/testing/log-fixture.ts";
 import { EMPTY, oneTopic, PlayedController, TOPIC } from "./testing/played-controller.ts";
 
 test("a broker tells a controller that lost its store what it, or its earlier process, was told", async () => {
@@ -164,7 +166,12 @@ describe("a directory that could not be opened", () => {
     deletions: [{ topicId, name: "orders", waitingFor: [brokerId(1)] }],
   });
 
-  async function isKeptAfter(rows: MetadataRows): Promise<boolean> {
+  afterEach(() => void jest.restoreAllMocks());
+
+  async function isKeptAfter(rows: MetadataRows, { leaderResponds = true } = {}): Promise<boolean> {
+    const leader = new LogFixture();
+    await leader.open();
+    jest.spyOn(Peers.prototype, "ask").mockImplementation(askingLog(() => (leaderResponds ? leader.log : undefined)));
     const world = new PlayedController();
     await stopped(world, await serving(world, oneTopic()));
     world.disk.refusedFolder = "orders-0";
@@ -181,6 +188,10 @@ describe("a directory that could not be opened", () => {
   ])("is deleted when its %s, and not for another topic with the same name", async (_, rowsOf) => {
     expect(await isKeptAfter(rowsOf(TOPIC))).toBe(false);
     expect(await isKeptAfter(rowsOf("f".repeat(32) as TopicId))).toBe(true);
+  });
+
+  test("is kept after its replica is removed, until the leader responds", async () => {
+    expect(await isKeptAfter(removedFrom(TOPIC), { leaderResponds: false })).toBe(true);
   });
 });
 
