@@ -37,9 +37,7 @@ export class ElectionPermits {
   }
 
   brokerSaid(broker: number, message: ToController): void {
-    for (const { topicId, partition: index, logEnd, missingEnd, isUnreadable = false } of message.type === "logEnds"
-      ? message.ends
-      : []) {
+    for (const { topicId, partition: index, isUnreadable = false } of message.type === "logEnds" ? message.ends : []) {
       const partition = this.#facts.partition(topicId, index);
       if (partition.row?.leader !== -1) continue;
       const hasKeptWrites = !partition.torn.has(broker) || this.#facts.syncsEveryRecord(topicId);
@@ -48,7 +46,7 @@ export class ElectionPermits {
         atMs: this.#facts.nowMs,
         hasKeptWrites,
         isUnreadable,
-        isEmptied: logEnd === 0 && missingEnd !== undefined,
+        isEmptied: isProvenShort(partition, broker) && (partition.mirrors.get(broker)?.end ?? 0) === 0,
       });
     }
   }

@@ -160,8 +160,10 @@ test.each<[string, Permit | null, { lost?: number[]; incomplete?: number[]; logE
   const [permits, partition] = [new ElectionPermits(history.facts), history.facts.partition("orders", 0)];
   const before = rowWith({ leader: -1, leaderEpoch: 1, elr: [2], lost: [0], ...members });
   partition.row = before;
+  partition.mirrors.set(0, { end: logEnd } as never);
+  partition.provenEnds.set(0, 10);
   history.nowMs = 100;
-  const ends = [{ topicId: "orders", partition: 0, lastEpoch: 0, logEnd, missingEnd: 10 }];
+  const ends = [{ topicId: "orders", partition: 0, lastEpoch: 0, logEnd }];
   permits.brokerSaid(0, { type: "logEnds", query: 1, ends } as never);
   history.nowMs = atMs;
   const after = rowWith({ leader: 0, leaderEpoch: 2, lossyEpoch: 2 });
