@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globa
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
 import { leaderEpoch, offset } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { Peers } from "../../peers/peers.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { brokerRow, idOf, TestBroker } from "../../testing/test-broker.ts";
@@ -244,6 +245,41 @@ describe("a reader", () => {
     expect(client.text).not.toContain('"value":2}');
     world.replica.commit();
     await world.until(() => client.text.includes('"value":2}'));
+  });
+
+  test("does not wait for an end offset that the log has lost", async () => {
+    world.append("1");
+    // The fake cannot truncate, so only its high watermark includes the lost record.
+    world.replica.commit(offset(2));
+    const client = world.open("/topics/orders/records");
+    await world.until(() => client.text.includes('"value":1}'));
+    world.replica.commit(offset(1));
+    await world.until(() => client.text.endsWith("0\r\n\r\n"), 500);
+    expect(client.text).not.toContain("error");
+  });
+
+  test("of a group reports a truncation below the committed offset, and continues at the divergence", async () => {
+    const [offsets] = world.broker.addTopic({ name: OFFSETS_TOPIC, id: 2 });
+    world.broker.context.groups.refresh();
+    const read = async (): Promise<string> => {
+      const client = world.open("/topics/orders/records?group=g");
+      await world.until(() => {
+        offsets!.commit();
+        return client.text.endsWith("0\r\n\r\n");
+      });
+      return client.text;
+    };
+    const lostEpoch = world.replica.leaderEpoch;
+    world.append("1");
+    world.append("9");
+    await read();
+    // The new record restores the end offset, so only the leader epoch shows the loss.
+    world.replica.kept.pop();
+    world.replica.epochEnds.set(lostEpoch, { epoch: lostEpoch, endOffset: offset(1) });
+    world.replica.leaderEpoch = leaderEpoch(lostEpoch + 1);
+    world.append("2");
+    expect(await read()).toMatch(/{"gap":{"partition":0,"from":2,"to":1,"truncated":true}}.*"value":2}/s);
+    expect(await read()).not.toMatch(/"gap"|"value"/);
   });
 
   test("of a partition without a leader waits for one", async () => {

@@ -128,7 +128,10 @@ export class Reader {
       this.#parts.metrics.readersClosed.add(1);
       return void this.#response.destroy();
     }
-    if (silentMs >= PULSE_MS) this.#write(this.#plan.style.pulse);
+    if (silentMs >= PULSE_MS) {
+      this.#write(this.#plan.style.pulse);
+      this.#listening.forEach((_, index) => void this.#lowerEnd(index));
+    }
     this.#noteTaken();
     this.#commit();
   }
@@ -253,6 +256,18 @@ export class Reader {
     }
     if (this.#isFinished()) return this.#finish();
     this.#parts.clock.after(PAUSE_MS, () => this.#listen(index));
+  }
+
+  /** The reader must not wait for an end offset that the log has lost. No fetch shows a loss above its position. */
+  async #lowerEnd(index: number): Promise<void> {
+    const { place, ends } = this.#plan;
+    if (ends === null || this.#isRead(index)) return;
+    const bounds = await this.#parts.boundsOf(place.partitions[index]!);
+    // A fetch reports a loss below the position.
+    if (this.#isOver || isApiError(bounds) || bounds.end < place.positions[index]!) return;
+    ends[index] = Math.min(ends[index]!, bounds.end);
+    if (this.#isRead(index)) this.#unlisten(index);
+    if (this.#isFinished()) this.#finish();
   }
 
   #isRead(index: number): boolean {
