@@ -24,7 +24,10 @@ test("a controller tells of its cluster's brokers and partitions, by the cluster
       uncleanElections: 1,
       brokers: [brokerWith(0), brokerWith(1), brokerWith(2, { isFenced: true })],
       partitions: [
-        { ...partition(0, [0, 1, 2]), lossCheck: { leaderEpoch: leaderEpoch(0), result: "none" } },
+        {
+          ...partition(0, [0, 1, 2]),
+          lossCheck: { leaderEpoch: leaderEpoch(0), result: "none", controllerEpoch: controllerEpoch(3) },
+        },
         partition(1, [1]),
         partition(-1, []),
         partition(0, [0, 1], [3]),

@@ -11,7 +11,10 @@ import type { LogTail } from "./log-tail.ts";
 export const LOSS_RESULTS = ["pending", "possible", "none"] as const;
 export type LossResult = (typeof LOSS_RESULTS)[number];
 
-export type LossCheck = PendingLossCheck | { readonly leaderEpoch: LeaderEpoch; readonly result: "possible" | "none" };
+export type LossCheck =
+  | PendingLossCheck
+  | { readonly leaderEpoch: LeaderEpoch; readonly result: "possible" }
+  | { readonly leaderEpoch: LeaderEpoch; readonly result: "none"; readonly controllerEpoch: ControllerEpoch };
 
 export interface PendingLossCheck {
   /** The `lossyEpoch` of the election. */

@@ -1,10 +1,11 @@
 import { expect, test } from "@jest/globals";
-import { brokerId, controllerEpoch, type Incarnation, leaderEpoch, type StorageId } from "#base/ids.ts";
+import { brokerEpoch, brokerId, controllerEpoch, type Incarnation, leaderEpoch, type StorageId } from "#base/ids.ts";
 import { ABILITIES } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
-import { lossResultOf } from "#contract/loss-check.ts";
+import { lossResultOf, pendingCheckOf, possibleLoss } from "#contract/loss-check.ts";
 import { packedPartitions, packPartitions, unpackPartitions } from "#contract/packed-partitions.ts";
-import { checkAfterTakeover } from "../machine/log-comparison/loss-check.ts";
+import { electionCountsOf } from "../machine/election-counts.ts";
+import { checkAfterReport, checkAfterTakeover } from "../machine/log-comparison/loss-check.ts";
 import { revised } from "../machine/partition-election.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 
@@ -46,6 +47,13 @@ async function awaitingOne(): Promise<TestCluster> {
   await restart(cluster, 3);
   await report(cluster, 3, { returned: SAME });
   expect(cluster.row().lossCheck).toMatchObject({ result: "pending", awaited: [{ broker: 2 }] });
+  return cluster;
+}
+
+async function afterNoLoss(): Promise<TestCluster> {
+  const cluster = await awaitingOne();
+  await restart(cluster, 2);
+  await report(cluster, 2, { returned: SAME });
   return cluster;
 }
 
@@ -134,8 +142,33 @@ test("a loss stays possible after a controller that does not maintain the check"
   expect(checkAfterTakeover(later, cluster.row())?.result).toBe("possible");
 });
 
+test("the result `none` survives failovers, but not a controller that does not maintain it", async () => {
+  const cluster = await afterNoLoss();
+  await failOver(cluster, [1, 2, 3]);
+  await failOver(cluster, [1, 2, 3]);
+  expect(lossResultOf(cluster.row())).toBe("none");
+  const { state } = cluster.metadata;
+  const later = { ...state, version: { ...state.version, controllerEpoch: controllerEpoch(5) } };
+  expect(checkAfterTakeover(later, cluster.row())).toBeUndefined();
+});
+
+test("a loss that is found after the result `none` raises the alert again", async () => {
+  const cluster = await afterNoLoss();
+  const row = revised(cluster.row(), { lossCheck: possibleLoss(cluster.row().lossyEpoch!) });
+  expect(electionCountsOf(cluster.metadata.state, [{ kind: "partition", row }]).unclean).toHaveLength(1);
+});
+
+test("a report does not count for a broker whose interrupted registration had the same broker epoch", async () => {
+  const cluster = await afterExpiredWait();
+  const awaited = [2, 3].map((id) => ({ broker: brokerId(id), brokerEpoch: brokerEpoch(9) }));
+  const check = pendingCheckOf(cluster.row())!;
+  const row = { ...cluster.row(), lossCheck: { ...check, awaited } };
+  const after = checkAfterReport(cluster.metadata.state, row, { ...awaited[1]!, returned: check.elected });
+  expect(after).toMatchObject({ result: "pending", awaited: [{ broker: 2 }] });
+});
+
 test("a later lossy election of an older controller outdates the result", () => {
-  const lossCheck = { leaderEpoch: leaderEpoch(2), result: "none" } as const;
+  const lossCheck = { leaderEpoch: leaderEpoch(2), result: "none", controllerEpoch: controllerEpoch(1) } as const;
   expect(lossResultOf({ lossCheck, lossyEpoch: leaderEpoch(4) })).toBe("possible");
 });
 

@@ -9,7 +9,8 @@ import { arrivingOf, departingOf, isDraining, type PlannedMove } from "../machin
 import { isReassigning, targetOf } from "../machine/reassignment.ts";
 import { hasPageCache, isOlderCopy } from "../machine/restart.ts";
 import { hasLeader, partitionOf, type State, UNKNOWN_STORAGE } from "../machine/state.ts";
-import { isLossy, joinedIsr, leftIsr, type Revision } from "./partition-effects.ts";
+import { isLossy } from "../machine/election-counts.ts";
+import { joinedIsr, leftIsr, type Revision } from "./partition-effects.ts";
 
 export interface Cause {
   readonly cause: EventCause;

@@ -3,7 +3,7 @@ import type { EventEffect } from "#contract/cluster-events.ts";
 import { isSameList } from "#contract/packed-partitions.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { isProvenLossless } from "../machine/election-counts.ts";
+import { isLossy, isProvenLossless } from "../machine/election-counts.ts";
 import { isReassigning, originalOf, targetOf } from "../machine/reassignment.ts";
 import { hasLeader } from "../machine/state.ts";
 
@@ -29,9 +29,6 @@ export function effectsOf(revision: Revision): EventEffect[] {
   if (after.awaitsRestore !== before.awaitsRestore) effects.push("resumed");
   return effects;
 }
-
-export const isLossy = ({ before, after }: Revision): boolean =>
-  after.lossyEpoch !== undefined && after.lossyEpoch !== before.lossyEpoch;
 
 export const joinedIsr = ({ before, after }: Revision): BrokerId[] =>
   after.isr.filter((broker) => !before.isr.includes(broker));

@@ -31,7 +31,8 @@ function* checksAfter(state: State, event: LossCheckEvent): Generator<[Partition
       for (const { returned, ...name } of logs) {
         const row = partitionOf(state, name);
         // The election that an offline partition waits for may be lossy too.
-        if (row !== null && hasLeader(row)) yield [row, checkAfterReport(state, row, { brokerEpoch, returned })];
+        if (row === null || !hasLeader(row)) continue;
+        yield [row, checkAfterReport(state, row, { broker, brokerEpoch, returned })];
       }
       return;
     }

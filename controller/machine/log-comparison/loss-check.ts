@@ -1,13 +1,7 @@
-import type { BrokerEpoch, BrokerId, LeaderEpoch } from "#base/ids.ts";
+import type { BrokerEpoch, BrokerId, ControllerEpoch, LeaderEpoch } from "#base/ids.ts";
 import { comparedReplicas } from "#contract/election-wait.ts";
 import type { LogTail } from "#contract/log-tail.ts";
-import {
-  type LossCheck,
-  lossResultOf,
-  type PendingLossCheck,
-  pendingCheckOf,
-  possibleLoss,
-} from "#contract/loss-check.ts";
+import { type LossCheck, lossResultOf, pendingCheckOf, possibleLoss } from "#contract/loss-check.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { isIncomplete } from "../elr.ts";
@@ -48,16 +42,18 @@ export function checkOfElection(
   };
 }
 
-/** False if a controller that does not maintain checks may have been active: a replica may have returned unnoticed. */
-const isMaintained = (state: State, check: PendingLossCheck): boolean =>
+/** False if an older controller may have been active. It records neither returning replicas nor its lossy elections. */
+const isMaintained = (state: State, check: { controllerEpoch: ControllerEpoch }): boolean =>
   check.controllerEpoch >= state.version.controllerEpoch - 1;
 
 /** A controller has taken over. */
 export function checkAfterTakeover(state: State, row: PartitionRow): LossCheck | undefined {
-  const check = pendingCheckOf(row);
+  const check = row.lossCheck;
   const { controllerEpoch } = state.version;
-  if (check === null || check.controllerEpoch === controllerEpoch) return row.lossCheck;
-  return isMaintained(state, check) ? { ...check, controllerEpoch } : possibleLoss(check.leaderEpoch);
+  if (check === undefined || check.result === "possible" || check.controllerEpoch === controllerEpoch) return check;
+  if (isMaintained(state, check)) return { ...check, controllerEpoch };
+  // A result `none` would clear the alert for the older controller's lossy elections, in any partition.
+  return check.result === "none" ? undefined : possibleLoss(check.leaderEpoch);
 }
 
 /** Only the first process that returns can report its log as it was at the election, because it may truncate it. */
@@ -79,16 +75,19 @@ export function checkAfterReturn(
 export function checkAfterReport(
   state: State,
   row: PartitionRow,
-  { brokerEpoch, returned }: { brokerEpoch: BrokerEpoch; returned: LogTail | null },
+  { broker, brokerEpoch, returned }: { broker: BrokerId; brokerEpoch: BrokerEpoch; returned: LogTail | null },
 ): LossCheck | undefined {
   const check = pendingCheckOf(row);
-  if (check === null || !check.awaited.some((one) => one.brokerEpoch === brokerEpoch)) return row.lossCheck;
+  // If a controller stops between the commits of a registration, another broker may get the same broker epoch.
+  const entry = check?.awaited.find((one) => one.broker === broker && one.brokerEpoch === brokerEpoch);
+  if (check === null || entry === undefined) return row.lossCheck;
   const { leaderEpoch, elected } = check;
   if (returned === null || !isMaintained(state, check) || !confirms(returned, { elected })) {
     return possibleLoss(leaderEpoch);
   }
-  const awaited = check.awaited.filter((one) => one.brokerEpoch !== brokerEpoch);
-  return awaited.length === 0 ? { leaderEpoch, result: "none" } : { ...check, awaited };
+  const awaited = check.awaited.filter((one) => one !== entry);
+  const { controllerEpoch } = state.version;
+  return awaited.length === 0 ? { leaderEpoch, result: "none", controllerEpoch } : { ...check, awaited };
 }
 
 /** Whether a log is a prefix of the elected log. One that lacks committed records proves nothing. */
