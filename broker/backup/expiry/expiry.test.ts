@@ -211,6 +211,17 @@ test("a dropped history expires with its abandoned uploads, but an upload after 
   expect(store.keys("/topics/")).toEqual([partition.keyOf(1)]);
 });
 
+test("an abandoned upload before a partition's only manifest expires", async () => {
+  const scene = sceneOf();
+  const { partition, store } = scene.written;
+  partition.append([batchOf(["a"])]);
+  partition.replace(0, [batchOf(["a"])]);
+  for (const key of store.keys("/manifests/").slice(0, -1)) store.remove(key);
+  await scene.written.point([entryOf([], { history: scene.written.history })]);
+  await scene.after(WINDOW_MS + 1);
+  expect(store.keys("/segments/")).toEqual([partition.keyOf(0)]);
+});
+
 test("an unlisted remote segment is kept while the manifest has no object for undeleted offsets", async () => {
   const scene = sceneOf("ee");
   scene.state.topic = tiered();

@@ -11,11 +11,10 @@ import { parsePointId } from "../format/backup-keys.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 import { Deleter } from "./deleter.ts";
 import { type GenerationUse, HistoryGarbage } from "./history-garbage.ts";
-import { type CurrentPoint, oldestKept, type Retained, SETTLE_MAX_MS } from "./retained.ts";
+import { type CurrentPoint, oldestKept, PERIOD_MAX_MS, type Retained, SETTLE_MAX_MS } from "./retained.ts";
 
 /** A pass lists every object, so passes are rare. Objects outlive the window by up to this fraction of it. */
 const PASSES_IN_WINDOW = 8;
-const PERIOD_MAX_MS = 3_600_000;
 
 export interface ExpiryContext {
   readonly backup: StoredBackup;

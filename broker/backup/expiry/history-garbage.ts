@@ -7,7 +7,7 @@ import type { FoundObject } from "../../remote/store/list-all.ts";
 import { type NamedInPartition, NamedObjects } from "../catalog/named-objects.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
-import { type Retained, SETTLE_MAX_MS } from "./retained.ts";
+import { PERIOD_MAX_MS, type Retained, SETTLE_MAX_MS } from "./retained.ts";
 
 /** Who writes a generation of a topic: its leaders for tiered storage or for backup, or no broker any more. */
 export type GenerationUse = "tiering" | "backup" | "purged";
@@ -57,9 +57,13 @@ export class HistoryGarbage {
     const expired = objects.filter((one) => one.kind !== "segment" && !kept.has(one.key) && isExpired(one));
     // An earlier leader's last uploads may settle only after the last manifest has expired.
     const isLate = (one: FoundObject): boolean => isOfEndedTerm(one) && one.modifiedMs > anchorMs - SETTLE_MAX_MS;
-    if (expired.length === 0 && anchor !== null && !objects.some(isLate)) return [];
+    // A manifest may follow an abandoned upload without replacing an earlier manifest. Only the first passes that keep
+    // the manifest check that, so that an idle partition needs no downloads.
+    const isNewAnchor = use === "backup" && anchorMs > this.#settledMs - 2 * PERIOD_MAX_MS;
+    const isUnchanged = expired.length === 0 && !isNewAnchor;
+    if (isUnchanged && anchor !== null && !objects.some(isLate)) return [];
     const unnamed = new Map(objects.filter(({ kind }) => kind === "segment").map((one) => [one.key, one]));
-    if (expired.length === 0 && !unnamed.values().some(isOfEndedTerm)) return [];
+    if (isUnchanged && !unnamed.values().some(isOfEndedTerm)) return [];
     const named = await this.#readNamed(partition);
     if (use === "tiering") this.#requireStored(partition, { named: named.segments, stored: unnamed });
     for (const one of unnamed.values()) if (named.has(one)) unnamed.delete(one.key);

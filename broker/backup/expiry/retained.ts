@@ -5,6 +5,8 @@ import type { RestorePoint } from "../format/restore-point.ts";
 
 /** Covers the time between an upload and the restore point that names it, and the skew between brokers' clocks. */
 export const SETTLE_MAX_MS = 600_000;
+/** The longest time between two passes of expiry, unless nothing is left to expire. */
+export const PERIOD_MAX_MS = 3_600_000;
 /** One page of a list has the restore points of this time, even at the shortest interval. */
 const FIRST_SPAN_MS = 60_000;
 
