@@ -6,7 +6,7 @@ import type { HostedReplica } from "../replication/hosted-replica.ts";
 import { findTxnOutcomes } from "#protocol/apis/32021-find-txn-outcomes.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import type { TransactionEnd } from "#protocol/records/end-marker.ts";
-import { type OpenTransaction, Outcome } from "./outcome-state.ts";
+import { type OpenTransaction, Outcome, prevailing } from "./outcome-state.ts";
 import type { TopicPartition } from "./partition-set.ts";
 
 export interface HostedPartition extends TopicPartition {
@@ -32,8 +32,6 @@ interface Candidate extends OpenTransaction, HostedPartition {
   /** Changes with the leader epoch, and with every batch of the producer. */
   readonly key: string;
   readonly coordinatorEpoch: number;
-  /** The leader rejects the producer's batches and markers until the coordinator has responded. */
-  readonly isUnconfirmed: boolean;
 }
 
 const RESPONSE_MS_MAX = 10_000;
@@ -89,19 +87,19 @@ export class HangingTransactions {
       const outcomes = await this.#outcomesOf(candidates);
       if (this.#isStopped) break;
       candidates.forEach((candidate, at) => {
-        const outcome = outcomes[at] ?? null;
+        const outcome = outcomes[at] ?? Outcome.undecided;
         if (outcome === Outcome.pending) confirm(candidate);
-        else if (outcome !== null) this.#end(candidate, { isCommit: outcome === Outcome.committed });
+        else if (outcome !== Outcome.undecided) this.#end(candidate, { isCommit: outcome === Outcome.committed });
       });
     }
     this.#isAsking = false;
   }
 
   /**
-   * Batches have no transactional id, so every coordinator is asked. An outcome is null if it may be known only to a
-   * partition of `__transaction_state` that was not searched.
+   * Batches have no transactional id, so every coordinator is asked. An outcome is undecided if it may be known only to
+   * a partition of `__transaction_state` that was not searched.
    */
-  async #outcomesOf(transactions: OpenTransaction[]): Promise<(number | null)[]> {
+  async #outcomesOf(transactions: OpenTransaction[]): Promise<number[]> {
     const rows = this.#ports.topic.rows();
     const coordinators = [...new Set(rows.map(({ leader }) => leader))].filter((broker) => broker >= 0);
     // A coordinator of an older version cannot be asked, and its producers must not wait for the upgrade.
@@ -119,8 +117,8 @@ export class HangingTransactions {
     const searched = new Set(responses.flatMap(({ searchedPartitions }) => searchedPartitions));
     if (responses.length === 0) return [];
     return transactions.map((_, at) => {
-      const outcome = Math.max(...responses.map(({ outcomes }) => outcomes[at] ?? Outcome.pending));
-      return outcome === Outcome.abortedOrUnknown && searched.size < rows.length ? null : outcome;
+      const outcome = responses.map(({ outcomes }) => outcomes[at] ?? Outcome.undecided).reduce(prevailing);
+      return outcome === Outcome.abortedOrUnknown && searched.size < rows.length ? Outcome.undecided : outcome;
     });
   }
 

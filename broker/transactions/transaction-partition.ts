@@ -8,12 +8,14 @@ import type { IdExchange } from "./id-exchange.ts";
 import { TransactionalIdLimit } from "./id-limit-state.ts";
 import type { MarkerOutcome, MarkerSender } from "./marker-sender.ts";
 import type { TxnMarker } from "./marker-state.ts";
+import type { SearchedState } from "./outcome-state.ts";
 import { partitionsIn, type TopicPartition } from "./partition-set.ts";
 import { StoredTransactions } from "./stored-transactions.ts";
 import { idBytes, partitionsBytes } from "./transaction-memory.ts";
 import { transactionRecord } from "./transaction-records.ts";
 import {
   decide,
+  isAbortInSameEpoch,
   isExpired,
   isOverdue,
   isPrepared,
@@ -24,7 +26,7 @@ import {
   verified,
 } from "./transaction-state.ts";
 import type { TransactionSync } from "./transaction-sync.ts";
-import { type WrittenMarker, withMarkers } from "./written-markers.ts";
+import { evidenceAfter, type WrittenMarker } from "./written-markers.ts";
 
 export interface TransactionPartitionPorts extends CoordinatorPorts {
   readonly exchange: IdExchange;
@@ -162,10 +164,24 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
   }
 
   /** The state of every id, including the markers that are written but not stored in the state yet. */
-  *states(): Generator<Transaction> {
-    for (const { transaction, written } of this.#entries.values()) {
-      if (transaction !== null) yield withWritten(transaction, written);
+  *states(): Generator<SearchedState> {
+    const isLatest = this.knowsAllIds;
+    for (const [transactionalId, { transaction, written }] of this.#entries) {
+      if (transaction === null) continue;
+      yield {
+        transaction: withWritten(transaction, written),
+        isLatest,
+        isSynced: () => this.ports.sync.isRequired(transaction),
+        abort: () => this.#abortAmbiguous(transactionalId),
+      };
     }
+  }
+
+  #abortAmbiguous(transactionalId: string): void {
+    const message = "transaction may include aborted records after a lossy election; aborting it";
+    this.#abort(transactionalId, ({ errorCode }) => {
+      if (errorCode === 0) this.ports.logger.warn(message, { transactionalId });
+    });
   }
 
   *list(): Generator<ListedTransaction> {
@@ -383,7 +399,8 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     };
     const records = [transactionRecord(transactionalId, next)];
     const { sync } = this.ports;
-    if (sync.isRequired(next) || sync.isRequired(entry.transaction)) this.log.appendSynced(records, onWritten);
+    const mustSync = sync.isRequired(next) || sync.isRequired(entry.transaction) || isAbortInSameEpoch(next);
+    if (mustSync) this.log.appendSynced(records, onWritten);
     else this.log.append(records, onWritten);
     this.rewriteIfDue();
   }
@@ -453,11 +470,15 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     const decision = decide(state, { kind: "complete" }, { nowMs: this.ports.clock.now(), newProducerId: null });
     assert(decision.kind === "change", "a prepared transaction can always be completed");
     const completed: Transaction = { ...decision.next, coordinatorEpoch: this.epoch };
-    const next = withWritten(completed, entry.written);
+    const withEvidence = (hasRoom: boolean): Transaction => {
+      const options = { isAbortInSameEpoch: isAbortInSameEpoch(entry.transaction), hasRoom };
+      return { ...completed, ...evidenceAfter(completed, entry.written ?? [], options) };
+    };
+    const next = withEvidence(true);
     const { usedBytes, limitBytes } = this.ports.memory;
     const fits = usedBytes + partitionsBytes(next) - entry.partitionsBytes <= limitBytes * MARKERS_MEMORY_SHARE;
     this.#write(transactionalId, entry, {
-      next: fits ? next : { ...completed, writtenMarkers: [] },
+      next: fits ? next : withEvidence(false),
       done: (errorCode) => {
         if (errorCode === 0) entry.txnMarker = null;
         else this.ports.deadlines.after(WRITE_RETRY_MS, () => this.#complete(transactionalId, entry));
@@ -495,7 +516,7 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
       const { transaction } = entry;
       if (transaction === null) continue;
       const mustSync = this.ports.sync.isRequired(transaction);
-      entry.isInDoubt = mustSync;
+      entry.isInDoubt = mustSync || isAbortInSameEpoch(transaction);
       // The state that follows a synced one is synced too, so it cannot have been lost.
       entry.mayBeOutdated = !mustSync && (transaction.coordinatorEpoch ?? -1) < this.lossyEpoch;
       entry.mayLackPartitions = entry.mayBeOutdated;
@@ -521,7 +542,7 @@ function apply(entry: Entry, next: Transaction | null, monotonicMs: number): voi
 const withWritten = (transaction: Transaction, written: readonly WrittenMarker[] | null): Transaction =>
   written === null
     ? transaction
-    : { ...transaction, writtenMarkers: withMarkers(transaction.writtenMarkers ?? [], written) };
+    : { ...transaction, writtenMarkers: [...written, ...(transaction.writtenMarkers ?? [])] };
 
 const isBusy = ({ write, txnMarker }: Entry): boolean => write !== null || txnMarker !== null;
 

@@ -115,3 +115,15 @@ test("a stored state with its coordinator's epoch and a written marker is read a
   });
   expect(transactionRecord("x", transaction).value).toEqual(value);
 });
+
+test.each([
+  ["01", "listed"],
+  ["02", "dropped"],
+])("a stored state whose evidence of aborts is %s is read as %s, and written unchanged", (stored, abortEvidence) => {
+  const fields = ["0001", "0000000000000007", "0000", "000003e8", "04", "01", "0000000000000005", "0000000000000004"];
+  const value = Buffer.from([...fields, "01", "944e", "01", stored].join(""), "hex");
+  const record = readTransactionRecord(transactionRecord("x", null).key, value);
+  const transaction = record.kind === "transaction" ? record.transaction : null;
+  expect(transaction).toMatchObject({ abortEvidence });
+  expect(transactionRecord("x", transaction).value).toEqual(value);
+});

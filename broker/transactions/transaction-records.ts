@@ -24,6 +24,9 @@ const PREVIOUS_EPOCH_TAG = 10_000;
 const FENCES_OTHER_IDS_TAG = 10_001;
 const COORDINATOR_EPOCH_TAG = 10_002;
 const WRITTEN_MARKERS_TAG = 10_003;
+const ABORT_EVIDENCE_TAG = 10_004;
+/** The index is the stored value. */
+const ABORT_EVIDENCE = [undefined, "listed", "dropped"] as const;
 
 const keyShape = { transactionalId: string };
 
@@ -53,6 +56,7 @@ const valueShape = {
   fencesOtherIds: boolean.since(1).default(false).tagged(FENCES_OTHER_IDS_TAG).ignorable(),
   coordinatorEpoch: int32.since(1).default(NONE).tagged(COORDINATOR_EPOCH_TAG).ignorable(),
   writtenMarkers: array(writtenMarkerShape).since(1).tagged(WRITTEN_MARKERS_TAG).ignorable(),
+  abortEvidence: int8.since(1).tagged(ABORT_EVIDENCE_TAG).ignorable(),
 };
 
 type Value = Infer<typeof valueShape>;
@@ -124,6 +128,7 @@ function transactionOf(value: Value): Transaction | null {
     ...(value.fencesOtherIds ? { fencesOtherIds: true } : {}),
     ...(value.coordinatorEpoch === NONE ? {} : { coordinatorEpoch: value.coordinatorEpoch }),
     ...(value.writtenMarkers.length === 0 ? {} : { writtenMarkers: value.writtenMarkers }),
+    ...(value.abortEvidence === 0 ? {} : { abortEvidence: ABORT_EVIDENCE[value.abortEvidence] ?? "dropped" }),
   };
 }
 
@@ -145,6 +150,7 @@ const valueOf = (transaction: Transaction): Value => ({
   fencesOtherIds: transaction.fencesOtherIds ?? false,
   coordinatorEpoch: transaction.coordinatorEpoch ?? NONE,
   writtenMarkers: [...(transaction.writtenMarkers ?? [])],
+  abortEvidence: ABORT_EVIDENCE.indexOf(transaction.abortEvidence),
 });
 
 function written(write: (writer: Writer, value: unknown) => void, version: number, value: unknown): Uint8Array {

@@ -7,7 +7,7 @@ import {
   type TopicPartition,
   withPartitions,
 } from "./partition-set.ts";
-import type { WrittenMarker } from "./written-markers.ts";
+import type { Evidence } from "./written-markers.ts";
 
 /** Kafka's names. A transaction that commits or aborts is first prepared, and complete once all markers are written. */
 export const transactionStatuses = [
@@ -27,7 +27,7 @@ export interface Producer {
 }
 
 /** The coordinator's state of one transactional id. Each state is one record of `__transaction_state`. */
-export interface Transaction extends Producer {
+export interface Transaction extends Producer, Evidence {
   readonly status: TransactionStatus;
   /** The producer id before the last change; −1: there was none. */
   readonly previousProducerId: number;
@@ -49,8 +49,6 @@ export interface Transaction extends Producer {
   readonly fencesOtherIds?: true;
   /** The epoch of the coordinator that decided this state. Absent in a state of an older version. */
   readonly coordinatorEpoch?: number;
-  /** The last marker of this id in each partition, as far as it is known. Absent: none. */
-  readonly writtenMarkers?: readonly WrittenMarker[];
 }
 
 /** A transactional id at one moment. */
@@ -179,6 +177,10 @@ const changed = (next: Transaction): Decision => ({ kind: "change", next, answer
 /** The transaction's outcome is final, and partitions may still be waiting for their markers. */
 export const isPrepared = ({ status }: Transaction): boolean => status === "PrepareCommit" || status === "PrepareAbort";
 
+/** An abort in version 1. Only the coordinator's state separates its records from the producer's next transaction. */
+export const isAbortInSameEpoch = (transaction: Transaction | null): boolean =>
+  transaction?.status === "PrepareAbort" && transaction.version < 2;
+
 const isCurrent = (transaction: Transaction, { producerId, producerEpoch }: Producer): boolean =>
   transaction.producerId === producerId && transaction.producerEpoch === producerEpoch;
 
@@ -247,6 +249,7 @@ const begun = ({ timeoutMs }: EventOf<"init">, { nowMs }: Given) =>
     startMs: NONE,
     updateMs: nowMs,
     nextProducerId: NONE,
+    abortEvidence: undefined,
   }) as const;
 
 /** The additional initial state of a new transactional id. */

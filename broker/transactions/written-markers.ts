@@ -28,6 +28,31 @@ export function withMarkers(earlier: readonly WrittenMarker[], added: readonly W
   return [...added, ...kept].slice(0, WITH_EARLIER_MAX);
 }
 
+export interface Evidence {
+  /** The last marker of a transactional id in each partition, as far as it is known. Absent: none. */
+  readonly writtenMarkers?: readonly WrittenMarker[];
+  /**
+   * Set once the producer has aborted in version 1, and so kept its epoch. `dropped`: the list has lost a partition
+   * since then, so a partition without an entry may have aborted records of this epoch.
+   */
+  readonly abortEvidence?: "listed" | "dropped" | undefined;
+}
+
+/** The evidence after a transaction whose leaders have reported `added`. Without room, the list is emptied. */
+export function evidenceAfter(
+  { writtenMarkers: earlier = [], abortEvidence }: Evidence,
+  added: readonly WrittenMarker[],
+  { isAbortInSameEpoch, hasRoom }: { readonly isAbortInSameEpoch: boolean; readonly hasRoom: boolean },
+): Evidence {
+  const writtenMarkers = hasRoom ? withMarkers(earlier, added) : [];
+  if (abortEvidence === "dropped" || (abortEvidence === undefined && !isAbortInSameEpoch)) return { writtenMarkers };
+  const needed = abortEvidence === undefined ? added : [...earlier, ...added];
+  const listed = new Set(writtenMarkers.map(nameOf));
+  return { writtenMarkers, abortEvidence: needed.every((one) => listed.has(nameOf(one))) ? "listed" : "dropped" };
+}
+
+const nameOf = ({ topicId, partition }: WrittenMarker): string => `${topicId} ${partition}`;
+
 export const markerIn = (
   markers: readonly WrittenMarker[],
   at: Pick<WrittenMarker, "topicId" | "partition">,

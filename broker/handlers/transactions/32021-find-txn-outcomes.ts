@@ -27,10 +27,12 @@ async function respond(
   const codes = await Promise.all(partitions.map((one) => new Promise<number>((resolve) => one.whenNewest(resolve))));
   const current = partitions.filter((_, at) => codes[at] === 0);
   const states = current.values().flatMap((partition) => partition.states());
+  const { outcomes, ambiguous } = outcomesOf(transactions, states);
+  for (const state of ambiguous) state.abort();
   call.answer({
     errorCode: 0,
     searchedPartitions: current.filter(({ knowsAllIds }) => knowsAllIds).map(({ index }) => index),
-    outcomes: outcomesOf(transactions, states),
+    outcomes,
   });
 }
 

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { offset, type PartitionIndex } from "#base/ids.ts";
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
@@ -34,6 +34,7 @@ let epoch: number;
 let asked: number[];
 let droppedKey: number | null;
 let beforeOutcomes: () => Promise<unknown>;
+let editOutcomes: <Body>(body: Body) => Body;
 
 beforeEach(async () => {
   disk = new MemoryDisk();
@@ -52,6 +53,7 @@ afterEach(() => expect(alone.broker.bugs).toEqual([]));
 async function start({ lossy, nowMs }: { lossy: readonly string[]; nowMs: number }): Promise<void> {
   await alone.start(++epoch, lossy);
   [asked, droppedKey, beforeOutcomes] = [[], null, async () => {}];
+  editOutcomes = (body) => body;
   const { broker } = alone;
   await broker.clock.advance(Math.max(0, nowMs - broker.clock.now()));
   const peers = new Peers({} as Network, { broker: broker.context, onBug: (error) => broker.bugs.push(error) });
@@ -60,8 +62,9 @@ async function start({ lossy, nowMs }: { lossy: readonly string[]; nowMs: number
     asked.push(question.api.key);
     if (question.api.key === droppedKey) return { kind: "unsent" };
     const response = await peers.ask(to, question);
-    if (question.api.key === findTxnOutcomes.key) await beforeOutcomes();
-    return response;
+    if (question.api.key !== findTxnOutcomes.key || response.kind !== "answered") return response;
+    await beforeOutcomes();
+    return { ...response, body: editOutcomes(response.body) };
   };
   broker.context.transactions.refresh();
   broker.context.transactions.start();
@@ -300,10 +303,14 @@ describe.each([1, 2])("a transaction of version %i that lost its marker", (trans
     await losePower([PLAIN]);
   }
 
-  const abortedOffsets = async (): Promise<number[]> => {
-    const { log, lastStableOffset } = replica(PLAIN);
-    expect(lastStableOffset).toBe(log.logEnd);
+  const abortedOffsetsSoFar = async (): Promise<number[]> => {
+    const { log } = replica(PLAIN);
     return (await log.abortedBetween(offset(0), log.logEnd)).map(({ firstOffset }) => firstOffset);
+  };
+
+  const abortedOffsets = (): Promise<number[]> => {
+    expect(replica(PLAIN).lastStableOffset).toBe(replica(PLAIN).log.logEnd);
+    return abortedOffsetsSoFar();
   };
 
   describe.each([false, true])("with committed=%s", (committed) => {
@@ -332,6 +339,64 @@ describe.each([1, 2])("a transaction of version %i that lost its marker", (trans
       expect(await abortedOffsets()).toEqual(committed ? [] : [0]);
     });
   });
+
+  test("is ended while another partition of the coordinators cannot be searched", async () => {
+    await loseMarker(false);
+    editOutcomes = (response) => ({ ...response, searchedPartitions: [] });
+    await record(PLAIN, 1);
+    expect(await record(PLAIN, 1)).toBe(0);
+    expect(await abortedOffsetsSoFar()).toEqual([0]);
+  });
+
+  if (isOld) {
+    test("stays aborted after the next commit when the coordinator has lost power too", async () => {
+      expect(await record(PLAIN)).toBe(0);
+      await sync(PLAIN, TRANSACTIONS_TOPIC);
+      await finish(false);
+      await losePower();
+      await pass(TWO_ROUNDS_MS);
+      expect(await record(OTHER)).toBe(0);
+      await finish(true);
+      await pass(TWO_ROUNDS_MS);
+      expect(await abortedOffsets()).toEqual([0]);
+    });
+
+    describe("and whose evidence the coordinator has dropped", () => {
+      beforeEach(async () => {
+        expect(await record(PLAIN)).toBe(0);
+        await sync(PLAIN);
+        const limit = jest.replaceProperty(alone.broker.memory.pools.transactions, "limitBytes", 1);
+        await finish(false);
+        limit.restore();
+        await sync(TRANSACTIONS_TOPIC);
+      });
+
+      test("stays aborted, and so does the next transaction if it is still open", async () => {
+        await losePower([PLAIN]);
+        expect(await record(PLAIN, 1)).toBe(kafkaErrors.NOT_ENOUGH_REPLICAS);
+        await pass(RETRY_MS);
+        await record(PLAIN, 1);
+        expect((await end(producer, { version: 3 })).errorCode).toBe(kafkaErrors.PRODUCER_FENCED);
+        await pass(TWO_ROUNDS_MS);
+        expect(await abortedOffsets()).toEqual([0]);
+      });
+
+      test("stays aborted when the next transaction commits", async () => {
+        await losePower([PLAIN]);
+        await add(PLAIN);
+        await finish(true);
+        await pass(TWO_ROUNDS_MS);
+        expect(await abortedOffsets()).toEqual([0]);
+      });
+
+      test("differs from an idle transaction in a partition without a lossy election", async () => {
+        expect(await record(PLAIN, 1)).toBe(0);
+        await pass(TWO_ROUNDS_MS);
+        await finish(true);
+        expect(await abortedOffsets()).toEqual([0]);
+      });
+    });
+  }
 
   test("stays aborted when the partition has also lost all of the next transaction, which committed", async () => {
     expect(await record(PLAIN)).toBe(0);

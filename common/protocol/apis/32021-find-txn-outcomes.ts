@@ -1,6 +1,6 @@
 import { defineApi } from "../api.ts";
 import type { Draft, Infer } from "../schema.ts";
-import { array, int8, int16, int32, int64, string, topicId } from "../schema.ts";
+import { array, boolean, int8, int16, int32, int64, string, topicId } from "../schema.ts";
 
 /*
  * FindTxnOutcomes: a leader asks a transaction coordinator about transactions that are open in the leader's partitions.
@@ -19,6 +19,8 @@ const request = {
     firstOffset: int64.default(-1).tagged(1),
     firstLeaderEpoch: int32.default(-1).tagged(2),
     lastLeaderEpoch: int32.default(-1).tagged(3),
+    /** A lossy election may have discarded the transaction's marker. */
+    isUnconfirmed: boolean.default(false).tagged(4),
   }),
 };
 
