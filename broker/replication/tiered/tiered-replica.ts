@@ -91,4 +91,6 @@ export function truncateBothTiers({ log, start }: TieredReplica, offset: Offset)
 export async function restartAtPoint(replica: TieredReplica, point: RestartPoint): Promise<void> {
   await replica.log.restartAt(point);
   await replica.lowerHighWatermark();
+  // A topic row that has disabled tiering meanwhile found no remote state to forget.
+  if (mustForgetRemote(replica)) replica.onTopicRow();
 }
