@@ -22,6 +22,8 @@ import type { GoneRecord, ReplicaMirror } from "./replica-mirror.ts";
  */
 export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused"]): Invariant {
   const permits = new ElectionPermits(facts);
+  /** The leader epoch of the latest election that discarded committed records. */
+  const discardedIn = new Map<PartitionFacts, number>();
   return {
     acked(partition, ack) {
       if (ack.acks !== -1 || ack.baseOffset < 0 || facts.isVolatile(partition.topicId)) return;
@@ -42,6 +44,11 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
         if (offset !== null) discard(facts, partition, { offset, permit });
         noteLossyElection(partition, { atMs: facts.nowMs, knowsDeletions: knowsDeletions(facts, change) });
         if (offset !== null) tellExcused?.(partition, offset);
+        if (offset !== null) discardedIn.set(partition, change.after.leaderEpoch);
+      }
+      const { lossCheck } = change.after;
+      if (lossCheck?.result === "none" && lossCheck.leaderEpoch === discardedIn.get(partition)) {
+        facts.fail(1, `${partition.name}: an election discarded committed records, but is reported to have lost none`);
       }
       // A replica that has left the ISR and the ELR must have the committed records again before it returns.
       for (const [broker, { overwritten }] of partition.damage) {

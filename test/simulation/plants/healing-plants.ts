@@ -71,6 +71,12 @@ export const healingBugs: readonly InjectedBug[] = [
     needs: ["healing"],
   },
   {
+    name: "needed-copy-deleted",
+    replaces: "common/contract/removed-copies.ts",
+    story: "a removed broker deletes its copy while the partition is below min ISR",
+    needs: ["healing", "outages"],
+  },
+  {
     name: "balancing-never-ends",
     replaces: "controller/balancing/proposals.ts",
     story: "balancing runs plans that gain nothing",

@@ -1,0 +1,8 @@
+import type * as original from "#contract/removed-copies.ts";
+
+export * from "#contract/removed-copies.ts";
+
+export const replicaShortageOf: typeof original.replicaShortageOf = () => null;
+
+export const keepReasonOf: typeof original.keepReasonOf = (row) =>
+  row.awaitsSync === true ? "unsynced" : "uncompared";
