@@ -3,6 +3,7 @@ import { type BrokerId, higherOffset, type TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { CoordinatorTopic } from "../coordination/led-partitions.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";
+import { RetryStreak } from "../replication/transport/retry-streak.ts";
 import { findTxnOutcomes } from "#protocol/apis/32021-find-txn-outcomes.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import type { TransactionEnd } from "#protocol/records/end-marker.ts";
@@ -50,6 +51,8 @@ export class HangingTransactions {
   readonly #ports: HangingPorts;
   /** The keys of the transactions that were open in the previous round. */
   #seen: ReadonlySet<string> = new Set();
+  /** Consecutive checks that left a producer blocked. */
+  readonly #undecided = new RetryStreak();
   #earlyCheckAtMs = Number.NEGATIVE_INFINITY;
   #isAsking = false;
   #isStopped = false;
@@ -82,6 +85,7 @@ export class HangingTransactions {
 
   async #resolve(open: readonly Candidate[]): Promise<void> {
     this.#isAsking = true;
+    const blocked: Candidate[] = [];
     for (let from = 0; from < open.length; from += CANDIDATES_MAX) {
       const candidates = open.slice(from, from + CANDIDATES_MAX);
       const outcomes = await this.#outcomesOf(candidates);
@@ -90,9 +94,20 @@ export class HangingTransactions {
         const outcome = outcomes[at] ?? Outcome.undecided;
         if (outcome === Outcome.pending) confirm(candidate);
         else if (outcome !== Outcome.undecided) this.#end(candidate, { isCommit: outcome === Outcome.committed });
+        else if (candidate.isUnconfirmed) blocked.push(candidate);
       });
     }
     this.#isAsking = false;
+    this.#warnOf(blocked);
+  }
+
+  #warnOf(blocked: readonly Candidate[]): void {
+    const [first] = blocked;
+    if (first === undefined) return this.#undecided.reset();
+    if (!this.#undecided.add(this.#ports.clock.monotonic())) return;
+    const { topic, partition, producerId } = first;
+    const fields = { topic, partition, producerId, count: blocked.length };
+    this.#ports.logger.warn("rejecting a producer until all transaction coordinators have responded", fields);
   }
 
   /**

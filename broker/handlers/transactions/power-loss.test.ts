@@ -348,6 +348,15 @@ describe.each([1, 2])("a transaction of version %i that lost its marker", (trans
     expect(await abortedOffsetsSoFar()).toEqual([0]);
   });
 
+  test("blocks its producer with a warning while no coordinator reports the outcome", async () => {
+    await loseMarker(false);
+    editOutcomes = (response) => ({ ...response, outcomes: [], searchedPartitions: [] });
+    await pass(TWO_ROUNDS_MS);
+    expect(await record(PLAIN, 1)).toBe(kafkaErrors.NOT_ENOUGH_REPLICAS);
+    const warnings = alone.broker.lines.filter(({ message }) => message.startsWith("rejecting a producer"));
+    expect(warnings).toMatchObject([{ level: "warn", fields: { topic: PLAIN, count: 1 } }]);
+  });
+
   if (isOld) {
     test("stays aborted after the next commit when the coordinator has lost power too", async () => {
       expect(await record(PLAIN)).toBe(0);
