@@ -65,6 +65,11 @@ export const corrected: readonly Corrected[] = [
     test: "broker/handlers/transactions/power-loss.test.ts",
   },
   {
+    title: "An abort in transaction version 1 waits for one fsync",
+    reason: "After a power loss, the producer's next commit made aborted records visible.",
+    test: "broker/handlers/transactions/power-loss.test.ts",
+  },
+  {
     title: "Only on ext4 does a broker that runs as root count reserved blocks as free",
     reason: "The broker counted blocks that it could not write, and exited on a full disk.",
     test: "common/adapters/file-system-space.test.ts",
