@@ -25,14 +25,16 @@ test.each([
   expect(permits.rowCommitted({ partition, before, after, controllerEpoch: 1 })).toBe(permit);
 });
 
-test.each([
+test.each<[string, { end: number; leaderEpoch: number; epochAtLeader?: number }, boolean]>([
   ["with all its records is checked", { end: 10, leaderEpoch: 1 }, false],
   ["in a later leader epoch is checked", { end: 5, leaderEpoch: 2 }, false],
   ["by an earlier ack is not checked yet", { end: 5, leaderEpoch: 1 }, true],
+  ["without its divergent tail is checked", { end: 5, leaderEpoch: 1, epochAtLeader: 1 }, false],
 ])("after a failed fsync, a replica that joins the ISR %s", (_, state, isSuspended) => {
   const facts = new Facts(() => 0);
   const partition = facts.partition("orders", 0);
-  partition.failed.set(1, { leaderEpoch: 1, logEnd: 10 });
+  partition.failed.set(1, { leaderEpoch: 1, logEnd: 10, lastEpoch: 0 });
+  partition.mirrors.set(0, { epochAt: () => state.epochAtLeader ?? 0 } as never);
   partition.mirrors.set(1, { end: state.end, files: [] } as never);
   const before = rowWith({ leader: 0, leaderEpoch: state.leaderEpoch, isr: [0] });
   endFailedFsyncs(facts, { partition, before, after: rowWith({ ...before, isr: [0, 1] }) });

@@ -18,7 +18,11 @@ export function endFailedFsyncs(facts: Facts, { partition, before, after }: Omit
     if (failed === undefined || mirror === undefined || !after.isr.includes(broker)) continue;
     // A proposal of the same leader epoch may rest on an ack from before the failure.
     const hasJoinedLater = before.leader >= 0 && before.leaderEpoch > failed.leaderEpoch;
-    const isWhole = mirror.end >= failed.logEnd && mirror.files.every(({ file }) => !file.lacksDropped);
+    // Such an ack cannot cover a tail that the leader does not have.
+    const leaderLog = partition.mirrors.get(before.leader);
+    const hadDiverged = leaderLog !== undefined && (leaderLog.epochAt(mirror.end) ?? Infinity) > failed.lastEpoch;
+    const hasAllAcked = mirror.end >= failed.logEnd || hadDiverged;
+    const isWhole = hasAllAcked && mirror.files.every(({ file }) => !file.lacksDropped);
     if (!before.isr.includes(broker) && (hasJoinedLater || isWhole)) partition.failed.delete(broker);
   }
 }

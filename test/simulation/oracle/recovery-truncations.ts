@@ -23,7 +23,8 @@ export function noteRecoveryTruncation(
   const isTailDoubtful = damage.isTailDoubtful || partition.torn.has(broker) || isBrokerDoubtful;
   if (!isTailDoubtful && !damage.wasLeftIncomplete && !mirror.hadUnconfirmedEnd) return;
   if (isReported) facts.unsettled.add(broker);
-  else if (folder.entries.has(DAMAGE_NAME)) damage.isTruncationUnreported = true;
+  // A log that opens only after the registration was already reported by it as missing.
+  else if (folder.entries.has(DAMAGE_NAME) && !facts.registered.has(broker)) damage.isTruncationUnreported = true;
 }
 
 /**
