@@ -18,6 +18,8 @@ export type HealingBlock =
   | "RestoreInProgress"
   | "TooManyBrokersDown"
   | "NoLeader"
+  /** The new replica cannot be copied past records that the leader cannot read or repair. */
+  | "RecordsDamaged"
   | "NoSpareBroker"
   | "NoSpareNode"
   | "NoDiskSpace"

@@ -12,6 +12,9 @@ const ADVICE: Readonly<Record<HealingBlock, string>> = {
   RestoreInProgress: "a restore is in progress. Wait for the restore to complete, or start the broker again.",
   TooManyBrokersDown: "half or more of the brokers that hold replicas are down. Start or replace those brokers.",
   NoLeader: "there is no leader to copy from. Start a broker that was in sync.",
+  RecordsDamaged:
+    "the leader has damaged records, and no available replica has an intact copy. Start the broker that is down. If " +
+    "it has no intact copy either, skip the records with `tidemark topics skip-damaged`.",
   NoSpareBroker: "every available broker already has a replica. Add a broker, or replace the broker that is down.",
   NoSpareNode: "every spare broker shares a node with another replica. Add a broker on another node.",
   NoDiskSpace: "no spare broker has enough disk space. Enlarge the volumes, or add a broker.",

@@ -2,6 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import type { MoveCause, MoveOptions } from "#contract/balancing.ts";
 import { shareNode } from "#contract/failure-domains.ts";
 import type { HealingBlock } from "#contract/healing.ts";
+import { damageOf } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Planning } from "#planner/model.ts";
 import { clusterGuard, optionsGuard, partitionGuard, reassignAfterMs } from "../machine/healing-guards.ts";
@@ -58,7 +59,7 @@ export function* findDue(state: State, { waits, options, nowMs }: Circumstances)
     const brokers = expired.get(row) ?? [];
     if (!brokers.includes(broker)) expired.set(row, [...brokers, broker]);
   };
-  const unconfirmed = new Map<PartitionRow, Blocked>();
+  const stalled = new Map<PartitionRow, Blocked>();
   let nextAtMs = Number.POSITIVE_INFINITY;
   let count = 0;
   for (const [broker, partitions] of [...waits.byBroker]) {
@@ -68,7 +69,8 @@ export function* findDue(state: State, { waits, options, nowMs }: Circumstances)
       const row = partitionOf(state, wait);
       if (row === null || row.isr.includes(broker)) continue;
       for (const target of row.adding) if (isOutOfSpace(state, row, target)) expire(row, target);
-      if (isTargetInSync(row) && awaitsUpgrade(state, row)) unconfirmed.set(row, { row, reason: "UpgradeRequired" });
+      if (isTargetInSync(row) && awaitsUpgrade(state, row)) stalled.set(row, { row, reason: "UpgradeRequired" });
+      if (awaitsRepair(state, row)) stalled.set(row, { row, reason: "RecordsDamaged" });
       if (!targetOf(row).includes(broker)) continue;
       const isAdding = row.adding.includes(broker);
       const dueAtMs = wait.sinceMs + (isAdding && row.moveCause !== undefined ? retargetMs : afterMs);
@@ -78,8 +80,14 @@ export function* findDue(state: State, { waits, options, nowMs }: Circumstances)
     }
   }
   const due = yield* classify(state, options, expired);
-  return { ...due, blocked: [...due.blocked, ...unconfirmed.values()], nextAtMs };
+  return { ...due, blocked: [...due.blocked, ...stalled.values()], nextAtMs };
 }
+
+/** Whether a substitute is copying from a leader that has damaged records which no reachable replica has supplied. */
+const awaitsRepair = (state: State, row: PartitionRow): boolean =>
+  row.moveCause === "healing" &&
+  (damageOf(row, row.leader).unavailable ?? []).length > 0 &&
+  row.adding.some((broker) => isAlive(state, broker) && !row.isr.includes(broker));
 
 /** Whether the disk of a substitute has filled up before its copy is complete. */
 const isOutOfSpace = (state: State, row: PartitionRow, broker: BrokerId): boolean =>

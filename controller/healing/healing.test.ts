@@ -1,8 +1,9 @@
 import { describe, expect, test } from "@jest/globals";
-import { brokerId, type Incarnation } from "#base/ids.ts";
+import { brokerId, type Incarnation, offset } from "#base/ids.ts";
 import { ABILITIES, SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
 import { DEFAULT_BALANCING, DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
+import type { ReplicaDamage } from "#contract/damage.ts";
 import { type HealingStatus, REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { clusterGuard } from "../machine/healing-guards.ts";
@@ -148,6 +149,21 @@ describe("the replicas of a broker that is down", () => {
     await cluster.restart(4);
     await cluster.catchUp(4);
     expect([cluster.row().replicas, cluster.reasons]).toEqual([[4, 2, 3], []]);
+  });
+
+  test("are reported as blocked while no available replica can repair the leader's damaged records", async () => {
+    const cluster = await started(4);
+    await cluster.lose([1]);
+    const { topicId, partition } = cluster.row();
+    const ranges = [{ from: offset(5), to: offset(6) }];
+    const reasonsAfter = async (damage: ReplicaDamage): Promise<string[]> => {
+      for (const id of [2, 3]) cluster.broker(id).say({ type: "replicaDamage", topicId, partition, ...damage });
+      await cluster.pass(1500);
+      return cluster.reasons;
+    };
+    expect(await reasonsAfter({ ranges })).toEqual([]);
+    expect(await reasonsAfter({ ranges, unavailable: ranges })).toEqual(["RecordsDamaged"]);
+    expect(await reasonsAfter({ ranges: [] })).toEqual([]);
   });
 
   test.each([OFFSETS_TOPIC, TRANSACTIONS_TOPIC])("are re-created for the internal topic %s", async (name) => {
