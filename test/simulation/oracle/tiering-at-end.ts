@@ -37,6 +37,8 @@ function notUploaded(facts: Facts, partition: PartitionFacts): string | null {
   if (remote.end < dueEnd && dueEnd > partition.storedLogStart)
     return `${name} is uploaded to ${remote.end} of ${dueEnd}`;
   for (const { broker, start, end } of expires ? partition.mirrors.values() : []) {
+    // A broker that never starts again deletes nothing.
+    if (facts.goneBrokers.has(broker)) continue;
     if (start < end) return `${name} keeps the expired offsets ${start} to ${end} on broker ${broker}`;
   }
   const first = remote.newest?.manifest.segments[0];
