@@ -140,7 +140,9 @@ test("a consumer group: its members, a reset of one partition to a time, and an 
   await expectText(page, "The group gets its first offset in 1 partition.");
   await button(page, "Confirm reset").click();
   await expectText(page, "You reset the offsets of 1 partition");
-  expect(await groups.committed("search", "consumer")).toEqual([{ topic: "orders", partition: 1, offset: 20n }]);
+  expect(await groups.committed("search", "consumer")).toEqual([
+    { topic: "orders", partition: 1, offset: 20n, leaderEpoch: 0 },
+  ]);
   await undo(page);
   expect(await committed("search")).toEqual([]);
 });
