@@ -48,6 +48,7 @@ function parseVersions(text: string | undefined): { first: number; last: number 
 /** Tidemark's own tagged fields, which Kafka skips. Each is listed, so that any other additional field is reported. */
 const ownFields: ReadonlySet<string> = new Set([
   "WriteTxnMarkersRequest.markers.mustSync 10000",
+  "WriteTxnMarkersResponse.markers.topics.partitions.position 10000",
   "ReadShareGroupStateResponse.results.partitions.writerEpoch 10000",
 ]);
 
@@ -122,8 +123,10 @@ interface Tally {
 function compareShape(shape: Shape, kafka: KafkaMessage, versions: readonly number[], tally: Tally): void {
   const structs: Structs = new Map((kafka.commonStructs ?? []).map(({ name, fields }) => [name, fields]));
   for (const version of versions) {
-    const ours = viewOurs(shape, version)
-      .filter(({ path, tag }) => !ownFields.has(`${kafka.name}${path} ${tag}`))
+    const views = viewOurs(shape, version);
+    const own = views.filter(({ path, tag }) => ownFields.has(`${kafka.name}${path} ${tag}`));
+    const ours = views
+      .filter((view) => !own.some(({ path }) => view.path === path || view.path.startsWith(`${path}.`)))
       .map((view) => JSON.stringify(view));
     const theirs = viewKafka(kafka.fields, version, structs).map((view) => JSON.stringify(view));
     tally.versions++;
