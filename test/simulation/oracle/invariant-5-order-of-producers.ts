@@ -31,6 +31,20 @@ const logStartOf = ({ remote, mirrors, row, goneTo }: PartitionFacts): number =>
 const isCopiedWithout = ({ hasRetention, goneTo, mirrors }: PartitionFacts, endOffset: number): boolean =>
   hasRetention && endOffset <= goneTo && mirrors.values().some(({ copiedFrom }) => endOffset <= copiedFrom);
 
+/** As in Kafka, a leader cannot recognize the retry of a committed batch that was deleted before it copied the log. */
+export function wasDeletedBeforeCopy(partition: PartitionFacts, retry: MirroredBatch, leader: number): boolean {
+  const copiedFrom = partition.mirrors.get(leader)?.copiedFrom ?? 0;
+  // A replica of a tiered partition gets the producer state from the object store.
+  if (!partition.hasRetention || partition.remote !== null) return false;
+  return [...partition.ledger.entries].some(
+    ({ offset, producerId, producerEpoch, baseSequence }) =>
+      offset < copiedFrom &&
+      producerId === retry.producerId &&
+      producerEpoch === retry.producerEpoch &&
+      baseSequence === retry.baseSequence,
+  );
+}
+
 /** Records of one producer session keep their order, each once, with none left out. */
 export function orderOfProducers(facts: Facts): Invariant {
   const progress = new Map<PartitionFacts, Progress>();
