@@ -39,7 +39,16 @@ export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, f
       if (record !== undefined) deleted.push(record);
     }
   }
-  for (const { deletedBy } of deleted) deletedBy.push(mirror.broker);
+  const leader = partition.mirrors.get(partition.row?.leader ?? -1);
+  for (const record of deleted) {
+    record.deletedBy.push(mirror.broker);
+    const isDivergent =
+      leader !== undefined &&
+      leader !== mirror &&
+      leader.epochAt(record.offset) !== record.leaderEpoch &&
+      !partition.ledger.entries.has(record);
+    record.wasOnlyDivergent = isDivergent && record.wasOnlyDivergent !== false;
+  }
   return deleted;
 }
 
@@ -69,15 +78,17 @@ export function evidenceOf(
   const extenders = extendersOf(partition, record);
   // A forced election does not wait for the replicas to fill each other's gaps.
   const skipped = permit?.permit === "forcedElection" ? extenders : [];
+  const isDestroyed = partition.destroyed.has(offset);
   return {
     atMs: facts.nowMs,
     heldBy: [...holdersOf(partition, record), ...extenders],
-    deletedBy: [...new Set(record.deletedBy)],
+    // A follower must truncate a divergent record, even if a later leader commits a damaged copy of it.
+    deletedBy: isDestroyed && record.wasOnlyDivergent === true ? [] : [...new Set(record.deletedBy)],
     isStranded: (record.strandedOn?.size ?? 0) > 0,
     permit: permit?.permit ?? null,
     present: permit?.present.filter((broker) => !skipped.includes(broker)) ?? [],
     isObsolete: isCompacted || partition.isDeletedAt(offset),
-    isDestroyed: partition.destroyed.has(offset),
+    isDestroyed,
     hadPowerLoss: partition.powerLostAtMs >= record.writtenAtMs,
     mustBeSynced: facts.syncsEveryRecord(partition.topicId),
   };
