@@ -39,16 +39,7 @@ export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, f
       if (record !== undefined) deleted.push(record);
     }
   }
-  const leader = partition.mirrors.get(partition.row?.leader ?? -1);
-  for (const record of deleted) {
-    record.deletedBy.push(mirror.broker);
-    const isDivergent =
-      leader !== undefined &&
-      leader !== mirror &&
-      leader.epochAt(record.offset) !== record.leaderEpoch &&
-      !partition.ledger.entries.has(record);
-    record.wasOnlyDivergent = isDivergent && record.wasOnlyDivergent !== false;
-  }
+  for (const { deletedBy } of deleted) deletedBy.push(mirror.broker);
   return deleted;
 }
 
@@ -78,17 +69,15 @@ export function evidenceOf(
   const extenders = extendersOf(partition, record);
   // A forced election does not wait for the replicas to fill each other's gaps.
   const skipped = permit?.permit === "forcedElection" ? extenders : [];
-  const isDestroyed = partition.destroyed.has(offset);
   return {
     atMs: facts.nowMs,
     heldBy: [...holdersOf(partition, record), ...extenders],
-    // A follower must truncate a divergent record, even if a later leader commits a damaged copy of it.
-    deletedBy: isDestroyed && record.wasOnlyDivergent === true ? [] : [...new Set(record.deletedBy)],
+    deletedBy: [...new Set(record.deletedBy)],
     isStranded: (record.strandedOn?.size ?? 0) > 0,
     permit: permit?.permit ?? null,
     present: permit?.present.filter((broker) => !skipped.includes(broker)) ?? [],
     isObsolete: isCompacted || partition.isDeletedAt(offset),
-    isDestroyed,
+    isDestroyed: partition.destroyed.has(offset),
     hadPowerLoss: partition.powerLostAtMs >= record.writtenAtMs,
     mustBeSynced: facts.syncsEveryRecord(partition.topicId),
   };

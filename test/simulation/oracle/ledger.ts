@@ -74,8 +74,6 @@ export interface LedgerRecord extends RecordMeaning {
   readonly writtenAtMs: number;
   /** The brokers that have truncated or removed an intact copy. */
   readonly deletedBy: number[];
-  /** At each of these deletions the record was uncommitted, and the leader lacked it. */
-  wasOnlyDivergent?: boolean;
   /** The brokers that have an intact copy outside their log: see StrandedCopies. */
   strandedOn?: Set<number>;
   /** Null unless the record was committed, and has left the log. */
