@@ -12,7 +12,7 @@ export function notReplicated({ brokers, oracle }: SimulatedCluster, guards: Mov
     const target = targetOf(row);
     if (guards.guardOf(row, isLost) !== null || isLost(row.leader)) continue;
     const partition = oracle.facts.partition(row.topicId, row.partition);
-    if (hasLastCopyOn(partition, isLost) || (row.replicas.some(isLost) && awaitsSkip(partition))) continue;
+    if (hasLastCopyOn(partition, isLost)) continue;
     const canReplace = (lost: BrokerId): boolean =>
       live.some(
         (id) =>
@@ -35,18 +35,6 @@ function hasLastCopyOn(partition: PartitionFacts, isLost: (id: BrokerId) => bool
     if (holders.length > 0 && holders.every((id) => isLost(brokerId(id)))) return true;
   }
   return false;
-}
-
-/**
- * Whether the leader lacks a record that faults have destroyed on every disk. No replica can be copied until an
- * administrator skips the record, and a skip is rejected while the broker of a replica is down.
- */
-function awaitsSkip(partition: PartitionFacts): boolean {
-  const damage = partition.damage.get(partition.row?.leader ?? -1);
-  return [...partition.destroyed].some((offset) => {
-    const leaderEpoch = damage?.epochOfMissing(offset);
-    return leaderEpoch !== undefined && holdersOf(partition, { offset, leaderEpoch }).length === 0;
-  });
 }
 
 /** Invariant 30: names a partition whose replica a returned broker has not got back. */
