@@ -11,6 +11,7 @@ import type { LeaderPorts } from "./leader/leader-ports.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import { type AppendingPartition, checkProducer } from "./producers/batch-admission.ts";
 import { InheritedTransactions, type InheritingReplica } from "./producers/inherited-transactions.ts";
+import { checkRetried, type RetriedBatch } from "./producers/retried-batch.ts";
 import type { AppendOptions, AppendResult } from "./replica-answers.ts";
 import type { Permits } from "./replica-state.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
@@ -33,7 +34,15 @@ interface WrittenReplica extends AppendingPartition, InheritingReplica {
 /** The part of ReplicaWrites that handlers and coordinators use. */
 export type Writes = Pick<
   ReplicaWrites,
-  "append" | "appendEnd" | "isUnconfirmed" | "confirm" | "whenReleased" | "whenCommitted" | "whenSynced" | "whenWritten"
+  | "append"
+  | "appendEnd"
+  | "checkRetried"
+  | "isUnconfirmed"
+  | "confirm"
+  | "whenReleased"
+  | "whenCommitted"
+  | "whenSynced"
+  | "whenWritten"
 >;
 
 /** The appends of producers and coordinators to one replica, and the requests that wait for them. */
@@ -88,6 +97,11 @@ export class ReplicaWrites {
     if (errorCode !== 0) return { kind: "refused", errorCode };
     leadership.verification.ended(end, options.transactionVersion);
     return this.#append(leadership, endMarker(end, options.nowMs), options.nowMs);
+  }
+
+  /** The error code for a duplicate, once `whenCommitted` or `whenWritten` has succeeded for it. */
+  checkRetried(batch: RetriedBatch): Promise<number> {
+    return checkRetried(this.#replica.log, batch);
   }
 
   /** Whether a lossy election may have discarded the marker of the producer's open transaction. */

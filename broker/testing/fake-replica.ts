@@ -106,6 +106,8 @@ export class FakeReplica implements HostedReplica {
   readonly confirm = (): void => {};
   /** The result of every wait for a sync. */
   syncCode = 0;
+  /** The result of `checkRetried`. */
+  retriedCode = 0;
   syncedEnd = 0;
   mayBeShort = false;
   isUnderMinIsr = false;
@@ -203,6 +205,10 @@ export class FakeReplica implements HostedReplica {
     const fresh = standing ?? { producerId, producerEpoch: producerEpochOf(batch, 0) };
     this.#guards.set(producerId, fresh);
     return { kind: "unverified", guard: fresh };
+  }
+
+  checkRetried(): Promise<number> {
+    return Promise.resolve(this.retriedCode);
   }
 
   whenReleased(retry: () => void): void {

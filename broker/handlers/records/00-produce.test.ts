@@ -139,6 +139,15 @@ describe("acks", () => {
     expect(await second).toMatchObject({ errorCode: 0, baseOffset: 0 });
     expect(replica.logEnd).toBe(1);
   });
+
+  test("all: a duplicate of a committed batch is rejected if the log cannot read that batch", async () => {
+    const { client, replica } = setUp();
+    replica.append(batchOf("a"));
+    replica.commit();
+    replica.duplicate = { baseOffset: 0 as Offset, lastOffset: 0 as Offset };
+    replica.retriedCode = 56;
+    expect(await send(client, batchOf("a"))).toMatchObject({ errorCode: 56, baseOffset: -1 });
+  });
 });
 
 describe("order", () => {

@@ -439,7 +439,10 @@ class ProduceOperation {
         answer.logStartOffset = result.logStart;
         if (acks === 0) return this.#end(answer, 0);
         const options = { timeoutMs: Math.max(0, this.#request.timeoutMs) };
-        const done = (errorCode: number): void => this.#end(answer, errorCode);
+        const done = (errorCode: number): void => {
+          if (errorCode !== 0 || result.kind === "appended") this.#end(answer, errorCode);
+          else void replica.writes.checkRetried(result).then((code) => this.#end(answer, code));
+        };
         if (acks === 1) replica.writes.whenWritten(result.lastOffset, options, done);
         else replica.writes.whenCommitted(result.lastOffset, options, done);
       }
