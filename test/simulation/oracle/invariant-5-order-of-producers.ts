@@ -1,7 +1,9 @@
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant } from "./invariant.ts";
+import type { LedgerRecord } from "./ledger.ts";
 import { mayHaveSequenceGap } from "./lossy-elections.ts";
 import type { MirroredBatch } from "./mirrored-batch.ts";
+import { GONE } from "./record-names.ts";
 
 interface Progress {
   /** Everything below was looked at. */
@@ -31,17 +33,25 @@ const logStartOf = ({ remote, mirrors, row, goneTo }: PartitionFacts): number =>
 const isCopiedWithout = ({ hasRetention, goneTo, mirrors }: PartitionFacts, endOffset: number): boolean =>
   hasRetention && endOffset <= goneTo && mirrors.values().some(({ copiedFrom }) => endOffset <= copiedFrom);
 
+const isSameBatch = (record: LedgerRecord, retry: MirroredBatch): boolean =>
+  record.producerId === retry.producerId &&
+  record.producerEpoch === retry.producerEpoch &&
+  record.baseSequence === retry.baseSequence;
+
 /** As in Kafka, a leader cannot recognize the retry of a committed batch that was deleted before it copied the log. */
 export function wasDeletedBeforeCopy(partition: PartitionFacts, retry: MirroredBatch, leader: number): boolean {
   const copiedFrom = partition.mirrors.get(leader)?.copiedFrom ?? 0;
   // A replica of a tiered partition gets the producer state from the object store.
   if (!partition.hasRetention || partition.remote !== null) return false;
-  return [...partition.ledger.entries].some(
-    ({ offset, producerId, producerEpoch, baseSequence }) =>
-      offset < copiedFrom &&
-      producerId === retry.producerId &&
-      producerEpoch === retry.producerEpoch &&
-      baseSequence === retry.baseSequence,
+  return [...partition.ledger.entries].some((record) => record.offset < copiedFrom && isSameBatch(record, retry));
+}
+
+/** Whether faults destroyed every copy of the retried batch, and the leader has a placeholder at its offset. */
+export function wasSkipped(partition: PartitionFacts, retry: MirroredBatch, leader: number): boolean {
+  const mirror = partition.mirrors.get(leader);
+  return [...partition.ledger.written()].some(
+    (record) =>
+      isSameBatch(record, retry) && partition.destroyed.has(record.offset) && mirror?.idAt(record.offset) === GONE,
   );
 }
 
