@@ -77,7 +77,7 @@ export class LogFolders implements LogStore {
       mayLeaveOut?: boolean;
       /** `log.verify.all.reads.enable`. */
       verifiesAllReads?: boolean;
-      /** The disk failed to keep records of a log that nobody was using at that moment. */
+      /** Called when a background write or fsync of a log fails. */
       onFailure?: (folder: string, error: unknown) => void;
     } = {},
   ) {

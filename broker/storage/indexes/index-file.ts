@@ -116,7 +116,7 @@ export class IndexFile {
     return at;
   }
 
-  /** The entries in the file, the newest pending ones left out. Incomplete ones at its end are ignored. */
+  /** The entries in the file, without those that are not written yet. An incomplete last entry is ignored. */
   async load(): Promise<Uint8Array> {
     for (;;) {
       if (this.#persisted === 0) this.#crc = 0;

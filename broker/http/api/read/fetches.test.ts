@@ -10,7 +10,7 @@ const topics = [
   { name: "u", id: 2 },
 ];
 
-test("what is wanted of several partitions at one peer is given to whoever wanted it", async () => {
+test("concurrent reads of several partitions on one broker each get their own records", async () => {
   const here = new TestBroker();
   const peer = new TestBroker();
   for (const topic of topics) {
