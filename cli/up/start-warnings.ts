@@ -16,7 +16,7 @@ export function startWarnings(
 ): string[] {
   const { cluster, passedOver = [], withoutEffect = [] } = resources ?? {};
   const warnings = [
-    ...passedOver.map((name) => `${name} is skipped: it applies only on Kubernetes`),
+    ...passedOver,
     ...withoutEffect.map((field) => `${field} has no effect here: it applies only on Kubernetes`),
   ];
   const ignored = ignoredKeysOf(cluster?.spec.config ?? {});

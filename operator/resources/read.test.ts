@@ -109,8 +109,19 @@ describe("resources that are right", () => {
     const namespace = "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\n";
     expect(read(`${namespace}${cluster("{replicas: 1}")}`)).toMatchObject({
       cluster: { metadata: { name: "c" } },
-      passedOver: ["Namespace shop"],
+      passedOver: ["Namespace shop is skipped: it applies only on Kubernetes"],
     });
+  });
+
+  test("a Strimzi resource is named as such, with the migration page", () => {
+    const strimzi = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {name: orders}\n";
+    const advice = "see docs/how-to/migration.md#strimzi-resources";
+    expect(refusal(strimzi)).toBe(
+      `a.yaml: KafkaTopic orders is a Strimzi resource, which Tidemark does not read; ${advice}`,
+    );
+    expect(read(`${strimzi}---\n${cluster("{replicas: 1}")}`).passedOver).toEqual([
+      `KafkaTopic orders is skipped: it is a Strimzi resource; ${advice}`,
+    ]);
   });
 
   test.each([

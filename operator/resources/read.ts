@@ -21,7 +21,7 @@ export interface Resources {
   readonly users: readonly User[];
   /** Fields that are given and valid but count on Kubernetes only, each once. */
   readonly withoutEffect: readonly string[];
-  /** Objects of others that stand in the same files, which only Kubernetes knows what to do with: "Namespace shop". */
+  /** Why each object of another API group is skipped: "Namespace shop is skipped: it applies only on Kubernetes". */
   readonly passedOver: readonly string[];
 }
 
@@ -42,6 +42,8 @@ export interface AllConfigRules {
 
 const schemas = { Cluster: clusterSchema, Topic: topicSchema, User: userSchema } as const;
 const kinds = Object.keys(schemas);
+const STRIMZI_API = /^([a-z]+[.])?strimzi[.]io[/]/;
+const STRIMZI_ADVICE = "see docs/how-to/migration.md#strimzi-resources";
 
 interface Found {
   readonly resource: Cluster | Topic | User;
@@ -154,17 +156,24 @@ function checkConfig(resource: Cluster | Topic, where: string, rules: ConfigRule
   if (says !== null) refuse(where, `spec.config: ${says}`);
 }
 
-/** @param passedOver  Is told what belongs to others. */
+/** @param passedOver  receives a line for each object that is skipped. */
 function readFile(file: SourceFile, passedOver: string[]): Found[] {
   const found: Found[] = [];
+  let strimzi: string | undefined;
   for (const written of objectsOf(file)) {
     const others = othersName(written.value);
     if (others === null) found.push(readObject(written));
-    else passedOver.push(others);
+    else if (isOfStrimzi(written.value)) {
+      strimzi ??= others;
+      passedOver.push(`${others} is skipped: it is a Strimzi resource; ${STRIMZI_ADVICE}`);
+    } else passedOver.push(`${others} is skipped: it applies only on Kubernetes`);
   }
-  if (found.length === 0) refuse(file.name, "contains no resource; see examples/quickstart.yaml for an example");
-  return found;
+  if (found.length > 0) return found;
+  if (strimzi === undefined) refuse(file.name, "contains no resource; see examples/quickstart.yaml for an example");
+  return refuse(file.name, `${strimzi} is a Strimzi resource, which Tidemark does not read; ${STRIMZI_ADVICE}`);
 }
+
+const isOfStrimzi = (value: unknown): boolean => isObject(value) && STRIMZI_API.test(String(value["apiVersion"]));
 
 /** What an object of other API groups is called; null of ours, and of what only looks a little different from ours. */
 function othersName(value: unknown): string | null {
