@@ -2,7 +2,7 @@ import { brokerId } from "#base/ids.ts";
 import type { BrokerRack } from "#contract/control.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
 import { requestController, type ControllerAt, controllerStanding } from "../local/controller-client.ts";
-import type { Applied } from "./apply-topics.ts";
+import type { Applied } from "./local-topics.ts";
 
 /**
  * Groups consecutive brokers into nodes, as the operator does, and has the controller keep the replicas of a partition

@@ -9,7 +9,7 @@ import type { Identity, LocalSecurity } from "../local/cluster-file.ts";
 import type { ControllerAt } from "../local/controller-client.ts";
 import { tlsFolderOf } from "../local/tls-files.ts";
 import { AdminUser } from "./admin-user.ts";
-import type { Applied } from "./apply-topics.ts";
+import type { Applied } from "./local-topics.ts";
 import { LocalTls, type TlsStart } from "./local-tls.ts";
 import { LocalUsers } from "./local-users.ts";
 

@@ -25,7 +25,6 @@ import { credentialsIn } from "../local/tls-files.ts";
 import { recoveryAdvice } from "../terminal/recovery-advice.ts";
 import { adoptableProcesses, rejectLocked, rejectStray } from "./adoption.ts";
 import { applyNodes } from "./apply-nodes.ts";
-import { type Applied, applyTopics } from "./apply-topics.ts";
 import { clusterConfig } from "./cluster-config.ts";
 import { type HeapFlags, heapFlagsOf, memoryLimitBytes, NO_HEAP_FLAGS } from "./container.ts";
 import { CLUSTER_NAME_DEFAULT, identityOf } from "./directory-identity.ts";
@@ -39,6 +38,7 @@ import { LocalListeners } from "./local-listeners.ts";
 import { LocalMoves } from "./local-moves.ts";
 import type { LocalOptions } from "./local-options.ts";
 import { LocalRestore } from "./local-restore.ts";
+import { type Applied, LocalTopics } from "./local-topics.ts";
 import { LocalScaling, rejectScaleDown } from "./local-scaling.ts";
 import { LocalStore } from "./local-store.ts";
 import { firstPorts } from "./port-plan.ts";
@@ -109,6 +109,7 @@ export class LocalCluster {
   readonly #restore: LocalRestore;
   readonly #links: ClusterLinks;
   readonly #scaling: LocalScaling;
+  readonly #topics: LocalTopics;
   readonly #moves: LocalMoves;
   /** What each process is started with, by the file that it reads. */
   readonly #processOptions = new Map<string, object>();
@@ -138,6 +139,7 @@ export class LocalCluster {
       isStopping: () => this.#isStopping,
     };
     this.#scaling = new LocalScaling(options.folder, this.#links);
+    this.#topics = new LocalTopics(options.resources?.topics ?? [], this.#links);
     this.#moves = new LocalMoves(options, {
       ...this.#links,
       store: (changed) => this.#updateControllerOptions(changed),
@@ -216,7 +218,7 @@ export class LocalCluster {
     await Promise.race([fault, this.#restore.reach("CopyingHistory", () => this.#controllerAt())]);
     const nodes = await Promise.race([fault, applyNodes(this.#controllerAt(), resources?.cluster?.spec)]);
     await Promise.race([fault, this.#scaleDown()]);
-    const topics = await Promise.race([fault, applyTopics(this.#controllerAt(), resources?.topics ?? [])]);
+    const topics = await Promise.race([fault, this.#topics.apply()]);
     await this.#scaling.rebalance();
     this.#startFault = null;
     this.#writeClusterFile();
@@ -252,6 +254,7 @@ export class LocalCluster {
   }
 
   async #scaleDown(): Promise<void> {
+    if (this.#brokers.length > this.#scaling.desired) await this.#topics.fitInto(this.#scaling.desired);
     if (!(await this.#scaling.shrink((id) => this.#brokers[id]!.process.stop(STOP_MS.broker)))) return;
     this.#brokers.length = this.#scaling.desired;
     this.#ports = firstPorts(this.#ports, this.#scaling.desired);
@@ -542,6 +545,7 @@ export class LocalCluster {
     await this.#renewAccess();
     await this.#scaling.rebalance();
     await this.#moves.refresh();
+    await this.#topics.continueMoves();
   }
 
   #restoreToken(): void {

@@ -1,26 +1,24 @@
-import { createHash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import path from "node:path";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { BINDING_FILES, bindingFiles } from "#contract/client-access.ts";
 import { idOverlapsOf } from "#contract/default-ids.ts";
 import type { ManagedUser } from "#contract/managed-user.ts";
-import { principalOf, type UserRow } from "#contract/users.ts";
-import { passwordChanges, saltFrom } from "#contract/verifier.ts";
-import {
-  hasPassword,
-  OVERLAP_SECONDS,
-  quotasIn,
-  secretNameOf,
-  type User,
-  usernameOf,
-} from "../../operator/resources/user.ts";
+import { principalOf } from "#contract/users.ts";
+import { hasPassword, secretNameOf, type User, usernameOf } from "../../operator/resources/user.ts";
 import { aclsWithDefaults } from "../../operator/resources/user-acls.ts";
 import { mistakesOf } from "../../operator/resources/user-mistakes.ts";
+import {
+  aclCountBlocker,
+  managedUserOf,
+  nameBlocker,
+  verifiersOf,
+} from "../../operator/reconcilers/user/user-requests.ts";
 import { localClientAccess } from "../local/client-file.ts";
 import { type ControllerAt, controllerAdmin } from "../local/controller-client.ts";
 import { makeFolder, readText, removeFile, writeSecretFile } from "../local/files.ts";
-import type { Applied } from "./apply-topics.ts";
+import type { Applied } from "./local-topics.ts";
 
 /** Has a folder for each user, with the files that a pod finds where the User's Secret is mounted. */
 const SECRETS_FOLDER = "secrets";
@@ -71,7 +69,10 @@ export class LocalUsers {
     const overlaps = idOverlapsOf(principalOf(name), acls).map(
       ({ resourceName, principal }) => `Its default transactional ids exclude ${resourceName}*, those of ${principal}.`,
     );
-    return [...mistakesOf(user, name), ...overlaps];
+    // Releases up to 0.3.0 applied such a User, so its clients must keep working.
+    const blocker = nameBlocker(user.spec, name) ?? aclCountBlocker(user.spec, name);
+    const rejections = blocker === null ? [] : [`On Kubernetes, this User is rejected. ${blocker.message}`];
+    return [...rejections, ...mistakesOf(user, name), ...overlaps];
   }
 
   #writeFiles(folder: string, of: { name: string; password: string; bootstrap: string }): void {
@@ -99,17 +100,9 @@ function passwordIn(folder: string): string {
 
 function managedUser(user: User, { password, clusterId }: { password: string; clusterId: string }): ManagedUser {
   const name = usernameOf(user);
-  // The same salt at each start: a password that has not changed cuts nobody off.
-  const salt = saltFrom(createHash("sha256").update(`${clusterId} ${name}`).digest("hex"));
-  const changes = password === "" ? [] : passwordChanges(name, password, salt);
-  const verifiers: UserRow["verifiers"] = Object.fromEntries(
-    changes.map(({ mechanism, verifier }) => [mechanism, verifier]),
-  );
+  const verifiers = password === "" ? {} : verifiersOf({ password, saltSeed: `${clusterId} ${name}` });
   const owner = { namespace: "", name: user.metadata.name, uid: "", deletionPolicy: "Retain" } as const;
-  const overlapMs = (user.spec.passwordOverlapSeconds ?? OVERLAP_SECONDS) * 1000;
-  const quotas = quotasIn(user.spec);
-  const wanted = { name, owner, verifiers, acls: aclsWithDefaults(user, name), overlapMs };
-  return quotas === undefined ? wanted : { ...wanted, quotas };
+  return managedUserOf(user.spec, { name, owner, verifiers, acls: aclsWithDefaults(user, name) });
 }
 
 async function manage(controller: ControllerAt, user: ManagedUser): Promise<string> {

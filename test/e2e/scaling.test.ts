@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { stringify } from "yaml";
@@ -16,6 +16,14 @@ afterAll(() => site.dispose());
 function declare(spec: object, annotations: object = {}): void {
   const resource = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "shop", annotations } };
   writeFileSync(file, stringify({ ...resource, spec: { storage: { size: "1Gi" }, ...spec } }));
+}
+
+/** Declares a Cluster of `replicas` brokers, with the Topic `wide` on every broker. */
+function declareWide(replicas: number, config: object): void {
+  declare({ replicas });
+  const spec = { clusterRef: { name: "shop" }, replicationFactor: replicas, config };
+  const topic = { apiVersion: "tidemark.dev/v1alpha1", kind: "Topic", metadata: { name: "wide" }, spec };
+  appendFileSync(file, `---\n${stringify(topic)}`);
 }
 
 const holders = async (): Promise<string | undefined> =>
@@ -55,20 +63,34 @@ test("a scale-down below a replication factor is rejected, and changes nothing",
   await site.stop(up);
   const rejected = await site.up("--brokers", "1", "--scale-down").told();
   expect(rejected).toMatchObject({ code: 1, err: expect.stringContaining("wide-0 has 2 replicas") });
-  up = await site.started("--brokers", "3");
+  declareWide(3, { "min.insync.replicas": 3, "retention.ms": 60_000 });
+  up = await site.started("-f", file);
   expect((await site.status())?.brokers).toMatchObject(new Array(3).fill({ isDraining: false }));
 });
 
+test("a Topic gets its new replication factor", async () => {
+  await up.says("topic wide: now replication factor 3");
+  const { topics = [], partitions = [] } = (await site.status()) ?? {};
+  const wide = topics.find(({ name }) => name === "wide");
+  const rows = partitions.filter(({ topicId }) => topicId === wide?.topicId);
+  expect(new Set(rows.map(({ isr }) => isr.length))).toEqual(new Set([3]));
+});
+
 test("a scale-down drains and removes the last brokers, and keeps segments that the metadata lacks", async () => {
-  expect(await site.told("topics", "delete", "wide")).toMatchObject({ code: 0 });
   await site.stop(up);
   const unknown = path.join(site.folder, "broker-2", "unknown", "00000000000000000000.log");
   mkdirSync(path.dirname(unknown));
   writeFileSync(unknown, "records");
-  await site.started("--brokers", "1", "--scale-down");
+  declareWide(1, { "min.insync.replicas": 1 });
+  await site.started("-f", file, "--scale-down");
   expect(existsSync(unknown)).toBe(true);
   expect((await site.status())?.brokers).toMatchObject([{ id: 0 }]);
   expect(site.clusterFile().brokers).toHaveLength(1);
   expect(existsSync(path.join(site.folder, "broker-1"))).toBe(false);
   expect(byKey(await site.consume("t"))).toEqual(byKey(lines));
+});
+
+test("a key that the Topic no longer has is not reset", async () => {
+  const wide = (await site.status())?.topics.find(({ name }) => name === "wide");
+  expect(wide?.config).toEqual({ "min.insync.replicas": "1", "retention.ms": "60000" });
 });

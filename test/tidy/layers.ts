@@ -367,6 +367,10 @@ const cli: readonly Layer[] = [
       "cli/client/registry-options",
       "operator/resources",
       "operator/specs/naming",
+      // It applies Topics and Users with the operator's requests.
+      "operator/specs/topic-requests",
+      "operator/reconcilers/user/user-requests",
+      "operator/reconcilers/admin-outcome",
     ],
     hint: "the supervisor starts processes and queries them over HTTP: it imports none of their code",
   },

@@ -3,6 +3,7 @@ import { listNames } from "../../ports/cluster-overview.ts";
 import type { TopicConditionType } from "../../resources/conditions.ts";
 import { configTexts } from "../../resources/kafka-config.ts";
 import { isPaused } from "../../specs/custom-resources.ts";
+import { shrinkProblem } from "../../specs/topic-requests.ts";
 import { awaitedStoreOf } from "../awaited-store.ts";
 import { offlineConditionOf } from "../offline-condition.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
@@ -42,12 +43,8 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): ConditionState {
     const message = `${problems.join("; ")}. Correct spec.config; all other settings are applied.`;
     return condition("False", "InvalidConfig", message);
   }
-  const { partitions: wanted } = topic.spec;
-  if (wanted !== undefined && wanted < row.partitionCount) {
-    const has = row.partitionCount;
-    const message = `The topic has ${has} partitions, and partitions cannot be removed; set spec.partitions to ${has}.`;
-    return condition("False", "PartitionsCannotShrink", message);
-  }
+  const shrink = shrinkProblem(topic.spec, row);
+  if (shrink !== null) return condition("False", "PartitionsCannotShrink", shrink);
   if (plan.excess !== null) return condition("False", "PartitionLimitExceeded", plan.excess);
   return (
     unfulfilled(observed, plan) ??

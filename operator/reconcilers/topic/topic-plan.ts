@@ -1,6 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
-import type { AdminRequest, ConfigChange } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/control.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import { isSameOwner } from "#contract/resource-owner.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
@@ -10,8 +9,8 @@ import {
   type PartitionHealth,
   type TopicOverview,
 } from "../../ports/cluster-overview.ts";
-import { configTexts } from "../../resources/kafka-config.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
+import { topicCreation, topicUpdates, validConfig } from "../../specs/topic-requests.ts";
 import { awaitsRacks } from "../cluster/plans/rack-plan.ts";
 import { awaitsNodes } from "../cluster/plans/spread-plan.ts";
 import { AWAITS_RESTORE, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
@@ -101,10 +100,12 @@ export function planTopic(observed: TopicObserved): TopicPlan {
       "Brokers on more nodes are starting; the topic is created when they have registered.",
     );
   }
-  const { config, problems } = validConfig(topic);
+  const { problems } = validConfig(topic.spec);
   const owner = ownerOf(topic, lineage);
-  const wanted =
-    row === null ? creation(observed, { config, owner }) : upkeep(observed, { row, partitions, config, owner });
+  const wanted: TopicRequest[] =
+    row === null
+      ? [{ kind: "ask", key: "create", request: topicCreation(topic.spec, { name, owner }) }]
+      : upkeep(observed, { row, partitions, owner });
   const requests = wanted.filter(({ key }) => key !== "grow" || excess === null);
   return { requests, blocker: null, row, partitions, problems, excess };
 }
@@ -150,43 +151,12 @@ function foreignOwner(
   };
 }
 
-function validConfig(topic: TopicResource): { config: Record<string, string>; problems: string[] } {
-  const config: Record<string, string> = {};
-  const problems: string[] = [];
-  const { unmanagedConfig = [] } = topic.spec;
-  for (const [key, value] of Object.entries(configTexts(topic.spec.config))) {
-    const isBoth = unmanagedConfig.includes(key);
-    const problem = isBoth
-      ? `${key} must not be in both config and unmanagedConfig`
-      : validateTopicConfig({ [key]: value });
-    if (problem === null) config[key] = value;
-    else problems.push(problem);
-  }
-  return { config: canonicalTopicConfig(config), problems };
-}
-
-function creation(
-  { topic }: TopicObserved,
-  { config, owner }: { config: Record<string, string>; owner: TopicOwner },
-): TopicRequest[] {
-  const { partitions = -1, replicationFactor = -1 } = topic.spec;
-  const created = {
-    name: topicNameOf(topic),
-    partitionCount: partitions,
-    replicationFactor,
-    assignments: null,
-    config,
-    owner,
-  };
-  return [{ kind: "ask", key: "create", request: { kind: "createTopics", topics: [created], validateOnly: false } }];
-}
-
 function upkeep(
   { topic }: TopicObserved,
-  present: { row: TopicRow; partitions: PartitionHealth; config: Record<string, string>; owner: TopicOwner },
+  present: { row: TopicRow; partitions: PartitionHealth; owner: TopicOwner },
 ): TopicRequest[] {
-  const { row, partitions, config, owner } = present;
-  const { name, topicId } = row;
+  const { row, partitions, owner } = present;
+  const { topicId } = row;
   const requests: TopicRequest[] = [];
   if (!isSameOwner(row.owner, owner)) {
     const key = row.owner?.uid === owner.uid ? "bind" : "own";
@@ -194,36 +164,5 @@ function upkeep(
   }
   // Partitions, replicas and settings stay as they were restored until the topic serves.
   if (partitions.awaitingRestore.count > 0) return requests;
-  const totalCount = topic.spec.partitions ?? row.partitionCount;
-  if (totalCount > row.partitionCount) {
-    const topics = [{ name, totalCount, assignments: null }];
-    requests.push({ kind: "ask", key: "grow", request: { kind: "createPartitions", topics, validateOnly: false } });
-  }
-  const changes = configChanges(topic, { wanted: config, present: row.config });
-  if (changes.length > 0) {
-    const resources = [{ kind: "topic" as const, name, changes }];
-    requests.push({ kind: "ask", key: "configure", request: { kind: "alterConfigs", resources, validateOnly: false } });
-  }
-  const factor = topic.spec.replicationFactor;
-  if (factor !== undefined && partitions.factors.some((one) => one !== factor)) {
-    const request: MoveRequest = { kind: "setReplicationFactor", topic: name, replicationFactor: factor };
-    requests.push({ kind: "move", key: "replicate", request });
-  }
-  return requests;
-}
-
-/** Enforces the keys in `config`, ignores the keys in `unmanagedConfig`, and resets all other keys. */
-function configChanges(
-  { spec }: TopicResource,
-  { wanted, present }: { wanted: Readonly<Record<string, string>>; present: Readonly<Record<string, string>> },
-): ConfigChange[] {
-  const given = new Set([...Object.keys(spec.config ?? {}), ...(spec.unmanagedConfig ?? [])]);
-  return [
-    ...Object.entries(wanted)
-      .filter(([key, value]) => present[key] !== value)
-      .map(([key, value]): ConfigChange => ({ key, operation: "set", value })),
-    ...Object.keys(present)
-      .filter((key) => !given.has(key))
-      .map((key): ConfigChange => ({ key, operation: "delete", value: null })),
-  ];
+  return [...requests, ...topicUpdates(topic.spec, { row, factors: partitions.factors }, { resetsOmittedKeys: true })];
 }

@@ -1,15 +1,14 @@
-import { createHash } from "node:crypto";
 import { bindingFiles, type ClientAccess } from "#contract/client-access.ts";
 import { changeOfUser, type ManagedUser } from "#contract/managed-user.ts";
 import type { UserRow } from "#contract/users.ts";
-import { passwordChanges, saltFrom } from "#contract/verifier.ts";
 import { objectKey } from "../../ports/kubernetes.ts";
 import { aclsOf } from "../../resources/user-acls.ts";
-import { hasCertificate, hasPassword, hasSecret, OVERLAP_SECONDS, quotasIn } from "../../resources/user.ts";
+import { hasCertificate, hasPassword, hasSecret } from "../../resources/user.ts";
 import { textIn } from "../../specs/user-secret.ts";
 import { isPaused, type UserResource } from "../../specs/custom-resources.ts";
 import { type ListenerAccess, listenerAccessOf } from "../../specs/listener-access.ts";
 import { namesOf } from "../../specs/naming.ts";
+import { managedUserOf, verifiersOf } from "./user-requests.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
@@ -247,18 +246,16 @@ export class ReconciledUser {
 
   #wanted(observed: UserObserved, plan: UserPlan, credentials: Credentials): ManagedUser {
     const { user, current, lineage } = observed;
-    const [quotas, tenant] = [quotasIn(user.spec), tenantOf(observed)];
+    const tenant = tenantOf(observed);
     const saltUid = saltUidOf(user, current?.row, lineage);
-    return {
+    return managedUserOf(user.spec, {
       name: kafkaNameOf(user),
       owner: ownerOf(user, lineage),
       acls: plan.acls,
-      overlapMs: (user.spec.passwordOverlapSeconds ?? OVERLAP_SECONDS) * 1000,
       ...credentials,
       ...(saltUid === this.uid ? {} : { saltUid }),
-      ...(quotas === undefined ? {} : { quotas }),
       ...(tenant === undefined ? {} : { tenant }),
-    };
+    });
   }
 
   /**
@@ -312,10 +309,7 @@ export class ReconciledUser {
   #verifiersOf({ user, current, lineage }: UserObserved, password: string): UserRow["verifiers"] {
     const saltUid = saltUidOf(user, current?.row, lineage);
     if (this.#hashed?.password !== password || this.#hashed.saltUid !== saltUid) {
-      const salt = saltFrom(createHash("sha256").update(saltUid).digest("hex"));
-      const changes = passwordChanges("", password, salt);
-      const verifiers = Object.fromEntries(changes.map(({ mechanism, verifier }) => [mechanism, verifier]));
-      this.#hashed = { password, saltUid, verifiers };
+      this.#hashed = { password, saltUid, verifiers: verifiersOf({ password, saltSeed: saltUid }) };
     }
     return this.#hashed.verifiers;
   }

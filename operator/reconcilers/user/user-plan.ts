@@ -1,13 +1,13 @@
 import { assert } from "#base/assert.ts";
 import type { AclRow } from "#contract/acls.ts";
-import { SAMPLER_USER } from "#contract/console-settings.ts";
 import type { CurrentUser, ManagedUser } from "#contract/managed-user.ts";
-import { ADMIN_USER, principalOf, SYSTEM_PREFIX } from "#contract/users.ts";
+import { ADMIN_USER, principalOf } from "#contract/users.ts";
 import { hasCertificate, hasPassword, hasSecret, quotasIn, usernameOf } from "../../resources/user.ts";
 import { aclsOf, aclsWithDefaults } from "../../resources/user-acls.ts";
 import { listenersOf } from "../../specs/broker-json.ts";
 import type { ClusterResource, UserResource } from "../../specs/custom-resources.ts";
 import type { ListenerAccess } from "../../specs/listener-access.ts";
+import { aclCountBlocker, nameBlocker } from "./user-requests.ts";
 import { AWAITS_RESTORE, clusterNameOf, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
 import { conditionOf } from "../conditions.ts";
 import { holderOf } from "../ownership.ts";
@@ -71,16 +71,6 @@ export interface UserPlan {
   readonly excluded: readonly AclRow[];
 }
 
-/** Special principal names, as which no client can authenticate. */
-const UNNAMED = ["ANONYMOUS", "*"];
-/**
- * Valid names for client certificates. Other names would be truncated or escaped, and could collide with another
- * user's. Source: RFC 5280, appendix A.
- */
-const CERTIFIED_NAME = /^CN=[\w.-]{1,64}$/;
-/** Limit per User, because every broker keeps all ACLs in memory. */
-const ACLS_MAX = 1000;
-
 /**
  * The user's name in Kafka. A User of another namespace gets its namespace and a dot as a prefix. Namespace
  * names cannot contain dots, so users of different namespaces cannot collide.
@@ -122,28 +112,15 @@ export function planUser(observed: UserObserved): UserPlan {
       `The operator manages user ${name} for the Cluster, with the password in ${secret}.`,
     );
   }
-  if (name === SAMPLER_USER) {
-    return blocked("ReservedName", `The operator manages user ${name} for the console. Choose another username.`);
-  }
-  if (hasPassword(user.spec) && (UNNAMED.includes(name) || name.startsWith(SYSTEM_PREFIX))) {
-    return blocked(
-      "ReservedName",
-      `Clients cannot authenticate as ${name}. Choose another username, or authentication type None.`,
-    );
-  }
-  if (hasCertificate(user.spec) && !CERTIFIED_NAME.test(name)) {
-    const message = `${name} is not a valid certificate name: use at most 64 letters, digits, '.', '_' and '-'.`;
-    return blocked("InvalidUsername", message);
-  }
+  const misnamed = nameBlocker(user.spec, name);
+  if (misnamed !== null) return blocked(misnamed.reason, misnamed.message);
   if (current === null) return blocked("ControllerNotReady", "The cluster's controller is not active.");
   if (observed.awaitsRestore === true) return blocked("WaitingForRestore", AWAITS_RESTORE);
   const foreign = ownershipBlocker({ user, name, cluster, current, lineage });
   if (foreign !== null) return blocked(foreign.reason, foreign.message);
+  const excess = aclCountBlocker(user.spec, name);
+  if (excess !== null) return blocked(excess.reason, excess.message);
   const acls = aclsOf(user.spec, name);
-  if (acls.length > ACLS_MAX) {
-    const says = `The User requires ${acls.length} ACLs; the limit is ${ACLS_MAX}.`;
-    return blocked("TooManyRights", `${says} Use a prefix, such as orders-*, to cover several topics or groups.`);
-  }
   const { namespace = "" } = user.metadata;
   const { isOwnTopic, namespacesInUse } = observed;
   const { granted, refused, excluded } = grantedPermissions({ acls, cluster, namespace, isOwnTopic, namespacesInUse });
