@@ -13,6 +13,7 @@ import { controllerStatus } from "./local/controller-client.ts";
 import { controllerLiveness } from "./local/process-liveness.ts";
 import { lossLines } from "./loss-report.ts";
 import { balancingLines, healingLines, keptCopyLines } from "./reassign/moves-report.ts";
+import { throttleLines } from "./reassign/throttle-report.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { recoveryAdvice } from "./terminal/recovery-advice.ts";
 import { idCell, jsonText, type Output, table } from "./terminal/table.ts";
@@ -98,6 +99,7 @@ function report(
   if (troubled.length > 0) {
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
+  lines.push(...throttleLines(answer, data));
   lines.push(...healingLines(answer.healing), ...keptCopyLines(answer));
   lines.push(...waitLines(answer, data), ...tieringLines(answer.tiering, { data }));
   lines.push(...disabledBackupLines(answer.disabledBackup));

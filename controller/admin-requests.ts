@@ -69,10 +69,17 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
 }
 
 function describeBalancing({ automaticMoves, balancer, reassigner }: AdminLinks): AdminResponse {
-  const moves = reassigner
-    .list(null)
-    .flatMap(({ topic, partition, cause }) => (cause === undefined ? [] : [{ topic, partition, cause }]));
-  return { kind: "describeBalancing", healing: automaticMoves.healingStatus(), balancing: balancer.status(), moves };
+  const running = reassigner.list(null);
+  return {
+    kind: "describeBalancing",
+    healing: automaticMoves.healingStatus(),
+    balancing: balancer.status(),
+    moves: running.flatMap(({ topic, partition, cause }) => (cause === undefined ? [] : [{ topic, partition, cause }])),
+    throttledMoves: running.flatMap(({ topic, partition, throttleBytesPerSecond: bytesPerSecond }) =>
+      bytesPerSecond === undefined ? [] : [{ topic, partition, bytesPerSecond }],
+    ),
+    throttles: reassigner.throttles(),
+  };
 }
 
 /** When nothing was decided: why. */

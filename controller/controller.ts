@@ -223,6 +223,7 @@ export class Controller {
       problem: this.#blockedBy,
       uncleanElections: this.#uncleanElections,
       reassignments: () => this.#active?.reassigner.list(null) ?? [],
+      throttles: () => this.#active?.reassigner.throttles() ?? [],
       healing: () => this.#active?.automaticMoves.healingStatus(),
       startedMoves: this.#active?.automaticMoves.startedMoves,
       balancing: () => this.#active?.balancer.status(),

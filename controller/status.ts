@@ -5,6 +5,7 @@ import type { Reassignment } from "#contract/control.ts";
 import type { BackupStatuses, ControllerStanding, ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import type { ThrottleStatus } from "#contract/throttles.ts";
 import { waitsOf } from "./machine/offline-partitions.ts";
 import { allPartitions, brokerRowOf, hasLeader, type State } from "./machine/state.ts";
 import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
@@ -12,6 +13,7 @@ import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
 /** What a running controller knows besides its state. */
 export interface Runtime extends Pick<ControllerStanding, "condition" | "reason" | "problem" | "uncleanElections"> {
   readonly reassignments: () => readonly Reassignment[];
+  readonly throttles?: () => readonly ThrottleStatus[];
   readonly healing?: () => HealingStatus | undefined;
   readonly startedMoves?: ControllerStanding["startedMoves"];
   readonly balancing?: () => BalancingStatus | undefined;
@@ -32,6 +34,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     ...(record.setAside === undefined ? {} : { setAside: record.setAside }),
     ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
   }));
+  const throttles = at.throttles?.() ?? [];
   const healing = at.healing?.();
   const balancing = at.balancing?.();
   return {
@@ -43,6 +46,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     uncleanElections: at.uncleanElections,
     brokers: brokers.sort((a, b) => a.id - b.id),
     brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
+    ...(throttles.length === 0 ? {} : { throttles }),
     ...(healing === undefined ? {} : { healing }),
     ...(balancing === undefined ? {} : { balancing }),
     ...(at.startedMoves === undefined ? {} : { startedMoves: { ...at.startedMoves } }),

@@ -79,6 +79,8 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
     healing: nullable(object({ brokers: list(isObject), blocked: list(isObject) })),
     balancing: nullable(object({ brokers: list(isObject), hotPartitions: list(object({ topic: text })) })),
     moves: list(object({ topic: text, partition: whole(0), cause: text })),
+    throttledMoves: optional(list(object({ topic: text, partition: whole(0), bytesPerSecond: whole(1) }))),
+    throttles: optional(list(object({ key: text, topic: text, followers: brokerIds }))),
   }),
   planReassignments: object({
     moves: list(object({ topic: text, partition: whole(0), from: brokerIds, to: brokerIds, copyBytes: bytes })),

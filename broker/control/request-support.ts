@@ -4,6 +4,7 @@ import {
   DAMAGE_FEATURE,
   GROUP_CONFIGS_FEATURE,
   LOAD_FEATURE,
+  MOVE_THROTTLE_FEATURE,
   QUOTAS_FEATURE,
   SECURITY_FEATURE,
   TIERING_FEATURE,
@@ -23,6 +24,9 @@ const featuresOfRequests: { readonly [K in AdminRequest["kind"]]?: string } = {
 
 /** The controller feature that this request requires. A controller without it would close the session. */
 function featureOf(request: AdminRequest): string | undefined {
+  if (request.kind === "alterReassignments") {
+    return request.throttleBytesPerSecond === undefined ? undefined : MOVE_THROTTLE_FEATURE;
+  }
   if (request.kind !== "alterConfigs") return featuresOfRequests[request.kind];
   return request.resources.some(({ kind }) => kind === "group") ? GROUP_CONFIGS_FEATURE : undefined;
 }
@@ -33,6 +37,7 @@ const wordsFor: Readonly<Record<string, string>> = {
   [DAMAGE_FEATURE]: "repair of damaged replicas",
   [TIERING_FEATURE]: "tiered storage",
   [LOAD_FEATURE]: "balancing by load",
+  [MOVE_THROTTLE_FEATURE]: "throttles of single reassignments",
 };
 
 /** Only a controller that supports the messages of backup sends these rows. */

@@ -86,6 +86,19 @@ describe("a replica that is added", () => {
     expect(cluster.log(3).content.length).toBeLessThanOrEqual(14);
   });
 
+  test("is throttled by its reassignment until the row drops the throttle", async () => {
+    await started();
+    for (let count = 0; count < 40; count++) cluster.produce(1, "x".repeat(100_000));
+    await settle();
+    cluster.row = { ...cluster.row, moveThrottle: 1 };
+    await add(3);
+    await cluster.clock.advance(10_000);
+    expect(cluster.log(3).content.length).toBeLessThanOrEqual(14);
+    await cluster.commit({ moveThrottle: undefined });
+    await cluster.clock.advance(1000);
+    expect(cluster.log(3).content.length).toBe(40);
+  });
+
   test.each([
     { isPaced: true, moveCause: "healing", settings: { clientBytes: 1 } },
     { isPaced: false, moveCause: "healing", settings: { clientBytes: 0 } },

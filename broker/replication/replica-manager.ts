@@ -7,14 +7,7 @@ import { type BrokerEpoch, type BrokerId, type Offset, type TopicId, partitionKe
 import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
-import type {
-  CopyProgress,
-  HandOver,
-  HandOverVoid,
-  IsrRefused,
-  PartitionName,
-  QueryLogEnds,
-} from "#contract/control.ts";
+import type { HandOver, HandOverVoid, IsrRefused, PartitionName, QueryLogEnds } from "#contract/control.ts";
 import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
 import type { DeletionRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
@@ -22,6 +15,7 @@ import type { LogConfig } from "../storage/log-config.ts";
 import type { Scheduler } from "../tasks/scheduler.ts";
 import type { ClusterView, ControllerLink } from "./cluster-view.ts";
 import { type CopiesView, type CopyRates, CopyThrottle } from "./transport/copy-throttle.ts";
+import { copyProgressOf } from "./copy-progress.ts";
 import { Deadlines } from "./deadlines.ts";
 import type { Following } from "./follower/following.ts";
 import type { RecordKeeper } from "./follower/possibly-committed.ts";
@@ -529,13 +523,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
 
   /** Reports the progress of the replicas that are catching up with this broker's leaders. */
   #reportCopyProgress(): void {
-    const partitions: CopyProgress["partitions"][number][] = [];
-    for (const { leadership, topicId, partition } of this.#active) {
-      const missing = leadership?.missingBytes() ?? [];
-      if (leadership === null || missing.length === 0) continue;
-      partitions.push({ topicId, partition, leaderEpoch: leadership.epoch, missing });
-    }
-    if (partitions.length > 0) this.controller.send({ type: "copyProgress", partitions });
+    const progress = copyProgressOf(this.#active, this.copyThrottle);
+    if (progress !== null) this.controller.send(progress);
   }
 
   #sayRemoved(topicId: TopicId): void {

@@ -64,8 +64,7 @@ const startCommand = (): Command =>
     )
     .option(
       "--throttle <bytes>",
-      "limit each broker's replication to out-of-sync replicas, in bytes per second; applies to all partitions " +
-        "until unset",
+      "limit the bytes per second that each broker sends for these moves; the throttle ends with them",
       integerIn(1, Number.MAX_SAFE_INTEGER),
     )
     .action(async (file: string | undefined, options) => (await moves()).startMoves(file, options));

@@ -1,5 +1,6 @@
 import { TidemarkError } from "#base/errors.ts";
 import type { BrokerShare, MovePreview } from "#contract/move-preview.ts";
+import { UNSET_THROTTLE_COMMAND } from "#contract/throttles.ts";
 import { noSuchTopic } from "../../client/admin/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
@@ -7,15 +8,10 @@ import { readText, writeNewText } from "../local/files.ts";
 import { endWithReader, FAILED, warn } from "../terminal/exit.ts";
 import { idCell, type Output, print, table } from "../terminal/table.ts";
 import { bytesText } from "../terminal/units.ts";
-import {
-  type Assigned,
-  type Candidate,
-  type Outcome,
-  type ReassignAdmin,
-  THROTTLE_KEY,
-} from "../../client/admin/reassign-admin.ts";
+import type { Assigned, Candidate, Outcome, ReassignAdmin } from "../../client/admin/reassign-admin.ts";
 import { readReassignments, reassignmentJson, type Target } from "./file.ts";
 import { copyBytesOf, plan, unplaceable, without } from "./plan.ts";
+import { rateText } from "./throttle-report.ts";
 import { withReassignAdmin } from "./with-reassign-admin.ts";
 
 export interface ReassignOptions extends ClientOptions {
@@ -139,17 +135,27 @@ export async function startMoves(file: string | undefined, options: StartOptions
   endWithReader();
   const targets = targetsOf(file, options);
   await withReassignAdmin(options, async (admin) => {
-    if (options.throttle !== undefined) await throttle(admin, options.throttle);
-    report(options.output, await admin.alter(targets), "is being reassigned");
+    let throttleBytesPerSecond = options.throttle;
+    if (throttleBytesPerSecond !== undefined && !(await admin.canThrottleMoves())) {
+      await throttleBrokers(admin, throttleBytesPerSecond);
+      throttleBytesPerSecond = undefined;
+    }
+    const outcomes = await admin.alter(targets, { throttleBytesPerSecond });
+    report(options.output, outcomes, "is being reassigned");
+    if (throttleBytesPerSecond === undefined || outcomes.every(({ refusal }) => refusal !== null)) return;
+    const rate = rateText(throttleBytesPerSecond);
+    process.stderr.write(
+      `these moves are throttled to ${rate} until they end or you run \`${UNSET_THROTTLE_COMMAND}\`\n`,
+    );
   });
 }
 
-/** Says so at once: it stays, whatever becomes of the moves. */
-async function throttle(admin: ReassignAdmin, bytesPerSecond: number): Promise<void> {
-  await admin.throttle(bytesPerSecond);
-  const undo = `tidemark configs unset --broker all ${THROTTLE_KEY}`;
+/** For clusters that cannot throttle single moves. It reports the key at once, because the key outlives the moves. */
+async function throttleBrokers(admin: ReassignAdmin, bytesPerSecond: number): Promise<void> {
+  await admin.throttleBrokers(bytesPerSecond);
   process.stderr.write(
-    `replication is throttled to ${bytesText(bytesPerSecond)}/s per broker until you run \`${undo}\`\n`,
+    `replication is throttled to ${rateText(bytesPerSecond)} until you run \`${UNSET_THROTTLE_COMMAND}\`; ` +
+      "this includes recovering replicas, because the cluster's version cannot throttle single moves\n",
   );
 }
 

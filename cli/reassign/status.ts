@@ -1,4 +1,6 @@
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
+import { printable } from "#base/printable.ts";
+import { describeThrottle } from "#contract/throttles.ts";
 import { kafkaErrorIn } from "../../client/errors.ts";
 import { RetryBudget, pause } from "../../client/retry-budget.ts";
 import { endWithReader, INTERRUPTED } from "../terminal/exit.ts";
@@ -8,6 +10,7 @@ import { barText, bytesText } from "../terminal/units.ts";
 import type { Progressing } from "../../client/admin/reassign-admin.ts";
 import { ReassignProgress } from "./progress.ts";
 import type { ReassignOptions } from "./reassign.ts";
+import { moveThrottleLines } from "./throttle-report.ts";
 import { withReassignAdmin } from "./with-reassign-admin.ts";
 
 interface MovesOptions extends ReassignOptions {
@@ -29,8 +32,10 @@ export async function showMoves(options: MovesOptions): Promise<void> {
     if (options.watch === true) await watch(first, look);
     const moving = options.watch === true ? [] : first;
     print(options.output, { json: moving, rows: rowsOf(moving) });
-    if (moving.length > 0 && options.output === "table")
-      process.stdout.write(`${new ReassignProgress(moving).text(0)}\n`);
+    if (moving.length === 0 || options.output !== "table") return;
+    const keys = (await admin.throttles()).map((throttle) => describeThrottle(throttle));
+    const lines = [new ReassignProgress(moving).text(0), ...moveThrottleLines(moving), ...keys];
+    process.stdout.write(`${lines.map(printable).join("\n")}\n`);
   });
 }
 

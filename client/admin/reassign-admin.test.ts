@@ -17,3 +17,13 @@ test("of a plan that brokers take a part of before they are gone, what they took
   expect(outcomes.filter(({ refusal }) => refusal === null)).toHaveLength(1000);
   expect(outcomes.at(-1)?.refusal).toBe("nobody answers");
 });
+
+test.each([
+  { cluster: "repeats the tag", response: { errorCode: 0, throttleBytesPerSecond: 1 }, expected: true },
+  { cluster: "ignores the tag", response: { errorCode: 0, throttleBytesPerSecond: -1 }, expected: false },
+  { cluster: "is being upgraded", response: { errorCode: 35, throttleBytesPerSecond: 1 }, expected: false },
+  { cluster: "has no controller", response: { errorCode: 41, throttleBytesPerSecond: 1 }, expected: "NOT_CONTROLLER" },
+])("canThrottleMoves gives $expected if the cluster $cluster", async ({ response, expected }) => {
+  const admin = new ReassignAdmin({ requestUnchecked: async () => response } as unknown as AdminClient);
+  expect(await admin.canThrottleMoves().catch((error: Error) => error.message)).toBe(expected);
+});

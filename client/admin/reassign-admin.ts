@@ -2,10 +2,11 @@ import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { MoveCause } from "#contract/balancing.ts";
 import type { MovePreview, MoveSelection } from "#contract/move-preview.ts";
+import { LEADER_RATE_KEY, type ThrottleStatus } from "#contract/throttles.ts";
 import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
 import { electLeaders } from "#protocol/apis/43-elect-leaders.ts";
 import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
-import { alterPartitionReassignments } from "#protocol/apis/45-alter-partition-reassignments.ts";
+import { alterPartitionReassignments, NO_THROTTLE } from "#protocol/apis/45-alter-partition-reassignments.ts";
 import { listPartitionReassignments } from "#protocol/apis/46-list-partition-reassignments.ts";
 import type { AdminClient } from "./admin-client.ts";
 import { describeBalancing, planReassignments } from "./balancing-requests.ts";
@@ -53,6 +54,8 @@ type Sizes = ReadonlyMap<string, ReadonlyMap<number, number>>;
 export interface Progressing extends Reassignment {
   /** Null if the reassignment was requested, or the cluster reports no causes. */
   readonly cause: MoveCause | null;
+  /** The reassignment's own throttle. Absent: it has none. */
+  readonly throttleBytesPerSecond?: number;
   /** What its new replicas have in the end; null when nobody could say. */
   readonly totalBytes: number | null;
   readonly missingBytes: number | null;
@@ -115,12 +118,15 @@ export class ReassignAdmin {
   /** The client must be allowed to describe the topics of `moving`. */
   async progressOf(moving: readonly Reassignment[]): Promise<Progressing[]> {
     if (moving.length === 0) return [];
-    const automatic = (await describeBalancing(this.#client))?.moves ?? [];
+    const { moves: automatic = [], throttledMoves = [] } = (await describeBalancing(this.#client)) ?? {};
+    const rates = new Map(throttledMoves.map((move) => [topicPartitionKey(move), move.bytesPerSecond]));
     const causes = new Map(automatic.map((move) => [topicPartitionKey(move), move.cause]));
     const { topics } = await this.#client.cluster([...byTopic(moving).keys()]);
     const sizes = await this.#sizes(moving);
     return moving.map((move) => {
-      const one = { ...move, cause: causes.get(topicPartitionKey(move)) ?? null };
+      const throttleBytesPerSecond = rates.get(topicPartitionKey(move));
+      const throttle = throttleBytesPerSecond === undefined ? {} : { throttleBytesPerSecond };
+      const one = { ...move, cause: causes.get(topicPartitionKey(move)) ?? null, ...throttle };
       const leader = topics.get(one.topic)?.[one.partition]?.leader ?? -1;
       const leaderBytes = sizeOf(sizes, { ...one, leader });
       if (leaderBytes === null) return { ...one, totalBytes: null, missingBytes: null };
@@ -133,15 +139,17 @@ export class ReassignAdmin {
   /**
    * Gives partitions another target; null: the one that they had. Each by itself. When brokers cannot be asked any more
    * in the middle, what they answered before still counts.
+   * @param options.throttleBytesPerSecond  Only if `canThrottleMoves`.
    */
   async alter(
     targets: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
+    { throttleBytesPerSecond = NO_THROTTLE }: { throttleBytesPerSecond?: number | undefined } = {},
   ): Promise<Outcome[]> {
     const outcomes: Outcome[] = [];
     for (let from = 0; from < targets.length; from += PARTITIONS_PER_REQUEST) {
       const some = targets.slice(from, from + PARTITIONS_PER_REQUEST);
       try {
-        outcomes.push(...(await this.#alterSome(some)));
+        outcomes.push(...(await this.#alterSome(some, throttleBytesPerSecond)));
       } catch (error) {
         if (from === 0 || !isTidemarkError(error)) throw error;
         const rest = targets.slice(from);
@@ -153,12 +161,14 @@ export class ReassignAdmin {
 
   async #alterSome(
     targets: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
+    throttleBytesPerSecond: number,
   ): Promise<Outcome[]> {
     const topics = [...byTopic(targets)].map(([name, partitions]) => ({
       name,
       partitions: partitions.map(({ partition: partitionIndex, replicas }) => ({ partitionIndex, replicas })),
     }));
-    const answer = await this.#client.requestUnchecked(alterPartitionReassignments, { timeoutMs: TIMEOUT_MS, topics });
+    const request = { timeoutMs: TIMEOUT_MS, topics, throttleBytesPerSecond };
+    const answer = await this.#client.requestUnchecked(alterPartitionReassignments, request);
     if (answer.errorCode !== 0 && answer.responses.length === 0) {
       throw new TidemarkError("REFUSED", refusalOf(answer.errorCode, answer.errorMessage ?? null) ?? "");
     }
@@ -192,9 +202,24 @@ export class ReassignAdmin {
     return this.#client.partitionCount(topic);
   }
 
-  /** Of all brokers: how fast they feed replicas that are not in sync. */
-  async throttle(bytesPerSecond: number): Promise<void> {
-    const rate = { name: THROTTLE_KEY, configOperation: SET, value: String(bytesPerSecond) } as const;
+  /** Whether a reassignment can have its own throttle. False for Apache Kafka, and while a process is of 0.3.0. */
+  async canThrottleMoves(): Promise<boolean> {
+    const request = { timeoutMs: TIMEOUT_MS, topics: [], throttleBytesPerSecond: 1 };
+    const response = await this.#client.requestUnchecked(alterPartitionReassignments, request);
+    const { errorCode, errorMessage = null, throttleBytesPerSecond } = response;
+    if (errorCode === kafkaErrors.UNSUPPORTED_VERSION) return false;
+    if (errorCode !== 0) throw new TidemarkError("REFUSED", refusalOf(errorCode, errorMessage) ?? "");
+    return throttleBytesPerSecond !== NO_THROTTLE;
+  }
+
+  /** The throttle keys that are delaying replicas. */
+  async throttles(): Promise<readonly ThrottleStatus[]> {
+    return (await describeBalancing(this.#client))?.throttles ?? [];
+  }
+
+  /** Limits each broker's replication to all out-of-sync replicas, until the key is unset. */
+  async throttleBrokers(bytesPerSecond: number): Promise<void> {
+    const rate = { name: LEADER_RATE_KEY, configOperation: SET, value: String(bytesPerSecond) } as const;
     const resources = [{ ...ALL_BROKERS, configs: [rate] }];
     await this.#client.request(incrementalAlterConfigs, { resources, validateOnly: false });
   }
@@ -219,8 +244,6 @@ export class ReassignAdmin {
     return sizes;
   }
 }
-
-export const THROTTLE_KEY = "leader.replication.throttled.rate";
 
 /** Of the leader's copy; without a leader, of the largest. */
 function sizeOf(sizes: Sizes, place: TopicPartition & { readonly leader: number }): number | null {

@@ -16,6 +16,9 @@ export const COMPARES_LOGS = "compares-logs";
 /** A broker syncs its log before a reassignment removes other replicas (`CopyProgress.syncedEpoch`). */
 export const SYNCS_REASSIGNMENTS = "syncs-reassignments";
 
+/** A leader applies the throttle of a reassignment (`PartitionRow.moveThrottle`). */
+export const THROTTLES_MOVES = "throttles-moves";
+
 /** A broker serves SyncTxnPartitions and FindTxnOutcomes (docs/adr/0052). */
 export const SYNCED_TRANSACTIONS = "synced-transactions";
 
@@ -43,6 +46,7 @@ export const ABILITIES: readonly string[] = [
   RECORDS_INCARNATION,
   COMPARES_LOGS,
   SYNCS_REASSIGNMENTS,
+  THROTTLES_MOVES,
 ];
 
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */

@@ -26,6 +26,7 @@ import type { QuotaChange } from "./quotas.ts";
 import type { BrokerStore, TieringReport } from "./tiering.ts";
 import type { VerifierChange } from "./users.ts";
 import type { SetAsideSummary } from "./set-aside.ts";
+import type { ThrottleDelay } from "./throttles.ts";
 
 /** Grows when a message changes its meaning. Processes refuse each other when their versions differ. */
 export const CONTRACT_VERSION = 1;
@@ -187,6 +188,8 @@ export interface CopyProgress {
     /** In this partition epoch, all target replicas have synced what they copied. Older controllers ignore it. */
     readonly syncedEpoch?: PartitionEpoch;
   })[];
+  /** Absent: no throttle key has delayed a follower. */
+  readonly delays?: readonly ThrottleDelay[];
 }
 
 /** A leader reports whether `flush.messages=1` is in force and all ISR members have synced their whole logs. */
@@ -467,6 +470,8 @@ export type AdminRequest =
       }[];
       /** When false, a target with another number of replicas is refused. */
       readonly mayChangeReplicationFactor: boolean;
+      /** See `PartitionRow.moveThrottle`. */
+      readonly throttleBytesPerSecond?: number;
     }
   | {
       readonly kind: "listReassignments";
@@ -525,6 +530,7 @@ export interface Reassignment {
   readonly missingBytes: number | null;
   /** Absent: an administrator started the reassignment. */
   readonly cause?: MoveCause;
+  readonly throttleBytesPerSecond?: number;
 }
 
 export type AdminResponse =

@@ -6,6 +6,7 @@ import type { WaitReason } from "./election-wait.ts";
 import type { HealingStatus } from "./healing.ts";
 import type { RestoreStatus } from "./restore.ts";
 import type { BrokerConfigRow, BrokerRow, DeletionRow, MetadataVersion, PartitionRow, TopicRow } from "./rows.ts";
+import type { ThrottleStatus } from "./throttles.ts";
 import type { TieringStatus } from "./tiering.ts";
 import type { SetAsideSummary } from "./set-aside.ts";
 
@@ -52,6 +53,8 @@ export interface ControllerStanding extends BackupStatuses {
   /** Both are absent while the controller is not active. */
   readonly healing?: HealingStatus;
   readonly balancing?: BalancingStatus;
+  /** The throttle keys that are delaying replicas. Absent: none. */
+  readonly throttles?: readonly ThrottleStatus[];
   /** Automatic moves since this controller became active. */
   readonly startedMoves?: Readonly<Record<MoveCause, number>>;
 }

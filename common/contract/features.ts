@@ -20,6 +20,8 @@ export const SYNC_FEATURE = "sync";
 export const COMPARISON_FEATURE = "comparison";
 /** Of a broker: it responds to `queryLoad`. Of a controller: it responds to a `BalancingRequest`. */
 export const LOAD_FEATURE = "load";
+/** Of a controller: it stores the throttle of `alterReassignments` with each reassignment. */
+export const MOVE_THROTTLE_FEATURE = "move-throttle";
 
 /**
  * The kinds of messages and frames that this process understands beyond those of the first release. A process of the
@@ -39,6 +41,7 @@ export const FEATURES: readonly string[] = [
   SYNC_FEATURE,
   COMPARISON_FEATURE,
   LOAD_FEATURE,
+  MOVE_THROTTLE_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

@@ -1,5 +1,6 @@
 import type { BalancingStatus, MoveCause } from "./balancing.ts";
 import type { HealingStatus } from "./healing.ts";
+import type { ThrottleStatus } from "./throttles.ts";
 
 export interface MoveSelection {
   /** The topics that may move. Null: all topics that are not excluded from balancing. */
@@ -41,6 +42,9 @@ export interface MoveStatuses {
   readonly balancing: BalancingStatus | null;
   /** The running reassignments that the controller has started. */
   readonly moves: readonly { readonly topic: string; readonly partition: number; readonly cause: MoveCause }[];
+  /** The running reassignments that have their own throttle. Controllers of 0.3.0 omit this field and the next. */
+  readonly throttledMoves?: readonly { readonly topic: string; readonly partition: number; bytesPerSecond: number }[];
+  readonly throttles?: readonly ThrottleStatus[];
 }
 
 export type BalancingRequest =

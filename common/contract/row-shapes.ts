@@ -135,6 +135,7 @@ export const partitionFaults = {
   missingEnd: optional(whole(0)),
   missedDeletion: optional(object({ leaderEpoch: whole(0), logStart: whole(0) })),
   moveCause: optional(text),
+  moveThrottle: optional(whole(1)),
   substitutes: optional(list(object({ broker: whole(0), replaces: whole(0) }))),
   awaitsSync: mark,
   awaitsStore: mark,

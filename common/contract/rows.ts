@@ -35,6 +35,8 @@ export interface PartitionRow {
   readonly removing: readonly BrokerId[];
   /** Why the controller started the running reassignment. Absent: an administrator did, or none is running. */
   readonly moveCause?: MoveCause | undefined;
+  /** Bytes per second at which a leader may send to `adding`. It ends with the reassignment. Absent: no limit. */
+  readonly moveThrottle?: number | undefined;
   /** Absent: none. An administrator's reassignment clears the list. */
   readonly substitutes?: readonly Substitute[] | undefined;
   /**

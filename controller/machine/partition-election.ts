@@ -3,6 +3,7 @@ import { isUncompared } from "#contract/election-wait.ts";
 import { compactRow, isSameList, NO_BROKERS } from "#contract/packed-partitions.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { moveThrottleOf } from "#contract/throttles.ts";
 import { damageOfReplicas } from "./damage.ts";
 import { type Membership, settleMembership } from "./elr.ts";
 import { withCurrentLossCheck } from "./log-comparison/current-loss-check.ts";
@@ -34,6 +35,7 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     next.missingEnd === row.missingEnd &&
     next.missedDeletion === row.missedDeletion &&
     next.moveCause === row.moveCause &&
+    next.moveThrottle === row.moveThrottle &&
     next.substitutes?.length === row.substitutes?.length &&
     next.awaitsSync === row.awaitsSync &&
     next.awaitsStore === row.awaitsStore &&
@@ -50,15 +52,17 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
   return isSame ? row : compactRow({ ...next, partitionEpoch: partitionEpoch(row.partitionEpoch + 1) });
 }
 
-/** Omits the fields of automatic moves that do not apply to the row's assignment. */
+/** Omits the fields of moves that do not apply to the row's assignment. */
 function withCurrentMove(row: PartitionRow): PartitionRow {
-  if (!("moveCause" in row || "substitutes" in row)) return row;
-  const { moveCause, substitutes: listed = [], ...rest } = row;
+  if (!("moveCause" in row || "moveThrottle" in row || "substitutes" in row)) return row;
+  const { moveCause, moveThrottle: _, substitutes: listed = [], ...rest } = row;
+  const moveThrottle = moveThrottleOf(row);
   const isTarget = (broker: BrokerId): boolean => row.replicas.includes(broker) && !row.removing.includes(broker);
   const substitutes = listed.filter(({ broker, replaces }) => isTarget(broker) && !isTarget(replaces));
   return {
     ...rest,
     ...(moveCause === undefined || row.adding.length + row.removing.length === 0 ? {} : { moveCause }),
+    ...(moveThrottle === undefined ? {} : { moveThrottle }),
     ...(substitutes.length === 0 ? {} : { substitutes }),
   };
 }

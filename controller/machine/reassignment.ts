@@ -4,6 +4,7 @@ import { can, SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
 import { damagedOnAll, damageOf, isDamaged } from "#contract/partition-damage.ts";
 import { replicaShortageOf } from "#contract/removed-copies.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { moveThrottleOf } from "#contract/throttles.ts";
 import { settleMembership } from "./elr.ts";
 import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "./min-isr.ts";
 import { nextLeaderEpoch, revised } from "./partition-election.ts";
@@ -53,12 +54,13 @@ export type RetargetProblem =
  * cancellation is a reassignment with the original assignment as its target.
  *
  * @param target  ≥ 1 brokers, each once. Source: KIP-455.
+ * @param move  A running reassignment keeps its throttle unless `move` has that field.
  */
 export function retargeted(
   row: PartitionRow,
   target: readonly BrokerId[],
   state: State,
-  { moveCause, substitutes }: Pick<PartitionRow, "moveCause" | "substitutes"> = {},
+  move: Pick<PartitionRow, "moveCause" | "moveThrottle" | "substitutes"> = {},
 ): PartitionRow | RetargetProblem {
   const original = originalOf(row);
   const dropped = row.adding.filter((broker) => !target.includes(broker));
@@ -70,7 +72,8 @@ export function retargeted(
   const removing = original.filter((broker) => !target.includes(broker));
   const base = withoutReplicas(row, dropped);
   const removed = base.removed.filter((broker) => !target.includes(broker));
-  const aimed = { ...base, replicas: [...target, ...removing], adding, removing, removed, moveCause, substitutes };
+  const fields = { moveCause: undefined, substitutes: undefined, moveThrottle: moveThrottleOf(row), ...move };
+  const aimed = { ...base, replicas: [...target, ...removing], adding, removing, removed, ...fields };
   const next = sized(inOrder(row, aimed), state);
   return revised(row, completed(row, next, { state }));
 }

@@ -2,6 +2,7 @@ import { type Clock, every, type Timer } from "#base/clock.ts";
 import { type BrokerId, partitionIndex, partitionKey } from "#base/ids.ts";
 import type { AdminRequest, CopyProgress, PartitionName, Reassignment } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { moveThrottleOf, type ThrottleStatus } from "#contract/throttles.ts";
 import type { Change } from "../machine/changes.ts";
 import type { EventResult, Move } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
@@ -10,6 +11,7 @@ import { awaitsTargetSync, isReassigning, isTargetInSync, originalOf, targetOf }
 import { partitionsWhere, partitionOf, type State, topicByName } from "../machine/state.ts";
 import type { HandOvers } from "./hand-overs.ts";
 import { RestingPartitions } from "./resting-partitions.ts";
+import { ThrottleReports } from "./throttle-reports.ts";
 
 const TICK_MS = 500;
 /** Time until the next attempt after a failed leadership transfer. */
@@ -36,6 +38,7 @@ export class Reassigner {
   readonly #open = new Map<string, PartitionName>();
   readonly #progress = new Map<string, CopyProgress["partitions"][number]>();
   readonly #resting: RestingPartitions;
+  readonly #throttles: ThrottleReports;
   #isHandingOver = false;
   #timer: Timer | null = null;
 
@@ -43,6 +46,7 @@ export class Reassigner {
     this.#clock = ports.clock;
     this.#links = links;
     this.#resting = new RestingPartitions(ports.clock, REST_MS);
+    this.#throttles = new ThrottleReports(ports.clock);
   }
 
   start(): void {
@@ -61,6 +65,7 @@ export class Reassigner {
   }
 
   onProgress(broker: BrokerId, message: CopyProgress): void {
+    if (message.delays !== undefined) this.#throttles.onReport(broker, message.delays);
     for (const one of message.partitions) {
       const row = partitionOf(this.#links.state(), one);
       if (row === null || row.leader !== broker || row.leaderEpoch !== one.leaderEpoch) continue;
@@ -68,6 +73,11 @@ export class Reassigner {
       if (one.syncedEpoch !== row.partitionEpoch) continue;
       this.#links.submit({ kind: "targetSynced", partition: one, partitionEpoch: one.syncedEpoch }, () => {});
     }
+  }
+
+  /** The throttle keys that are delaying replicas, whether these are new or recovering. */
+  throttles(): ThrottleStatus[] {
+    return this.#throttles.status(this.#links.state());
   }
 
   /** The rows of the reassignments in progress. */
@@ -90,7 +100,9 @@ export class Reassigner {
       const { topicId, partition, replicas, adding, removing } = row;
       const missingBytes = this.#missing(row);
       const cause = row.moveCause === undefined ? {} : { cause: row.moveCause };
-      return [{ topic: topic.name, topicId, partition, replicas, adding, removing, missingBytes, ...cause }];
+      const move = { topic: topic.name, topicId, partition, replicas, adding, removing, missingBytes, ...cause };
+      const throttleBytesPerSecond = moveThrottleOf(row);
+      return [throttleBytesPerSecond === undefined ? move : { ...move, throttleBytesPerSecond }];
     });
   }
 

@@ -38,8 +38,17 @@ import {
   verifierFields,
   verifiers,
 } from "#contract/row-shapes.ts";
+import { FOLLOWER_RATE_KEY, LEADER_RATE_KEY } from "#contract/throttles.ts";
 import { scramMechanismNames } from "#contract/users.ts";
 import { setAsideSummary } from "#contract/set-aside.ts";
+
+const throttleDelay = object({
+  ...partitionName,
+  key: oneOf(LEADER_RATE_KEY, FOLLOWER_RATE_KEY),
+  bytesPerSecond: whole(0),
+  follower: whole(0),
+  partitionCount: whole(1),
+});
 
 /** Kafka's requests carry 32-bit numbers, and wrong ones are answered with Kafka's error: they must get that far. */
 const int32 = whole(-(2 ** 31));
@@ -90,6 +99,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   alterReassignments: object({
     partitions: list(object({ ...namedPartition, replicas: nullable(brokerIds) })),
     mayChangeReplicationFactor: flag,
+    throttleBytesPerSecond: optional(whole(1)),
   }),
   listReassignments: object({ partitions: nullable(list(object(namedPartition))) }),
   drainBroker: object({ broker: whole(0), isDraining: flag }),
@@ -246,6 +256,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
         syncedEpoch: optional(whole(0)),
       }),
     ),
+    delays: optional(list(throttleDelay)),
   }),
   loadReport: object({
     periodMs: whole(0),

@@ -3,7 +3,8 @@ import type { Locator, Page } from "playwright-core";
 import { until } from "#testing/until.ts";
 import { alterConfigs } from "../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
-import { ReassignAdmin, THROTTLE_KEY } from "../../client/admin/reassign-admin.ts";
+import { LEADER_RATE_KEY } from "#contract/throttles.ts";
+import { ReassignAdmin } from "../../client/admin/reassign-admin.ts";
 import { requestPartitions } from "../../client/admin/topic-requests.ts";
 import type { ClusterState } from "../../console/api/cluster-state.ts";
 import { applyUpdate, EMPTY_CLUSTER } from "../../console/api/cluster-update.ts";
@@ -159,11 +160,11 @@ test("the brokers pages show a reassignment, preferred leaders, settings and a l
   await expectText(page, "No reassignment is in progress");
   await expectText(rowOf(page, `Broker ${holder}`), /^5\.\d+ MB$/);
 
-  await admin.throttle(1);
+  await admin.throttleBrokers(1);
   await admin.alter([{ topic: "archive", partition: 0, replicas: [added, holder] }]);
   await expectText(rowOf(page, "archive-0"), /^\d{1,2} %$/);
   await inspect(page, "brokers");
-  await alterConfigs(site.admin, ALL_BROKERS, [[THROTTLE_KEY, null]]);
+  await alterConfigs(site.admin, ALL_BROKERS, [[LEADER_RATE_KEY, null]]);
   await expectText(page, "No reassignment is in progress");
 
   await expectText(page, "the preferred leader of 1 partition is in sync but does not lead");

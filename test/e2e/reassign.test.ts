@@ -107,13 +107,13 @@ describe("partitions move by command", () => {
     const started = await told("start", ...one, "--replicas", `3,${before[0]}`, "--throttle", "1");
     expect(started.out).toBe("orders-1 is being reassigned\n");
     expect(started.err).toMatch(
-      /^replication is throttled to 1 B\/s per broker until you run `tidemark configs unset [^\n]+`\n$/,
+      /^these moves are throttled to 1 B\/s per broker until they end or you run `tidemark configs unset [^\n]+`\n$/,
     );
+    expect((await told("status")).out).toContain("--throttle limits 1 move (orders-1) to 1 B/s per broker\n");
     expect((await told("cancel", ...one)).out).toBe("orders-1 reverts to its previous replicas\n");
     const after = (await site.partition(TOPIC, 1))?.replicas ?? [];
     expect(new Set(after)).toEqual(new Set(before));
     expect(await refused("cancel", "--all")).toBe("tidemark: no matching reassignment is in progress\n");
-    await configs("unset", "--broker", "all", "leader.replication.throttled.rate");
   });
 
   test("the first replicas lead again when they are told to", async () => {

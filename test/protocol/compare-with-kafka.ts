@@ -47,6 +47,8 @@ function parseVersions(text: string | undefined): { first: number; last: number 
 
 /** Tidemark's own tagged fields, which Kafka skips. Each is listed, so that any other additional field is reported. */
 const ownFields: ReadonlySet<string> = new Set([
+  "AlterPartitionReassignmentsRequest.throttleBytesPerSecond 10000",
+  "AlterPartitionReassignmentsResponse.throttleBytesPerSecond 10000",
   "WriteTxnMarkersRequest.markers.mustSync 10000",
   "WriteTxnMarkersResponse.markers.topics.partitions.position 10000",
   "ReadShareGroupStateResponse.results.partitions.writerEpoch 10000",

@@ -1,10 +1,12 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
+import { canAll, THROTTLES_MOVES } from "#contract/abilities.ts";
 import type { Outcome } from "#contract/control.ts";
 import {
   type AlterPartitionReassignmentsRequest,
   type AlterPartitionReassignmentsResponse,
   alterPartitionReassignments,
+  NO_THROTTLE,
 } from "#protocol/apis/45-alter-partition-reassignments.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
@@ -16,7 +18,8 @@ import { type Call, handler } from "../handler.ts";
  * replicas shall be on, or null to cancel a reassignment.
  *
  * Behaviour: one result for each partition. Answered when the reassignments have begun; ListPartitionReassignments
- * shows their progress. A second target replaces the first.
+ * shows their progress. A second target replaces the first. A throttle is rejected with UNSUPPORTED_VERSION unless the
+ * controller and all brokers support it, so a request without partitions tests for that.
  */
 
 interface Asked {
@@ -30,15 +33,19 @@ async function alter(
   call: Call<AlterPartitionReassignmentsResponse>,
   broker: BrokerContext,
 ): Promise<void> {
-  const { timeoutMs, allowReplicationFactorChange: mayChangeReplicationFactor } = request;
+  const { timeoutMs, throttleBytesPerSecond, allowReplicationFactorChange: mayChangeReplicationFactor } = request;
   const asked = request.topics.flatMap(({ name: topic, partitions }) =>
     partitions.map(({ partitionIndex: partition, replicas }): Asked => ({ topic, partition, replicas })),
   );
   const outcomes = new Map<Asked, Outcome>();
   for (const one of asked) if (one.replicas?.some((id) => id < 0) === true) outcomes.set(one, NO_BROKER);
   const sound = asked.filter((one) => !outcomes.has(one));
-  const proposal = { kind: "alterReassignments", partitions: sound, mayChangeReplicationFactor } as const;
-  const response = clusterDenial(call, "ALTER") ?? (await askController(broker, proposal, timeoutMs));
+  const throttle = throttleBytesPerSecond === NO_THROTTLE ? {} : { throttleBytesPerSecond };
+  const proposal = { kind: "alterReassignments", partitions: sound, mayChangeReplicationFactor, ...throttle } as const;
+  const response =
+    clusterDenial(call, "ALTER") ??
+    throttleProblem(throttleBytesPerSecond, broker) ??
+    (await askController(broker, proposal, timeoutMs));
   const general = response.kind === "failed" ? response : NO_ERROR;
   for (const [index, one] of sound.entries()) {
     outcomes.set(one, response.kind === "failed" ? response : (response.partitions[index] ?? NO_ERROR));
@@ -52,7 +59,19 @@ async function alter(
       Map.groupBy(asked, ({ topic }) => topic),
       ([name, partitions]) => ({ name, partitions: partitions.map((one) => answerOf(one, outcomes.get(one)!)) }),
     ),
+    throttleBytesPerSecond,
   });
+}
+
+function throttleProblem(bytesPerSecond: number, { image }: BrokerContext): ({ kind: "failed" } & Outcome) | null {
+  if (bytesPerSecond === NO_THROTTLE) return null;
+  if (!Number.isSafeInteger(bytesPerSecond) || bytesPerSecond < 1) {
+    const errorMessage = `The throttle must be between 1 and ${Number.MAX_SAFE_INTEGER} bytes per second.`;
+    return { kind: "failed", errorCode: kafkaErrors.INVALID_REQUEST, errorMessage };
+  }
+  if (canAll(image.brokers(), THROTTLES_MOVES)) return null;
+  const errorMessage = "A broker's version does not support throttles of single reassignments; upgrade all brokers.";
+  return { kind: "failed", errorCode: kafkaErrors.UNSUPPORTED_VERSION, errorMessage };
 }
 
 const answerOf = ({ partition: partitionIndex }: Asked, { errorCode, errorMessage }: Outcome) => ({

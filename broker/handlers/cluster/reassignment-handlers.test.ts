@@ -1,5 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
+import { ABILITIES } from "#contract/abilities.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import { idOf, TestBroker } from "../../testing/test-broker.ts";
 import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
@@ -54,6 +55,21 @@ describe("AlterPartitionReassignments", () => {
         mayChangeReplicationFactor: version === 0,
       },
     ]);
+  });
+
+  test.each([
+    { abilities: ABILITIES, throttleBytesPerSecond: 5, errorCode: 0 },
+    { abilities: ABILITIES, throttleBytesPerSecond: 0, errorCode: 42 },
+    { abilities: [], throttleBytesPerSecond: 5, errorCode: 35 },
+  ])("forwards only a valid throttle that all brokers apply: error $errorCode", async (given) => {
+    const { abilities, throttleBytesPerSecond, errorCode } = given;
+    const broker = new TestBroker();
+    broker.admin = alter;
+    broker.apply({ brokers: broker.image.brokers().map((row) => ({ ...row, abilities })) });
+    const request = { topics: [], throttleBytesPerSecond };
+    const response = await broker.connect().request(alterPartitionReassignments, 1, request);
+    expect(response).toMatchObject({ errorCode, throttleBytesPerSecond });
+    expect(broker.asked).toMatchObject(errorCode === 0 ? [{ throttleBytesPerSecond }] : []);
   });
 
   test("says so, for each partition and as a whole, when the controller cannot be asked", async () => {

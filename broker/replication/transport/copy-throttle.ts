@@ -1,7 +1,9 @@
 import type { Clock } from "#base/clock.ts";
-import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
+import { type BrokerId, partitionKey, type TopicId } from "#base/ids.ts";
+import { getOrCreate } from "#base/maps.ts";
 import { RateLimiter } from "#base/rate-limiter.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
+import { FOLLOWER_RATE_KEY, LEADER_RATE_KEY, moveThrottleOf, type ThrottleDelay } from "#contract/throttles.ts";
 import { CopyPacer } from "./copy-pacer.ts";
 
 /** The part of the metadata that says which replica replicates from which broker. */
@@ -22,10 +24,7 @@ export interface CopyRates {
 }
 
 /** A partition in which a follower is catching up. */
-export interface CopiedPartition {
-  readonly topicId: TopicId;
-  readonly partition: PartitionIndex;
-}
+export type CopiedPartition = Pick<PartitionRow, "topicId" | "partition" | "adding" | "moveCause" | "moveThrottle">;
 
 type Side = "leader" | "follower";
 
@@ -36,6 +35,8 @@ const LOOK_MS = 500;
  * Limits how fast leaders push to replicas that are catching up, by `leader.replication.throttled.rate` of the leader's
  * broker and `follower.replication.throttled.rate` of the follower's broker. Topics may list the throttled replicas;
  * while no topic lists any, all replicas are throttled. The leader enforces both rates.
+ *
+ * The throttle of a reassignment applies in addition, and only to the replicas that it adds.
  */
 export class CopyThrottle {
   readonly pacer: CopyPacer;
@@ -45,6 +46,10 @@ export class CopyThrottle {
   readonly #rates: CopyRates;
   readonly #sent: RateLimiter;
   readonly #taken = new Map<BrokerId, RateLimiter>();
+  /** By rate: reassignments with the same throttle share it, however many requests have started them. */
+  readonly #moves = new Map<number, { readonly budget: RateLimiter; isUsed: boolean }>();
+  /** By follower: the partitions that a rate key has delayed since the last `takeDelays`. */
+  readonly #delayed: Record<Side, Map<BrokerId, Set<CopiedPartition>>> = { leader: new Map(), follower: new Map() };
   readonly #seen = new Map<string, { readonly atMs: number; readonly value: number }>();
 
   constructor(of: { clock: Clock; me: BrokerId; view: CopiesView }, rates: CopyRates) {
@@ -57,7 +62,7 @@ export class CopyThrottle {
   }
 
   /** Whether the pacer limits this copy: the controller has started the move, and no configured rate applies. */
-  isPaced(row: CopiedPartition & Pick<PartitionRow, "adding" | "moveCause">, follower: BrokerId): boolean {
+  isPaced(row: CopiedPartition, follower: BrokerId): boolean {
     if (row.moveCause === undefined || !row.adding.includes(follower)) return false;
     return this.#budgets(row, follower).length === 0 && this.pacer.hasClients;
   }
@@ -65,12 +70,41 @@ export class CopyThrottle {
   /** 0 if the next frame may be sent to this follower. Otherwise the milliseconds until the next attempt. */
   waitMs(copied: CopiedPartition, follower: BrokerId): number {
     let waitMs = 0;
-    for (const budget of this.#budgets(copied, follower)) waitMs = Math.max(waitMs, budget.pollMs);
+    for (const budget of this.#budgets(copied, follower)) {
+      const { pollMs } = budget;
+      if (pollMs === 0) continue;
+      waitMs = Math.max(waitMs, pollMs);
+      const side = budget === this.#sent ? "leader" : budget === this.#taken.get(follower) ? "follower" : null;
+      if (side !== null) getOrCreate(this.#delayed[side], follower, () => new Set()).add(copied);
+    }
     return waitMs;
   }
 
   spend(bytes: number, copied: CopiedPartition, follower: BrokerId): void {
     for (const budget of this.#budgets(copied, follower)) budget.charge(bytes);
+  }
+
+  /** What the rate keys have delayed since the last call. Call it periodically: it also expires unused budgets. */
+  takeDelays(): ThrottleDelay[] {
+    // A budget that outlived its reassignments would pass its debt on to the next one.
+    for (const [rate, move] of this.#moves) {
+      if (!move.isUsed) this.#moves.delete(rate);
+      move.isUsed = false;
+    }
+    return [...this.#takeDelays("leader"), ...this.#takeDelays("follower")];
+  }
+
+  #takeDelays(side: Side): ThrottleDelay[] {
+    const delays = Array.from(this.#delayed[side], ([follower, rows]): ThrottleDelay => {
+      // A partition has a new row object after each change.
+      const partitions = new Map(rows.values().map((row) => [partitionKey(row), row]));
+      const { topicId, partition } = partitions.get(partitions.keys().reduce((a, b) => (a < b ? a : b)))!;
+      const key = side === "leader" ? LEADER_RATE_KEY : FOLLOWER_RATE_KEY;
+      const bytesPerSecond = side === "leader" ? this.#rates.ofLeader() : this.#rates.ofFollower(follower);
+      return { key, bytesPerSecond, follower, partitionCount: partitions.size, topicId, partition };
+    });
+    this.#delayed[side].clear();
+    return delays.filter(({ bytesPerSecond }) => isLimit(bytesPerSecond));
   }
 
   #budgets(copied: CopiedPartition, follower: BrokerId): RateLimiter[] {
@@ -79,7 +113,15 @@ export class CopyThrottle {
     if (isLimit(this.#rates.ofFollower(follower)) && this.#isMeant("follower", copied, follower)) {
       budgets.push(this.#takenBy(follower));
     }
+    const rate = moveThrottleOf(copied);
+    if (rate !== undefined && copied.adding.includes(follower)) budgets.push(this.#moveBudget(rate));
     return budgets;
+  }
+
+  #moveBudget(rate: number): RateLimiter {
+    const move = getOrCreate(this.#moves, rate, () => ({ budget: new RateLimiter(this.#clock, rate), isUsed: true }));
+    move.isUsed = true;
+    return move.budget;
   }
 
   #takenBy(follower: BrokerId): RateLimiter {

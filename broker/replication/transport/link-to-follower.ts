@@ -426,8 +426,8 @@ export class LinkToFollower {
     const isPaced = isCatchingUp && copyThrottle.isPaced(replica.row, this.follower);
     channel.paced = isPaced ? (channel.paced ?? new PacedCopy(replica)) : null;
     if (!isCatchingUp) return false;
-    const waitMs =
-      channel.paced === null ? copyThrottle.waitMs(replica, this.follower) : copyThrottle.pacer.waitMs(channel.paced);
+    const { paced } = channel;
+    const waitMs = paced === null ? copyThrottle.waitMs(replica.row, this.follower) : copyThrottle.pacer.waitMs(paced);
     if (waitMs === 0) return false;
     this.#budgetTimer ??= this.#host.clock.after(waitMs, () => {
       this.#budgetTimer = null;
@@ -496,7 +496,7 @@ export class LinkToFollower {
     if (baseOffsetOf(chunks[0]!, 0) < channel.pushedEnd) return this.#endMisaligned(channel);
     let bytes = 0;
     for (const chunk of chunks) bytes += chunk.length;
-    if (this.#isCatchingUp(channel)) this.#host.copyThrottle.spend(bytes, channel.replica, this.follower);
+    if (this.#isCatchingUp(channel)) this.#host.copyThrottle.spend(bytes, channel.replica.row, this.follower);
     const { highWatermark, start } = channel.replica;
     const { handle } = channel.frame;
     this.#write(encodeDataHeader({ handle, highWatermark, logStart: start.propagated }, bytes));

@@ -1,6 +1,6 @@
 import { defineApi } from "../api.ts";
 import type { Draft } from "../schema.ts";
-import { array, brokerId, float64, int16, int32, int64, string, struct } from "../schema.ts";
+import { array, boolean, brokerId, float64, int16, int32, int64, string, struct } from "../schema.ts";
 
 /*
  * DescribeBalancing: the status of healing and balancing, and the brokers' load. Tidemark's own API. The fields are
@@ -41,6 +41,18 @@ const response = {
   }).nullable(),
   /** The running reassignments that the controller has started. */
   moves: array({ topic: string, partition: int32, cause: string }),
+  throttledMoves: array({ topic: string, partition: int32, bytesPerSecond: int64 }).tagged(0),
+  /** See `ThrottleStatus`. */
+  throttles: array({
+    key: string,
+    bytesPerSecond: int64,
+    setFor: string.nullable(),
+    isListed: boolean,
+    replicaCount: int32,
+    followers: array(brokerId),
+    topic: string,
+    partition: int32,
+  }).tagged(1),
 };
 
 export type DescribeBalancingResponse = Draft<typeof response>;

@@ -1,11 +1,20 @@
 import { defineApi } from "../api.ts";
 import type { Draft, Infer } from "../schema.ts";
-import { array, boolean, brokerId, int16, int32, partitionIndex, string } from "../schema.ts";
+import { array, boolean, brokerId, int16, int32, int64, partitionIndex, string } from "../schema.ts";
 
 /*
  * AlterPartitionReassignments: begins and cancels reassignments (KIP-455). v1 can forbid another replication factor
  * (KIP-860).
  */
+
+/** The default of `throttleBytesPerSecond`. */
+export const NO_THROTTLE = -1;
+
+/**
+ * Tidemark's own tag: the throttle of the reassignments that the request starts. A broker that supports it repeats it
+ * in the response; other brokers ignore it.
+ */
+const throttleBytesPerSecond = int64.default(NO_THROTTLE).tagged(10_000);
 
 const request = {
   timeoutMs: int32.default(60000),
@@ -18,6 +27,7 @@ const request = {
       replicas: array(brokerId).nullable().default(null),
     }),
   }),
+  throttleBytesPerSecond,
 };
 
 const response = {
@@ -33,6 +43,7 @@ const response = {
       errorMessage: string.nullable(),
     }),
   }),
+  throttleBytesPerSecond,
 };
 
 export type AlterPartitionReassignmentsRequest = Infer<typeof request>;

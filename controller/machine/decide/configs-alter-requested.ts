@@ -10,6 +10,7 @@ import type { Change } from "../changes.ts";
 import type { Decision } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "../min-isr.ts";
+import { unsetsThrottle, withoutMoveThrottles } from "../move-throttles.ts";
 import { revised } from "../partition-election.ts";
 import { plaintextProblem } from "../plaintext.ts";
 import { type State, topicByName, topicConfigOf, topicLayers } from "../state.ts";
@@ -52,7 +53,12 @@ export function decideConfigsAlterRequested(
     topic.tiering === undefined || isTiered(topic) ? [] : withoutStoreChecks(draft, topic.topicId),
   );
   applyAll(draft, released);
-  return { commits: [...commits, [...released, ...minIsrRows(touched, draft), ...settings]], answer };
+  const isUnset = event.request.resources.some(
+    (asked, index) => unsetsThrottle(asked) && resources[index]?.errorCode === kafkaErrors.NONE,
+  );
+  const unthrottled = isUnset ? withoutMoveThrottles(draft) : [];
+  applyAll(draft, unthrottled);
+  return { commits: [...commits, [...released, ...unthrottled, ...minIsrRows(touched, draft), ...settings]], answer };
 }
 
 function alter(state: State, asked: Asked): Change | Problem {

@@ -1,11 +1,13 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, partitionIndex } from "#base/ids.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import { isSameList } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { moveThrottleOf } from "#contract/throttles.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { isReassigning, originalOf, type RetargetProblem, retargeted } from "../reassignment.ts";
+import { isReassigning, originalOf, type RetargetProblem, retargeted, targetOf } from "../reassignment.ts";
 import { type State, topicByName } from "../state.ts";
 
 type Asked = Extract<AdminRequest, { kind: "alterReassignments" }>["partitions"][number];
@@ -17,7 +19,7 @@ export function decideReassignmentRequested(
   state: State,
   event: Extract<Event, { kind: "reassignmentRequested" }>,
 ): Decision {
-  const { partitions: all, mayChangeReplicationFactor } = event.request;
+  const { partitions: all, ...options } = event.request;
   const changes: Change[] = [];
   const done = new Set<PartitionRow>();
   const partitions = all.map((asked): Answered => {
@@ -31,7 +33,7 @@ export function decideReassignmentRequested(
         errorMessage: "The partition appears more than once in the request.",
       };
     }
-    const next = row === null ? UNKNOWN : aimed(state, row, { replicas: asked.replicas, mayChangeReplicationFactor });
+    const next = row === null ? UNKNOWN : aimed(state, row, { ...options, replicas: asked.replicas });
     if ("errorCode" in next) return { topic, partition, ...next };
     if (row !== null) done.add(row);
     if (next !== row) changes.push({ kind: "partition", row: next });
@@ -51,7 +53,7 @@ function rowOf(state: State, { topic: name, partition }: Asked): PartitionRow | 
 function aimed(
   state: State,
   row: PartitionRow,
-  asked: { replicas: readonly BrokerId[] | null; mayChangeReplicationFactor: boolean },
+  asked: { replicas: readonly BrokerId[] | null; mayChangeReplicationFactor: boolean; throttleBytesPerSecond?: number },
 ): PartitionRow | Problem {
   if (asked.replicas === null && !isReassigning(row)) {
     return {
@@ -67,7 +69,9 @@ function aimed(
     const errorMessage = `The partition has ${size} replicas, but the target assignment lists ${target.length}.`;
     return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage };
   }
-  const next = retargeted(row, target, state);
+  // A repeated request is the same reassignment. Another target is a new one, which inherits no throttle.
+  const kept = isSameList(target, targetOf(row)) ? moveThrottleOf(row) : undefined;
+  const next = retargeted(row, target, state, { moveThrottle: asked.throttleBytesPerSecond ?? kept });
   return typeof next === "string" ? refusals[next] : next;
 }
 

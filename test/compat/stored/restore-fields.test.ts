@@ -30,6 +30,7 @@ test.each([
     { restore: { automatic: { name: "shop" } }, brokers: [{ objectStore: { isMarked: true } }] },
   ],
   ["partial-restore.json", { restore: { isInOwnStore: true }, topics: [topic] }],
+  ["throttled-move.json", { partitions: [{ adding: [2], moveThrottle: 50_000 }] }],
 ])("the journal and the MetadataShards of %s keep their optional fields", async (name, expected) => {
   const stored = read(name) as StoredShards & { readonly journal: string };
   const disk = new MemoryDisk();
