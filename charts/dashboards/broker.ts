@@ -7,6 +7,7 @@ const now = [
     title: "Connected to controller",
     description: "Brokers that have a session with the controller.",
     query: `sum(tidemark_has_controller${b})`,
+    goodFrom: 1,
   }),
   stat({
     title: "Leaders",

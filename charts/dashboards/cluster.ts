@@ -1,18 +1,30 @@
-import { board, clusterVariables, graph, ofCluster, ofController, quantileOf, stat } from "./kit.ts";
+import { board, clusterVariables, controllerValue, graph, ofCluster, ofController, quantileOf, stat } from "./kit.ts";
 
 const c = ofCluster();
 const produceBuckets = `tidemark_kafka_request_duration_seconds_bucket${ofCluster('api="Produce"')}`;
 
+/** No topic changes without a controller, so its last count of partitions stays valid. */
+const lastPartitions = `last_over_time(${controllerValue("tidemark_controller_partitions")}[1d:1m])`;
+const leaders = `sum(max by (pod) (tidemark_partitions${ofCluster('role="leader"')}))`;
+const elections = `tidemark_controller_unclean_elections_total${ofController()}`;
+
 const now = [
   stat({
     title: "Brokers alive",
-    description: "Brokers that have a session with the controller.",
-    query: `max(tidemark_controller_brokers${ofController('state="alive"')})`,
+    description: "Brokers that have a session with the controller. Without a controller, brokers that are scraped.",
+    query:
+      controllerValue("tidemark_controller_brokers", 'state="alive"') +
+      ` or count(max by (pod) (tidemark_has_controller${c}))`,
+    goodFrom: 1,
   }),
   stat({
     title: "Offline",
-    description: "Partitions without a leader. Runbook: tidemark-partitions-offline.",
-    query: `max(tidemark_controller_partitions_offline${ofController()})`,
+    description:
+      "Partitions without a leader. Without a controller, partitions that no scraped broker leads. " +
+      "Runbook: tidemark-partitions-offline.",
+    query:
+      controllerValue("tidemark_controller_partitions_offline") +
+      ` or clamp_min(${lastPartitions} - ${leaders}, 0) or max(tidemark_partitions_offline${c}) > 0`,
     badFrom: 1,
   }),
   stat({
@@ -31,7 +43,10 @@ const now = [
     title: "Unclean elections",
     description:
       "In the last 24 hours. Each may have lost acknowledged records, unless 'Loss in unclean elections' shows none.",
-    query: `max(increase(tidemark_controller_unclean_elections_total${ofController()}[1d]))`,
+    // Each operator pod has its own series, and increase() ignores the first value of a series.
+    query:
+      `sum(max_over_time(${elections}[1d]) unless last_over_time(${elections}[5m] offset 1d)` +
+      ` or increase(${elections}[1d]))`,
     badFrom: 1,
   }),
   stat({

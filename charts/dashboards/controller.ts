@@ -1,4 +1,4 @@
-import { board, graph, ofController, quantileOf, stat } from "./kit.ts";
+import { board, controllerValue, graph, ofCluster, ofController, quantileOf, stat } from "./kit.ts";
 
 const c = ofController();
 const operator = '{container="operator"}';
@@ -7,35 +7,37 @@ const now = [
   stat({
     title: "Active operators",
     description: "Exactly one operator should hold the Lease.",
-    query: 'sum(leader_election_master_status{name="tidemark-operator"})',
+    query: 'sum(leader_election_master_status{name="tidemark-operator"}) or vector(0)',
     goodFrom: 1,
   }),
   stat({
     title: "Controller active",
     description: "1 while the cluster's controller is active.",
-    query: `max(tidemark_controller_condition${ofController('condition="active"')})`,
+    query:
+      `max(tidemark_controller_condition${ofController('condition="active"')})` +
+      ` or max(tidemark_has_controller${ofCluster()})`,
     goodFrom: 1,
   }),
   stat({
     title: "Controller epoch",
     description: "Increases by 1 at each controller failover.",
-    query: `max(tidemark_controller_epoch${c})`,
+    query: controllerValue("tidemark_controller_epoch"),
   }),
   stat({
     title: "Fenced brokers",
     description: "Registered brokers without a controller session.",
-    query: `max(tidemark_controller_brokers${ofController('state="fenced"')})`,
+    query: controllerValue("tidemark_controller_brokers", 'state="fenced"'),
     badFrom: 1,
   }),
   stat({
     title: "Topics",
     description: "In the cluster's metadata.",
-    query: `max(tidemark_controller_topics${c})`,
+    query: controllerValue("tidemark_controller_topics"),
   }),
   stat({
     title: "Partitions",
     description: "In the cluster's metadata.",
-    query: `max(tidemark_controller_partitions${c})`,
+    query: controllerValue("tidemark_controller_partitions"),
   }),
 ];
 

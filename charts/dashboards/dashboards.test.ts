@@ -18,6 +18,14 @@ test("there are dashboards of cluster, topic, broker and controller, and none wi
   for (const dashboard of Object.values(dashboards)) expect(queriesOf(dashboard).length).toBeGreaterThan(10);
 });
 
+test("an overview panel shows Unknown, and not the last value, when its series are gone", () => {
+  const stats = Object.values(dashboards).flatMap(({ panels = [] }) => panels.filter(({ type }) => type === "stat"));
+  expect(stats.length).toBeGreaterThan(0);
+  for (const stat of stats) {
+    expect(stat).toMatchObject({ targets: [{ instant: true }], fieldConfig: { defaults: { noValue: "Unknown" } } });
+  }
+});
+
 test("every metric that a panel reads is one that broker or operator show", () => {
   const unknown = everyQuery.flatMap(({ where, query }) =>
     metricsIn(query)

@@ -57,7 +57,12 @@ function thresholds({ badFrom, goodFrom }: StatOptions): dashboard.ThresholdsCon
   return new dashboard.ThresholdsConfigBuilder().mode(dashboard.ThresholdsMode.Absolute).steps(steps);
 }
 
-/** One number: how it is now. */
+const UNKNOWN: dashboard.ValueMapping = {
+  type: dashboard.MappingType.SpecialValue,
+  options: { match: dashboard.SpecialValueMatch.NullAndNan, result: { text: "Unknown", color: "orange" } },
+};
+
+/** One current number. The query is instant, because a range would show the last value of a series that is gone. */
 export const stat = (options: StatOptions): StatPanel =>
   new StatPanel()
     .title(options.title)
@@ -66,11 +71,13 @@ export const stat = (options: StatOptions): StatPanel =>
     .datasource(SOURCE)
     .span(STAT_COLUMNS)
     .height(4)
-    .graphMode(BigValueGraphMode.Area)
+    .graphMode(BigValueGraphMode.None)
     .colorMode(BigValueColorMode.Value)
     .reduceOptions(new ReduceDataOptionsBuilder().calcs(["lastNotNull"]))
     .thresholds(thresholds(options))
-    .withTarget(queryOf("A", { query: options.query, legend: options.title }));
+    .noValue("Unknown")
+    .mappings([UNKNOWN])
+    .withTarget(queryOf("A", { query: options.query, legend: options.title }).instant());
 
 /** How it went. */
 export function graph(options: GraphOptions): GraphPanel {
@@ -145,3 +152,9 @@ export const quantileOf = (quantile: number, { by, buckets }: { by: string; buck
 /** Selects the chosen cluster in what its controller says. */
 export const ofController = (more = ""): string =>
   `{tidemark_namespace="$namespace",tidemark_cluster="$cluster"${more === "" ? "" : `,${more}`}}`;
+
+/** A gauge of the chosen cluster's controller. Empty unless the controller has loaded the metadata. */
+export function controllerValue(metric: string, more = ""): string {
+  const notLoaded = `tidemark_controller_condition${ofController('condition!~"active|storeUnreachable"')} == 1`;
+  return `max(${metric}${ofController(more)} unless on (pod) ${notLoaded})`;
+}

@@ -90,8 +90,11 @@ async function asked(prometheus: string): Promise<readonly Evaluated[]> {
   return [...panels, ...(await evaluateRules(prometheus, readRules()))];
 }
 
-const isEmpty = ({ series, query }: Evaluated): boolean =>
-  series === null || (series === 0 && !elsewhere.test(query.replace(beforeOurs, "")));
+/** This panel falls back to the brokers' metrics when there is no operator. */
+const BROKERS_ALIVE = "Tidemark: cluster: Brokers alive";
+
+const isEmpty = ({ where, series, query }: Evaluated): boolean =>
+  series === null || (series === 0 && (where === BROKERS_ALIVE || !elsewhere.test(query.replace(beforeOurs, ""))));
 
 async function main(): Promise<boolean> {
   const data = await startCluster();

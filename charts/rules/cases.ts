@@ -29,6 +29,18 @@ export const cases: readonly Case[] = [
     labels: managed,
   },
   {
+    // The operator disappears, and its successor starts without metadata. The partitions stay offline meanwhile.
+    alert: "TidemarkPartitionsOffline",
+    series: {
+      [`tidemark_controller_partitions_offline{${controller}}`]: "3x2 stale _ 0x10",
+      [`tidemark_controller_condition{${controller},condition="starting"}`]: "0x2 stale _ 1x1 0x8",
+      [`tidemark_partitions_offline{${broker}}`]: "2x15",
+    },
+    firesAtMinute: 5,
+    clearAtMinute: 7,
+    labels: managed,
+  },
+  {
     alert: "TidemarkPartitionsUnderMinIsr",
     series: {
       [`tidemark_partitions_under_min_isr{${broker}}`]: "1x5 0x10",
@@ -63,6 +75,14 @@ export const cases: readonly Case[] = [
     series: { [`tidemark_controller_unclean_elections_total{${controller}}`]: "0x4 1x40" },
     firesAtMinute: 6,
     clearAtMinute: 25,
+    labels: managed,
+  },
+  {
+    // A new controller elects before its first scrape.
+    alert: "TidemarkUncleanElection",
+    series: { [`tidemark_controller_unclean_elections_total{${controller}}`]: "_x5 1x40" },
+    firesAtMinute: 5,
+    clearAtMinute: 21,
     labels: managed,
   },
   {
@@ -328,6 +348,27 @@ export const cases: readonly Case[] = [
     labels: { namespace: "shop", pod: "log-broker-0" },
   },
   {
+    alert: "TidemarkScrapeFails",
+    series: { [`up{${broker},job="shop/log"}`]: "0x8 1x10" },
+    firesAtMinute: 6,
+    clearAtMinute: 12,
+    labels: { namespace: "shop", pod: "log-broker-0" },
+  },
+  {
+    // One broker is scraped twice, and the other not at all.
+    alert: "TidemarkBrokersNotScraped",
+    series: {
+      [`tidemark_controller_brokers{${controller},state="alive"}`]: "2x20",
+      [`up{${broker},job="tidemark/tidemark-brokers"}`]: "1x20",
+      [`up{${broker},job="shop/log"}`]: "1x20",
+      [`up{${other},job="shop/log"}`]: "_x13 1x7",
+    },
+    waitsAtMinute: 9,
+    firesAtMinute: 11,
+    clearAtMinute: 14,
+    labels: managed,
+  },
+  {
     alert: "TidemarkControllerMissing",
     series: {
       [`tidemark_has_controller{${broker}}`]: "0x4 1x10",
@@ -385,6 +426,14 @@ export const cases: readonly Case[] = [
     firesAtMinute: 3,
     clearAtMinute: 8,
     labels: { namespace: "ops" },
+  },
+  {
+    alert: "TidemarkOperatorInactive",
+    series: { 'leader_election_master_status{namespace="ops",pod="a",name="tidemark-operator"}': "1 stale _x5 1x5" },
+    waitsAtMinute: 2,
+    firesAtMinute: 4,
+    clearAtMinute: 8,
+    labels: {},
   },
   {
     alert: "TidemarkReconcilesFail",

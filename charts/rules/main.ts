@@ -1,5 +1,6 @@
 /*
  * Every alert fires by its fault and clears without it, in Prometheus' own evaluation: `node charts/rules/main.ts`.
+ * Alerts and overview panels are also evaluated while series disappear (missing-series.ts).
  * Needs promtool: `PROMTOOL`, the one on the PATH, or Debian's, unpacked into .cache.
  */
 import { spawnSync } from "node:child_process";
@@ -9,6 +10,7 @@ import path from "node:path";
 import { stringify } from "yaml";
 import { prometheusProgram } from "../debian-prometheus.ts";
 import { type Case, cases } from "./cases.ts";
+import { missingSeriesTests } from "./missing-series.ts";
 import { type Rule, ruleFile, rulesOf } from "./rule-file.ts";
 
 const RUNBOOKS = "https://runbooks.test";
@@ -69,6 +71,7 @@ try {
   });
   const untested = rules.filter(({ alert }) => !cases.some((one) => one.alert === alert));
   if (untested.length > 0) throw new Error(`no case fires ${untested.map(({ alert }) => alert).join(", ")}`);
+  tests.push(...missingSeriesTests(rules));
   writeFileSync(path.join(folder, "tests.yaml"), stringify({ rule_files: ["rules.yaml"], tests }));
   run(program, ["check", "rules", "as-shipped.yaml"], folder);
   run(program, ["test", "rules", "tests.yaml"], folder);

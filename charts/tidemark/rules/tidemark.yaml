@@ -1,10 +1,23 @@
-# Alert rules of Tidemark. The chart replaces RUNBOOKS with the URL of the runbooks.
+# Alert rules of Tidemark. The chart replaces RUNBOOKS with the URL of the runbooks, and the matcher of all namespaces
+# in TidemarkOperatorInactive with the operator's namespace.
+#
+# An alert cannot fire without its series. TidemarkScrapeFails, TidemarkBrokersNotScraped, TidemarkBrokerLost,
+# TidemarkControllerMissing and TidemarkOperatorInactive fire for each cause of missing series.
 groups:
   - name: tidemark-data
     rules:
       - alert: TidemarkPartitionsOffline
+        # Without a controller that has loaded the metadata, the brokers still know which partitions were offline.
         expr: |-
-          max by (tidemark_namespace, tidemark_cluster) (tidemark_controller_partitions_offline) > 0
+          (
+            max by (tidemark_namespace, tidemark_cluster) (
+              tidemark_controller_partitions_offline
+              unless ignoring (condition) tidemark_controller_condition{condition!~"active|storeUnreachable"} == 1
+            )
+            or max by (tidemark_namespace, tidemark_cluster) (
+              label_replace(tidemark_partitions_offline, "tidemark_namespace", "$1", "namespace", "(.*)")
+            )
+          ) > 0
         for: 1m
         labels:
           severity: critical
@@ -43,8 +56,13 @@ groups:
           description: 'A broker is down, and the controller cannot re-create its replicas on other brokers.'
           runbook_url: RUNBOOKS/tidemark-healing-blocked.md
       - alert: TidemarkUncleanElection
+        # A new controller may elect before its first scrape, and increase() ignores the first value of a series.
         expr: |-
-          max by (tidemark_namespace, tidemark_cluster) (increase(tidemark_controller_unclean_elections_total[15m])) > 0
+          max by (tidemark_namespace, tidemark_cluster) (
+            max_over_time(tidemark_controller_unclean_elections_total[15m])
+            unless last_over_time(tidemark_controller_unclean_elections_total[5m] offset 15m)
+            or increase(tidemark_controller_unclean_elections_total[15m])
+          ) > 0
           unless (
             max by (tidemark_namespace, tidemark_cluster) (last_over_time(tidemark_controller_partitions_elected_uncleanly{loss="none"}[2m])) > 0
             unless max by (tidemark_namespace, tidemark_cluster) (last_over_time(tidemark_controller_partitions_elected_uncleanly{loss!="none"}[2m])) > 0
@@ -282,8 +300,9 @@ groups:
           description: 'The certificate should have been renewed by now. Once it expires, clients or brokers cannot connect.'
           runbook_url: RUNBOOKS/tidemark-certificate-ends.md
       - alert: TidemarkScrapeFails
+        # The job of a Cluster's own PodMonitor is named after the Cluster.
         expr: |-
-          min by (namespace, pod) (up{job=~".*tidemark.*"}) == 0
+          min by (namespace, pod) (up{job=~".*tidemark.*"} or up{tidemark_cluster!=""}) == 0
         for: 5m
         labels:
           severity: warning
@@ -291,6 +310,22 @@ groups:
           summary: '{{ $labels.namespace }}/{{ $labels.pod }} cannot be scraped'
           description: 'Prometheus has no metrics of this pod, so no other alert can fire for it.'
           runbook_url: RUNBOOKS/tidemark-scrape-fails.md
+      - alert: TidemarkBrokersNotScraped
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster) (tidemark_controller_brokers{state="alive"}) > 0
+          unless max by (tidemark_namespace, tidemark_cluster) (tidemark_controller_brokers{state="alive"})
+          <= count by (tidemark_namespace, tidemark_cluster) (
+            max by (tidemark_namespace, tidemark_cluster, pod) (
+              label_replace(up{tidemark_cluster!=""}, "tidemark_namespace", "$1", "namespace", "(.*)")
+            )
+          )
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: Prometheus does not scrape all {{ $value }} running brokers'
+          description: 'Some brokers are not targets of Prometheus, so no alert on their metrics can fire.'
+          runbook_url: RUNBOOKS/tidemark-brokers-not-scraped.md
   - name: tidemark-operator
     rules:
       - alert: TidemarkControllerMissing
@@ -340,6 +375,7 @@ groups:
       - alert: TidemarkOperatorInactive
         expr: |-
           sum by (namespace) (leader_election_master_status{name="tidemark-operator"}) != 1
+          or 0 * sum by (namespace) (absent(leader_election_master_status{name="tidemark-operator",namespace=~".+"}))
         for: 2m
         labels:
           severity: critical

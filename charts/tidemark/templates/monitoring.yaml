@@ -63,7 +63,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- $rules := $.Files.Get "rules/tidemark.yaml" }}
+  {{- $rules := $.Files.Get "rules/tidemark.yaml" | replace `namespace=~".+"` (printf "namespace=%q" $.Release.Namespace) }}
   {{- if .prometheusRule.runbooks }}
   {{- $rules | replace "RUNBOOKS" .prometheusRule.runbooks | nindent 2 }}
   {{- else }}

@@ -113,7 +113,7 @@ const faultsToSee: readonly Fault[] = [
   { told: "all brokers frozen", alerts: ["TidemarkPartitionsOffline"], begin: frozen(3) },
   {
     told: "no operator",
-    alerts: ["TidemarkControllerMissing"],
+    alerts: ["TidemarkControllerMissing", "TidemarkOperatorInactive"],
     begin: async (context) => {
       await context.scaleOperator(0);
       return () => context.scaleOperator(2);
