@@ -440,6 +440,6 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.pod }} has received no watch event of kind {{ $labels.kind }} for {{ $value | humanizeDuration }}'
+          summary: '{{ $labels.pod }} has had no working watch of kind {{ $labels.kind }} for {{ $value | humanizeDuration }}'
           description: 'The operator does not see changes to these objects.'
           runbook_url: RUNBOOKS/tidemark-watch-stale.md

@@ -274,6 +274,10 @@ test("a stream that is refused, or falls silent, ends", async () => {
   expect(await watchOf(refusing, () => {}, 30).done).toContain("timed out");
 });
 
+test("a watch without a response is distinguished from an idle watch", async () => {
+  expect(await watchOf(await clientOf(() => {}), () => {}, 30).done).toBe("the request timed out");
+});
+
 test("whole numbers above 2^53 stay as they are written, and all others are numbers", () => {
   const text = '{"a": 9007199254740993, "b": [-9223372036854775808], "c": 5, "d": 0.5, "e": "1: 9007199254740993"}';
   expect(parsedJson(text)).toEqual({

@@ -13,6 +13,12 @@ const LINE_BYTES_MAX = 32 * 1024 * 1024;
  */
 const END_OF_LINE = "END_OF_LINE";
 
+const CLOSED = "the API server closed the stream";
+const SILENT = "the stream timed out";
+
+/** Whether a watch that closed for this reason was accepted by the API server, and then had no error. */
+export const wasHealthy = (reason: string): boolean => reason === CLOSED || reason === SILENT;
+
 export interface WatchRequest {
   /** Of the collection. */
   readonly path: string;
@@ -39,7 +45,8 @@ export function openWatch(config: KubeConfig, { path, query, silenceMsMax, onEve
     // `Watch` leaves its connection open, and cannot be aborted before the response.
     void connection?.destroy();
   };
-  const onDone = (error: Error | null): void => end(reasonOf(error));
+  let isAccepted = false;
+  const onDone = (error: Error | null): void => end(reasonOf(error, isAccepted));
   let previousType = END_OF_LINE;
   const deliver = (type: string, object: unknown): void => {
     if (!isOpen) return;
@@ -57,7 +64,10 @@ export function openWatch(config: KubeConfig, { path, query, silenceMsMax, onEve
       // Lines are checked before `fetch` would decompress them. HTTP/2 has nothing to multiplex here.
       context.setHeaderParam("accept-encoding", "identity");
       const http1 = { allowH2: false };
-      context.setDispatcher(connection.compose((next) => (sent, to) => next({ ...sent, ...http1 }, checking(to, end))));
+      const hooks = { end, onAccepted: () => void (isAccepted = true) };
+      context.setDispatcher(
+        connection.compose((next) => (sent, to) => next({ ...sent, ...http1 }, checking(to, hooks))),
+      );
     },
   };
   const watch = new Watch(checked as KubeConfig);
@@ -75,21 +85,25 @@ export function openWatch(config: KubeConfig, { path, query, silenceMsMax, onEve
   return { done, close: () => end("closed") };
 }
 
-function reasonOf(error: Error | null): string {
-  if (error === null) return "the API server closed the stream";
-  if (error.name === "TimeoutError") return "the stream timed out";
+function reasonOf(error: Error | null, isAccepted: boolean): string {
+  if (error === null) return CLOSED;
+  if (error.name === "TimeoutError") return isAccepted ? SILENT : "the request timed out";
   // `fetch` reports every network error as "fetch failed".
   return Error.isError(error.cause) ? error.cause.message : error.message;
 }
 
 /** Passes complete lines of a limited size on to `Watch`, and reads the API server's message from a rejection. */
-function checking(to: Dispatcher.DispatchHandler, end: (reason: string) => void): Dispatcher.DispatchHandler {
+function checking(
+  to: Dispatcher.DispatchHandler,
+  { end, onAccepted }: { end(reason: string): void; onAccepted(): void },
+): Dispatcher.DispatchHandler {
   const lines = new LineCutter();
   let rejection: { status: number; bytes: Buffer } | null = null;
   return {
     onRequestStart: (...given) => to.onRequestStart?.(...given),
     onResponseError: (...given) => to.onResponseError?.(...given),
     onResponseStart(controller, status, ...rest) {
+      if (status === 200) onAccepted();
       if (status > 200) rejection = { status, bytes: Buffer.alloc(0) };
       else to.onResponseStart?.(controller, status, ...rest);
     },

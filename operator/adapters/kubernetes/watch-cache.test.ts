@@ -252,7 +252,48 @@ describe("a watch", () => {
     expect(server.watches).toHaveLength(2);
   });
 
-  test("does not keep everything from being read anew now and then", async () => {
+  /** Ends a watch every 90 s for this reason. Returns the highest staleness. */
+  async function endWatches(cache: WatchCache, count: number, why: string): Promise<number> {
+    let highestMs = 0;
+    for (let ended = 0; ended < count; ended++) {
+      await clock.advance(90_000);
+      highestMs = Math.max(highestMs, cache.stalenessMs());
+      server.last.end(why);
+      await clock.advance(1);
+    }
+    return highestMs;
+  }
+
+  test("that is reopened often does not postpone the periodic list", async () => {
+    const cache = await cacheOf();
+    server.objects = [pod("missed", 1)];
+    await endWatches(cache, 14, "the API server closed the stream");
+    expect([names(cache), server.listed.length]).toEqual([["missed"], 3]);
+  });
+
+  test("continues while the periodic list fails, and the list is retried", async () => {
+    const cache = await cacheOf();
+    server.failing = { status: 429, message: "too many requests", body: null };
+    await clock.advance(601_000);
+    expect([server.listed.length, server.last.isClosed]).toEqual([2, false]);
+    server.failing = null;
+    server.objects = [pod("missed", 1)];
+    await clock.advance(60_000);
+    expect(names(cache)).toEqual(["missed"]);
+  });
+
+  test("of an idle kind does not become stale", async () => {
+    expect(await endWatches(await cacheOf(), 40, "the stream timed out")).toBeLessThan(300_000);
+  });
+
+  test.each(["the request timed out", "403: forbidden"])("stays stale despite periodic lists: %s", async (why) => {
+    const cache = await cacheOf();
+    await endWatches(cache, 20, why);
+    expect(server.listed.length).toBeGreaterThan(1);
+    expect(cache.stalenessMs()).toBeGreaterThan(20 * 90_000);
+  });
+
+  test("that stays open is closed for the periodic list", async () => {
     await cacheOf();
     await clock.advance(601_000);
     expect(server.watches[0]?.isClosed).toBe(true);

@@ -14,7 +14,7 @@ import {
   type WatchOptions,
 } from "../../ports/kubernetes.ts";
 import type { ApiClient } from "./api-client.ts";
-import type { ApiWatch } from "./api-watch.ts";
+import { type ApiWatch, wasHealthy } from "./api-watch.ts";
 import { listPages } from "./list-pages.ts";
 import { collectionPath, selectorQuery } from "./paths.ts";
 import { SlimObjects } from "./slim-objects.ts";
@@ -33,11 +33,12 @@ const LIST_TIMEOUT_MS = 30_000;
 /** The API server ends a watch after this; jitter keeps all of them from ending at once. */
 const WATCH_S_LEAST = 240;
 const WATCH_S_JITTER = 120;
-/** Bookmarks come about once a minute: a watch that says nothing for longer is dead, though its connection stands. */
+/** A silent watch may have a dead connection, so it is reopened. An idle kind may not even get bookmarks. */
 const SILENCE_MS_MAX = 90_000;
-/** Everything is read anew now and then, whatever the watch said. */
-const RESYNC_MS_LEAST = 600_000;
-const RESYNC_MS_JITTER = 300_000;
+/** The time between lists. A watch can miss events without an error, for example after a restore of etcd. */
+const RELIST_MS_LEAST = 600_000;
+const RELIST_MS_JITTER = 300_000;
+const RELIST_RETRY_MS = 60_000;
 const BACKOFF = { minMs: 200, maxMs: 10_000 };
 /** A watch that stood for so long was a good one: whatever ended it is no reason to wait. */
 const STEADY_MS = 10_000;
@@ -124,6 +125,8 @@ class WatchedPart {
   /** null: everything must be read anew. */
   #version: string | null = null;
   #heardMs: number;
+  /** When the next periodic list is due. It spans watches, which are shorter than the time between lists. */
+  #relistAtMs = 0;
   #failures = 0;
   /** Incremented by each request to list all objects again. */
   #generation = 0;
@@ -172,6 +175,8 @@ class WatchedPart {
   async #run(): Promise<void> {
     while (!this.#isStopped) {
       const generation = this.#generation;
+      if (this.#version !== null && this.#ports.clock.monotonic() >= this.#relistAtMs) await this.#relist();
+      if (this.#isStopped) return;
       const unread = this.#version === null ? await this.#list() : null;
       if (this.#version === null && unread === null) continue;
       this.failure = unread;
@@ -207,9 +212,22 @@ class WatchedPart {
     timer.cancel();
   }
 
+  /** The periodic list. If it fails, the watch continues from its version. */
+  async #relist(): Promise<void> {
+    const { clock, logger } = this.#ports;
+    const why = await this.#list();
+    if (why === null) return;
+    this.#relistAtMs = clock.monotonic() + RELIST_RETRY_MS;
+    logger.warn("periodic list failed; retrying", {
+      kind: this.#options.kind,
+      namespace: this.namespace ?? "all",
+      why,
+    });
+  }
+
   /** @returns null when everything was read, else why not. */
   async #list(): Promise<string | null> {
-    const { client } = this.#ports;
+    const { client, clock, random } = this.#ports;
     const generation = this.#generation;
     const found = new Map<string, KubernetesObject>();
     const end = await listPages((page) => client.request({ method: "GET", ...page, timeoutMs: LIST_TIMEOUT_MS }), {
@@ -225,8 +243,10 @@ class WatchedPart {
     });
     if (typeof end !== "string") return `list: ${end.status} ${end.message}`;
     if (this.#isStopped || generation !== this.#generation) return null;
-    this.#heard();
+    // A periodic list must not hide a watch that keeps failing.
+    if (this.#version === null) this.#heard();
     this.#version = end;
+    this.#relistAtMs = clock.monotonic() + RELIST_MS_LEAST + random.next() * RELIST_MS_JITTER;
     this.#replace(found);
     return null;
   }
@@ -250,7 +270,7 @@ class WatchedPart {
       ...selectorQuery(this.#options.labels),
     };
     let isExpired = false;
-    let isResync = false;
+    let isRelistDue = false;
     let error: string | null = null;
     const startedMs = clock.monotonic();
     const stream = client.watch({
@@ -265,17 +285,20 @@ class WatchedPart {
       },
     });
     this.#stream = stream;
-    const resync: Timer = clock.after(RESYNC_MS_LEAST + random.next() * RESYNC_MS_JITTER, () => {
-      isResync = true;
+    const relist: Timer = clock.after(Math.max(0, this.#relistAtMs - startedMs), () => {
+      isRelistDue = true;
+      this.#relistAtMs = 0;
       stream.close();
     });
     const why = await stream.done;
-    resync.cancel();
+    relist.cancel();
     this.#stream = null;
-    if (isExpired || isResync || why.startsWith("410")) this.#version = null;
+    if (isExpired || why.startsWith("410")) this.#version = null;
     const hasStood = clock.monotonic() - startedMs >= STEADY_MS;
+    // An idle kind has no events, but the API server has responded to the request.
+    if (hasStood && wasHealthy(why)) this.#heardMs = Math.max(this.#heardMs, startedMs);
     // An answer that is no 200 comes after any time and will come again.
-    if (isResync || (hasStood && !/^(?!410)\d/.test(why))) return null;
+    if (isRelistDue || (hasStood && !/^(?!410)\d/.test(why))) return null;
     return error ?? why;
   }
 
