@@ -1,4 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
+import { LOG_DIR } from "#contract/log-dir.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import { type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
 
@@ -7,10 +8,18 @@ export interface Target extends TopicPartition {
   readonly replicas: readonly number[];
 }
 
-const FILE_FIELDS = ["version", "partitions", "moves"];
+const FILE_FIELDS = ["version", "partitions", "moves", "brokers"];
 const PARTITION_FIELDS = ["topic", "partition", "replicas", "log_dirs"];
-/** Kafka's word for "in whichever folder the broker likes". */
-const ANY_FOLDER = "any";
+/** A broker has one log directory, so its name means the same as Kafka's "any". */
+const LOG_DIRS: readonly unknown[] = ["any", LOG_DIR];
+/**
+ * `kafka-reassign-partitions` prints each document on the line after a heading. `--generate` prints both of these, of
+ * which the proposal is the plan. `--execute` prints only the current assignment, which is the plan of a rollback.
+ */
+const PRINTED_PLANS = [
+  /^Proposed partition reassignment configuration\s+(.*)/m,
+  /^Current partition replica assignment\s+(.*)/m,
+];
 
 /** The JSON that `kafka-reassign-partitions --reassignment-json-file` reads. */
 export const reassignmentJson = (targets: readonly Target[]) => ({
@@ -19,7 +28,8 @@ export const reassignmentJson = (targets: readonly Target[]) => ({
 });
 
 /**
- * Reads a file of `kafka-reassign-partitions`, or of `tidemark reassign plan`, whose `moves` are for people only.
+ * Reads a file or the output of `kafka-reassign-partitions` or of `tidemark reassign plan`, whose `moves` and `brokers`
+ * are only informative. The plan of a balanced cluster has no partitions.
  * @param name  For messages.
  * @throws TidemarkError BAD_INPUT naming the first place that is wrong.
  */
@@ -28,7 +38,6 @@ export function readReassignments(text: string, name: string): Target[] {
   if (file["version"] !== 1) throw wrong(name, `version must be 1, not ${JSON.stringify(file["version"])}`);
   const { partitions } = file;
   if (!Array.isArray(partitions)) throw wrong(name, "partitions must be a list");
-  if (partitions.length === 0) throw wrong(name, "partitions is empty");
   const seen = new Set<string>();
   return partitions.map((entry: unknown, index) => {
     const target = targetOf(entry, { name, at: `partitions[${index}]` });
@@ -39,8 +48,9 @@ export function readReassignments(text: string, name: string): Target[] {
 }
 
 function parsed(text: string, name: string): unknown {
+  const printed = PRINTED_PLANS.map((pattern) => pattern.exec(text)?.[1]).find((plan) => plan !== undefined);
   try {
-    return JSON.parse(text);
+    return JSON.parse(printed ?? text);
   } catch (cause) {
     const reason = Error.isError(cause) ? cause.message : String(cause);
     throw new TidemarkError("BAD_INPUT", `${name}: is not valid JSON: ${reason}`, { cause });
@@ -62,7 +72,7 @@ function objectOf(value: unknown, { name, at, fields }: Spot & { fields: readonl
 
 function targetOf(entry: unknown, spot: Spot): Target {
   const { name, at } = spot;
-  const { topic, partition, replicas, log_dirs: folders } = objectOf(entry, { ...spot, fields: PARTITION_FIELDS });
+  const { topic, partition, replicas, log_dirs: logDirs = [] } = objectOf(entry, { ...spot, fields: PARTITION_FIELDS });
   // Names are printed: of a stranger's file they are no more than names.
   const isName = typeof topic === "string" && topicNameProblem(topic) === null;
   if (!isName) throw wrong(name, `${at}.topic must be a valid topic name`);
@@ -70,8 +80,9 @@ function targetOf(entry: unknown, spot: Spot): Target {
   const isList = Array.isArray(replicas) && replicas.length > 0 && replicas.every(isId);
   if (!isList) throw wrong(name, `${at}.replicas must be a list of broker ids`);
   if (new Set(replicas).size < replicas.length) throw wrong(name, `${at}.replicas lists a broker twice`);
-  const isAnywhere = folders === undefined || (Array.isArray(folders) && folders.every((one) => one === ANY_FOLDER));
-  if (!isAnywhere) throw wrong(name, `${at}.log_dirs is not supported: a broker has one log directory; omit it`);
+  if (!Array.isArray(logDirs) || !logDirs.every((one) => LOG_DIRS.includes(one))) {
+    throw wrong(name, `${at}.log_dirs must list only "any" or "${LOG_DIR}": a broker has one log directory`);
+  }
   return { topic, partition, replicas };
 }
 

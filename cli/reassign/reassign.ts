@@ -40,6 +40,8 @@ interface CancelOptions extends ReassignOptions, OnePartition {
   readonly all?: boolean;
 }
 
+const NO_MOVES = [["no partition needs to move"]];
+
 const bad = (message: string): TidemarkError => new TidemarkError("BAD_INPUT", message);
 
 /** `tidemark reassign plan`: what would move so that all is even; changes nothing. */
@@ -120,7 +122,7 @@ function printMoves(output: Output, { moves, brokers }: Preview, json: unknown):
     copyBytes === 0 ? "-" : sizeCell(copyBytes),
   ]);
   if (output === "json") return print(output, { json, rows });
-  if (moves.length === 0) return print(output, { json, rows: [["no partition needs to move"]] });
+  if (moves.length === 0) return print(output, { json, rows: NO_MOVES });
   print(output, { json, rows: [["TOPIC", "PARTITION", "FROM", "TO", "COPIES"], ...rows] });
   if (brokers.length > 0) {
     const lines = table([["BROKER", "REPLICAS", "LEADERS", "SIZE", "TRAFFIC"], ...brokers.map(brokerRow)]);
@@ -134,6 +136,7 @@ function printMoves(output: Output, { moves, brokers }: Preview, json: unknown):
 export async function startMoves(file: string | undefined, options: StartOptions): Promise<void> {
   endWithReader();
   const targets = targetsOf(file, options);
+  if (targets.length === 0) return print(options.output, { json: [], rows: NO_MOVES });
   await withReassignAdmin(options, async (admin) => {
     let throttleBytesPerSecond = options.throttle;
     if (throttleBytesPerSecond !== undefined && !(await admin.canThrottleMoves())) {

@@ -1,9 +1,9 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import { LOG_DIR } from "#contract/log-dir.ts";
 import { alterReplicaLogDirs } from "#protocol/apis/34-alter-replica-log-dirs.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { handler } from "../handler.ts";
-import { LOG_DIR } from "./log-dir.ts";
 
 /*
  * AlterReplicaLogDirs: 1–2, at the broker that has the replicas.

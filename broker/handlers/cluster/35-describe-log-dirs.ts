@@ -1,3 +1,4 @@
+import { LOG_DIR } from "#contract/log-dir.ts";
 import {
   type DescribeLogDirsRequest,
   type DescribeLogDirsResponse,
@@ -6,7 +7,6 @@ import {
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { handler } from "../handler.ts";
-import { LOG_DIR } from "./log-dir.ts";
 
 /*
  * DescribeLogDirs: 1–5, at the broker that has the replicas.
