@@ -28,8 +28,15 @@ export class Absences {
     this.#namespaces = namespaces;
   }
 
-  /** @param key  of what belongs to the resource. `later`: ask again in `CONFIRM_MS`. */
-  async look(key: string, owner: ResourceOwner, cluster: KubernetesObject): Promise<"unproven" | "later" | "gone"> {
+  /**
+   * @param key  of what belongs to the resource. `later`: ask again in `CONFIRM_MS`.
+   * @param options.forMs  How long the resource must have been absent.
+   */
+  async look(
+    key: string,
+    owner: ResourceOwner,
+    { cluster, forMs = CONFIRM_MS }: { cluster: KubernetesObject; forMs?: number },
+  ): Promise<"unproven" | "later" | "gone"> {
     const { kubernetes, clock } = this.#ports;
     if (this.#namespaces.length > 0 && !this.#namespaces.includes(owner.namespace)) return "unproven";
     const isProven =
@@ -43,7 +50,7 @@ export class Absences {
     }
     const sinceMs = this.#missing.get(key);
     if (sinceMs === undefined) this.#missing.set(key, clock.monotonic());
-    if (sinceMs === undefined || clock.monotonic() - sinceMs < CONFIRM_MS) return "later";
+    if (sinceMs === undefined || clock.monotonic() - sinceMs < forMs) return "later";
     this.forget(key);
     return "gone";
   }

@@ -1,4 +1,4 @@
-import type { KubernetesObject, ObjectName } from "../ports/kubernetes.ts";
+import { type KubernetesObject, type ObjectName, objectKey, objectNameOf } from "../ports/kubernetes.ts";
 import { unknownFieldIn } from "../resources/unknown-fields.ts";
 import type { ClusterResource } from "../specs/custom-resources.ts";
 
@@ -19,10 +19,13 @@ export function isAllowed(cluster: ClusterResource, namespace: string): boolean 
 }
 
 /** The older of two has the name that both claim; of the same second, the one whose uid sorts first. */
-function isOlder(a: Referring, b: Referring): boolean {
+export function isOlder(a: Referring, b: Referring): boolean {
   const [first, second] = [a.metadata.creationTimestamp ?? "", b.metadata.creationTimestamp ?? ""];
   return first === second ? (a.metadata.uid ?? "") < (b.metadata.uid ?? "") : first < second;
 }
+
+/** What to do about a conflict with `owner`, and what deleting `owner` would do. */
+export type ConflictAdvice = (conflict: { cluster: ClusterResource; owner: ObjectName }) => string;
 
 interface Claimed {
   /** Every resource of the kind that claims the same name. */
@@ -31,6 +34,7 @@ interface Claimed {
   readonly cluster: ClusterResource | null;
   /** The conflicting resource that already owns the topic or user. It keeps the name, whatever its age. */
   readonly holder?: Referring | undefined;
+  readonly adviceOn: ConflictAdvice;
 }
 
 /** Why a resource gets nothing of its Cluster, whatever it asks for. */
@@ -42,7 +46,7 @@ export interface ReferenceBlocker {
 /** Null when the Cluster exists and allows the resource's namespace, and no other resource has the name. */
 export function referenceBlocker(
   resource: Referring,
-  { conflicts, name, cluster, holder }: Claimed,
+  { conflicts, name, cluster, holder, adviceOn }: Claimed,
 ): ReferenceBlocker | null {
   const { kind, metadata } = resource;
   const ref = clusterNameOf(resource);
@@ -62,8 +66,8 @@ export function referenceBlocker(
   const allowed = admitted(conflicts, cluster);
   const first = allowed.find((one) => one === holder) ?? allowed.find((one) => isOlder(one, resource));
   if (first === undefined || first.metadata.uid === metadata.uid) return null;
-  const other = `${first.metadata.namespace}/${first.metadata.name}`;
-  const message = `${kind} ${other} already has the name ${name}. Delete one of them.`;
+  const owner = objectNameOf(first);
+  const message = `${kind} ${objectKey(owner)} already has the name ${name}. ${adviceOn({ cluster, owner })}`;
   return { reason: "ResourceConflict", message };
 }
 

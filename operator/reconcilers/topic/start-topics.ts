@@ -43,7 +43,7 @@ export function startTopics(
   const { caches } = links;
   const names = new Claims(topicNameOf);
   const reconciler = new TopicReconciler(ports, { caches, names, limitChecks: new KeyedMutex() });
-  const owners = new TopicOwners(ports, links);
+  const owners = new TopicOwners(ports, { ...links, names });
   const terms = new Map<string, string>();
   const topics = new ResourceQueue(ports, {
     name: "topic",

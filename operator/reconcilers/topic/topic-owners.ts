@@ -1,13 +1,17 @@
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";
-import { objectKey, objectNameIn } from "../../ports/kubernetes.ts";
-import { type ClusterResource, clusterIn, isPaused } from "../../specs/custom-resources.ts";
+import { keyOfObject, objectKey, objectNameIn } from "../../ports/kubernetes.ts";
+import { unknownFieldIn } from "../../resources/unknown-fields.ts";
+import { type ClusterResource, clusterIn, isPaused, type TopicResource } from "../../specs/custom-resources.ts";
 import { problemOf } from "../admin-outcome.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import type { Caches } from "../caches.ts";
-import { isBound, lineageOf } from "../ownership.ts";
+import type { Claims } from "../claims.ts";
+import { isOlder } from "../cluster-reference.ts";
+import { isBound, isLive, lineageOf, ownerOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { NOTHING_LEFT, type Reconciled } from "../work-queue.ts";
+import { successorNamespaces, successorsAmong } from "./topic-successors.ts";
 
 /** A resource that the watch lacks, and whose absence is not proven, is asked for again after this. */
 const UNPROVEN_MS = 30_000;
@@ -15,18 +19,31 @@ const ROWS_AT_ONCE = 200;
 
 type Outcome = "done" | "unproven" | "later" | "failed";
 
-/** Deletes or releases the topics of deleted Topics. The topic of an unbound owner waits for its restored Topic. */
+interface OwnerLinks {
+  readonly caches: Caches;
+  readonly names: Claims<TopicResource>;
+  /** The namespaces that this operator watches; empty: all. */
+  readonly namespaces: readonly string[];
+}
+
+/**
+ * Deletes, releases or hands over the topics of deleted Topics. The topic of an unbound owner waits for its restored
+ * Topic.
+ */
 export class TopicOwners {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;
+  readonly #names: Claims<TopicResource>;
+  readonly #namespaces: readonly string[];
   readonly #absences: Absences;
   /** By cluster: the topics whose resource may be gone. */
   readonly #suspects = new Map<string, Set<string> | "all">();
 
-  /** @param links  `namespaces`: those that this operator serves; empty: all. Of others nothing can be said. */
-  constructor(ports: ReconcilerPorts, { caches, namespaces }: { caches: Caches; namespaces: readonly string[] }) {
+  constructor(ports: ReconcilerPorts, { caches, names, namespaces }: OwnerLinks) {
     this.#ports = ports;
     this.#caches = caches;
+    this.#names = names;
+    this.#namespaces = namespaces;
     this.#absences = new Absences(ports, { kind: "Topic", namespaces });
   }
 
@@ -77,22 +94,52 @@ export class TopicOwners {
       this.#absences.forget(topicId);
       return "done";
     }
-    const found = await this.#absences.look(topicId, owner, cluster);
+    const found = await this.#absences.look(topicId, owner, { cluster });
     if (found !== "gone") return found;
+    const succession = { cluster, name: row.name, owner };
+    if (successorNamespaces(succession).some((namespace) => this.#isUnlisted(namespace))) return "unproven";
+    const successors = successorsAmong(this.#names.ofName(control.cluster, row.name), succession);
+    const next = directSuccessor(successors, owner);
+    if (next !== undefined && !(await isLive(this.#ports.kubernetes, next))) return "later";
+    const isDeleted = owner.deletionPolicy === "Delete" && successors.length === 0;
     const response = await control.admin(
-      owner.deletionPolicy === "Delete"
+      isDeleted
         ? { kind: "deleteTopics", topics: [{ name: null, topicId }] }
-        : { kind: "ownTopics", topics: [{ topicId, owner: null }] },
+        : { kind: "ownTopics", topics: [{ topicId, owner: next === undefined ? null : ownerOf(next, lineage) }] },
     );
     const problem = problemOf(response);
-    const { logger } = this.#ports;
+    const { kubernetes, logger } = this.#ports;
     const where = { cluster: objectKey(control.cluster), topic: row.name, resource: objectKey(owner) };
     if (problem !== null) {
       logger.warn("failed to clean up the topic of a deleted Topic", { ...where, why: problem });
       return "failed";
     }
-    const what = owner.deletionPolicy === "Delete" ? "deleted" : "retained";
-    logger.info(`topic ${what}: its Topic resource was deleted`, where);
+    const waiting = successors.length === 0 ? {} : { waiting: successors.map(keyOfObject).join(", ") };
+    logger.info(`topic ${isDeleted ? "deleted" : "retained"}: its Topic resource was deleted`, {
+      ...where,
+      ...waiting,
+    });
+    if (next !== undefined) {
+      const message = `The topic was taken over from the deleted Topic ${objectKey(owner)}.`;
+      kubernetes.event(next, { type: "Normal", reason: "TopicAdopted", message });
+    }
     return "done";
   }
+
+  /** Whether the namespace may have Topics that the cache lacks, as just after the operator's start. */
+  #isUnlisted(namespace: string): boolean {
+    const isWatched = this.#namespaces.length === 0 || this.#namespaces.includes(namespace);
+    return isWatched && !this.#caches.topics.isSyncedIn(namespace);
+  }
+}
+
+/**
+ * The oldest successor in the owner's namespace. It becomes the owner directly, because a namespace keeps its topic
+ * also under later limits. Other successors adopt the released topic once their spec and their namespace's limits allow
+ * it. An unknown field may be a misspelled `deletionPolicy`.
+ */
+function directSuccessor(successors: readonly TopicResource[], owner: TopicOwner): TopicResource | undefined {
+  return successors
+    .filter((topic) => topic.metadata.namespace === owner.namespace && unknownFieldIn(topic) === null)
+    .sort((a, b) => (isOlder(a, b) ? -1 : 1))[0];
 }

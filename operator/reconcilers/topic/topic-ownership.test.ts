@@ -30,11 +30,13 @@ function drop(world: World, key: string): void {
   world.kubernetes.remove({ kind: "Topic", namespace, name });
 }
 
-function reason(world: World, key: string): string | undefined {
+function ready(world: World, key: string): Condition | undefined {
   const [namespace = "", name = ""] = key.split("/");
   const status = world.kubernetes.see("Topic", name, namespace)?.["status"] as { conditions: Condition[] } | undefined;
-  return status?.conditions.find(({ type }) => type === "Ready")?.reason;
+  return status?.conditions.find(({ type }) => type === "Ready");
 }
+
+const reason = (world: World, key: string): string | undefined => ready(world, key)?.reason;
 
 const rows = (world: World): readonly TopicRow[] => world.control.status().topics;
 
@@ -130,6 +132,85 @@ describe("in a live cluster", () => {
     drop(world, "apps/orders");
     await world.pass(10_000);
     expect(rows(world)).toHaveLength(1);
+  });
+});
+
+describe("when the owner is deleted while another Topic waits", () => {
+  const SAME = { topicName: "orders" };
+  const GRANT = { adoption: [{ namespaces: ["other"], topics: ["orders"] }] };
+  const message = (world: World, key: string): string | undefined => ready(world, key)?.message;
+
+  async function waiting(keys: { old: string; next: string }, tenancy: Tenancy = {}): Promise<[World, TopicRow]> {
+    const world = await started(tenancy);
+    put(world, keys.old, SAME);
+    await world.pass(1500);
+    put(world, keys.next, SAME, "2026-02-01T00:00:00Z");
+    await world.pass(1500);
+    expect(reason(world, keys.next)).toBe("ResourceConflict");
+    return [world, rows(world)[0]!];
+  }
+
+  describe.each([false, true])("during an operator restart: %s", (isRestarted) => {
+    test.each([
+      { old: "apps/old", next: "apps/new" },
+      { old: "team/old", next: "team/new" },
+      { old: "team/old", next: "apps/old" },
+      { old: "team/old", next: "other/old" },
+    ])("$next takes over the topic of $old, and deletes it in turn", async ({ old, next }) => {
+      const [world, { topicId }] = await waiting({ old, next }, GRANT);
+      expect(message(world, next)).toContain("hand the topic over with its records");
+      if (isRestarted) await restarted(world, () => drop(world, old));
+      else drop(world, old);
+      await world.pass(5000);
+      const [namespace, name] = next.split("/");
+      expect([reason(world, next), rows(world)]).toMatchObject(["Serving", [{ topicId, owner: { namespace, name } }]]);
+      drop(world, next);
+      await world.pass(5000);
+      expect(rows(world)).toEqual([]);
+    });
+  });
+
+  test.each(["team/old", "apps/old"])(
+    "a tenant without a grant neither gets nor keeps the topic of %s",
+    async (old) => {
+      const [world, { topicId }] = await waiting({ old, next: "other/new" });
+      expect(message(world, "other/new")).toContain("Namespace other may not adopt the topic");
+      drop(world, old);
+      await world.pass(5000);
+      expect(world.control.requests).toContainEqual({ kind: "deleteTopics", topics: [{ name: null, topicId }] });
+    },
+  );
+
+  test("a tenant's renamed Topic keeps the topic under limits that were added later", async () => {
+    const [world, { topicId }] = await waiting({ old: "team/old", next: "team/new" });
+    world.edit({ allowedNamespaces: { from: "All", limits: [{ topicPrefixes: ["team."], maxPartitions: 0 }] } });
+    drop(world, "team/old");
+    await world.pass(5000);
+    expect([reason(world, "team/new"), rows(world)]).toMatchObject(["Serving", [{ topicId, madeIn: "team" }]]);
+  });
+
+  test("the topic is retained for a Topic whose namespace is at its partition limit", async () => {
+    const limits = [{ namespaces: ["other"], maxPartitions: 0 }];
+    const [world, { topicId }] = await waiting({ old: "team/old", next: "other/new" }, { ...GRANT, limits });
+    drop(world, "team/old");
+    await world.pass(5000);
+    expect(reason(world, "other/new")).toBe("PartitionLimitExceeded");
+    expect(rows(world).map((row) => [row.topicId, row.owner])).toEqual([[topicId, undefined]]);
+  });
+
+  test("nothing is deleted while a namespace that may adopt the topic is not listed yet", async () => {
+    const [world, { topicId }] = await waiting({ old: "team/old", next: "other/new" }, GRANT);
+    world.kubernetes.failures.set("list Topic in other", { kind: "unreachable", status: 0, message: "not yet" });
+    await restarted(world, () => drop(world, "team/old"));
+    expect(rows(world)).toMatchObject([{ topicId, owner: { name: "old" } }]);
+  });
+
+  test("a re-created owner does not delete the topic", async () => {
+    const [world, { topicId }] = await waiting({ old: "apps/old", next: "apps/new" });
+    drop(world, "apps/old");
+    put(world, "apps/old", SAME);
+    await world.pass(5000);
+    expect(rows(world)).toMatchObject([{ topicId, owner: { name: "new" } }]);
   });
 });
 

@@ -13,11 +13,12 @@ import type { ClusterResource, TopicResource } from "../../specs/custom-resource
 import { topicCreation, topicUpdates, validConfig } from "../../specs/topic-requests.ts";
 import { awaitsRacks } from "../cluster/plans/rack-plan.ts";
 import { awaitsNodes } from "../cluster/plans/spread-plan.ts";
-import { AWAITS_RESTORE, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
+import { AWAITS_RESTORE, type ConflictAdvice, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
 import { holderOf, isBound, ownerOf } from "../ownership.ts";
 import type { MoveRequest } from "../reassignment-requests.ts";
 import { type PartitionBudget, partitionExcess } from "./partition-limit.ts";
 import { type ClaimBlocker, claimBlocker } from "./topic-claim.ts";
+import { conflictAdvice, successorsAmong } from "./topic-successors.ts";
 
 export interface TopicObserved {
   readonly topic: TopicResource;
@@ -76,7 +77,8 @@ export function planTopic(observed: TopicObserved): TopicPlan {
     problems: [],
     excess: null,
   });
-  const referred = referenceBlocker(topic, { ...contendersOf(observed), name, cluster });
+  const adviceOn: ConflictAdvice = (conflict) => conflictAdvice(topic, { ...conflict, name });
+  const referred = referenceBlocker(topic, { ...contendersOf(observed), name, cluster, adviceOn });
   if (referred !== null) return blocked(referred.reason, referred.message);
   assert(cluster !== null, "a resource without a Cluster has a blocker");
   if (isReservedTopic(name))
@@ -84,7 +86,7 @@ export function planTopic(observed: TopicObserved): TopicPlan {
   if (status === null) return blocked("ControllerNotReady", "The cluster's controller is not active.");
   if (status.awaitsRestore) return blocked("WaitingForRestore", AWAITS_RESTORE);
   const { lineage } = status;
-  const foreign = row === null ? null : foreignOwner(observed, { row, lineage });
+  const foreign = row === null ? null : foreignOwner(observed, { cluster, row, lineage });
   if (foreign !== null) return blocked(foreign.reason, foreign.message, foreign.requests);
   const denied = claimBlocker(topic, { cluster, name, row, lineage });
   if (denied !== null) return blocked(denied.reason, denied.message);
@@ -130,13 +132,13 @@ function contendersOf({ topic, conflicts, cluster, status }: TopicObserved): {
 /** The blocker for a topic that another Topic owns; null if this Topic may own the topic. */
 function foreignOwner(
   { topic, conflicts }: TopicObserved,
-  { row, lineage }: { row: TopicRow; lineage: string },
+  { cluster, row, lineage }: { cluster: ClusterResource; row: TopicRow; lineage: string },
 ): { reason: BlockerReason; message: string; requests: TopicRequest[] } | null {
   const { owner } = row;
   if (owner === undefined || owner.uid === topic.metadata.uid || !isBound(owner, lineage)) return null;
   if (conflicts.some(({ metadata }) => metadata.uid === owner.uid)) return null;
   const isPredecessor = owner.namespace === topic.metadata.namespace && owner.name === topic.metadata.name;
-  if (!isPredecessor) {
+  if (!isPredecessor || successorsAmong(conflicts, { cluster, name: row.name, owner }).length > 0) {
     const message =
       `The topic is owned by Topic ${owner.namespace}/${owner.name}. The operator is checking whether that ` +
       "resource still exists.";

@@ -33,7 +33,7 @@ export function startUsers(
   const { caches } = links;
   const names = new Claims(kafkaNameOf);
   const reconciler = new UserReconciler(ports, { caches, names });
-  const owners = new UserOwners(ports, links);
+  const owners = new UserOwners(ports, { ...links, names });
   const user = new ResourceQueue(ports, {
     name: "user",
     cache: caches.users,

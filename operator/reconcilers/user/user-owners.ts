@@ -1,25 +1,34 @@
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import { type KubernetesObject, objectKey, objectNameIn, objectNameOf } from "../../ports/kubernetes.ts";
-import { clusterIn, isPaused } from "../../specs/custom-resources.ts";
+import { clusterIn, isPaused, type UserResource } from "../../specs/custom-resources.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
+import type { Claims } from "../claims.ts";
 import { isBound, lineageOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import type { Reconciled } from "../work-queue.ts";
+import { isRenamed } from "./user-ownership.ts";
 
 const RESYNC_MS = 30_000;
+/** How long a renamed User has to take over the user. A User that cannot be applied must not keep old access alive. */
+const HAND_OVER_MS = 30_000;
 
 /** Removes the users of deleted Users, with their ACLs. Retained users and restored users stay. */
 export class UserOwners {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;
+  readonly #names: Claims<UserResource>;
   readonly #absences: Absences;
 
   /** @param links  `namespaces`: those that this operator serves; empty: all. */
-  constructor(ports: ReconcilerPorts, links: { caches: Caches; namespaces: readonly string[] }) {
+  constructor(
+    ports: ReconcilerPorts,
+    links: { caches: Caches; names: Claims<UserResource>; namespaces: readonly string[] },
+  ) {
     this.#ports = ports;
     this.#caches = links.caches;
+    this.#names = links.names;
     this.#absences = new Absences(ports, { kind: "User", namespaces: links.namespaces });
   }
 
@@ -57,8 +66,11 @@ export class UserOwners {
 
   async #look(resource: KubernetesObject, name: string, owner: ResourceOwner): Promise<"done" | "later" | "failed"> {
     const cluster = objectNameOf(resource);
+    const isAwaited = this.#names.ofName(cluster, name).some((user) => isRenamed(user, owner));
+    // Until its namespace is listed, a renamed User may be missing from the cache.
+    const forMs = isAwaited || !this.#caches.users.isSyncedIn(owner.namespace) ? HAND_OVER_MS : CONFIRM_MS;
     // The name of a user of another cluster may be the same.
-    const found = await this.#absences.look(`${objectKey(cluster)} ${name}`, owner, resource);
+    const found = await this.#absences.look(`${objectKey(cluster)} ${name}`, owner, { cluster: resource, forMs });
     if (found !== "gone") return found === "later" ? "later" : "done";
     const control = this.#ports.controls.get(cluster);
     if (control === null) return "failed";

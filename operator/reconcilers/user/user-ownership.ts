@@ -1,6 +1,7 @@
 import type { CurrentUser } from "#contract/managed-user.ts";
+import type { ResourceOwner } from "#contract/resource-owner.ts";
 import { hasRestoredPassword, principalOf, type UserRow } from "#contract/users.ts";
-import type { KubernetesObject } from "../../ports/kubernetes.ts";
+import type { KubernetesObject, ObjectName } from "../../ports/kubernetes.ts";
 import type { ClusterResource, UserResource } from "../../specs/custom-resources.ts";
 import { hasOwner } from "../../specs/user-secret.ts";
 import { isBound } from "../ownership.ts";
@@ -29,11 +30,11 @@ export function ownershipBlocker(claim: Claim): OwnershipBlocker | null {
     const next = `Delete it (tidemark users delete ${name}), or choose another username.`;
     return { reason: "MadeByTool", message: `User ${name} was created with a tool, not by a User resource. ${next}` };
   }
-  const isOfNamespace = owner.namespace === user.metadata.namespace;
-  if (isOfNamespace && (owner.name === user.metadata.name || owner.deletionPolicy === "Retain")) return null;
+  // An owner that still exists has caused a ResourceConflict, so this User is its renamed or re-created successor.
+  if (owner.namespace === user.metadata.namespace) return null;
   const isRestored = !isBound(owner, lineage);
   // The Cluster's namespace may have another name after a restore.
-  if (isRestored && (isOfNamespace || !isTenant)) return null;
+  if (isRestored && !isTenant) return null;
   const whose = `The Kafka user is owned by User ${owner.namespace}/${owner.name}`;
   const message =
     isRestored || owner.deletionPolicy === "Retain"
@@ -61,17 +62,32 @@ function principalInUse({ user, name, cluster, current }: Claim): OwnershipBlock
   return { reason: "MadeByTool", message: `${principal} already has ACLs that a tool created. ${next}` };
 }
 
+/**
+ * Whether this User is the owner under another resource name. A user is never handed over to another namespace: the
+ * old password would get the new namespace's ACLs.
+ */
+export const isRenamed = ({ metadata }: UserResource, owner: Pick<ResourceOwner, "namespace" | "name">): boolean =>
+  metadata.namespace === owner.namespace && metadata.name !== owner.name;
+
+/** Tells a User that waits for the user of `owner` what deleting that owner would do. */
+export const conflictAdvice = (user: UserResource, owner: ObjectName): string =>
+  isRenamed(user, owner)
+    ? "Delete that User to hand the user over, or delete this User to change nothing."
+    : "A user is not handed over to another namespace: deleting that User revokes its access, unless it has " +
+      "deletionPolicy: Retain. Delete that User, or choose another username.";
+
 /** Whether the stored user comes from a restore, and this User has yet to adopt it. */
 const isAdopting = (user: UserResource, row: UserRow | undefined, lineage: string): boolean =>
   row?.owner !== undefined && row.owner.uid !== user.metadata.uid && !isBound(row.owner, lineage);
 
 /**
- * The uid from which the salt of the user's passwords is derived. It stays through restores, so that clients stay
- * connected. It changes when a User is deleted and created again, which ends the old password at once.
+ * The uid from which the salt of the user's passwords is derived. It stays through restores and renames, so that
+ * clients stay connected. It changes when a User is deleted and created again, which ends the old password at once.
  */
 export function saltUidOf(user: UserResource, row: UserRow | undefined, lineage: string): string {
   const { uid = "" } = user.metadata;
-  const isKept = row?.owner?.uid === uid || isAdopting(user, row, lineage);
+  const owner = row?.owner;
+  const isKept = owner !== undefined && (owner.uid === uid || isRenamed(user, owner) || isAdopting(user, row, lineage));
   return isKept ? (row?.saltUid ?? row?.owner?.uid ?? uid) : uid;
 }
 

@@ -202,9 +202,10 @@ describe("a User is blocked", () => {
     expect(reasonOf(older, {}, { conflicts: [userWith(), older] })).toBeNull();
   });
 
-  test("by a user that a tool created, or that belongs to another User", () => {
+  test("by a user that a tool created, or that belongs to another namespace", () => {
     expect(reasonOf(userWith(), {}, rowOf())).toBe("MadeByTool");
-    expect(reasonOf(userWith(), {}, rowOf({}))).toBe("OwnedByAnother");
+    expect(reasonOf(userWith(), {}, rowOf({ namespace: "team" }))).toBe("OwnedByAnother");
+    expect(reasonOf(userWith(), {}, rowOf({}))).toBeNull();
     expect(reasonOf(userWith(), {}, rowOf({ deletionPolicy: "Retain" }))).toBeNull();
     expect(reasonOf(userWith(), {}, rowOf({ deletionPolicy: "Retain", namespace: "team" }))).toBe("OwnedByAnother");
     expect(reasonOf(userWith(), {}, rowOf({ name: "billing" }))).toBeNull();

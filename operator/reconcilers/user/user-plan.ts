@@ -8,12 +8,18 @@ import { listenersOf } from "../../specs/broker-json.ts";
 import type { ClusterResource, UserResource } from "../../specs/custom-resources.ts";
 import type { ListenerAccess } from "../../specs/listener-access.ts";
 import { aclCountBlocker, nameBlocker } from "./user-requests.ts";
-import { AWAITS_RESTORE, clusterNameOf, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
+import {
+  AWAITS_RESTORE,
+  clusterNameOf,
+  type ConflictAdvice,
+  type ReferenceBlocker,
+  referenceBlocker,
+} from "../cluster-reference.ts";
 import { conditionOf } from "../conditions.ts";
 import { holderOf } from "../ownership.ts";
 import { limitsOf } from "../tenant-limits.ts";
 import { grantedPermissions } from "./user-grants.ts";
-import { ownershipBlocker } from "./user-ownership.ts";
+import { conflictAdvice, ownershipBlocker } from "./user-ownership.ts";
 
 export interface UserObserved {
   readonly user: UserResource;
@@ -102,7 +108,8 @@ export function planUser(observed: UserObserved): UserPlan {
     excluded: [],
   });
   const holder = holderOf(conflicts, current?.row?.owner, lineage);
-  const referred = referenceBlocker(user, { conflicts, name, cluster, holder });
+  const adviceOn: ConflictAdvice = ({ owner }) => conflictAdvice(user, owner);
+  const referred = referenceBlocker(user, { conflicts, name, cluster, holder, adviceOn });
   if (referred !== null) return blocked(referred.reason, referred.message);
   assert(cluster !== null, "a resource without a Cluster has a blocker");
   if (name === ADMIN_USER) {

@@ -13,7 +13,7 @@ jest.setTimeout(60_000);
 
 const CLOSED: Partial<ClusterSpec> = { listeners: [{ port: 9092, authentication: {} }], authorization: {} };
 const SECRET = "billing-kafka";
-const RIGHTS: UserSpec["access"] = [{ topics: ["orders"], groups: ["billing"], roles: ["Consumer"] }];
+const RIGHTS: NonNullable<UserSpec["access"]> = [{ topics: ["orders"], groups: ["billing"], roles: ["Consumer"] }];
 
 async function withUser(spec: Partial<UserSpec> = {}, cluster = CLOSED): Promise<World> {
   const world = new World();
@@ -303,6 +303,35 @@ describe("a User that is deleted", () => {
     world.kubernetes.remove({ kind: "Secret", namespace: "apps", name: SECRET });
     await world.pass(10_000);
     expect([ready(world)?.status, rightsOf(world)]).toEqual(["True", []]);
+  });
+});
+
+describe("a renamed User", () => {
+  async function renamed(spec: Partial<UserSpec> = {}): Promise<World> {
+    const world = await withUser({ access: RIGHTS });
+    world.kubernetes.put(userObject({ username: "billing", access: RIGHTS, ...spec }, { name: "renamed" }));
+    await world.pass();
+    expect(world.condition("Ready", "User", "renamed")?.message).toContain("Delete that User to hand the user over");
+    world.nextIds.push("next");
+    world.kubernetes.remove({ kind: "User", namespace: "apps", name: "billing" });
+    await world.pass(10_000);
+    return world;
+  }
+
+  test("takes over the user without a gap, and the old password stays valid for the overlap", async () => {
+    const world = await renamed({ secretName: SECRET });
+    expect(world.condition("Ready", "User", "renamed")?.reason).toBe("ReplacingPrevious");
+    world.kubernetes.remove({ kind: "Secret", namespace: "apps", name: SECRET });
+    await world.pass(40_000);
+    expect(world.control.requests.map(({ kind }) => kind)).not.toContain("removeManagedUser");
+    expect([rowOf(world)?.owner?.name, rightsOf(world).length]).toEqual(["renamed", 2]);
+    expect([isTaken(world, "next"), isTaken(world, "f".repeat(32))]).toEqual(["now", "still"]);
+  });
+
+  test("that cannot be applied does not keep the access of the deleted User alive", async () => {
+    const world = await renamed({ passwordSecretRef: { name: "missing" } });
+    await world.pass(25_000);
+    expect([rowOf(world), rightsOf(world)]).toEqual([undefined, []]);
   });
 });
 

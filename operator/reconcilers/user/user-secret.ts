@@ -67,8 +67,8 @@ export class UserSecret {
     const owner = read.value.metadata.ownerReferences?.find(({ kind }) => kind === "User");
     if (owner !== undefined && owner.uid === user.metadata.uid) return read;
     if (isRestoredSecret(read.value, kafkaNameOf(user))) return read;
-    if (owner?.name === user.metadata.name) {
-      const message = `Waiting for the deletion of Secret ${name.name} of an earlier User of this name.`;
+    if (owner !== undefined && this.#caches.users.get({ ...name, name: owner.name })?.metadata.uid !== owner.uid) {
+      const message = `Waiting for Kubernetes to delete Secret ${name.name} of the deleted User ${owner.name}.`;
       return error("ReplacingPrevious", message, { isRetried: true });
     }
     const message = `Secret ${name.name} already exists and does not belong to this User. Set another spec.secretName.`;

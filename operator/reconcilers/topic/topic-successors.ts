@@ -1,0 +1,49 @@
+import type { TopicOwner } from "#contract/rows.ts";
+import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
+import { isAllowed } from "../cluster-reference.ts";
+import { isAdoptionGranted } from "../tenant-limits.ts";
+
+/* Which Topics keep a topic from being deleted with its owner (docs/adr/0034). */
+
+interface Succession {
+  readonly cluster: ClusterResource;
+  /** The topic's name in Kafka. */
+  readonly name: string;
+  readonly owner: Pick<TopicOwner, "namespace" | "name">;
+}
+
+/** The namespaces whose Topics may take over the topic: its owner's, the Cluster's, and any with an adoption grant. */
+export function successorNamespaces({ cluster, name, owner }: Succession): readonly string[] {
+  const granted = (cluster.spec.allowedNamespaces?.adoption ?? [])
+    .flatMap(({ namespaces }) => namespaces)
+    .filter((namespace) => isAllowed(cluster, namespace) && isAdoptionGranted(cluster, { namespace, topic: name }));
+  return [owner.namespace, cluster.metadata.namespace ?? "", ...granted];
+}
+
+/**
+ * The Topics that may take over the topic when its owner is deleted. A re-created owner is not a successor: deleting a
+ * Topic and applying it again empties the topic.
+ *
+ * @param claimants  Topics that request the topic's name.
+ */
+export function successorsAmong(claimants: readonly TopicResource[], succession: Succession): TopicResource[] {
+  const { owner } = succession;
+  const namespaces = successorNamespaces(succession);
+  return claimants.filter(
+    ({ metadata: { namespace = "", name, deletionTimestamp } }) =>
+      deletionTimestamp === undefined &&
+      namespaces.includes(namespace) &&
+      (namespace !== owner.namespace || name !== owner.name),
+  );
+}
+
+/** Tells a Topic that waits for the topic of `owner` what deleting that owner would do. */
+export function conflictAdvice(topic: TopicResource, succession: Succession): string {
+  if (successorsAmong([topic], succession).length > 0) {
+    return "Delete that Topic to hand the topic over with its records, or delete this Topic to change nothing.";
+  }
+  return (
+    `Namespace ${topic.metadata.namespace} may not adopt the topic, so deleting that Topic does not hand over its ` +
+    "records. Choose another name, or ask an administrator to add it to the Cluster's spec.allowedNamespaces.adoption."
+  );
+}
