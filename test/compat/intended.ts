@@ -75,6 +75,11 @@ export const corrected: readonly Corrected[] = [
     test: "common/adapters/file-system-space.test.ts",
   },
   {
+    title: "Deleting a Topic or User hands its topic or user over to a waiting resource",
+    reason: "Renaming a Topic resource deleted all records.",
+    test: "operator/reconcilers/topic/topic-ownership.test.ts",
+  },
+  {
     title: "Requests to an object store honour `HTTPS_PROXY` and `HTTP_PROXY`",
     reason: "A store behind a mandatory proxy was unreachable.",
     test: "common/adapters/object-store/s3-store.test.ts",
