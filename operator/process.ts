@@ -132,7 +132,7 @@ async function stop(
 }
 
 function electionOf(
-  { podNamespace, podUid, podIp, httpPort, leaseTiming: timing }: OperatorOptions,
+  { podNamespace, podName, podUid, podIp, httpPort, leaseTiming: timing }: OperatorOptions,
   { logger, config, ...handlers }: ElectionHandlers & { logger: Logger; config: KubeConfig },
 ): Election {
   // With a connection of its own, a renewal never waits behind other requests.
@@ -144,7 +144,8 @@ function electionOf(
   });
   return new LeaseElection(
     { clock: nodeClock, logger, lease, isListening },
-    { identity: `${podUid}_${nodeRandom.id()}`, address: `${podIp}:${httpPort}`, timing, handlers },
+    // `kubectl get lease` shows the identity, so it starts with the name of the pod.
+    { identity: `${podName}_${podUid}_${nodeRandom.id()}`, address: `${podIp}:${httpPort}`, timing, handlers },
   );
 }
 
