@@ -1,6 +1,7 @@
 import { printable } from "#base/printable.ts";
 import type { Problem } from "#contract/backup.ts";
 import { type Condition, SUMMARY_CONDITIONS } from "../resources/conditions.ts";
+import type { ClusterResource } from "../specs/custom-resources.ts";
 
 /** A condition without its type, generation and transition time. */
 export interface ConditionState {
@@ -19,6 +20,13 @@ interface Conditioned {
 /** The condition of this type in the resource's stored status. */
 export const conditionOf = <Type extends string>({ status }: Conditioned, type: Type): Condition | undefined =>
   status?.conditions?.find((condition) => condition.type === type);
+
+/**
+ * Whether a Cluster has ever been Ready. `Ready` alone does not tell, because it is Unknown whenever the controller
+ * restarts. A status of an older operator has no `initialized`.
+ */
+export const hasBeenReady = (cluster: ClusterResource): boolean =>
+  cluster.status?.["initialized"] === true || conditionOf(cluster, "Ready")?.status === "True";
 
 /** The API server rejects longer messages. */
 const MESSAGE_LENGTH_MAX = 1024;

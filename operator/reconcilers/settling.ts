@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import type { ClusterResource } from "../specs/custom-resources.ts";
-import { conditionOf, type ConditionState } from "./conditions.ts";
+import { conditionOf, type ConditionState, hasBeenReady } from "./conditions.ts";
 import { momentOf } from "../resources/timestamp.ts";
 
 /** Resources that are applied together reach the operator in any order. */
@@ -23,6 +23,6 @@ export function isSettling(
   if (isRecent(resource.metadata.creationTimestamp)) return true;
   if (cluster === null) return false;
   const ofCluster = conditionOf(cluster, "Ready");
-  if (ofCluster === undefined || STARTING.has(ofCluster.reason)) return true;
+  if (ofCluster === undefined || (STARTING.has(ofCluster.reason) && !hasBeenReady(cluster))) return true;
   return ofCluster.status === "True" && isRecent(ofCluster.lastTransitionTime);
 }

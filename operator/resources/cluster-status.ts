@@ -14,6 +14,7 @@ export const clusterStatusSchema = closed(
   {
     observedGeneration: Type.Optional(wholeNumber("Generation of the Cluster that this status describes.")),
     conditions: Type.Optional(conditionsSchema),
+    initialized: Type.Optional(Type.Boolean({ description: "Whether the Cluster has ever been Ready." })),
     replicas: count("Number of brokers."),
     readyReplicas: count("Number of ready brokers."),
     minimumReplicas: count("Highest replication factor of a topic; spec.replicas cannot be set below it."),

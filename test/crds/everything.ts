@@ -219,6 +219,7 @@ const TIME = "2026-05-01T12:00:00Z";
 export const wholeClusterStatus: Value = {
   observedGeneration: 1,
   conditions,
+  initialized: true,
   replicas: 3,
   readyReplicas: 3,
   minimumReplicas: 3,

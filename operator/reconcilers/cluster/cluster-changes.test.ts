@@ -243,6 +243,44 @@ describe("scaling", () => {
     expect(world.condition("Progressing")).toMatchObject({ status: "False", reason: "UpToDate" });
   });
 
+  const warnings = (world: World) => world.kubernetes.events.filter(({ type }) => type === "Warning");
+
+  test("up and down emit no Warning, and never call the Cluster degraded", async () => {
+    const world = new World();
+    await world.start();
+    world.podFate = () => "ContainerCreating";
+    world.edit({ replicas: 4 });
+    await world.pass(60_000);
+    expect(world.condition("Degraded")).toMatchObject({ status: "False", reason: "BrokersStarting" });
+    const brokers = [0, 1, 2].map((id) => brokerWith(id));
+    world.setPod("shop-broker-3", "ready");
+    world.control.set({ brokers: [...brokers, brokerWith(3)] });
+    await world.pass();
+    world.edit({ replicas: 3 });
+    await world.pass();
+    expect(world.condition("Ready")?.message).toBe("4 of 4 brokers are serving.");
+    const stopped = brokerWith(3, { isDraining: true, isFenced: true, isShuttingDown: true, sessionAgeMs: null });
+    world.control.set({ brokers: [...brokers, stopped] });
+    await world.pass();
+    expect(world.condition("Degraded")).toMatchObject({ status: "False", reason: "AllWell" });
+    expect(world.condition("Progressing")?.message).toBe("Broker 3 is drained and is being removed.");
+    expect(warnings(world)).toEqual([]);
+  });
+
+  test.each([
+    ["cannot start", "ImagePullBackOff", 3000],
+    ["runs but does not register", "starting", 160_000],
+  ])("up warns of a broker whose pod %s", async (_, fate, afterMs) => {
+    const world = new World();
+    await world.start();
+    world.podFate = () => fate;
+    world.edit({ replicas: 4 });
+    await world.pass(afterMs);
+    expect(warnings(world)).toMatchObject([
+      { reason: "BrokerMissing", message: expect.stringContaining("Check pod shop-broker-3") },
+    ]);
+  });
+
   test("down drains first, takes pods away only when they are empty, and then their claims", async () => {
     const world = new World();
     await world.start({ replicas: 4 });

@@ -322,6 +322,30 @@ describe("the health of a Cluster", () => {
     expect(world.kubernetes.see("Cluster", "shop")?.["status"]).toMatchObject({ underReplicatedPartitions: 1 });
   });
 
+  test.each(["starting", "storeUnreachable", "recovering"] as const)(
+    "with a broker down, is Ready again after its controller was %s, and is never being created",
+    async (interruption) => {
+      const world = new World();
+      await world.start();
+      const brokers = [brokerWith(0), brokerWith(1), brokerWith(2, { isFenced: true, sessionAgeMs: null })];
+      world.setPod("shop-broker-2", "CrashLoopBackOff");
+      world.control.set({ brokers });
+      await world.pass();
+      world.control.set({ condition: interruption });
+      await world.pass();
+      expect([world.condition("Ready")?.status, world.condition("Progressing")?.status]).toEqual([
+        "Unknown",
+        "Unknown",
+      ]);
+      await world.takeOver();
+      await world.pass();
+      world.control.set({ condition: "active", brokers });
+      await world.pass();
+      expect(world.condition("Ready")).toMatchObject({ status: "True", message: "2 of 3 brokers are serving." });
+      expect(world.condition("Progressing")?.reason).toBe("UpToDate");
+    },
+  );
+
   test("distinguishes a clean shutdown from a lost broker, also while a roll waits", async () => {
     const world = new World();
     await world.start();

@@ -4411,6 +4411,9 @@ spec:
                         type: string
                         description: Human-readable explanation, with the next step.
                         maxLength: 32768
+                initialized:
+                  type: boolean
+                  description: Whether the Cluster has ever been Ready.
                 replicas:
                   type: integer
                   description: Number of brokers.

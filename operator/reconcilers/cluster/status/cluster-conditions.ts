@@ -13,7 +13,7 @@ import { configTexts } from "../../../resources/kafka-config.ts";
 import { listenersOf } from "../../../specs/broker-json.ts";
 import { consoleUrlOf } from "../../../specs/console-settings.ts";
 import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
-import { RECOVER_ANNOTATION, selectorOf } from "../../../specs/naming.ts";
+import { namesOf, RECOVER_ANNOTATION, selectorOf } from "../../../specs/naming.ts";
 import { protectionOf } from "../../../specs/protection.ts";
 import { isExternal } from "../../../specs/services.ts";
 import { awaitedStoreOf } from "../../awaited-store.ts";
@@ -24,9 +24,11 @@ import {
   type ConditionState,
   type ConditionStates,
   condition,
+  hasBeenReady,
   NOT_DECIDING,
 } from "../../conditions.ts";
 import { intactOf } from "../../damage-condition.ts";
+import { heldBy } from "../../reassignment-requests.ts";
 import type { Status } from "../../status-writer.ts";
 import { isStuck, summaryOf } from "../../summary.ts";
 import { CONFIG_KEY, RESIZE_KEY } from "../actions/actions.ts";
@@ -39,9 +41,10 @@ import { backupReadyOf, backupStatusOf, newerBackupExistsOf } from "./backup-sta
 import { balancingFieldOf } from "./balancing-status.ts";
 import { healingFieldOf, healingOf, withHealing } from "./healing-status.ts";
 import { nextStepsFor } from "./lost-broker.ts";
+import { isAnyBlocked, isAnyOverdue, missingBrokers } from "./missing-brokers.ts";
 import { objectStoreReadyOf } from "./object-store-condition.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
-import { cannotStart, isBindingVolume, sidecarProblemOf } from "../observation/pods.ts";
+import { cannotStart, sidecarProblemOf } from "../observation/pods.ts";
 import { recoveryRefusal } from "./recovery-request.ts";
 import { resourcesCompleteOf } from "./resources-condition.ts";
 import { restoredOf, restoreStatusOf, retentionPausedOf, unrestoredOf } from "./restore-status.ts";
@@ -56,9 +59,6 @@ const restoreInputOf = (observed: ClusterObserved): RestoreInput => ({
   ...observed,
   status: activeControllerStatus(observed),
 });
-
-const wasTrue = (cluster: ClusterResource, type: ClusterConditionType): boolean =>
-  conditionOf(cluster, type)?.status === "True";
 
 /** The first rejected request. Resizing and configuration have their own conditions. */
 function refusalOf({ memory }: ClusterObserved): string | null {
@@ -147,7 +147,7 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   const registered = status.brokers.filter(({ isFenced }) => !isFenced).length;
   const wanted = cluster.spec.replicas;
   const awaitedCount = wanted - vacatedBrokers(status).filter((id) => id < wanted).length;
-  if (!wasTrue(cluster, "Ready") && registered < awaitedCount) {
+  if (!hasBeenReady(cluster) && registered < awaitedCount) {
     return condition(
       "False",
       "BrokersStarting",
@@ -156,7 +156,7 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   }
   // If pods cannot be read, the controller's sessions show which brokers are serving.
   const ready = observed.unread.has("Pod") ? registered : pods.filter((pod) => pod.isReady).length;
-  const isNew = STARTING.has(conditionOf(cluster, "Ready")?.reason ?? "Starting");
+  const isNew = !hasBeenReady(cluster) && STARTING.has(conditionOf(cluster, "Ready")?.reason ?? "Starting");
   if (ready === 0 && !isNew) {
     const mayServe = pods.some(({ unreadySidecar }) => unreadySidecar !== undefined);
     const state = mayServe ? "No broker pod is ready." : "No broker is serving clients.";
@@ -164,10 +164,12 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   }
   const areKnown = !observed.unread.has("Pod") && !observed.unread.has("StatefulSet");
   const own = areKnown ? ownPods(observed).filter((pod) => pod.isReady).length : ready;
-  if (!wasTrue(cluster, "Ready") && own < awaitedCount) {
+  if (!hasBeenReady(cluster) && own < awaitedCount) {
     return condition("False", "BrokersStarting", `${own} of ${wanted} brokers are ready.${podProblem(observed)}`);
   }
-  return condition("True", "Serving", `${ready} of ${wanted} brokers are serving.`);
+  // During a scale-down, the brokers that are leaving still count.
+  const total = Math.max(wanted, replicasOf(observed.statefulSet) ?? 0, ready);
+  return condition("True", "Serving", `${ready} of ${total} brokers are serving.`);
 }
 
 /** A broker of a release without restore exits, because it does not know the option. */
@@ -215,7 +217,9 @@ function degradedOf(observed: ClusterObserved, facts: ClusterFacts, health: Heal
 function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, health: Health): ConditionState {
   const status = activeControllerStatus(observed);
   if (status === null) return NOT_DECIDING;
-  const silent = status.brokers.filter(({ isFenced }) => isFenced);
+  // A scale-down stops a broker once it is drained. That broker is neither lost nor expected back.
+  const isRemoved = (id: number): boolean => id >= observed.cluster.spec.replicas && heldBy(status, id) === 0;
+  const silent = status.brokers.filter(({ id, isFenced, isDraining }) => isFenced && !(isDraining && isRemoved(id)));
   // A broker that is shutting down is expected back. The message is about the first one that is not.
   const isPlanned = silent.every(({ isShuttingDown }) => isShuttingDown);
   const first = silent.find(({ isShuttingDown }) => !isShuttingDown) ?? silent[0];
@@ -248,13 +252,15 @@ function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, h
       `Not in sync: ${listNames(health.underReplicated)}; brokers are catching up.`,
     );
   }
-  const missing = (replicasOf(observed.statefulSet) ?? observed.cluster.spec.replicas) - status.brokers.length;
-  if (missing > 0) {
-    const isBlocked = observed.pods.some((pod) => cannotStart(pod) && !isBindingVolume(pod, observed.nowMs));
-    const isNew = !wasTrue(observed.cluster, "Ready") && !isBlocked;
-    const who = missing === 1 ? "1 broker has" : `${missing} brokers have`;
+  const missing = missingBrokers(observed, status);
+  if (missing.length > 0) {
+    const who = missing.length === 1 ? "1 broker has" : `${missing.length} brokers have`;
     const message = `${who} not registered yet.${podProblem(observed)}`;
-    return isNew ? condition("False", "BrokersStarting", message) : condition("True", "BrokerMissing", message);
+    const isOverdue = hasBeenReady(observed.cluster) && isAnyOverdue(observed, missing);
+    if (!isOverdue && !isAnyBlocked(observed, missing)) return condition("False", "BrokersStarting", message);
+    const name = namesOf(observed.cluster.metadata.name).statefulSet;
+    const next = `Check pod ${name}-${missing.join(`, ${name}-`)}, and the Events of StatefulSet ${name}.`;
+    return condition("True", "BrokerMissing", `${message} ${next}`);
   }
   const keyless = status.brokers.flatMap(({ id, lacksOauthKeys }) => (lacksOauthKeys === true ? [id] : []));
   if (keyless.length > 0) {
@@ -328,7 +334,7 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
   if (health.reassigning > 0) {
     return condition("True", "Reassigning", `${health.reassigning} partitions are being reassigned.`);
   }
-  if (!wasTrue(observed.cluster, "Ready") && observed.status?.condition !== "blocked") {
+  if (!hasBeenReady(observed.cluster) && observed.status?.condition !== "blocked") {
     return condition("True", "Creating", `Brokers are starting.${podProblem(observed)}`);
   }
   if (observed.waitsFor !== null) {
@@ -339,6 +345,8 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
   }
   const stuck = [configOf(observed, facts), storage.conditionState, facts.rack.conditionState].find(isStuck);
   if (stuck !== undefined) return condition("False", stuck.reason, stuck.message);
+  // Only the controller knows whether a drain or a reassignment is in progress.
+  if (activeControllerStatus(observed) === null) return NOT_DECIDING;
   return condition("False", "UpToDate", "The cluster matches its spec.");
 }
 
@@ -489,8 +497,10 @@ export function clusterStatus(observed: ClusterObserved, facts: StatusFacts, now
   const bootstrap = bootstraps.find(({ name }) => name === internal?.name) ?? bootstraps[0];
   const backup = backupStatusOf(cluster, { status, nowMs: observed.nowMs });
   const restore = restoreStatusOf(cluster, status);
+  const states = clusterConditionStates(observed, facts);
   return {
     observedGeneration: generation,
+    initialized: hasBeenReady(cluster) || states.Ready.status === "True",
     version: observed.settings.version,
     ...(observed.memory.security === null ? kept(cluster, ["security"]) : { security: observed.memory.security }),
     ...(observed.unread.has("Pod") ? keptPods(cluster) : podCounts(pods)),
@@ -504,7 +514,7 @@ export function clusterStatus(observed: ClusterObserved, facts: StatusFacts, now
     ...(backup && { backup }),
     ...(restore && { restore }),
     ...counts,
-    conditions: conditionsOf(clusterConditionStates(observed, facts), {
+    conditions: conditionsOf(states, {
       previous: cluster.status?.conditions ?? [],
       generation,
       now,

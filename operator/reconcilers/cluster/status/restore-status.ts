@@ -4,7 +4,14 @@ import { objectKey, objectNameOf } from "../../../ports/kubernetes.ts";
 import type { RestoreStatusField } from "../../../resources/restore.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { RESUME_RETENTION_ANNOTATION } from "../../../specs/naming.ts";
-import { type ConditionState, condition, conditionOf, NOT_DECIDING, reportedCondition } from "../../conditions.ts";
+import {
+  type ConditionState,
+  condition,
+  conditionOf,
+  hasBeenReady,
+  NOT_DECIDING,
+  reportedCondition,
+} from "../../conditions.ts";
 import { timestamp } from "../../../resources/timestamp.ts";
 import { HAS_DATA_NEXT_STEP, otherRestoreHold, type RestoreInput } from "../plans/restore-plan.ts";
 
@@ -83,7 +90,7 @@ export function restoredOf(input: RestoreInput): ConditionState | null {
 /** `Ready` of a Cluster whose restore has not loaded every partition; null otherwise, also while one topic loads. */
 export function unrestoredOf(input: RestoreInput): ConditionState | null {
   // A spec.restore that is added to a serving Cluster, as by a reverted commit, does not stop it from serving.
-  const isServing = conditionOf(input.cluster, "Ready")?.status === "True";
+  const isServing = hasBeenReady(input.cluster);
   const phase = input.status?.restore?.phase ?? null;
   if (isServing && phase !== "Pending" && phase !== "Loading") return null;
   if (phase === null && input.cluster.spec.restore === undefined) return null;
