@@ -6,6 +6,7 @@ import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
 import { nodeFlagsOf } from "#contract/node-flags.ts";
+import { controllerConfigOf } from "#contract/size-defaults.ts";
 import {
   CLUSTER_FILE,
   type ClusterFile,
@@ -372,7 +373,6 @@ export class LocalCluster {
     const own = { ...resources?.cluster?.spec.config, ...this.#options.config };
     const config = clusterConfig(own, {
       brokers: this.#scaling.desired,
-      running: this.#ports.kafka.length,
       isForTests: isTemporary || isContainer,
     });
     const controller = { host: LOCAL_HOST, port: this.#ports.controller };
@@ -387,7 +387,7 @@ export class LocalCluster {
         clusterId,
         dataFolder: dataFolder("controller"),
         http: controller,
-        ...this.#moves.controllerOptions(config),
+        ...this.#moves.controllerOptions(controllerConfigOf(config, { own })),
         recover: this.#options.recovers,
         ...shown,
         brokers: places,

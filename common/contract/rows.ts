@@ -73,7 +73,7 @@ export interface PartitionRow {
   readonly missingEnd?: Offset | undefined;
   /** The leader of this epoch has missed a deletion of records, and advances its log start before it serves. */
   readonly missedDeletion?: { readonly leaderEpoch: LeaderEpoch; readonly logStart: Offset } | undefined;
-  /** `min.insync.replicas`, or the size of the target assignment when that is less. */
+  /** The effective `min.insync.replicas`, at most the size of the target assignment (controller/machine/min-isr.ts). */
   readonly minIsr: number;
   /** `flush.messages=1` is in force, and every ISR member has synced its whole log. */
   readonly synced: boolean;

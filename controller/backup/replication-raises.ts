@@ -12,7 +12,7 @@ interface RaiseLinks {
   moveOptions(): MoveOptions;
 }
 
-/** Gives restored topics their replication factor back when brokers are added. It has a timer only while it can. */
+/** Adds replicas to restored and internal topics when brokers are added. It has a timer only while it can. */
 export class ReplicationRaises {
   readonly #clock: Clock;
   readonly #links: RaiseLinks;
@@ -28,7 +28,7 @@ export class ReplicationRaises {
 
   start(): void {
     const { state } = this.#links.queue;
-    if (this.#isStopped || this.#timer !== null || (state.restore === null && state.backup === null)) return;
+    if (this.#isStopped || this.#timer !== null) return;
     if (raisableTopics(state).length > 0) this.#timer = this.#clock.after(TICK_MS, () => void this.#step());
   }
 

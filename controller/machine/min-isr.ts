@@ -1,22 +1,49 @@
 import { topicValue } from "#contract/config-values.ts";
+import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
+import { defaultMinIsrFor, FULL_FACTOR, MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { type State, topicLayers } from "./state.ts";
 
-/** `min.insync.replicas` as it is in force for a topic. */
-export const minInsyncReplicasOf = (state: State, topic: TopicRow): number =>
-  Number(topicValue("min.insync.replicas", topic.config, topicLayers(state)));
+/** `min.insync.replicas` of a topic. */
+export interface MinIsrSetting {
+  readonly value: number;
+  /** Neither the topic nor the cluster sets the key, so `value` changes with the cluster's size. */
+  readonly isDefault: boolean;
+  readonly isInternal: boolean;
+}
+
+export function minIsrSettingOf(state: State, topic: TopicRow): MinIsrSetting {
+  const layers = topicLayers(state);
+  return {
+    value: Number(topicValue(MIN_ISR_KEY, topic.config, layers)),
+    isDefault: ![topic.config, layers.cluster, state.staticConfig].some((config) => MIN_ISR_KEY in config),
+    isInternal: isCoordinatorTopic(topic.name),
+  };
+}
+
+/** `minIsr` is absent for the partitions of a new topic. */
+type Sized = Pick<PartitionRow, "replicas" | "adding" | "removing"> & { readonly minIsr?: number | undefined };
 
 /**
- * min(min.insync.replicas, size of the target assignment): what stands in the row. While a partition is reassigned the
- * smaller of both assignments counts: a growing one must not refuse writes until the copies are made.
+ * The min ISR of a row, which brokers of every version enforce. It is capped at the number of replicas. During a
+ * reassignment the smaller assignment counts: a growing partition must not reject writes until the copies are made.
  */
-export const minIsrOf = (
-  minInsyncReplicas: number,
-  { replicas, adding, removing }: Pick<PartitionRow, "replicas" | "adding" | "removing">,
-): number => {
-  const leastReplicas = replicas.length - Math.max(adding.length, removing.length);
-  return Math.max(1, Math.min(minInsyncReplicas, leastReplicas));
-};
+export function minIsrOf(setting: MinIsrSetting, row: Sized): number {
+  const factor = row.replicas.length - Math.max(row.adding.length, row.removing.length);
+  const wanted = setting.isDefault ? defaultFor(setting, row, factor) : setting.value;
+  return Math.max(1, Math.min(wanted, factor));
+}
+
+/**
+ * An existing partition keeps its min ISR when the default changes: a higher one could block its writes after one
+ * failure, and a lower one would weaken `acks=all`. With three replicas it can afford the higher default. It gets the
+ * lower default when its replication factor is lowered; so does an internal topic, which has no owner to decide.
+ */
+function defaultFor({ value, isInternal }: MinIsrSetting, row: Sized, factor: number): number {
+  const current = Math.min(row.minIsr ?? value, defaultMinIsrFor(FULL_FACTOR));
+  if (factor >= FULL_FACTOR) return Math.max(current, value);
+  return isInternal || row.removing.length > row.adding.length ? Math.min(current, value) : current;
+}
 
 /**
  * The row under another minIsr. When minIsr falls, an ISR that was too small may suffice again: the high watermark

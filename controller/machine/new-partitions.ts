@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, leaderEpoch, NO_BROKER, partitionEpoch, partitionIndex } from "#base/ids.ts";
 import { compactRow } from "#contract/packed-partitions.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
-import { minInsyncReplicasOf, minIsrOf } from "./min-isr.ts";
+import { minIsrOf, minIsrSettingOf } from "./min-isr.ts";
 import { hasLeader, isAlive, isAvailable, type State } from "./state.ts";
 
 /** Every broker holds the rows of all partitions, and the controller has to read them all when it takes over. */
@@ -30,6 +30,8 @@ export function newPartition(
   const { replicas } = place;
   const isr = replicas.filter((broker) => isAlive(state, broker));
   const leader = isr.find((broker) => isAvailable(state, broker)) ?? isr[0] ?? NO_BROKER;
+  // A partition that is added to a topic gets the min ISR of the existing partitions.
+  const minIsr = state.partitions.get(topic.topicId)?.[0]?.minIsr;
   const row: PartitionRow = {
     topicId: topic.topicId,
     partition: partitionIndex(place.partition),
@@ -43,7 +45,7 @@ export function newPartition(
     isr,
     elr: [],
     lost: [],
-    minIsr: minIsrOf(minInsyncReplicasOf(state, topic), { replicas, adding: [], removing: [] }),
+    minIsr: minIsrOf(minIsrSettingOf(state, topic), { replicas, adding: [], removing: [], minIsr }),
     synced: false,
   };
   return compactRow(hasLeader(row) ? row : { ...row, elr: replicas });

@@ -6,7 +6,7 @@ import { replicaShortageOf } from "#contract/removed-copies.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { moveThrottleOf } from "#contract/throttles.ts";
 import { settleMembership } from "./elr.ts";
-import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "./min-isr.ts";
+import { minIsrOf, minIsrSettingOf, withMinIsr } from "./min-isr.ts";
 import { nextLeaderEpoch, revised } from "./partition-election.ts";
 import { hasLeader, type State } from "./state.ts";
 
@@ -98,7 +98,7 @@ function inOrder(before: PartitionRow, after: PartitionRow): PartitionRow {
 }
 
 function sized(row: PartitionRow, state: State): PartitionRow {
-  const minIsr = minIsrOf(minInsyncReplicasOf(state, state.topics.get(row.topicId)!), row);
+  const minIsr = minIsrOf(minIsrSettingOf(state, state.topics.get(row.topicId)!), row);
   return minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
 }
 

@@ -36,6 +36,7 @@ import { NO_QUOTAS, type QuotaRow, type Quotas, withQuotaRows } from "#contract/
 import type { RestoreRow } from "#contract/restore.ts";
 import { NO_SECURITY, type Security, type SecurityRows, securityRowsOf, withSecurityRows } from "#contract/security.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
+import { withDefaultMinIsr } from "#contract/size-defaults.ts";
 import type { History } from "./history.ts";
 import { type Holdings, HoldingsDraft } from "./holdings.ts";
 
@@ -289,7 +290,7 @@ export const hasLeader = (row: PartitionRow): boolean => row.leader !== NO_BROKE
 export const topicLayers = (state: State): BrokerConfigLayers => ({
   broker: {},
   cluster: state.brokerConfigs.get("") ?? {},
-  static: state.staticConfig,
+  static: withDefaultMinIsr(state.staticConfig),
 });
 
 export const topicConfigOf = (state: State, topic: TopicRow): TopicConfig =>

@@ -2,6 +2,7 @@ import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { storeLocation } from "#contract/object-store-settings.ts";
 import { processHostOf } from "#contract/process-host.ts";
 import { ADMIN_PRINCIPAL } from "#contract/users.ts";
+import { controllerConfigOf, sizeDefaults } from "#contract/size-defaults.ts";
 import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import type { ClusterSpec } from "../resources/cluster.ts";
 import { HTTP_API_PORT } from "../resources/http-api.ts";
@@ -61,24 +62,16 @@ export const dynamicConfig = (config: Config): Record<string, string> =>
   Object.fromEntries(Object.entries(config).filter(([key]) => isDynamic(key)));
 
 /**
- * What a cluster of this size is started with where its author is silent. Not part of the hash that rolls brokers:
- * what a topic is created with is decided by the controller, which learns of a new size at once, and of
- * `__consumer_offsets` by the broker that is first asked for a group, long before sizes change.
+ * The brokers' static config. The size defaults are not part of the hash that rolls brokers: the controller applies
+ * them, and learns of a new size at once.
  */
-function impliedConfig(config: Config, replicas: number): Record<string, string> {
-  const factor = Number(config["default.replication.factor"] ?? Math.min(3, replicas));
-  return {
-    "default.replication.factor": String(factor),
-    "min.insync.replicas": factor >= 3 ? "2" : "1",
-    "offsets.topic.replication.factor": String(Math.min(3, replicas)),
-  };
-}
-
-/** What the cluster's brokers and controller are started with. */
 export const staticConfig = (config: Config, replicas: number): Record<string, string> => ({
-  ...impliedConfig(config, replicas),
+  ...sizeDefaults(config, replicas),
   ...startConfig(config),
 });
+
+export const controllerConfig = (config: Config, replicas: number): Config =>
+  controllerConfigOf(staticConfig(config, replicas), { own: startConfig(config) });
 
 /** Port of the HTTP API for applications; null: it is not served. */
 export const httpApiPortOf = ({ spec: { http } }: ClusterResource): number | null =>

@@ -10,6 +10,7 @@ import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { isIncomplete, settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
+import { internalTopicsAfterGrowth } from "../internal-topic-growth.ts";
 import { checkAfterReturn } from "../log-comparison/loss-check.ts";
 import { comparesLogs } from "../offline-partitions.ts";
 import { type Circumstances, elect, revised } from "../partition-election.ts";
@@ -52,7 +53,7 @@ export function decideBrokerRegistered(state: State, event: Extract<Event, { kin
     { kind: "nextBrokerEpoch", value: epoch + 1 },
     { kind: "broker", broker: recordOf(registration, epoch, known) },
   ];
-  const consequences = known === null ? [] : consequencesOf(state, known, registration);
+  const consequences = known === null ? internalTopicsAfterGrowth(state) : consequencesOf(state, known, registration);
   const commits = registrationCommits({ consequences, entry });
   return { commits, answer: { kind: "registered", brokerEpoch: epoch } };
 }

@@ -6,7 +6,7 @@ import { circumstancesOf } from "../circumstances.ts";
 import { listsFormerReplicas } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
-import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "../min-isr.ts";
+import { minIsrOf, minIsrSettingOf, withMinIsr } from "../min-isr.ts";
 import { needsComparison } from "../offline-partitions.ts";
 import { type Circumstances, elect, revised } from "../partition-election.ts";
 import { completed, isReassigning } from "../reassignment.ts";
@@ -32,12 +32,12 @@ export function decideCircumstancesChanged(state: State): Decision {
     }
     const repaired = isCoordinatorTopic(topic.name) ? repairedTopic(topic) : topic;
     if (repaired !== topic) changes.push({ kind: "topic", row: repaired });
-    const minInsyncReplicas = minInsyncReplicasOf(state, topic);
+    const setting = minIsrSettingOf(state, topic);
     const mayBeSynced = rows.some(({ synced }) => synced) && topicConfigOf(state, topic).flushMessages === 1;
     const circumstances = circumstancesOf(state, topic);
     for (const row of rows) {
       const synced = row.synced && mayBeSynced;
-      const minIsr = minIsrOf(minInsyncReplicas, row);
+      const minIsr = minIsrOf(setting, row);
       if (synced === row.synced && minIsr === row.minIsr && isSteady(state, row, circumstances)) continue;
       const next = fitted(state, { circumstances, minIsr, synced }, row);
       if (next !== row) changes.push({ kind: "partition", row: next });

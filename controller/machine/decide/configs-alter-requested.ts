@@ -9,7 +9,7 @@ import { applyAll, draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";
 import type { Decision } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "../min-isr.ts";
+import { minIsrOf, minIsrSettingOf, withMinIsr } from "../min-isr.ts";
 import { unsetsThrottle, withoutMoveThrottles } from "../move-throttles.ts";
 import { revised } from "../partition-election.ts";
 import { plaintextProblem } from "../plaintext.ts";
@@ -58,7 +58,8 @@ export function decideConfigsAlterRequested(
   );
   const unthrottled = isUnset ? withoutMoveThrottles(draft) : [];
   applyAll(draft, unthrottled);
-  return { commits: [...commits, [...released, ...unthrottled, ...minIsrRows(touched, draft), ...settings]], answer };
+  const resized = minIsrRows(touched, { before: state, after: draft });
+  return { commits: [...commits, [...released, ...unthrottled, ...resized, ...settings]], answer };
 }
 
 function alter(state: State, asked: Asked): Change | Problem {
@@ -133,12 +134,14 @@ function loosenedRows(topics: readonly TopicRow[], { before, after }: { before: 
   return changes;
 }
 
-function minIsrRows(topics: readonly TopicRow[], after: State): Change[] {
+function minIsrRows(topics: readonly TopicRow[], { before, after }: { before: State; after: State }): Change[] {
   const changes: Change[] = [];
   for (const topic of topics) {
-    const minInsyncReplicas = minInsyncReplicasOf(after, topic);
+    const setting = minIsrSettingOf(after, topic);
+    // When the key is unset, partitions get the default of a new topic, and do not keep the value that was set.
+    const wasDefault = minIsrSettingOf(before, before.topics.get(topic.topicId)!).isDefault;
     for (const row of after.partitions.get(topic.topicId) ?? []) {
-      const minIsr = minIsrOf(minInsyncReplicas, row);
+      const minIsr = minIsrOf(setting, wasDefault ? row : { ...row, minIsr: undefined });
       if (minIsr !== row.minIsr) changes.push({ kind: "partition", row: revised(row, withMinIsr(row, minIsr)) });
     }
   }

@@ -92,11 +92,14 @@ export function nameProblem(state: State, name: string): Problem | null {
 function asWritten(state: State, topic: NewTopic): NewTopic {
   if (!isCoordinatorTopic(topic.name)) return topic;
   const { partitionCount, replicationFactor, config } = newCoordinatorTopic(topic.name, clusterConfigOf(state));
+  // Scaling restarts no broker, so a broker may request the defaults of the cluster's former size.
+  const knowsSize = "offsets.topic.replication.factor" in state.staticConfig && replicationFactor <= state.brokers.size;
+  const isOutdated = knowsSize && topic.assignments === null && topic.replicationFactor !== replicationFactor;
   return {
     ...topic,
     partitionCount: topic.partitionCount === -1 ? partitionCount : topic.partitionCount,
-    replicationFactor: topic.replicationFactor === -1 ? replicationFactor : topic.replicationFactor,
-    config: withFixedConfig(topic.name, { ...config, ...topic.config }),
+    replicationFactor: topic.replicationFactor === -1 || isOutdated ? replicationFactor : topic.replicationFactor,
+    config: withFixedConfig(topic.name, isOutdated ? { ...topic.config, ...config } : { ...config, ...topic.config }),
   };
 }
 

@@ -3,7 +3,7 @@ import type { ClusterControl } from "../../ports/cluster-control.ts";
 import type { ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type KubernetesObject, type ObjectName, objectNameOf } from "../../ports/kubernetes.ts";
 import { secretText } from "../../specs/certificates.ts";
-import { staticConfig } from "../../specs/broker-json.ts";
+import { controllerConfig } from "../../specs/broker-json.ts";
 import { type ClusterResource, isPaused, partitionCountOf } from "../../specs/custom-resources.ts";
 import { balancingOptionsOf } from "../../resources/balancing.ts";
 import { isSecurityLevel, type SecurityLevel } from "../../resources/cluster-security.ts";
@@ -154,7 +154,7 @@ export class ControlLink {
     const { controller: _, ...owner } = ownerOf(cluster);
     const control = this.#ports.controls.ensure(objectNameOf(cluster), {
       clusterId: typeof clusterId === "string" ? clusterId : at.leftovers.clusterId,
-      config: staticConfig(acceptConfig(cluster, at.configMap).config, cluster.spec.replicas),
+      config: controllerConfig(acceptConfig(cluster, at.configMap).config, cluster.spec.replicas),
       backup: this.#backupOptions(cluster, at.configMap),
       moves: {
         balancing: balancingOptionsOf(cluster.spec.balancing),
