@@ -230,6 +230,31 @@ describe("with transactions, compaction in the object store", () => {
     expect(await scene.read()).toBe("");
   });
 
+  test("keeps a committed record that has replaced a value, although its lost marker becomes an abort", async () => {
+    const config = { "remote.log.segment.bytes": "100000" };
+    const scene = await CompactedScene.start({ brokers: [1, 2], topic: EAGER, config });
+    const [one, other] = [newProducer(1), newProducer(2)];
+    scene.write("a=1");
+    scene.write("a=2", one);
+    scene.write("b=1", other);
+    scene.write("c=1", one);
+    await scene.run(SETTLE_MS);
+    scene.kill(2);
+    await scene.setRows({ isr: scene.rows[0]!.isr.slice(0, 1) });
+    scene.end(one, "commit");
+    await scene.run(SETTLE_MS);
+    expect(scene.manifest().cleanedEnd).toBe(2);
+    scene.kill(1);
+    await scene.elect(2, [2], { awaitsStore: true });
+    await scene.start(2);
+    await scene.run(SETTLE_MS);
+    await scene.setRows({ awaitsStore: undefined as never });
+    scene.end(other, "commit");
+    await scene.run(SETTLE_MS);
+    expect(scene.manifest().cleanedEnd).toBe(6);
+    expect(await scene.read()).toBe("a=2 b=1");
+  });
+
   test("keeps a marker while an earlier remote segment has a record of its transaction", async () => {
     const scene = await CompactedScene.start({ topic: EAGER });
     const producer = newProducer(1);

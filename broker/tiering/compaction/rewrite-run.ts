@@ -85,7 +85,7 @@ export class RewriteRun {
         end = segment.endOffset;
         continue;
       }
-      const { aborted } = await this.#transfers.download([segment]);
+      const { abortedRanges } = await this.#transfers.download([segment]);
       this.#parts.check();
       const found = await compactor.findKeys({
         folder: SCRATCH_DIRECTORY,
@@ -95,7 +95,7 @@ export class RewriteRun {
         continues,
         keyBytesMax: config.logCleanerDedupeBufferBytes,
         hashKey,
-        aborted: packAborted(aborted),
+        aborted: packAborted(abortedRanges),
         bytesPerSecond: config.logCleanerIoBytesPerSecondMax,
       });
       this.readBytes += found.readBytes;
@@ -128,7 +128,7 @@ export class RewriteRun {
       // Nothing reads the indexes of a scratch file.
       indexIntervalBytes: Number.MAX_SAFE_INTEGER,
       rememberedOfProducers: replica.log.producers.oldestOffsets(),
-      aborted: packAborted(downloaded.aborted),
+      aborted: packAborted(downloaded.abortedRanges),
     });
     this.readBytes += result.readBytes;
     if (result.kind === "same") return { sources, outputs: sources };

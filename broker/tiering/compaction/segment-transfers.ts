@@ -1,7 +1,7 @@
 import { backoffMs } from "#base/backoff.ts";
 import { sleep } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
-import type { Offset } from "#base/ids.ts";
+import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { logName } from "../../storage/files/file-names.ts";
 import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
@@ -32,7 +32,13 @@ export interface TransferParts {
 export interface Downloaded {
   readonly segments: readonly RemoteSegment[];
   readonly files: readonly ScratchFile[];
+  /** For the footer of a remote segment that joins them. */
   readonly aborted: readonly AbortedTransaction[];
+  /**
+   * For the compactor: each footer's aborted transactions, limited to the offsets of its remote segment. Footers may
+   * disagree after an election has lost a marker. A batch has the outcome that consumers read in its own footer.
+   */
+  readonly abortedRanges: readonly AbortedTransaction[];
   /** The producer state at the end of the last one. */
   readonly producerSnapshot: Uint8Array;
 }
@@ -53,6 +59,7 @@ export class SegmentTransfers {
     const { context, replica } = rewrite.term;
     const files: ScratchFile[] = [];
     const aborted = new Map<string, AbortedTransaction>();
+    const abortedRanges: AbortedTransaction[] = [];
     let producerSnapshot: Uint8Array = new Uint8Array();
     await scratch.clear();
     for (const segment of segments) {
@@ -64,6 +71,8 @@ export class SegmentTransfers {
         for (const one of abortedBetween(footer.index, { from: segment.baseOffset, to: segment.endOffset })) {
           // The later footer wins: a marker that an election has lost was appended again at another offset.
           aborted.set(`${one.producerId}/${one.firstOffset}`, one);
+          const firstOffset = higherOffset(one.firstOffset, segment.baseOffset);
+          abortedRanges.push({ ...one, firstOffset, lastOffset: lowerOffset(one.lastOffset, segment.endOffset) });
         }
         producerSnapshot = footer.producerSnapshot;
       } catch (error) {
@@ -72,7 +81,7 @@ export class SegmentTransfers {
       }
       files.push({ name, sizeBytes: segment.sizeBytes });
     }
-    return { segments, files, aborted: [...aborted.values()], producerSnapshot };
+    return { segments, files, aborted: [...aborted.values()], abortedRanges, producerSnapshot };
   }
 
   /** One downloaded remote segment from the batch with `logStart` on. Null if that is its first batch. */
