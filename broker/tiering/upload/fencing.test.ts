@@ -142,6 +142,30 @@ describe("a leader that awaits the store", () => {
     expect(await log.abortedBetween(log.localStart, log.logEnd)).toHaveLength(isCommit ? 0 : 1);
   });
 
+  test("waits for a missing footer before it decides the outcome of a transaction", async () => {
+    const scene = await TieredScene.start({ brokers: [1, 2] });
+    scene.append(1, { producer: { id: 7, epoch: 0, baseSequence: 0 }, isTransactional: true });
+    await scene.produce(4);
+    scene.kill(2);
+    await scene.setRows({ isr: scene.rows[0]!.isr.slice(0, 1) });
+    scene.endTransaction(7, { isCommit: true });
+    await scene.run(300);
+    scene.kill(1);
+    const key = scene.keysOf("segment")[0]!;
+    const object = scene.bucket.objects.get(key)!;
+    scene.bucket.objects.delete(key);
+    await scene.elect(2, [2], { awaitsStore: true });
+    await scene.start(2);
+    await scene.run(1000);
+    expect(scene.reports("storeChecked")).toEqual([]);
+    scene.bucket.objects.set(key, object);
+    await scene.run(5000);
+    await clearMark(scene);
+    const { log, lastStableOffset } = scene.replica();
+    expect(lastStableOffset).toBe(6);
+    expect(await log.abortedBetween(log.localStart, log.logEnd)).toEqual([]);
+  });
+
   test("keeps a log that continues the manifest", async () => {
     const scene = await TieredScene.start();
     await scene.produce(6);
