@@ -166,6 +166,20 @@ describe("a purge", () => {
     expect(scene.reports("storePurged")).toEqual([]);
   });
 
+  test("deletes a late put although a fenced broker never returns", async () => {
+    const scene = await TieredScene.start({ brokers: [1, 2] });
+    const late = scene.store().hold({ operation: "put", key: "/segments/" });
+    await scene.produce(4);
+    scene.kill(2);
+    scene.setBroker(2, { isFenced: true });
+    await scene.setTopic({ tiering: { isEnabled: false, epoch: 1, generation: "b2", purges: ["a1"] } });
+    await scene.run(1000);
+    late.end();
+    await scene.run(SWEEP_MS + 1000);
+    expect(scene.bucket.keys("/a1/")).toEqual(scene.keysOf("claim"));
+    expect(scene.reports("storePurged")).toEqual([]);
+  });
+
   test("keeps the claims that fence a deposed leader until that leader has stopped", async () => {
     const scene = await TieredScene.start({ brokers: [1, 2] });
     await scene.produce(4);

@@ -1,15 +1,16 @@
 import type { TopicId } from "#base/ids.ts";
 import type { UploadContext } from "../upload/upload-context.ts";
 
-/** A pass lists all objects of its generation, so it is rare while a disabled backup keeps them. */
-const KEPT_PERIOD_MS_MAX = 3_600_000;
+/** A pass lists a whole generation, so it is rare while a disabled backup or a fenced broker delays the purge. */
+const WAIT_PERIOD_MS_MAX = 3_600_000;
 
 interface Purge {
   readonly topicId: TopicId;
   readonly generation: string;
   /** No broker may still believe that it leads a partition of the generation. */
   areWritersStopped: boolean;
-  isDeleted: boolean;
+  /** When the last pass ended. */
+  passMs: number | null;
   /** When a pass that began after the writers had stopped last deleted objects, or first found none. */
   quietSinceMs: number | null;
   isDone: boolean;
@@ -37,7 +38,7 @@ export class Purger {
     if (cluster.lowestUnfencedBroker !== this.#context.me) return;
     const add = (topicId: TopicId, generation: string, areWritersStopped: boolean): void => {
       const key = `${topicId}/${generation}`;
-      const purge = known.get(key) ?? { topicId, generation, isDeleted: false, quietSinceMs: null, isDone: false };
+      const purge = known.get(key) ?? { topicId, generation, passMs: null, quietSinceMs: null, isDone: false };
       // A broker that is fenced now may not have heard of the purge.
       if (!areWritersStopped) purge.quietSinceMs = null;
       this.#purges.set(key, Object.assign(purge, { areWritersStopped }));
@@ -66,7 +67,7 @@ export class Purger {
     if (purge === undefined) return;
     const { topicId, generation, areWritersStopped } = purge;
     const wasEmpty = await this.#deleteObjects(purge);
-    purge.isDeleted = true;
+    purge.passMs = clock.monotonic();
     if (!areWritersStopped || !purge.areWritersStopped) return;
     purge.isDone = wasEmpty && purge.quietSinceMs !== null;
     purge.quietSinceMs = clock.monotonic();
@@ -99,11 +100,14 @@ export class Purger {
     }
   }
 
-  #isDue({ isDone, isDeleted, isKept, areWritersStopped, quietSinceMs }: Purge): boolean {
-    if (isDone || (isDeleted && !areWritersStopped)) return false;
+  #isDue({ isDone, passMs, isKept, areWritersStopped, quietSinceMs }: Purge): boolean {
+    if (isDone) return false;
     const { clock, config, isBackedUp } = this.#context;
     const { remoteDeleteDelayMs, remoteOrphanCheckIntervalMs } = config();
-    const keptMs = isKept && !isBackedUp() ? Math.min(remoteOrphanCheckIntervalMs, KEPT_PERIOD_MS_MAX) : 0;
-    return quietSinceMs === null || clock.monotonic() - quietSinceMs >= Math.max(remoteDeleteDelayMs, keptMs);
+    // A fenced broker may never return, so the deletion of late puts does not wait for that broker.
+    const sinceMs = areWritersStopped ? quietSinceMs : passMs;
+    const isWaiting = !areWritersStopped || (isKept && !isBackedUp());
+    const waitMs = isWaiting ? Math.min(remoteOrphanCheckIntervalMs, WAIT_PERIOD_MS_MAX) : 0;
+    return sinceMs === null || clock.monotonic() - sinceMs >= Math.max(remoteDeleteDelayMs, waitMs);
   }
 }
