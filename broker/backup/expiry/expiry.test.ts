@@ -2,6 +2,7 @@ import { expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { DeletionRow, TopicRow } from "#contract/rows.ts";
+import { objectNameOf } from "../../remote/format/object-keys.ts";
 import { batchOf } from "../../storage/testing/log-fixture.ts";
 import { openPoint } from "../catalog/resolve.ts";
 import { chunkOf, entryOf, runOf, TOPIC_ID, WINDOW_MS, WrittenBackup } from "../catalog/testing/written-backup.ts";
@@ -209,6 +210,24 @@ test("a dropped history expires with its abandoned uploads, but an upload after 
   await scene.written.point([entryOf([], { logStart: 1 })]);
   await scene.after(10 * WINDOW_MS);
   expect(store.keys("/topics/")).toEqual([partition.keyOf(1)]);
+});
+
+test("backup's abandoned upload expires once a later manifest of tiered storage is the history", async () => {
+  const scene = sceneOf("ee");
+  scene.state.topic = tiered();
+  const { partition, store, backup } = scene.written;
+  partition.append([batchOf(["a"])]);
+  const { modifiedMs } = store.objects.get(store.keys("/manifests/").at(-1)!)!;
+  const entry = entryOf([], { history: scene.written.history });
+  const [earlier, later] = [1, 2].map((sequence) => {
+    const name = objectNameOf({ leaderEpoch: entry.leaderEpoch, sequence, writer: "cc" });
+    return backup.historyKeys.segment(partition, { generation: "ee", name });
+  });
+  store.objects.set(earlier!, { bytes: new Uint8Array(1), modifiedMs: modifiedMs - 1 });
+  store.objects.set(later!, { bytes: new Uint8Array(1), modifiedMs: modifiedMs + 1 });
+  await scene.written.point([entry]);
+  await scene.after(10 * WINDOW_MS);
+  expect(store.keys("/ee/0/segments/")).toEqual([later]);
 });
 
 test("an abandoned upload before a partition's only manifest expires", async () => {

@@ -3,7 +3,7 @@ import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import { BadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
 import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
 import { compareNames, isSameManifest } from "../../remote/format/object-keys.ts";
-import type { FoundObject } from "../../remote/store/list-all.ts";
+import { type FoundObject, listAll } from "../../remote/store/list-all.ts";
 import { type NamedInPartition, NamedObjects } from "../catalog/named-objects.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
@@ -47,8 +47,12 @@ export class HistoryGarbage {
     const endedBelow = isAbandoned ? Infinity : (anchor ?? entry!).leaderEpoch;
     const precedes = (one: FoundObject): boolean =>
       anchor !== null && isBefore(one, anchor, Math.min(anchorMs, this.#settledMs));
+    // A leader discards its unfinished history when it takes a manifest of tiered storage.
+    const tieredMs = use === "backup" && anchor === null ? await this.#manifestTimeOf(entry) : -Infinity;
+    const isDiscarded = (one: FoundObject): boolean => one.leaderEpoch === endedBelow && one.modifiedMs < tieredMs;
     const isOfEndedTerm = (one: FoundObject): boolean =>
-      isSettled(one) && (one.leaderEpoch < endedBelow || (one.writer !== anchor?.writer && precedes(one)));
+      isSettled(one) &&
+      (one.leaderEpoch < endedBelow || isDiscarded(one) || (one.writer !== anchor?.writer && precedes(one)));
     const isExpired = (one: FoundObject): boolean => {
       // Only the purger knows when the claims of a purged generation no longer fence a leader.
       if (one.kind === "claim") return use !== "purged" && isOfEndedTerm(one);
@@ -77,6 +81,15 @@ export class HistoryGarbage {
     const dropped = [...ofLiveTerm.filter(isSuperseded), ...(await this.#namedBy(expired, others))];
     // The manifests before an unreadable one stay, because a later pass finds their remote segments only through them.
     return keysOf([...orphans, ...dropped, ...expired.filter((one) => !named.has(one))]);
+  }
+
+  /** When the entry's manifest was stored, by the store's clock; −Infinity without one. */
+  async #manifestTimeOf(entry: PartitionBackup | undefined): Promise<number> {
+    const id = entry?.history?.manifest;
+    if (entry === undefined || id === undefined) return -Infinity;
+    const { store, historyKeys: keys } = this.#backup;
+    const manifests = await listAll({ store, keys }, { prefix: keys.manifestsPrefix(entry, id.generation) });
+    return manifests.find((one) => isSameManifest(one, id))?.modifiedMs ?? -Infinity;
   }
 
   /** The highest manifest, if it has no remote segments. No entry names it, but every later leader continues it. */
