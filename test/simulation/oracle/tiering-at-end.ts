@@ -5,8 +5,15 @@ import { checkLogStart } from "./invariant-19-local-log-start.ts";
 import type { MirroredManifest } from "./remote-records.ts";
 import type { TieringOracle } from "./tiering.ts";
 
+interface StoreFacts {
+  /** The keys that restore points and pins name. */
+  readonly named: ReadonlySet<string>;
+  /** By prefix: the keys that were lost during its last list. */
+  readonly unlisted: ReadonlyMap<string, readonly string[]>;
+}
+
 /** What tiered storage has yet to do after the last fault; null if nothing is left. */
-export function notTiered(facts: Facts, oracle: TieringOracle, named: ReadonlySet<string>): string | null {
+export function notTiered(facts: Facts, oracle: TieringOracle, { named, unlisted }: StoreFacts): string | null {
   const needed = new Set(named);
   for (const partition of facts.partitions.values()) {
     const tiering = oracle.tieringOf(partition);
@@ -19,10 +26,23 @@ export function notTiered(facts: Facts, oracle: TieringOracle, named: ReadonlySe
     if (facts.partition(topicId, 0).isDeleted) continue;
     if (config["remote.storage.enable"] === "true" && tiering?.isEnabled !== true) return `topic ${name} is not tiered`;
     const prefixes = tiering?.purges.map((generation) => oracle.store.keys.generationPrefix(topicId, generation)) ?? [];
+    // Brokers cannot tell a broker that is gone from a partitioned leader, so the claims stay, and nothing else.
+    if (facts.goneBrokers.size > 0) {
+      const keys = oracle.store.existing.values().filter((key) => prefixes.some((prefix) => key.startsWith(prefix)));
+      for (const key of keys) if (oracle.store.keys.parse(key)?.kind === "claim") needed.add(key);
+      continue;
+    }
     const mustPurge = prefixes.some((prefix) => !named.values().some((key) => key.startsWith(prefix)));
     if (mustPurge) return `topic ${name} still lists generations to purge`;
   }
-  const orphan = oracle.store.existing.values().find((key) => !needed.has(key) && !oracle.isInherited(key));
+  // Only a purge lists a whole generation. No row permits the deletion of an object that returns after the purge.
+  const hasReturnedLate = (key: string): boolean => {
+    const { topicId, generation } = oracle.store.keys.parse(key)!;
+    return unlisted.get(oracle.store.keys.generationPrefix(topicId, generation))?.includes(key) === true;
+  };
+  const orphan = oracle.store.existing
+    .values()
+    .find((key) => !needed.has(key) && !oracle.isInherited(key) && !hasReturnedLate(key));
   return orphan === undefined ? null : `the object ${orphan} is an orphan`;
 }
 

@@ -67,7 +67,8 @@ export class SimulatedTiering {
   /** Null once the uploads have caught up, and the store has no orphans. Restore points and pins name `named`. */
   notWhole(named: ReadonlySet<string> = new Set()): string | null {
     const { facts, tiering } = this.#cluster.oracle;
-    return this.#storeFaults.isActive ? "a fault has not ended" : notTiered(facts, tiering, named);
+    if (this.#storeFaults.isActive) return "a fault has not ended";
+    return notTiered(facts, tiering, { named, unlisted: this.#cluster.objectStore!.unlisted });
   }
 
   /** Consumers follow the log end, so only a rewind makes them read from the store. */

@@ -56,6 +56,8 @@ export class SimulatedObjectStore {
   trace: ((text: string) => void) | null = null;
   /** Brokers neither see nor delete these keys of `objects`, until they return. */
   readonly lost = new Set<string>();
+  /** By prefix: the `lost` keys that its last list has omitted. */
+  readonly unlisted = new Map<string, readonly string[]>();
   /** Every put is rejected. */
   isFull = false;
   listsByDirectory = false;
@@ -96,14 +98,7 @@ export class SimulatedObjectStore {
           this.#corrupt(client, bytesIn(this.#visible.get(key), range)),
         ),
       list: (prefix, options) =>
-        this.#call(client, { operation: "list", key: prefix }, () =>
-          pageOf(this.#visible, {
-            prefix,
-            after: options?.after,
-            pageSize: this.#pageSize,
-            byDirectory: this.listsByDirectory,
-          }),
-        ),
+        this.#call(client, { operation: "list", key: prefix }, () => this.#list(prefix, options?.after)),
       delete: (keys) => {
         const copy = [...keys];
         return this.#call(client, { operation: "delete", key: copy.join(" ") }, () => this.#delete(copy));
@@ -128,6 +123,12 @@ export class SimulatedObjectStore {
   get #visible(): Bucket {
     if (this.#mountPoint !== null) return this.#mountPoint;
     return this.lost.size === 0 ? this.objects : new Map(this.objects.entries().filter(([key]) => !this.lost.has(key)));
+  }
+
+  #list(prefix: string, after: string | undefined): ReturnType<typeof pageOf> {
+    const omitted = [...this.lost].filter((key) => key.startsWith(prefix));
+    this.unlisted.set(prefix, after === undefined ? omitted : [...(this.unlisted.get(prefix) ?? []), ...omitted]);
+    return pageOf(this.#visible, { prefix, after, pageSize: this.#pageSize, byDirectory: this.listsByDirectory });
   }
 
   /** False if the store is full. */
