@@ -65,6 +65,13 @@ export const corrected: readonly Corrected[] = [
     test: "broker/handlers/transactions/power-loss.test.ts",
   },
   {
+    title:
+      "After a lossy election, a tiered partition stays offline while the remote segment with a transaction's " +
+      "outcome is missing or damaged",
+    reason: "The leader aborted a committed transaction, although the object returned.",
+    test: "broker/tiering/upload/fencing.test.ts",
+  },
+  {
     title: "An abort in transaction version 1 waits for one fsync",
     reason: "After a power loss, the producer's next commit made aborted records visible.",
     test: "broker/handlers/transactions/power-loss.test.ts",
