@@ -111,6 +111,8 @@ class Asked {
   async #moves(): Promise<void> {
     const where = ["--topic", "orders", "--partition", "0"];
     await this.ask("reassign", "plan", "--topic", "orders", "--remove-broker", "1");
+    // Status lists `brokerConfigs` only while a key is set.
+    await this.ask("configs", "set", "--broker", "all", "leader.replication.throttled.rate=1");
     await this.ask("reassign", "start", ...where, "--replicas", "0,1", "--throttle", "1");
     await this.ask("reassign", "status");
     await this.#status();
