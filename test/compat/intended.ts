@@ -87,6 +87,11 @@ export const corrected: readonly Corrected[] = [
     test: "operator/reconcilers/topic/topic-ownership.test.ts",
   },
   {
+    title: "`reassign start --throttle` throttles only the moves that it starts, and ends with them",
+    reason: "The throttle outlived its move, and slowed every later recovery.",
+    test: "controller/moves/throttles.test.ts",
+  },
+  {
     title: "Requests to an object store honour `HTTPS_PROXY` and `HTTP_PROXY`",
     reason: "A store behind a mandatory proxy was unreachable.",
     test: "common/adapters/object-store/s3-store.test.ts",
