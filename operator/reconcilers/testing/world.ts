@@ -1,6 +1,7 @@
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { CertificateIssuer } from "../../ports/certificate-issuer.ts";
+import type { ClusterControls } from "../../ports/cluster-control.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import type { SecurityLevel } from "../../resources/cluster-security.ts";
@@ -52,7 +53,7 @@ interface StatefulSetSpec {
 
 /** An API server, a StatefulSet controller with kubelets, clusters' controllers and reconcilers, on one clock. */
 export class World {
-  readonly clock = new FakeClock();
+  readonly clock: FakeClock;
   readonly kubernetes = new FakeKubernetes();
   readonly controls = new FakeControls();
   /** Reconciles by queue and result. */
@@ -85,8 +86,15 @@ export class World {
   #pods = 0;
   #addresses = 0;
 
-  constructor(namespaces: readonly string[] = [], alsoTold?: ReconcileMeter) {
-    const { clock, kubernetes, controls, reconciles } = this;
+  /** @param hosting  real controllers, which the reconcilers then use instead of `controls`. */
+  constructor(
+    namespaces: readonly string[] = [],
+    alsoTold?: ReconcileMeter,
+    hosting?: { readonly clock: FakeClock; readonly controls: ClusterControls },
+  ) {
+    this.clock = hosting?.clock ?? new FakeClock();
+    const controls = hosting?.controls ?? this.controls;
+    const { clock, kubernetes, reconciles } = this;
     const meter: ReconcileMeter = {
       reconciled(controller, outcome) {
         const key = `${controller} ${outcome.result}`;
