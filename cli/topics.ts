@@ -5,7 +5,7 @@ import type { ClientOptions } from "./client/broker-access.ts";
 import { type TierSizes, tierReport } from "../client/admin/tiered-topics.ts";
 import { topicHealth } from "../client/admin/topic-health.ts";
 import { requestDeletion, requestPartitions, requestTopic } from "../client/admin/topic-requests.ts";
-import { EARLIEST, LATEST } from "../client/topic-metadata.ts";
+import { type KnownOffsets, knownOffsets, unknownOffsetLines } from "../client/admin/known-offsets.ts";
 import { topicPartitionKey } from "../client/topic-partition.ts";
 import { damageLines } from "./damage/damage-report.ts";
 import { damagedPartitions } from "../client/admin/damage-requests.ts";
@@ -30,6 +30,12 @@ const SIZE_COLUMNS = ["LOCAL", "REMOTE"];
 /** No cells unless a listed topic is tiered: only then are the sizes requested. */
 const sizeCells = ({ localBytes, remoteBytes = null }: Partial<TierSizes>): string[] =>
   localBytes === undefined ? [] : [localBytes, remoteBytes].map((bytes) => (bytes === null ? "-" : bytesText(bytes)));
+
+const offsetFields = ({ beginning, end, cause }: Partial<KnownOffsets> = {}) => ({
+  beginning: beginning?.toString() ?? null,
+  end: end?.toString() ?? null,
+  ...(cause && { offsetsError: cause }),
+});
 
 /** `tidemark topics list`: every topic, with how many partitions and replicas it has and what is missing. */
 export async function listTopics(options: TopicOptions): Promise<void> {
@@ -70,9 +76,9 @@ export async function showTopics(named: string | undefined, options: TopicOption
     const awaitsStore = (topic: string, partition: number): boolean =>
       tiers?.awaitingStore(topic).includes(partition) === true;
     const places = sorted.flatMap(([topic, rows]) =>
-      rows.filter(({ leader }) => leader >= 0).map(({ partition }) => ({ topic, partition })),
+      rows.filter(({ partition }) => !awaitsStore(topic, partition)).map(({ partition }) => ({ topic, partition })),
     );
-    const [beginnings, ends] = [await client.offsetsAt(places, EARLIEST), await client.offsetsAt(places, LATEST)];
+    const offsets = await knownOffsets(client, places);
     const damaged = await damagedPartitions(client, named ?? null);
     const damageAt = new Map(
       damaged.map(({ replicas, noIntactCopy, ...at }) => [
@@ -84,8 +90,7 @@ export async function showTopics(named: string | undefined, options: TopicOption
       topic,
       partitions: rows.map((row) => ({
         ...row,
-        beginning: beginnings.get(topicPartitionKey({ topic, ...row }))?.toString() ?? null,
-        end: ends.get(topicPartitionKey({ topic, ...row }))?.toString() ?? null,
+        ...offsetFields(offsets.get(topicPartitionKey({ topic, ...row }))),
         ...tiers?.partitionSizes(topic, row.partition),
         ...(awaitsStore(topic, row.partition) && { awaitsStore: true }),
         ...damageAt.get(topicPartitionKey({ topic, ...row })),
@@ -108,6 +113,7 @@ export async function showTopics(named: string | undefined, options: TopicOption
     if (named === undefined) print(options.output, { json: found, rows });
     else print(options.output, { json: found[0], rows: rows.map((row) => row.slice(1)) });
     if (options.output === "json") return;
+    for (const line of unknownOffsetLines(offsets.values())) process.stdout.write(`\n${printable(line)}\n`);
     const waiting = sorted.flatMap(([topic]) => tiers?.awaitingStore(topic).map((one) => `${topic}-${one}`) ?? []);
     if (waiting.length > 0)
       process.stdout.write(`\n${printable(`Waiting for the object store: ${waiting.join(", ")}`)}\n`);

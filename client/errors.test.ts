@@ -13,6 +13,6 @@ test("a nested bug is thrown as it is; an unreachable broker is not a bug", () =
 });
 
 test("an error code with an empty message is reported by its name", () => {
-  const { message, description } = new KafkaError(kafkaErrors.COORDINATOR_NOT_AVAILABLE, "");
-  expect([message, description]).toEqual(["COORDINATOR_NOT_AVAILABLE", "COORDINATOR_NOT_AVAILABLE"]);
+  const { message, description } = new KafkaError(kafkaErrors.NON_EMPTY_GROUP, "");
+  expect([message, description]).toEqual(["NON_EMPTY_GROUP", "NON_EMPTY_GROUP"]);
 });

@@ -1,7 +1,9 @@
 import { isRetriableCode, type KafkaErrorName, kafkaErrorName } from "#base/error-codes.ts";
 import { isTidemarkError } from "#base/errors.ts";
 
-/** For errors that a producer reports, and that brokers may send without a message. */
+const SEE_INTERNAL_TOPICS = "see the internal topics in `tidemark topics list`";
+
+/** For errors that users see, and that brokers may send without a message. */
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   CORRUPT_MESSAGE: "the batch failed its CRC check or is otherwise corrupt",
   UNKNOWN_TOPIC_OR_PARTITION: "the broker does not know the topic or partition",
@@ -15,6 +17,14 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   INVALID_TIMESTAMP: "a record's timestamp is outside the range that the topic accepts",
   KAFKA_STORAGE_ERROR: "the broker cannot access the partition's files",
   INVALID_RECORD: "a record failed the broker's validation",
+  OFFSET_NOT_AVAILABLE:
+    "a new leader cannot confirm its offsets until min.insync.replicas replicas are in sync; " +
+    "start the brokers that are down",
+  COORDINATOR_NOT_AVAILABLE: `the coordinator is unavailable; ${SEE_INTERNAL_TOPICS}`,
+  COORDINATOR_LOAD_IN_PROGRESS: `the coordinator is loading, or waits for its followers; ${SEE_INTERNAL_TOPICS}`,
+  NOT_COORDINATOR:
+    "the coordinator is moving, or has too few in-sync replicas to confirm that it is still the coordinator; " +
+    SEE_INTERNAL_TOPICS,
 } satisfies Partial<Record<KafkaErrorName, string>>;
 
 /** An error code in a broker's response. `message` is the broker's error message, or else the error's name. */
@@ -57,6 +67,10 @@ export const kafkaErrorIn = (error: unknown): KafkaError | null =>
 /** Why a request failed, in one line: the name of Kafka's error, or the innermost message. */
 export const reasonOf = (error: unknown): string =>
   kafkaErrorIn(error)?.errorName ?? (errorsIn(error).at(-1)?.message.split("\n", 1)[0] || "no reason given");
+
+/** Why a request failed, for the user. Asks whether the cluster is running only if no broker sent an error code. */
+export const failureText = (error: unknown): string =>
+  kafkaErrorIn(error)?.description ?? `${reasonOf(error)}; is the cluster running?`;
 
 export const isConnectionRefused = (error: unknown): boolean =>
   errorsIn(error).some((one) => (one as NodeJS.ErrnoException).code === "ECONNREFUSED");

@@ -56,8 +56,17 @@ export interface ListedOffset extends TopicPartition {
 export async function offsetsOnLeader(
   kafka: KafkaClient,
   leader: Address,
-  { partitions, timestamp, isCommittedOnly }: OffsetQuery,
+  query: OffsetQuery,
 ): Promise<ListedOffset[]> {
+  return throwIfError(await offsetResultsOnLeader(kafka, leader, query));
+}
+
+/** Like `offsetsOnLeader`, but the caller checks the error code of each partition. */
+export async function offsetResultsOnLeader(
+  kafka: KafkaClient,
+  leader: Address,
+  { partitions, timestamp, isCommittedOnly }: OffsetQuery,
+): Promise<(ListedOffset & { readonly errorCode: number })[]> {
   const response = await kafka.send(leader, listOffsets, {
     replicaId: CONSUMER_REPLICA_ID,
     isolationLevel: isCommittedOnly ? 1 : 0,
@@ -67,12 +76,13 @@ export async function offsetsOnLeader(
       partitions: ofTopic.map(({ partition }) => ({ partitionIndex: partition, timestamp: int64Of(timestamp) })),
     })),
   });
-  return throwIfError(response).topics.flatMap(({ name: topic, partitions: found }) =>
-    found.map(({ partitionIndex: partition, offset, leaderEpoch }) => ({
+  return response.topics.flatMap(({ name: topic, partitions: found }) =>
+    found.map(({ partitionIndex: partition, offset, leaderEpoch, errorCode }) => ({
       topic,
       partition,
       offset: BigInt(offset),
       leaderEpoch,
+      errorCode,
     })),
   );
 }

@@ -230,12 +230,15 @@ class Reading {
   async #alone(): Promise<void> {
     const { start, printer } = this.#what;
     const { partition = null, follow = false } = this.#options;
-    const cursors = await this.#reader.cursors(start, { partition, follows: follow });
-    if (!follow) printer.total = recordsIn(cursors);
-    await this.#reader.read(cursors, {
+    const printing = {
       isOver: () => this.#isOver,
-      onRecords: async (records) => void (await printer.print(records)),
-    });
+      onRecords: async (records: readonly ReadRecord[]) => void (await printer.print(records)),
+      onCursors(cursors: readonly Cursor[]): void {
+        printer.total = recordsIn(cursors);
+      },
+    };
+    if (follow) await this.#reader.read(await this.#reader.cursors(start, { partition, follows: true }), printing);
+    else await this.#reader.readToEnd(start, partition, printing);
   }
 
   /** A member goes on until it is stopped, unless it is to end at the ends. */

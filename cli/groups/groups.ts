@@ -1,10 +1,14 @@
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { withAdmin } from "../client/with-admin.ts";
 import type { Committed } from "../../client/group-offsets.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
-import { endWithReader } from "../terminal/exit.ts";
+import { endWithReader, warn } from "../terminal/exit.ts";
 import { type Output, print, printLine } from "../terminal/table.ts";
 import { GroupAdmin, type GroupView, hasMembers, noSuchGroup } from "../../client/admin/group-admin.ts";
+import { knownOffsets, unknownOffsetLines } from "../../client/admin/known-offsets.ts";
+import { kafkaErrorIn } from "../../client/errors.ts";
 import { partitionsToReset, planReset } from "../../client/admin/offset-reset.ts";
 import { partitionLag } from "../../client/admin/partition-lag.ts";
 import { resetTarget } from "./reset-target.ts";
@@ -26,9 +30,13 @@ const withGroupAdmin = <T>(options: ClientOptions, use: (admin: GroupAdmin) => P
 /** `tidemark groups list`: every group, with its state. */
 export async function listGroups(options: GroupOptions): Promise<void> {
   endWithReader();
-  const groups = await withGroupAdmin(options, (admin) => admin.list());
+  const [groups, offline] = await withGroupAdmin(
+    options,
+    async (admin) => [await admin.list(), await admin.offlineCoordinatorCount()] as const,
+  );
   const rows = groups.map(({ id, state, protocolType, kind }) => [id, state, protocolType || "-", kind]);
   print(options.output, { json: groups, rows: [["GROUP", "STATE", "TYPE", "KIND"], ...rows] });
+  if (offline > 0) warn(`warning: groups may be missing: ${offline} partitions of ${OFFSETS_TOPIC} have no leader`);
 }
 
 /** One partition that a group reads or has committed for. */
@@ -39,15 +47,22 @@ interface PartitionView extends TopicPartition {
   readonly member: string | null;
 }
 
-/** `tidemark groups show`: who is in a group, what it has committed, how far it is behind. */
+/** `tidemark groups show`: members, committed offsets and lag. Prints what is known, and fails if anything is not. */
 export async function showGroup(id: string, options: GroupOptions): Promise<void> {
   endWithReader();
-  await withGroupAdmin(options, async (admin) => {
+  await withAdmin(options, async (client) => {
+    const admin = new GroupAdmin(client);
     const group = await admin.describe(id);
-    const committed = await admin.committed(id, group?.kind ?? "classic");
+    const unknown: string[] = [];
+    const committed = await admin.committed(id, group?.kind ?? "classic").catch((error: unknown) => {
+      if (group === null || !isTidemarkError(error) || kafkaErrorIn(error)?.isRetriable !== true) throw error;
+      unknown.push(`the committed offsets are unknown: ${error.message}`);
+      return [];
+    });
     if (group === null && committed.length === 0) throw noSuchGroup(id);
     const places = placesOf(group, committed);
-    const bounds = await admin.bounds(places);
+    const bounds = await knownOffsets(client, places);
+    unknown.push(...unknownOffsetLines(bounds.values()));
     const offsets = new Map(committed.map((one) => [topicPartitionKey(one), one.offset]));
     // Several members of a share group may read a partition.
     const owners = Map.groupBy(
@@ -56,15 +71,16 @@ export async function showGroup(id: string, options: GroupOptions): Promise<void
     );
     const partitions = places.map((place): PartitionView => {
       const offset = offsets.get(topicPartitionKey(place));
-      const log = bounds.get(topicPartitionKey(place));
-      const lag = offset === undefined || log === undefined ? null : partitionLag(offset, log);
+      const { beginning = null, end = null } = bounds.get(topicPartitionKey(place)) ?? {};
+      const isKnown = offset !== undefined && beginning !== null && end !== null;
+      const lag = isKnown ? partitionLag(offset, { beginning, end }) : null;
       const member =
         owners
           .get(topicPartitionKey(place))
           ?.map(({ owner }) => owner)
           .join() ?? null;
       const text = (value: bigint | null | undefined): string | null => value?.toString() ?? null;
-      return { ...place, committed: text(offset), end: text(log?.end), lag: text(lag), member };
+      return { ...place, committed: text(offset), end: text(end), lag: text(lag), member };
     });
     const { kind = "classic", state = "Empty", members = [] } = group ?? {};
     const json = { group: id, state, kind, members, partitions };
@@ -79,6 +95,7 @@ export async function showGroup(id: string, options: GroupOptions): Promise<void
       json,
       rows: [["TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER"], ...rows],
     });
+    if (unknown.length > 0) throw new TidemarkError("PEER_UNREACHABLE", `group ${id}: ${unknown.join("; ")}`);
   });
 }
 

@@ -5,7 +5,12 @@ import { endWithReader } from "../terminal/exit.ts";
 import { type Output, print, printLine } from "../terminal/table.ts";
 import { spanText } from "../terminal/units.ts";
 import { type OpenTransaction, ownerOf } from "../../client/admin/hanging-transactions.ts";
-import { isOpen, TransactionAdmin, type TransactionView } from "../../client/admin/transaction-admin.ts";
+import {
+  isOpen,
+  offlineCoordinators,
+  TransactionAdmin,
+  type TransactionView,
+} from "../../client/admin/transaction-admin.ts";
 
 interface TransactionOptions extends ClientOptions {
   readonly output: Output;
@@ -32,7 +37,7 @@ const withTransactionAdmin = <T>(options: ClientOptions, use: (admin: Transactio
 /** `tidemark transactions list`: every transactional id, with the state of its transaction. */
 export async function listTransactions(options: TransactionOptions & { readonly open?: boolean }): Promise<void> {
   endWithReader();
-  const all = await withTransactionAdmin(options, (admin) => admin.list());
+  const { found: all, offlineCount } = await withTransactionAdmin(options, (admin) => admin.listAvailable());
   const shown = options.open === true ? all.filter(isOpen) : all;
   const rows = shown.map((one) => {
     const age = isOpen(one) ? ageOf(one.startMs) : "-";
@@ -42,6 +47,7 @@ export async function listTransactions(options: TransactionOptions & { readonly 
     json: shown.map(jsonOf),
     rows: [["ID", "STATE", "OPEN FOR", "PRODUCER", "COORDINATOR"], ...rows],
   });
+  if (offlineCount > 0) throw offlineCoordinators(offlineCount);
 }
 
 /** `tidemark transactions show`: the transaction of one id, with its partitions. */
@@ -87,8 +93,15 @@ const shownHanging = (hanging: readonly OpenTransaction[]) => ({
 export async function listHanging(options: TransactionOptions & { readonly topic: string[] }): Promise<void> {
   endWithReader();
   const topics = options.topic.length === 0 ? null : options.topic;
-  const { hanging } = await withTransactionAdmin(options, (admin) => admin.findHanging(topics));
-  print(options.output, shownHanging(hanging));
+  await withAdmin(options, async (client) => {
+    const partitions = [...(await client.cluster(topics)).topics.values()].flat();
+    const offlineCount = partitions.filter(({ leader }) => leader < 0).length;
+    const { hanging } = await new TransactionAdmin(client).findHanging(topics, { skipsOffline: offlineCount > 0 });
+    print(options.output, shownHanging(hanging));
+    if (offlineCount === 0) return;
+    const says = `${offlineCount} partitions have no leader and were not searched; see \`tidemark topics list\``;
+    throw new TidemarkError("PEER_UNREACHABLE", says);
+  });
 }
 
 /** `tidemark transactions abort`: ends the open transaction of an id, or what hangs in a partition. */

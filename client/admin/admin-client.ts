@@ -95,7 +95,7 @@ export class AdminClient {
       if (denial !== null) throw new TidemarkError("REFUSED", denial, { cause: error });
       const kafkaError = kafkaErrorIn(error);
       if (kafkaError !== null) {
-        throw explain(kafkaError.errorName) ?? new TidemarkError("REFUSED", kafkaError.message, { cause: error });
+        throw explain(kafkaError.errorName) ?? new TidemarkError("REFUSED", kafkaError.description, { cause: error });
       }
       const message = `request to ${this.#name} failed: ${reasonOf(error)}; is the cluster running?`;
       throw new TidemarkError("PEER_UNREACHABLE", message, { cause: error });

@@ -1,5 +1,6 @@
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { describeGroups } from "#protocol/apis/15-describe-groups.ts";
 import { listGroups } from "#protocol/apis/16-list-groups.ts";
 import { deleteGroups } from "#protocol/apis/42-delete-groups.ts";
@@ -93,6 +94,12 @@ export class GroupAdmin {
     return [...groups.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
+  /** Partitions of `__consumer_offsets` without a leader, whose groups `list` omits. 0 if the user may not see them. */
+  async offlineCoordinatorCount(): Promise<number> {
+    const { topics } = await this.#client.call((kafka) => kafka.metadata([OFFSETS_TOPIC]));
+    return topics.flatMap(({ partitions }) => partitions).filter(({ leaderId }) => leaderId < 0).length;
+  }
+
   /** Null when there is no such group. Each type has its own request; `expected` is tried first. */
   async describe(id: string, expected: GroupKind = "classic"): Promise<GroupView | null> {
     // Only a classic group can have the empty id.
@@ -151,7 +158,8 @@ export class GroupAdmin {
     const attempt = async (): Promise<T> => {
       const answer = await this.#withCoordinator(id, send);
       if (!MOVING.has(answer.errorCode)) return answer;
-      throw new TidemarkError("PEER_UNREACHABLE", `the coordinator of group ${id} is moving; retry the command`);
+      const cause = new KafkaError(answer.errorCode);
+      throw new TidemarkError("PEER_UNREACHABLE", `group ${id}: ${cause.description}`, { cause });
     };
     return new RetryBudget(RETRY_BUDGET_MS).with(attempt, (error, isOver) => {
       if (isOver || !isTidemarkError(error) || !error.isRetriable) throw error;
@@ -301,7 +309,7 @@ const memberViewOf = (member: DescribedMember): MemberView => ({
 
 function refused(group: string, errorCode: number): TidemarkError {
   const cause = new KafkaError(errorCode);
-  return new TidemarkError("REFUSED", `group ${group}: ${denialText(cause.errorName) ?? cause.errorName}`, { cause });
+  return new TidemarkError("REFUSED", `group ${group}: ${denialText(cause.errorName) ?? cause.description}`, { cause });
 }
 
 /** @throws TidemarkError REFUSED for any other error. */

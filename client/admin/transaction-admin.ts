@@ -69,11 +69,23 @@ export class TransactionAdmin {
   /** Every transactional id that the user may see, sorted. Fails if a coordinator is moving or unavailable. */
   list(): Promise<TransactionView[]> {
     return withRetries(async () => {
+      const { found, offlineCount } = await this.listAvailable();
+      if (offlineCount > 0) throw offlineCoordinators(offlineCount);
+      return found;
+    });
+  }
+
+  /** Like `list`, but omits the ids of the partitions of `__transaction_state` that have no leader. */
+  listAvailable(): Promise<{ found: TransactionView[]; offlineCount: number }> {
+    return withRetries(async () => {
       const before = await this.#coordinators();
       const lists = await Promise.all([...before.brokers].map(([id, broker]) => this.#listAt(id, broker)));
       const after = await this.#coordinators();
       if (before.leaders.join() !== after.leaders.join()) throw isMoving();
-      return lists.flat().sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1));
+      return {
+        found: lists.flat().sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1)),
+        offlineCount: before.leaders.filter((id) => id < 0).length,
+      };
     });
   }
 
@@ -94,7 +106,7 @@ export class TransactionAdmin {
     const view = await this.#client.cluster([TRANSACTIONS_TOPIC]);
     // Without the topic there has never been a transaction.
     const leaders = (view.topics.get(TRANSACTIONS_TOPIC) ?? []).map(({ leader }) => leader);
-    const brokers = new Map(leaders.map((id) => [id, brokerOf(view, id)]));
+    const brokers = new Map(leaders.filter((id) => id >= 0).map((id) => [id, brokerOf(view, id)]));
     return { leaders, brokers };
   }
 
@@ -116,7 +128,10 @@ export class TransactionAdmin {
     const known = transactionStates.filter(({ errorCode }) => errorCode !== kafkaErrors.TRANSACTIONAL_ID_NOT_FOUND);
     const refused = known.find(({ errorCode }) => errorCode !== 0);
     if (refused === undefined) return known.map((one) => viewOf(one, id));
-    if (refused.errorCode !== kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED) throw isMoving();
+    if (refused.errorCode !== kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED) {
+      const { description } = new KafkaError(refused.errorCode);
+      throw new TidemarkError("PEER_UNREACHABLE", `transactional id ${refused.transactionalId}: ${description}`);
+    }
     const denial = denialText("TRANSACTIONAL_ID_AUTHORIZATION_FAILED");
     throw new TidemarkError("REFUSED", `transactional id ${refused.transactionalId}: ${denial}`);
   }
@@ -157,11 +172,12 @@ export class TransactionAdmin {
   }
 
   /** Transactions that are open in partitions of these topics, or of all (null). */
-  openIn(topics: readonly string[] | null): Promise<OpenTransaction[]> {
+  openIn(topics: readonly string[] | null, { skipsOffline = false } = {}): Promise<OpenTransaction[]> {
     return withRetries(async () => {
       const view = await this.#client.cluster(topics);
       const places = [...view.topics].flatMap(([topic, rows]) => rows.map((row) => ({ topic, ...row })));
       const byLeader = Map.groupBy(places, ({ leader }) => leader);
+      if (skipsOffline) byLeader.delete(-1);
       const found = await Promise.all([...byLeader].map(([id, led]) => this.openAt(brokerOf(view, id), led)));
       return found.flat().sort(byTopicAndNumber);
     });
@@ -194,11 +210,11 @@ export class TransactionAdmin {
   }
 
   /** Searches these topics, or all (null), for hanging transactions. `hangingOf` depends on the order of the steps. */
-  async findHanging(topics: readonly string[] | null): Promise<HangingSearch> {
-    const before = await this.openIn(topics);
+  async findHanging(topics: readonly string[] | null, options = { skipsOffline: false }): Promise<HangingSearch> {
+    const before = await this.openIn(topics, options);
     if (before.length === 0) return { hanging: [], known: [], after: [] };
     const known = (await this.list()).filter(isOpen);
-    const after = await this.openIn(topics);
+    const after = await this.openIn(topics, options);
     return { hanging: hangingOf({ before, known, after }), known, after };
   }
 
@@ -240,6 +256,13 @@ function brokerOf({ brokers }: ClusterView, id: number): Address {
   if (broker !== undefined) return broker;
   throw new TidemarkError("PEER_UNREACHABLE", "some partitions have no leader; see `tidemark topics list`");
 }
+
+export const offlineCoordinators = (count: number): TidemarkError =>
+  new TidemarkError(
+    "PEER_UNREACHABLE",
+    `some transactional ids are unknown: ${count} partitions of ${TRANSACTIONS_TOPIC} have no leader; ` +
+      "start the brokers that are down",
+  );
 
 const isMoving = (): TidemarkError =>
   new TidemarkError("PEER_UNREACHABLE", "the transaction coordinators are moving; retry the command");

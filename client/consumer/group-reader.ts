@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { TidemarkError } from "#base/errors.ts";
 import { ReadEpochs } from "#protocol/records/read-epochs.ts";
-import { denialIn, reasonOf, throwIfPermanent } from "../errors.ts";
+import { denialIn, failureText, reasonOf, throwIfPermanent } from "../errors.ts";
 import type { KafkaClient } from "../kafka-client.ts";
 import { RetryBudget, pause } from "../retry-budget.ts";
 import { type Generation, GroupMember } from "./group-member.ts";
@@ -180,7 +180,7 @@ export class GroupReader {
       throw new TidemarkError("REFUSED", `group ${group}: ${refusals[reason]} (${reason})`, { cause: error });
     }
     if (!isOver) return;
-    const says = `cannot join group ${group}: ${reason}; is the cluster running?`;
+    const says = `cannot join group ${group}: ${failureText(error)}`;
     throw new TidemarkError("PEER_UNREACHABLE", says, { cause: error });
   }
 }

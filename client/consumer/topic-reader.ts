@@ -3,7 +3,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { type EpochEndOffset, ReadEpochs } from "#protocol/records/read-epochs.ts";
 import { noSuchTopic } from "../admin/admin-client.ts";
-import { denialIn, isConnectionRefused, KafkaError, reasonOf, throwIfPermanent } from "../errors.ts";
+import { denialIn, failureText, isConnectionRefused, KafkaError, reasonOf, throwIfPermanent } from "../errors.ts";
 import type { Address } from "../network/dial.ts";
 import type { KafkaClient } from "../kafka-client.ts";
 import { RetryBudget } from "../retry-budget.ts";
@@ -12,6 +12,7 @@ import {
   epochEndsOnLeader,
   LATEST,
   type ListedOffset,
+  offsetResultsOnLeader,
   offsetsOnLeader,
   type TopicMetadata,
   topicMetadata,
@@ -94,8 +95,77 @@ export class TopicReader {
   }
 
   /** Cursors for one partition or all, up to the current end offsets or without an end. @throws as `bounds`. */
-  async cursors(start: Start, to: { partition: number | null; follows: boolean }): Promise<Cursor[]> {
-    const bounds = await this.bounds(to.partition === null ? null : [to.partition]);
+  cursors(start: Start, to: { partition: number | null; follows: boolean }): Promise<Cursor[]> {
+    return this.#cursors(start, { wanted: to.partition === null ? null : [to.partition], follows: to.follows });
+  }
+
+  /**
+   * Reads one partition or all up to their current end offsets. If some are unavailable, it first reads what is
+   * available, and then waits for the rest. @throws as `read`.
+   */
+  async readToEnd(
+    start: Start,
+    partition: number | null,
+    options: ReadOptions & { onCursors(cursors: readonly Cursor[]): void },
+  ): Promise<void> {
+    const { available, unconfirmed, leaderless } = await this.#withRetries(() => this.#availability(partition));
+    const cursors = await this.#cursors(start, { wanted: available, follows: false });
+    const pending = [...unconfirmed, ...leaderless];
+    if (pending.length === 0) options.onCursors(cursors);
+    await this.read(cursors, options);
+    if (pending.length === 0 || options.isOver()) return;
+    // Any other start depends on the end offset.
+    const begun = start.kind === "beginning" ? await this.#withRetries(() => this.#committedPrefixes(unconfirmed)) : [];
+    await this.read(begun, options);
+    if (options.isOver()) return;
+    const rest = await this.#cursors(start, { wanted: pending, follows: false });
+    const continued = rest.map((cursor) => {
+      const before = begun.find((one) => one.partition === cursor.partition);
+      return before === undefined || before.next <= cursor.next ? cursor : { ...before, end: cursor.end };
+    });
+    await this.read(continued, options);
+  }
+
+  /** `unconfirmed`: the leader does not report an end offset, as a new leader below min ISR cannot. */
+  async #availability(only: number | null): Promise<Record<"available" | "unconfirmed" | "leaderless", number[]>> {
+    const { topic, isCommittedOnly } = this.#options;
+    const metadata = await this.#metadata();
+    const wanted = this.#wanted(only === null ? null : [only], metadata);
+    const hasLeader = (partition: number): boolean => metadata.brokers.has(metadata.leaders[partition] ?? -1);
+    const led = wanted.filter(hasLeader).map((partition) => ({ topic, partition }));
+    const responses = [...groupByLeader(led, metadata)].map(([leader, partitions]) =>
+      offsetResultsOnLeader(this.#client, leader, { partitions, timestamp: LATEST, isCommittedOnly }),
+    );
+    const ends = (await Promise.all(responses)).flat();
+    const refused = ends.filter(({ errorCode }) => errorCode === kafkaErrors.OFFSET_NOT_AVAILABLE);
+    const unconfirmed = new Set(refused.map(({ partition }) => partition));
+    return {
+      available: wanted.filter((partition) => hasLeader(partition) && !unconfirmed.has(partition)),
+      unconfirmed: [...unconfirmed],
+      leaderless: wanted.filter((partition) => !hasLeader(partition)),
+    };
+  }
+
+  /** Cursors from the log start to the offset up to which the leader serves fetches, which may be before the end. */
+  async #committedPrefixes(partitions: number[]): Promise<Cursor[]> {
+    const metadata = await this.#metadata();
+    const beginnings = await this.#list(partitions, EARLIEST, metadata);
+    const cursors = partitions.map((partition) => {
+      const next = beginnings[partition]?.offset ?? 0n;
+      return { partition, next, epochs: new ReadEpochs(), end: next };
+    });
+    for (const [leader, from] of groupByLeader(cursors, metadata)) {
+      const fetched = await fetchFrom(this.#client, { ...this.#options, leader, topicId: metadata.id, from });
+      for (const { partition, errorCode, visibleEnd } of fetched) {
+        const cursor = from.find((one) => one.partition === partition);
+        if (cursor !== undefined && errorCode === 0) cursor.end = BigInt(visibleEnd);
+      }
+    }
+    return cursors;
+  }
+
+  async #cursors(start: Start, to: { wanted: readonly number[] | null; follows: boolean }): Promise<Cursor[]> {
+    const bounds = await this.bounds(to.wanted);
     const partitions = bounds.map(({ partition }) => partition);
     const times =
       start.kind === "time"
@@ -223,8 +293,8 @@ export class TopicReader {
     }
     const isUnreachable = isConnectionRefused(error);
     if (isOver || (isUnreachable && !this.#client.isConnected)) {
-      const says = `topic ${topic} cannot be read from ${from}: ${reason}`;
-      throw new TidemarkError("PEER_UNREACHABLE", `${says}; is the cluster running?`, { cause: error });
+      const says = `topic ${topic} cannot be read from ${from}: ${failureText(error)}`;
+      throw new TidemarkError("PEER_UNREACHABLE", says, { cause: error });
     }
   }
 
@@ -308,6 +378,7 @@ const groupByLeader = <P extends { readonly partition: number }>(
 ): Map<Address, P[]> =>
   Map.groupBy(partitions, ({ partition }) => {
     const leader = brokers.get(leaders[partition] ?? -1);
-    if (leader === undefined) throw new Error(`partition ${partition} has no leader`);
-    return leader;
+    if (leader !== undefined) return leader;
+    const message = `partition ${partition} has no leader; start the brokers of its replicas`;
+    throw new KafkaError(kafkaErrors.LEADER_NOT_AVAILABLE, message);
   });
