@@ -4,7 +4,7 @@ import { relieveDisks } from "./destinations.ts";
 import { heaviestFirst, hotPartitions, improve, settle } from "./improvement.ts";
 import { type Layout, layoutOf, type PartitionDraft, type Totals } from "./layout.ts";
 import type { ClusterModel, Plan, PlannedMove, PlannerPartition, Planning } from "./model.ts";
-import { type Search, searchOf, weighTraffic } from "./objective.ts";
+import { type Search, searchOf } from "./objective.ts";
 import { vacate } from "./replacement.ts";
 
 const HOT_PARTITIONS_MAX = 10;
@@ -34,7 +34,6 @@ export function* planBalance<P extends PlannerPartition>(
   { scope = "all" }: { readonly scope?: BalanceScope } = {},
 ): Planning<BalancePlan<P>> {
   const layout = yield* layoutOf(model);
-  weighTraffic(layout);
   const before = totalsOf(layout);
   const partitions = yield* heaviestFirst(layout);
   const search = searchOf(layout, scope === "leaders" ? NO_REPLICAS : ALL_REPLICAS);
@@ -85,10 +84,7 @@ const totalsOf = ({ brokers }: Layout): BrokerTotals[] =>
 function gainPercentOf({ layout, objective }: Search, before: readonly Totals[], hasLoad: boolean): number {
   const gain = (total: keyof Totals): number => {
     const highest = (all: readonly Totals[]): number =>
-      Math.max(
-        0,
-        ...layout.available.map((one) => all[one.index]![total] * (total === "bytesPerSecond" ? one.trafficCost : 1)),
-      );
+      Math.max(0, ...layout.available.map((one) => all[one.index]![total]));
     return highest(before) === 0 ? 0 : 100 * (1 - highest(layout.brokers) / highest(before));
   };
   if (!hasLoad) return Math.max(0, gain("replicas"), gain("leaders"));

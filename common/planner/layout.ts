@@ -42,8 +42,6 @@ export interface BrokerDraft extends Totals {
   /** The sizes of the replicas that the plan adds and removes. */
   addedBytes: number;
   removedBytes: number;
-  /** The cost of a byte of traffic, relative to other brokers. */
-  trafficCost: number;
 }
 
 export interface PartitionDraft<P extends PlannerPartition = PlannerPartition> {
@@ -180,7 +178,6 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
       bytesPerSecond: 0,
       addedBytes: 0,
       removedBytes: 0,
-      trafficCost: 1,
     };
     this.#byId.set(source.id, broker);
     return broker;

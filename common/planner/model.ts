@@ -13,8 +13,6 @@ export interface PlannerBroker extends Location {
   readonly isDiskShort?: boolean | undefined;
   /** `usedBytes` includes what running reassignments will copy to the broker. */
   readonly disk?: { readonly totalBytes: number; readonly usedBytes: number } | null | undefined;
-  /** 0 to 1. */
-  readonly eventLoopUtilization?: number | undefined;
 }
 
 export interface PartitionLoad {

@@ -12,8 +12,6 @@ const REPLICAS_WEIGHT = 0.05;
 const LEADERS_WEIGHT = 0.05;
 /** A large difference between two brokers, as a share of the mean. */
 const COARSE_GAP = 0.08;
-/** While every event loop is below this utilization, it says little about the cost of traffic. */
-const BUSY_UTILIZATION = 0.5;
 
 export interface Search {
   readonly layout: Layout;
@@ -30,16 +28,6 @@ export const searchOf = (layout: Layout, scope: Scope): Search => ({
 const sumOf = (brokers: readonly BrokerDraft[], value: (broker: BrokerDraft) => number): number =>
   brokers.reduce((sum, broker) => sum + value(broker), 0);
 
-/** Weighs each broker's traffic by the event-loop time that a byte takes there. Call it before the first change. */
-export function weighTraffic({ available }: Layout): void {
-  const utilization = ({ source }: BrokerDraft): number => source.eventLoopUtilization ?? 0;
-  const measured = available.filter((one) => utilization(one) > 0 && one.bytesPerSecond >= BYTES_PER_SECOND_MIN);
-  if (!measured.some((one) => utilization(one) >= BUSY_UTILIZATION)) return;
-  const mean = sumOf(measured, utilization) / sumOf(measured, (one) => one.bytesPerSecond);
-  for (const one of measured)
-    one.trafficCost = Math.min(2, Math.max(0.5, utilization(one) / one.bytesPerSecond / mean));
-}
-
 /** What balancing the totals minimizes: the brokers' squared deviations from the mean, plus a price for each move. */
 export class Objective {
   readonly hasSizes: boolean;
@@ -49,12 +37,11 @@ export class Objective {
 
   constructor(brokers: readonly BrokerDraft[]) {
     const count = Math.max(1, brokers.length);
-    const capacity = sumOf(brokers, (one) => 1 / one.trafficCost) || 1;
     const mean = {
       replicas: sumOf(brokers, (one) => one.replicas) / count,
       leaders: sumOf(brokers, (one) => one.leaders) / count,
       sizeBytes: sumOf(brokers, (one) => one.sizeBytes) / count,
-      bytesPerSecond: sumOf(brokers, (one) => one.bytesPerSecond) / capacity,
+      bytesPerSecond: sumOf(brokers, (one) => one.bytesPerSecond) / count,
     };
     this.hasSizes = mean.sizeBytes >= SIZE_BYTES_MIN;
     this.hasTraffic = mean.bytesPerSecond >= BYTES_PER_SECOND_MIN;
@@ -73,12 +60,12 @@ export class Objective {
     const mean = this.#mean;
     const weight = this.#weight;
     const twice = 2 * sign;
-    const traffic = broker.trafficCost * (twice * broker.bytesPerSecond + amount.bytesPerSecond);
+    const traffic = twice * (broker.bytesPerSecond - mean.bytesPerSecond) + amount.bytesPerSecond;
     return (
       weight.replicas * amount.replicas * (twice * (broker.replicas - mean.replicas) + amount.replicas) +
       weight.leaders * amount.leaders * (twice * (broker.leaders - mean.leaders) + amount.leaders) +
       weight.sizeBytes * amount.sizeBytes * (twice * (broker.sizeBytes - mean.sizeBytes) + amount.sizeBytes) +
-      weight.bytesPerSecond * amount.bytesPerSecond * (traffic - twice * mean.bytesPerSecond)
+      weight.bytesPerSecond * amount.bytesPerSecond * traffic
     );
   }
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { brokerId } from "../base/ids.ts";
 import { runAtOnce } from "../base/time-slices.ts";
 import { planBalance } from "./balance.ts";
-import type { ClusterModel, Plan, PlannerBroker } from "./model.ts";
+import type { ClusterModel, PlannerBroker } from "./model.ts";
 import { placePartitions } from "./placement.ts";
 import { planHealing } from "./replacement.ts";
 import {
@@ -20,7 +20,6 @@ import {
 } from "./testing/clusters.ts";
 
 const GB = 1e9;
-const targetsOf = ({ moves }: Plan): string[] => moves.map(({ target }) => target.join());
 const diskAt = (percent: number): Partial<PlannerBroker> => ({
   disk: { totalBytes: 100 * GB, usedBytes: percent * GB },
 });
@@ -141,12 +140,6 @@ describe("balancing", () => {
   test("moves the smaller partition where either gives the same balance", () => {
     const partitions = topicOf("t", [[0], [0]], (index) => loadOf(index === 0 ? 9 * GB : GB));
     expect(runAtOnce(planBalance({ brokers: brokersOf(2), partitions })).moves).toMatchObject([{ copyBytes: GB }]);
-  });
-
-  test("takes traffic from a broker whose event loop is busier at the same traffic", () => {
-    const brokers = brokersOf(2, (id) => ({ eventLoopUtilization: id === 0 ? 0.9 : 0.5 }));
-    const partitions = singles(20, (topic) => [topic % 2, 1 - (topic % 2)], loadOf(GB, 1e6));
-    expect(new Set(targetsOf(runAtOnce(planBalance({ brokers, partitions }))))).toEqual(new Set(["1,0"]));
   });
 
   test("reports a hot partition, and moves the other leaders away from it", () => {

@@ -5,7 +5,7 @@ import { isDraining, replaceReplicas } from "./destinations.ts";
 import { heaviestFirst, improve } from "./improvement.ts";
 import { type Layout, layoutOf, type PartitionDraft } from "./layout.ts";
 import type { ClusterModel, Plan, PlannerPartition, Planning } from "./model.ts";
-import { searchOf, weighTraffic } from "./objective.ts";
+import { searchOf } from "./objective.ts";
 
 type Blocked<P extends PlannerPartition> = Plan<P>["blocked"][number];
 
@@ -26,7 +26,6 @@ export function* planHealing<P extends PlannerPartition>(
   due: readonly DueReplicas<P>[],
 ): Planning<Plan<P>> {
   const layout = yield* layoutOf(model);
-  weighTraffic(layout);
   const positions = new Map<PlannerPartition, number>();
   for (const [position, { partition }] of due.entries()) {
     positions.set(partition, position);
@@ -65,7 +64,6 @@ export function* planHealing<P extends PlannerPartition>(
 /** Replaces the replicas on draining brokers and no others, also those of immovable partitions. */
 export function* planDrain<P extends PlannerPartition>(model: ClusterModel<P>): Planning<Plan<P>> {
   const layout = yield* layoutOf(model);
-  weighTraffic(layout);
   for (const partition of layout.partitions) {
     partition.isMovable = partition.replicas.some(isDraining);
     if (layout.mustYield(5)) yield;

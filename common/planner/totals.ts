@@ -104,14 +104,11 @@ class TotalsPass {
 
 function emptiestOf(brokers: readonly BrokerDraft[]): BrokerDraft {
   const emptiest = { ...brokers[0]! };
-  let traffic = Infinity;
   for (const broker of brokers) {
     emptiest.replicas = Math.min(emptiest.replicas, broker.replicas);
     emptiest.leaders = Math.min(emptiest.leaders, broker.leaders);
     emptiest.sizeBytes = Math.min(emptiest.sizeBytes, broker.sizeBytes);
-    emptiest.trafficCost = Math.min(emptiest.trafficCost, broker.trafficCost);
-    traffic = Math.min(traffic, broker.trafficCost * broker.bytesPerSecond);
+    emptiest.bytesPerSecond = Math.min(emptiest.bytesPerSecond, broker.bytesPerSecond);
   }
-  emptiest.bytesPerSecond = traffic / emptiest.trafficCost;
   return emptiest;
 }

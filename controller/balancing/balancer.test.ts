@@ -32,6 +32,14 @@ describe("continuous balancing", () => {
     expect(cluster.rows.map(({ leader }) => leader).sort((a, b) => a - b)).toEqual([1, 1, 2, 2, 3, 3]);
   });
 
+  test("balances traffic although every event loop is equally busy, as on a machine that is short of CPU", async () => {
+    const cluster = Object.assign(enabled(), { utilization: 0.9 });
+    await cluster.startWith(ONE_LEADER);
+    await cluster.pass(3 * PLAN_MS);
+    expect(cluster.rows.map(({ leader }) => leader).sort((a, b) => a - b)).toEqual([1, 1, 2, 2, 3, 3]);
+    expect(cluster.balancing.state).toBe("balanced");
+  });
+
   test("moves replicas only after leadership and the cool-down", async () => {
     const cluster = await enabled().startWith(six(() => [1, 2]));
     await cluster.pass(20_000);

@@ -20,9 +20,7 @@ export interface RowPartition extends PlannerPartition {
 
 export interface ModelOptions {
   readonly partitionLoad?: ((row: PartitionRow) => PartitionLoad | undefined) | undefined;
-  readonly brokerLoad?:
-    | ((id: BrokerId) => Pick<PlannerBroker, "disk" | "eventLoopUtilization"> | undefined)
-    | undefined;
+  readonly brokerLoad?: ((id: BrokerId) => Pick<PlannerBroker, "disk"> | undefined) | undefined;
   /** Partitions that are being reassigned or have no leader are always immovable. */
   readonly isImmovable?: ((topic: TopicRow, row: PartitionRow) => boolean) | undefined;
 }
@@ -42,9 +40,9 @@ export function* modelOf(state: State, options: ModelOptions = {}): Planning<Clu
     }
   }
   const brokers = [...state.brokers.values()].map((record): PlannerBroker => {
-    const { disk, eventLoopUtilization } = options.brokerLoad?.(record.id) ?? {};
+    const { disk } = options.brokerLoad?.(record.id) ?? {};
     const reserved = disk && { ...disk, usedBytes: disk.usedBytes + (incomingBytes.get(record.id) ?? 0) };
-    return { ...plannerBroker(state, record), disk: reserved, eventLoopUtilization };
+    return { ...plannerBroker(state, record), disk: reserved };
   });
   return { brokers, partitions };
 }

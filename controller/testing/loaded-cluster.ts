@@ -21,6 +21,8 @@ export class LoadedCluster extends TestCluster {
   rateOf: (topic: number) => number = () => MB;
   /** Of a disk of 1000 MB. Each partition has 10 MB. */
   usedBytesOf: (broker: number) => number = () => 100 * MB;
+  /** The utilization of a broker's event loop, 0 to 1. */
+  utilization = 0.1;
   isDiskShared = false;
 
   /** Starts three brokers. */
@@ -55,7 +57,7 @@ export class LoadedCluster extends TestCluster {
 
   #report(id: number, periodMs: number): LoadReport {
     const disk = { totalBytes: 1000 * MB, usedBytes: this.usedBytesOf(id) };
-    const broker = { sizeBytes: 0, disk, bytesIn: 0, bytesOut: 0, busyMs: Math.round(periodMs / 10) };
+    const broker = { sizeBytes: 0, disk, bytesIn: 0, bytesOut: 0, busyMs: Math.round(periodMs * this.utilization) };
     const topics = this.rows.flatMap(({ topicId, leader, replicas }, index) => {
       if (!replicas.some((replica) => replica === id)) return [];
       const bytesIn = Math.round((this.rateOf(index) * periodMs) / 1000);
