@@ -2,7 +2,7 @@ import type { BrokerId } from "../base/ids.ts";
 import { ALL_REPLICAS, NO_REPLICAS } from "./constraints.ts";
 import { relieveDisks } from "./destinations.ts";
 import { heaviestFirst, hotPartitions, improve, settle } from "./improvement.ts";
-import { type Layout, layoutOf, type PartitionDraft, type Totals } from "./layout.ts";
+import { Layout, layoutOf, type PartitionDraft, type Totals } from "./layout.ts";
 import type { ClusterModel, Plan, PlannedMove, PlannerPartition, Planning } from "./model.ts";
 import { type Search, searchOf } from "./objective.ts";
 import { vacate } from "./replacement.ts";
@@ -49,15 +49,29 @@ export function* planBalance<P extends PlannerPartition>(
     (move.target.every((id) => move.partition.replicas.includes(id)) ? reorderings : copies).push(move);
     if (layout.mustYield(10)) yield;
   }
-  const hasLoad = model.partitions.some(({ load }) => load !== undefined);
   return {
     moves: reorderings.concat(copies),
     blocked,
-    gainPercent: gainPercentOf(search, before, hasLoad),
+    gainPercent: gainPercentOf(search, before),
     before,
     after: totalsOf(layout),
     hotPartitions: hot.slice(0, HOT_PARTITIONS_MAX).map(({ source }) => source),
   };
+}
+
+/** The `gainPercent` of given moves under the load of a model. `targetOf` is undefined for a partition that stays. */
+export function* gainPercentOfMoves<P extends PlannerPartition>(
+  model: ClusterModel<P>,
+  targetOf: (partition: P) => readonly BrokerId[] | undefined,
+): Planning<number> {
+  const before = yield* layoutOf(model);
+  const after = new Layout<P>(model.brokers);
+  for (const partition of model.partitions) {
+    const replicas = targetOf(partition);
+    after.add(replicas === undefined ? partition : { ...partition, replicas });
+    if (after.mustYield(40)) yield;
+  }
+  return gainPercentOf(searchOf(after, NO_REPLICAS), totalsOf(before));
 }
 
 function* balanceAll<P extends PlannerPartition>(
@@ -81,7 +95,8 @@ const totalsOf = ({ brokers }: Layout): BrokerTotals[] =>
     bytesPerSecond,
   }));
 
-function gainPercentOf({ layout, objective }: Search, before: readonly Totals[], hasLoad: boolean): number {
+function gainPercentOf({ layout, objective }: Search, before: readonly Totals[]): number {
+  const hasLoad = layout.partitions.some(({ source }) => source.load !== undefined);
   const gain = (total: keyof Totals): number => {
     const highest = (all: readonly Totals[]): number =>
       Math.max(0, ...layout.available.map((one) => all[one.index]![total]));

@@ -69,6 +69,43 @@ describe("continuous balancing", () => {
     expect(cluster.assignments).toEqual(assignments);
   });
 
+  /** Each topic's rate changes with every window, by up to ±80 % of its mean. */
+  async function passNoisily(
+    cluster: LoadedCluster,
+    windows: number,
+    meanOf: (topic: number) => number,
+  ): Promise<void> {
+    let seed = 7919;
+    for (let window = 0; window < windows; window++) {
+      const rates = cluster.rows.map((_, topic) => {
+        seed = (seed * 48_271) % 2_147_483_647;
+        return meanOf(topic) * (0.2 + (1.6 * seed) / 2_147_483_647);
+      });
+      cluster.rateOf = (topic) => rates[topic]!;
+      await cluster.pass(5000);
+    }
+  }
+
+  test("does not chase noise that lasts for whole windows, but still follows a lasting change", async () => {
+    const assignments = EVEN.map((replicas) => replicas.slice(0, 2));
+    const cluster = await enabled().startWith(assignments);
+    await passNoisily(cluster, 60, () => MB);
+    expect(cluster.assignments).toEqual(assignments);
+    await passNoisily(cluster, 15, (topic) => (topic % 3 === 0 ? 10 * MB : MB));
+    expect(cluster.rows[0]?.leader).not.toBe(cluster.rows[3]?.leader);
+  });
+
+  test("is not balanced after a failed confirmation, until a new plan finds no gain", async () => {
+    const cluster = await enabled().startWith(EVEN);
+    cluster.rateOf = (topic) => (topic % 3 === 0 ? 3 * MB : MB);
+    while (!cluster.balancing.message.includes("uneven")) await cluster.pass(500);
+    cluster.rateOf = () => MB;
+    await cluster.pass(7000);
+    expect(cluster.balancing.state).toBe("measuring");
+    await cluster.pass(5000);
+    expect([cluster.balancing.state, cluster.assignments]).toEqual(["balanced", EVEN]);
+  });
+
   test("moves nothing for a burst within one window", async () => {
     const cluster = await enabled().startWith(EVEN);
     cluster.rateOf = (topic) => (topic % 3 === 0 ? 100 * MB : MB);

@@ -6,6 +6,7 @@ import type { PartitionName } from "#contract/control.ts";
 import type { PlannedMove } from "../machine/planned-moves.ts";
 import type { State } from "../machine/state.ts";
 import type { MovePlanner } from "../moves/move-planner.ts";
+import { Confirmations } from "./confirmations.ts";
 import type { LoadQueries } from "./load-queries.ts";
 import { type LoadTable, windowMsOf } from "./load-table.ts";
 import { clusterPause, partitionPause } from "./pauses.ts";
@@ -53,8 +54,9 @@ export class Balancer {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #links: BalancerLinks;
+  readonly #confirmations = new Confirmations();
   #phase = DISABLED;
-  /** The latest result. Its moves, if any, await confirmation. Null after a pause and after a plan has started. */
+  /** The latest result. Its moves, if any, await confirmation. Null after a pause, a failed confirmation or a start. */
   #proposal: Proposal | null = null;
   #hotPartitions: BalancingStatus["hotPartitions"] = [];
   /** The partitions whose preferred leader the running plan changes. */
@@ -195,13 +197,19 @@ export class Balancer {
     if (this.#isStopped || this.#windowStartMs !== startMs) return;
     if (!this.#links.moveOptions().balancing.isEnabled || this.#pause() !== null) return;
     this.#windowStartMs = this.#clock.monotonic();
-    this.#proposal = isCoolingDown ? null : proposal;
+    // A failed confirmation has considered only some partitions, so it does not show that the load is balanced.
+    const isUnconfirmed = earlier !== null && proposal?.moves.length === 0;
+    this.#proposal = isCoolingDown || isUnconfirmed ? null : proposal;
     // Reports arrive during a plan, so the planner may not have seen a disk that has just filled up.
     const stillFull = this.#fullDisks().filter((broker) => full.includes(broker));
     this.#obstacle = proposal === null ? FAILED : stillFull.length > 0 ? unrelieved(stillFull) : null;
     if (proposal === null) return;
     this.#noteHotPartitions(proposal);
-    if (proposal.moves.length > 0 && (earlier !== null || proposal.scope === "disks")) this.#execute(proposal);
+    if (earlier === null) this.#confirmations.onProposed();
+    else if (isUnconfirmed) this.#confirmations.onFailed();
+    const mayRun =
+      proposal.scope === "disks" || (earlier !== null && !isUnconfirmed && this.#confirmations.onConfirmed());
+    if (proposal.moves.length > 0 && mayRun) this.#execute(proposal);
     else if (proposal.moves.length > 0) this.#links.loads.resetRates();
     this.tick();
   }

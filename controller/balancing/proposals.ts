@@ -1,6 +1,7 @@
-import { partitionKey } from "#base/ids.ts";
+import { assert } from "#base/assert.ts";
+import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { BalancingStatus } from "#contract/balancing.ts";
-import { planBalance } from "#planner/balance.ts";
+import { gainPercentOfMoves, planBalance } from "#planner/balance.ts";
 import type { ClusterModel, Planning } from "#planner/model.ts";
 import { mapInSteps } from "#base/time-slices.ts";
 import { moveOf, type PlannedMove } from "../machine/planned-moves.ts";
@@ -15,6 +16,8 @@ export interface Proposal {
   readonly moves: readonly PlannedMove[];
   readonly gainPercent: number;
   readonly hotPartitions: BalancingStatus["hotPartitions"];
+  /** The load for which the moves were planned. Absent without moves, because it is large. */
+  readonly model?: Model | undefined;
 }
 
 /** Moves replicas off disks above 80 %, whatever the gain. */
@@ -28,7 +31,7 @@ export function* propose(model: Model, minGainPercent: number): Planning<Proposa
 
 /**
  * Plans again with the next window's load, moving only the partitions of an earlier proposal. A planner finds some gain
- * in any noise, but rarely twice in the same partitions.
+ * in any noise, so the new moves must also reach the minimum gain under the earlier window's load.
  */
 export function* confirm(model: Model, earlier: Proposal, minGainPercent: number): Planning<Proposal> {
   const proposed = new Set<string>();
@@ -36,13 +39,22 @@ export function* confirm(model: Model, earlier: Proposal, minGainPercent: number
   const partitions = yield* mapInSteps(model.partitions, (one) =>
     proposed.has(partitionKey(one.row)) ? one : { ...one, isImmovable: true },
   );
-  return yield* proposalOf({ ...model, partitions }, earlier.scope, minGainPercent);
+  const proposal = yield* proposalOf({ ...model, partitions }, earlier.scope, minGainPercent);
+  if (proposal.moves.length === 0) return proposal;
+  assert(earlier.model !== undefined, "a proposal with moves has its model");
+  const targets = new Map<string, readonly BrokerId[]>();
+  yield* mapInSteps(proposal.moves, ({ partition, target }) => targets.set(partitionKey(partition), target));
+  const earlierGain = yield* gainPercentOfMoves(earlier.model, ({ row }) => targets.get(partitionKey(row)));
+  return isEnough(earlierGain, minGainPercent) ? proposal : { ...proposal, moves: [], model: undefined };
 }
+
+const isEnough = (gainPercent: number, minGainPercent: number): boolean =>
+  gainPercent > 0 && gainPercent >= minGainPercent;
 
 function* proposalOf(model: Model, scope: Proposal["scope"], minGainPercent: number): Planning<Proposal> {
   const plan = yield* planBalance(model, { scope });
   const { gainPercent } = plan;
-  const isWorthwhile = scope === "disks" || (gainPercent > 0 && gainPercent >= minGainPercent);
+  const isWorthwhile = scope === "disks" || isEnough(gainPercent, minGainPercent);
   const cause = scope === "disks" ? "diskUsage" : "load";
   const moves = yield* mapInSteps(isWorthwhile ? plan.moves : [], (one) =>
     moveOf(one.partition.row, one.target, cause),
@@ -52,5 +64,5 @@ function* proposalOf(model: Model, scope: Proposal["scope"], minGainPercent: num
     partition,
     broker: row.leader,
   }));
-  return { scope, moves, gainPercent, hotPartitions };
+  return { scope, moves, gainPercent, hotPartitions, model: moves.length > 0 ? model : undefined };
 }
