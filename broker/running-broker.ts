@@ -180,7 +180,10 @@ export class RunningBroker {
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
       limitReservations: ports.disk.limitReservations?.bind(ports.disk),
       onDiskShortage: () => session.hurryHeartbeat(),
-      onSpaceChecked: (result) => replicas.onSpaceChecked(result),
+      onSpaceChecked: (result) => {
+        replicas.copySpace.onChecked(result.copyBytesMax);
+        replicas.onSpaceChecked(result);
+      },
       keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
       heapLimitBytes: setup.heapLimitBytes,
       relieveMemory: ports.relieveMemory,
@@ -373,6 +376,7 @@ export class RunningBroker {
     return new LoadReporter(ports.clock, {
       replicas: () => this.replicas.replicas(),
       space: () => this.context.space.latest,
+      copySpace: () => this.replicas.copySpace.sample,
       busyMs: () => ports.eventLoopBusyMs?.() ?? 0,
       send: (report) => session.send(report),
     });

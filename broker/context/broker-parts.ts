@@ -7,7 +7,7 @@ import type { BackupService } from "../backup/backup-service.ts";
 import type { StateMemory } from "../client-state/state-memory.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
 import type { ReceivedEvents } from "../control/received-events.ts";
-import type { Space } from "../quotas/disk-space.ts";
+import type { Space, SpaceCheck } from "../quotas/disk-space.ts";
 import type { AccessControl } from "../security/access-control.ts";
 import type { ControllerCalls } from "./controller-calls.ts";
 import type { EffectiveConfig } from "./effective-config.ts";
@@ -44,7 +44,7 @@ export interface BrokerParts {
   /** This broker's disk is nearly full, or is not any more. */
   readonly onDiskShortage?: () => void;
   /** See DiskSpaceOptions.onChecked. */
-  readonly onSpaceChecked?: (result: { isShort: boolean }) => void;
+  readonly onSpaceChecked?: (result: SpaceCheck) => void;
   /** Where share groups keep their state; left out: at the coordinators of the cluster. */
   readonly shareStore?: ShareStateStore;
   /** Left out: the first user is a user like any. */

@@ -1,6 +1,11 @@
 import type { Clock } from "#base/clock.ts";
 import type { TopicId } from "#base/ids.ts";
-import { LOAD_REPORT_PARTITIONS_MAX, type LoadReport, type PartitionSample } from "#contract/load.ts";
+import {
+  type CopySpaceSample,
+  LOAD_REPORT_PARTITIONS_MAX,
+  type LoadReport,
+  type PartitionSample,
+} from "#contract/load.ts";
 import type { Space } from "../quotas/disk-space.ts";
 import type { Replica } from "../replication/replica.ts";
 import { bytesBetween } from "../storage/bytes-between.ts";
@@ -15,6 +20,7 @@ export interface MeasuredReplica extends Counters, Pick<Replica, "topicId" | "pa
 export interface LoadSources {
   replicas(): Iterable<MeasuredReplica>;
   space(): Space | null;
+  copySpace?(): CopySpaceSample | undefined;
   /** See `BrokerPorts.eventLoopBusyMs`. */
   busyMs(): number;
   send(report: LoadReport): void;
@@ -90,7 +96,8 @@ export class LoadReporter {
     }
     const space = this.#sources.space();
     const disk = space && { totalBytes: space.sizeBytes, usedBytes: Math.max(0, space.sizeBytes - space.freeBytes) };
-    this.#sources.send({ ...message(), broker: { ...totals, busyMs, disk } });
+    const copySpace = this.#sources.copySpace?.();
+    this.#sources.send({ ...message(), broker: { ...totals, busyMs, disk, ...(copySpace && { copySpace }) } });
   }
 
   /** Adds the replica to `totals`. Null if the report omits the partition. */

@@ -12,6 +12,13 @@ export interface Space {
   readonly sizeBytes: number;
 }
 
+export interface SpaceCheck {
+  /** What can be freed must be freed now, before producers are throttled. */
+  readonly isShort: boolean;
+  /** What new replicas may copy without throttling producers. It can be negative; infinite if the size is unknown. */
+  readonly copyBytesMax: number;
+}
+
 export interface DiskSpaceOptions {
   readonly me: BrokerId;
   /** Null when the system cannot tell. */
@@ -24,8 +31,8 @@ export interface DiskSpaceOptions {
   others(): ReadonlyMap<BrokerId, DiskShortage>;
   /** This broker's own shortage has begun, changed or ended. */
   onChange(): void;
-  /** After each check. `isShort`: what can be freed must be freed now, before producers are throttled. */
-  onChecked?(result: { isShort: boolean }): void;
+  /** After each check. */
+  onChecked?(result: SpaceCheck): void;
 }
 
 const AUTOMATIC = -1;
@@ -49,6 +56,8 @@ const THROTTLE_MS_MAX = 10_000;
 const BYTES_A_MS_MAX = 1_000_000;
 const LOOK_MS_MIN = 100;
 const LOOK_MS_MAX = 5000;
+
+const automaticBytes = ({ sizeBytes }: Space): number => Math.min(AUTOMATIC_BYTES, AUTOMATIC_SHARE * sizeBytes);
 
 const words: { readonly [S in DiskShortage]: string } = {
   slowed: "disk nearly full: throttling producers; expand the disk, or reduce the retention of large topics",
@@ -124,7 +133,9 @@ export class DiskSpace {
     const { limitReservations } = this.#options;
     if (limitReservations !== undefined) await limitReservations((space?.freeBytes ?? 0) - shortBelow);
     if (this.#isStopped) return;
-    this.#options.onChecked?.({ isShort: space !== null && space.freeBytes < shortBelow });
+    const known = this.#latest;
+    const copyBytesMax = known === null ? Infinity : known.freeBytes - leastBytes - automaticBytes(known);
+    this.#options.onChecked?.({ isShort: space !== null && space.freeBytes < shortBelow, copyBytesMax });
     this.#judge(space, leastBytes);
     const spareMs = space === null ? LOOK_MS_MAX : (space.freeBytes - leastBytes) / BYTES_A_MS_MAX;
     const pauseMs = Math.max(LOOK_MS_MIN, Math.min(LOOK_MS_MAX, spareMs));
@@ -145,9 +156,9 @@ export class DiskSpace {
     );
   }
 
-  #leastBytes({ sizeBytes }: Space): number {
+  #leastBytes(space: Space): number {
     const wanted = this.#options.freeBytesMin();
-    return wanted === AUTOMATIC ? Math.min(AUTOMATIC_BYTES, AUTOMATIC_SHARE * sizeBytes) : wanted;
+    return wanted === AUTOMATIC ? automaticBytes(space) : wanted;
   }
 
   #judge(space: Space | null, leastBytes: number): void {

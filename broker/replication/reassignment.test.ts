@@ -54,6 +54,33 @@ describe("a replica that is added", () => {
     ).toEqual([1, 2, 3]);
   });
 
+  test("pauses its copy when the disk space for copies is used up, and continues when there is more", async () => {
+    await started();
+    for (let count = 0; count < 30; count++) cluster.produce(1, "x".repeat(100_000));
+    await settle();
+    const { copySpace } = cluster.manager(3);
+    copySpace.onChecked(1_500_000);
+    await add(3);
+    await cluster.clock.advance(10_000);
+    expect(cluster.log(3).logEnd).toBeGreaterThan(0);
+    expect(cluster.log(3).logEnd).toBeLessThanOrEqual(15);
+    expect(copySpace.sample?.isPaused).toBe(true);
+    copySpace.onChecked(10_000_000);
+    await cluster.clock.advance(10_000);
+    expect(cluster.log(3).content).toEqual(cluster.log(1).content);
+    expect(copySpace.sample?.isPaused).toBe(false);
+  });
+
+  test("is not paused once it has caught up, and neither is an in-sync follower", async () => {
+    await started();
+    for (const id of [2, 3]) cluster.manager(id).copySpace.onChecked(-1);
+    await add(3);
+    await cluster.clock.advance(50);
+    for (const text of ["a", "b"]) cluster.produce(1, text);
+    await cluster.clock.advance(50);
+    expect([cluster.log(2).logEnd, cluster.log(3).logEnd]).toEqual([2, 2]);
+  });
+
   test("is fed no faster than the throttle says, while who is in sync has every record at once", async () => {
     await started();
     for (let count = 0; count < 40; count++) cluster.produce(1, "x".repeat(100_000));

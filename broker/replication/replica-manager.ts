@@ -17,6 +17,7 @@ import type { ClusterView, ControllerLink } from "./cluster-view.ts";
 import { type CopiesView, type CopyRates, CopyThrottle } from "./transport/copy-throttle.ts";
 import { copyProgressOf } from "./copy-progress.ts";
 import { Deadlines } from "./deadlines.ts";
+import { CopySpace } from "./follower/copy-space.ts";
 import type { Following } from "./follower/following.ts";
 import type { RecordKeeper } from "./follower/possibly-committed.ts";
 import { LinkToLeader, type LinkToLeaderHost } from "./transport/link-to-leader.ts";
@@ -84,6 +85,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly lagTimeMsMax: () => number;
   readonly followersServeReads: () => boolean;
   readonly #options: ReplicaManagerOptions;
+  readonly copySpace = new CopySpace(this);
   readonly traffics = new TopicTraffics();
   logConflictCount = 0;
   remoteTier: RemoteTier<Replica> | null;

@@ -18,6 +18,13 @@ export type PartitionSample = readonly [
   bytesOut: number,
 ];
 
+/** The disk space for the copies of new replicas. */
+export interface CopySpaceSample {
+  /** What copies may still write before the broker pauses them. */
+  readonly availableBytes: number;
+  readonly isPaused: boolean;
+}
+
 /** See `BrokerLoad`. The traffic and the event loop's busy time are amounts since the previous report. */
 export interface BrokerSample {
   readonly sizeBytes: number;
@@ -25,6 +32,8 @@ export interface BrokerSample {
   readonly bytesIn: number;
   readonly bytesOut: number;
   readonly busyMs: number;
+  /** Absent if the disk's size is unknown, and from brokers before 0.4.0. */
+  readonly copySpace?: CopySpaceSample | undefined;
 }
 
 export interface LoadReport {

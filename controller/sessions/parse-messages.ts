@@ -268,6 +268,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
         bytesIn: whole(0),
         bytesOut: whole(0),
         busyMs: whole(0),
+        copySpace: optional(object({ availableBytes: whole(0), isPaused: flag })),
       }),
     ),
   }),

@@ -8,6 +8,7 @@ import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
 import { isInSlab, type SlabPool } from "#base/slab-pool.ts";
 import { REPLICATION_PATH } from "#contract/control.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
+import { type CopySpace, PAUSED_COPY_RETRY_MS } from "../follower/copy-space.ts";
 import type { Following } from "../follower/following.ts";
 import { FrameBuffers } from "./frame-buffers.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
@@ -62,6 +63,7 @@ export interface LinkToLeaderHost {
   readonly logger: Logger;
   readonly network: Network;
   readonly slabs?: SlabPool | undefined;
+  readonly copySpace?: CopySpace;
   clusterId(): string;
   /** Broker epoch of this process. */
   brokerEpoch(): BrokerEpoch;
@@ -400,7 +402,7 @@ export class LinkToLeader {
     const { following } = channel;
     // A leader may still push after this follower has left its epoch. Those records must not enter this log.
     if (!following.isCopying) return;
-    const result = following.append(frame.batches);
+    const result = this.#host.copySpace?.admit(following, frame) === false ? "paused" : following.append(frame.batches);
     if (result === "appended") {
       if (!isInSlab(frame.batches))
         channel.unwritten.push({ end: following.partition.log.logEnd, buffer: frame.batches });
@@ -412,6 +414,7 @@ export class LinkToLeader {
     const copy = this.#copies.get(following);
     if (copy?.channel !== channel) return;
     copy.channel = null;
+    if (result === "paused") return this.#openLater(following, PAUSED_COPY_RETRY_MS);
     this.#noteFailure(following, result);
     if (result === "unended") following.dropOpen(() => this.#open(following));
     else this.#openLater(following);
