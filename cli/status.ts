@@ -12,7 +12,7 @@ import type { ClusterFile } from "./local/cluster-file.ts";
 import { controllerStatus } from "./local/controller-client.ts";
 import { controllerLiveness } from "./local/process-liveness.ts";
 import { lossLines } from "./loss-report.ts";
-import { balancingLines, healingLines, keptCopyLines } from "./reassign/moves-report.ts";
+import { balancingLines, healingLines, keptCopyLines, stallLines } from "./reassign/moves-report.ts";
 import { throttleLines } from "./reassign/throttle-report.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { recoveryAdvice } from "./terminal/recovery-advice.ts";
@@ -100,6 +100,7 @@ function report(
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
   lines.push(...throttleLines(answer, data));
+  lines.push(...stallLines(answer.stalledMoves));
   lines.push(...healingLines(answer.healing), ...keptCopyLines(answer));
   lines.push(...waitLines(answer, data), ...tieringLines(answer.tiering, { data }));
   lines.push(...disabledBackupLines(answer.disabledBackup));

@@ -16,7 +16,8 @@ type Named = { readonly topic: string; readonly partition: number };
 
 export interface AdminLinks
   extends SkipLinks,
-    Pick<Components, "handOvers" | "reassigner" | "automaticMoves" | "balancer" | "previews" | "backupReports"> {
+    Pick<Components, "handOvers" | "reassigner" | "automaticMoves" | "balancer" | "previews" | "backupReports">,
+    Pick<Components, "sizes" | "loadQueries"> {
   readonly random: Random;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
   send(broker: BrokerId, message: ToBroker): boolean;
@@ -47,7 +48,11 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
     if (remaining === null) return failedOf(null);
     return { kind: "rebalance", errorCode: kafkaErrors.NONE, errorMessage: null, remaining };
   }
-  if (request.kind === "alterReassignments") await links.reassigner.prepare(request);
+  if (request.kind === "alterReassignments") {
+    // The decision checks that new replicas fit. A cancellation must not wait for the sizes.
+    if (request.partitions.some(({ replicas }) => replicas !== null)) await links.loadQueries.refresh();
+    await links.reassigner.prepare(request);
+  }
   const answer = await new Promise<EventResult | null>((done) => links.submit(eventOf(request, links), done));
   if (request.kind === "offerRestore") {
     links.backupReports.onOffered(answer?.kind === "admin" ? answer.response : failedOf(answer));
@@ -121,11 +126,11 @@ function eventOf(request: Exclude<AdminRequest, { kind: Undecided }>, links: Adm
     case "alterConfigs":
       return { kind: "configsAlterRequested", request };
     case "alterReassignments":
-      return { kind: "reassignmentRequested", request };
+      return { kind: "reassignmentRequested", request, sizes: links.sizes };
     case "drainBroker":
       return { kind: "drainRequested", request };
     case "setReplicationFactor":
-      return { kind: "replicationFactorRequested", request, countMax: COPIES_MAX };
+      return { kind: "replicationFactorRequested", request, countMax: COPIES_MAX, sizes: links.sizes };
     case "removeBroker":
       return { kind: "brokerRemovalRequested", request };
     case "setRacks":

@@ -11,6 +11,7 @@ import { Previews } from "./balancing/previews.ts";
 import type { DecisionQueue } from "./commits/decision-queue.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
 import type { Change } from "./machine/changes.ts";
+import type { KnownSizes } from "./machine/copy-ledger.ts";
 import type { LossCause } from "./machine/events.ts";
 import { type BrokerRecord, clusterConfigOf, type State } from "./machine/state.ts";
 import { AutomaticMoves } from "./moves/automatic-moves.ts";
@@ -19,6 +20,7 @@ import { HandOvers } from "./moves/hand-overs.ts";
 import { MovePlanner } from "./moves/move-planner.ts";
 import { PreferredLeaders } from "./moves/preferred-leaders.ts";
 import { Reassigner } from "./moves/reassigner.ts";
+import { StallMonitor } from "./moves/stall-monitor.ts";
 import { LogComparison } from "./recovery/log-comparison.ts";
 import { LossChecks } from "./recovery/loss-checks.ts";
 import { BrokerSessions } from "./sessions/broker-sessions.ts";
@@ -43,6 +45,8 @@ export interface Components {
   readonly comparison: LogComparison;
   readonly reassigner: Reassigner;
   readonly automaticMoves: AutomaticMoves;
+  readonly stallMonitor: StallMonitor;
+  readonly sizes: KnownSizes;
   readonly backupReports: BackupReports;
   readonly balancer: Balancer;
   readonly previews: Previews;
@@ -100,7 +104,19 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const { moveOptions, onStatusChange, onFatal } = host;
   const planner = new MovePlanner(ports, { state, moveOptions, hasSession, loads, loadQueries });
   const moveLinks = { ...links, planner, moveOptions, onStatusChange, onFatal };
-  const automaticMoves = new AutomaticMoves(ports, { ...moveLinks, reassigning: () => reassigner.rows() });
+  const isCopyPaused = (broker: BrokerId): boolean => loads.copySpace(broker)?.isPaused === true;
+  const copyLinks = { ...moveLinks, isCopyPaused, reassigning: () => reassigner.rows() };
+  const automaticMoves = new AutomaticMoves(ports, copyLinks);
+  const sizes: KnownSizes = {
+    availableBytes: (broker) => loads.copySpace(broker)?.availableBytes ?? null,
+    partition: (row) => loads.partition(row),
+    missingBytes: (row, broker) => reassigner.missingBytes(row, broker),
+  };
+  const stallMonitor = new StallMonitor(ports, {
+    ...copyLinks,
+    ...sizes,
+    drainBlock: (row) => planner.drainBlock(row),
+  });
   const balancer = new Balancer(ports, {
     ...moveLinks,
     loads,
@@ -109,7 +125,8 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
     electPreferred: (partitions) => preferredLeaders.onReordered(partitions),
   });
   const previews = new Previews(planner);
-  const raises = new ReplicationRaises(ports.clock, host);
+  const raises = new ReplicationRaises(ports.clock, { queue, moveOptions, sizes });
   const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner, automaticMoves, balancer, raises];
-  return { ...shared, balancer, previews, sessions, reassigner, automaticMoves, tasks: [...tasks, lossChecks] };
+  const moves = { balancer, previews, reassigner, automaticMoves, stallMonitor, sizes };
+  return { ...shared, ...moves, sessions, tasks: [...tasks, lossChecks, stallMonitor] };
 }

@@ -9,11 +9,13 @@ import type { ThrottleStatus } from "#contract/throttles.ts";
 import { waitsOf } from "./machine/offline-partitions.ts";
 import { allPartitions, brokerRowOf, hasLeader, type State } from "./machine/state.ts";
 import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
+import type { StallMonitor } from "./moves/stall-monitor.ts";
 
 /** What a running controller knows besides its state. */
 export interface Runtime extends Pick<ControllerStanding, "condition" | "reason" | "problem" | "uncleanElections"> {
   readonly reassignments: () => readonly Reassignment[];
   readonly throttles?: () => readonly ThrottleStatus[];
+  readonly stallMonitor?: Pick<StallMonitor, "stalls" | "stallsOf"> | undefined;
   readonly healing?: () => HealingStatus | undefined;
   readonly startedMoves?: ControllerStanding["startedMoves"];
   readonly balancing?: () => BalancingStatus | undefined;
@@ -35,6 +37,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
   }));
   const throttles = at.throttles?.() ?? [];
+  const stalledMoves = at.stallMonitor?.stalls ?? [];
   const healing = at.healing?.();
   const balancing = at.balancing?.();
   return {
@@ -47,6 +50,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     brokers: brokers.sort((a, b) => a.id - b.id),
     brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
     ...(throttles.length === 0 ? {} : { throttles }),
+    ...(stalledMoves.length === 0 ? {} : { stalledMoves }),
     ...(healing === undefined ? {} : { healing }),
     ...(balancing === undefined ? {} : { balancing }),
     ...(at.startedMoves === undefined ? {} : { startedMoves: { ...at.startedMoves } }),

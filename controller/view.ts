@@ -5,6 +5,7 @@ import type { ElectionWait } from "#contract/election-wait.ts";
 import type { Quotas } from "#contract/quotas.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Security } from "#contract/security.ts";
+import type { StalledMoves } from "#contract/stalled-moves.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
 import { waitsOf } from "./machine/offline-partitions.ts";
 import {
@@ -34,6 +35,8 @@ export interface ControllerView {
   /** What an offline partition waits for. */
   waitOf(row: PartitionRow): ElectionWait;
   reassignments(): readonly Reassignment[];
+  /** Why the moves of these partitions cannot progress. */
+  stallsOf(rows: readonly PartitionRow[]): readonly StalledMoves[];
   /** Costs by the number of topics and of tiered partitions. Null: see `ControllerStatus.tiering`. */
   tiering(): TieringStatus | null;
   readonly security: Security;
@@ -51,6 +54,7 @@ export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
   defaultPartitionCount: () => clusterConfigOf(state).numPartitions,
   waitOf: waitsOf(state, runtime.unreadable),
   reassignments: runtime.reassignments,
+  stallsOf: (rows) => runtime.stallMonitor?.stallsOf(rows) ?? [],
   tiering: () => tieringStatusOf(state),
   security: state.security,
   quotas: state.quotas,

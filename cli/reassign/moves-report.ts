@@ -2,6 +2,7 @@ import type { BalancingStatus, BrokerLoad } from "#contract/balancing.ts";
 import type { ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
 import { KEEP_REASONS, keepReasonOf } from "#contract/removed-copies.ts";
+import type { StalledMoves } from "#contract/stalled-moves.ts";
 import { table } from "../terminal/table.ts";
 import { bytesText, counted, spanText } from "../terminal/units.ts";
 
@@ -24,6 +25,15 @@ export function healingLines(healing: HealingStatus | undefined): string[] {
   for (const { reason, message } of blocked) {
     lines.push(`healing is blocked (${reason}): ${message}`);
   }
+  return lines.length === 0 ? [] : ["", ...lines];
+}
+
+/** The lines of `tidemark status` about the reassignments and drains that cannot progress. */
+export function stallLines(stalls: readonly StalledMoves[] = []): string[] {
+  const lines = stalls.map(
+    ({ reason, blocksDrain, message }) =>
+      `${blocksDrain ? "drain" : "reassignment"} is blocked (${reason}): ${message}`,
+  );
   return lines.length === 0 ? [] : ["", ...lines];
 }
 

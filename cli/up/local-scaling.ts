@@ -4,6 +4,7 @@ import { sleep } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { type BrokerId, brokerId } from "#base/ids.ts";
+import { stallText } from "#contract/stalled-moves.ts";
 import { controllerAdmin, controllerStanding, requestController } from "../local/controller-client.ts";
 import { failed, readText, removeFile, writeJson } from "../local/files.ts";
 import type { ClusterLinks } from "./registration.ts";
@@ -118,11 +119,12 @@ export class LocalScaling {
   async #drain(brokers: readonly BrokerId[]): Promise<void> {
     const { clock, controller, isStopping, say } = this.#links;
     for (let noticeAtMs = 0; !isStopping(); await sleep(clock, POLL_INTERVAL_MS)) {
-      let [replicas, kept, drained] = [0, 0, 0];
+      let [replicas, kept, drained, answered] = [0, 0, 0, 0];
       for (const broker of brokers) {
         const response = await controllerAdmin(controller(), { kind: "drainBroker", broker, isDraining: true });
         if (response?.kind !== "drainBroker") continue;
         if (response.errorCode !== kafkaErrors.NONE) await this.#reject(response.errorMessage);
+        answered++;
         replicas += response.assigned;
         kept += response.unconfirmed;
         if (response.assigned + response.unconfirmed === 0) drained++;
@@ -137,7 +139,10 @@ export class LocalScaling {
       if (clock.monotonic() < noticeAtMs) continue;
       noticeAtMs = clock.monotonic() + NOTICE_MS;
       const keeps = kept === 0 ? "" : `, and ${kept} removed replicas are not deleted yet; see \`tidemark status\``;
-      say(`scaling down: draining broker ${brokers.join(", ")}; ${replicas} replicas remain${keeps}`);
+      const left = answered < brokers.length ? "waiting for the controller" : `${replicas} replicas remain${keeps}`;
+      say(`scaling down: draining broker ${brokers.join(", ")}; ${left}`);
+      const stalls = standing?.stalledMoves?.filter(({ blocksDrain }) => blocksDrain) ?? [];
+      if (stalls.length > 0) say(`scaling down: ${stallText(stalls)}`);
     }
   }
 

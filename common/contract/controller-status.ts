@@ -6,6 +6,7 @@ import type { WaitReason } from "./election-wait.ts";
 import type { HealingStatus } from "./healing.ts";
 import type { RestoreStatus } from "./restore.ts";
 import type { BrokerConfigRow, BrokerRow, DeletionRow, MetadataVersion, PartitionRow, TopicRow } from "./rows.ts";
+import type { StalledMoves } from "./stalled-moves.ts";
 import type { ThrottleStatus } from "./throttles.ts";
 import type { TieringStatus } from "./tiering.ts";
 import type { SetAsideSummary } from "./set-aside.ts";
@@ -55,6 +56,8 @@ export interface ControllerStanding extends BackupStatuses {
   readonly balancing?: BalancingStatus;
   /** The throttle keys that are delaying replicas. Absent: none. */
   readonly throttles?: readonly ThrottleStatus[];
+  /** The reassignments and drains that cannot progress. Absent: none. */
+  readonly stalledMoves?: readonly StalledMoves[];
   /** Automatic moves since this controller became active. */
   readonly startedMoves?: Readonly<Record<MoveCause, number>>;
 }

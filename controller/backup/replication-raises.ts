@@ -3,12 +3,14 @@ import type { MoveOptions } from "#contract/balancing.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
 import { raisableTopics } from "../machine/backup/capped-replication.ts";
 import type { Change } from "../machine/changes.ts";
+import type { KnownSizes } from "../machine/copy-ledger.ts";
 import { COPIES_MAX } from "../moves/automatic-moves.ts";
 
 const TICK_MS = 1000;
 
 interface RaiseLinks {
   readonly queue: DecisionQueue;
+  readonly sizes: KnownSizes;
   moveOptions(): MoveOptions;
 }
 
@@ -44,14 +46,20 @@ export class ReplicationRaises {
   }
 
   async #step(): Promise<void> {
-    const { queue, moveOptions } = this.#links;
+    const { queue, moveOptions, sizes } = this.#links;
     const before = queue.state;
     const raisable = moveOptions().isPaused ? [] : raisableTopics(before);
     const first = this.#next < raisable.length ? this.#next : 0;
     this.#next = first + COPIES_MAX;
     for (const raise of raisable.slice(first, this.#next)) {
       const request = { kind: "setReplicationFactor", ...raise } as const;
-      const event = { kind: "replicationFactorRequested", request, countMax: COPIES_MAX, isRaise: true } as const;
+      const event = {
+        kind: "replicationFactorRequested",
+        request,
+        countMax: COPIES_MAX,
+        isRaise: true,
+        sizes,
+      } as const;
       await new Promise((done) => queue.submit(event, done));
     }
     // An internal topic may have got its min ISR back.

@@ -2,7 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { BrokerId, TopicId } from "#base/ids.ts";
 import type { BalancingOptions, BrokerLoad } from "#contract/balancing.ts";
 import type { PartitionName } from "#contract/control.ts";
-import type { BrokerSample, LoadReport, Loads, PartitionLoad } from "#contract/load.ts";
+import type { BrokerSample, CopySpaceSample, LoadReport, Loads, PartitionLoad } from "#contract/load.ts";
 import type { BrokerRecord, State } from "../machine/state.ts";
 
 const WINDOW_MS_MIN = 2000;
@@ -88,6 +88,15 @@ export class LoadTable implements Loads {
       bytesOutPerSecond: Math.round(entry.bytesOut * scale),
       eventLoopUtilization: Math.min(1, Math.round(entry.busyMsPerSecond * scale) / 1000),
     };
+  }
+
+  /** Null unless the broker is alive and knows its disk's size. */
+  copySpace(broker: BrokerId): CopySpaceSample | null {
+    const { disk } = this.broker(broker) ?? {};
+    if (disk === undefined || disk === null) return null;
+    // A broker before 0.4.0 copies until its disk is full.
+    const unguarded = { availableBytes: disk.totalBytes - disk.usedBytes, isPaused: false };
+    return this.#brokers.get(broker)?.sample.copySpace ?? unguarded;
   }
 
   /** Whether the reports of the broker's current session cover a whole window. */

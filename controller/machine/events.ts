@@ -11,6 +11,7 @@ import type { CopiedHistory } from "./backup/restore-end.ts";
 import type { WaitReason } from "#contract/election-wait.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Move } from "./decision.ts";
+import type { KnownSizes } from "./copy-ledger.ts";
 import type { PlannedMove } from "./planned-moves.ts";
 
 type Admin<Kind extends AdminRequest["kind"]> = Extract<AdminRequest, { kind: Kind }>;
@@ -146,7 +147,11 @@ export type Event =
       readonly partition: PartitionName;
       readonly leaderEpoch: LeaderEpoch;
     }
-  | { readonly kind: "reassignmentRequested"; readonly request: Admin<"alterReassignments"> }
+  | {
+      readonly kind: "reassignmentRequested";
+      readonly request: Admin<"alterReassignments">;
+      readonly sizes?: KnownSizes;
+    }
   | { readonly kind: "drainRequested"; readonly request: Admin<"drainBroker"> }
   | { readonly kind: "movesPlanned"; readonly moves: readonly PlannedMove[] }
   | {
@@ -154,6 +159,7 @@ export type Event =
       readonly request: Admin<"setReplicationFactor">;
       /** The controller itself raises a replication factor that a restore has capped. */
       readonly isRaise?: true;
+      readonly sizes?: KnownSizes;
       readonly countMax: number;
     }
   | { readonly kind: "brokerRemovalRequested"; readonly request: Admin<"removeBroker"> }

@@ -3,10 +3,11 @@ import { mapInSteps } from "#base/time-slices.ts";
 import { isExcludedTopic, type MoveOptions } from "#contract/balancing.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { planBalance } from "#planner/balance.ts";
-import type { ClusterModel, Plan, Planning } from "#planner/model.ts";
+import type { ClusterModel, PlacementBlock, Plan, Planning } from "#planner/model.ts";
 import { planDrain } from "#planner/replacement.ts";
 import { planReplicationFactor } from "#planner/replication-factor.ts";
 import type { Change } from "./changes.ts";
+import { CopyLedger, type KnownSizes, type SpaceShortage } from "./copy-ledger.ts";
 import { isDraining, moveOf, type PlannedMove } from "./planned-moves.ts";
 import { type ModelOptions, modelOf, type RowPartition, topicModelOf } from "./planner-model.ts";
 import { isReassigning, retargeted, targetOf } from "./reassignment.ts";
@@ -26,6 +27,8 @@ export interface Relocation extends Partition {
 export interface RelocationPlan {
   readonly relocations: readonly Relocation[];
   readonly unplaced: number;
+  /** Why no broker can accept the first of those partitions. */
+  readonly block?: PlacementBlock | undefined;
 }
 
 /** Starts the first moves of a plan, so that at most `countMax` reassignments run at the same time. */
@@ -61,14 +64,21 @@ export function drainProblem(state: State, broker: BrokerId): string | null {
 const relocationsOf = (state: State, { moves, blocked }: Plan<RowPartition>): RelocationPlan => ({
   relocations: moves.map(({ partition: { row }, target }) => ({ topic: state.topics.get(row.topicId)!, row, target })),
   unplaced: blocked.length,
+  block: blocked[0]?.reason,
 });
 
 /** Whether an optional move of the partition could start and complete. */
 export const isMovable = (state: State, row: PartitionRow): boolean =>
   hasLeader(row) && !isReassigning(row) && row.replicas.every((broker) => isAlive(state, broker));
 
-export function* drainMoves(state: State, loads: ModelOptions): Planning<PlannedMove[]> {
-  const { moves } = yield* planDrain(yield* modelOf(state, loads));
+/** @param onBlocked  Called for each partition that keeps a replica on a draining broker. */
+export function* drainMoves(
+  state: State,
+  loads: ModelOptions,
+  onBlocked?: (row: PartitionRow, reason: PlacementBlock) => void,
+): Planning<PlannedMove[]> {
+  const { moves, blocked } = yield* planDrain(yield* modelOf(state, loads));
+  yield* mapInSteps(blocked, ({ partition, reason }) => onBlocked?.(partition.row, reason));
   return yield* mapInSteps(moves, ({ partition, target }) => moveOf(partition.row, target, "drain"));
 }
 
@@ -90,9 +100,30 @@ export function* rebalanceMoves(state: State, loads: ModelOptions, options: Move
   return yield* mapInSteps(moves, ({ partition, target }) => moveOf(partition.row, target, "rebalance"));
 }
 
-/** @param replicationFactor  ≥ 1. */
-export const resizePlan = (state: State, topic: TopicRow, replicationFactor: number): RelocationPlan =>
-  relocationsOf(
-    state,
-    planReplicationFactor(topicModelOf(state, topic), replicationFactor, ({ row }) => row),
-  );
+/** Omits the brokers that cannot hold their new replicas, according to `sizes`. @param replicationFactor  ≥ 1. */
+export function resizePlan(
+  state: State,
+  topic: TopicRow,
+  replicationFactor: number,
+  sizes?: KnownSizes,
+): RelocationPlan {
+  const model = topicModelOf(state, topic);
+  const full = new Set<BrokerId>();
+  for (;;) {
+    const brokers = model.brokers.map((broker) => (full.has(broker.id) ? { ...broker, isDiskShort: true } : broker));
+    const plan = planReplicationFactor({ ...model, brokers }, replicationFactor, ({ row }) => row);
+    const shortage = plan.moves.length === 0 ? null : firstShortage(state, plan, sizes);
+    if (shortage === null || full.has(shortage.broker)) return relocationsOf(state, plan);
+    full.add(shortage.broker);
+  }
+}
+
+function firstShortage(state: State, { moves }: Plan<RowPartition>, sizes?: KnownSizes): SpaceShortage | null {
+  const ledger = new CopyLedger(state, sizes);
+  for (const { partition, target } of moves) {
+    const next = retargeted(partition.row, target, state);
+    const shortage = typeof next === "string" ? null : ledger.admit(partition.row, next);
+    if (shortage !== null) return shortage;
+  }
+  return null;
+}

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "#base/clock.ts";
+import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { MoveCause } from "#contract/balancing.ts";
 import type { HealingStatus } from "#contract/healing.ts";
@@ -23,6 +24,8 @@ const TICK_MS = 500;
 export interface AutomaticMoveLinks extends HealerLinks {
   /** The rows of all running reassignments. */
   reassigning(): readonly PartitionRow[];
+  /** Whether the broker has paused its copies for lack of disk space. They then use no slot. */
+  isCopyPaused(broker: BrokerId): boolean;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
   onStatusChange(): void;
   onFatal(error: unknown): void;
@@ -243,7 +246,11 @@ export class AutomaticMoves {
     // A broker that fails again and again must not postpone healing, whose moves the machine checks anyway.
     if (queue.size === 0 || (this.#arePlansOutdated && queue !== this.#healing)) return 0;
     const state = this.#links.state();
-    const moves = queue.take(state, COPIES_MAX - competing.filter((row) => isCopying(state, row)).length);
+    const isPaused = ({ adding }: PartitionRow): boolean => adding.some(this.#links.isCopyPaused);
+    const moves = queue.take(
+      state,
+      COPIES_MAX - competing.filter((row) => isCopying(state, row) && !isPaused(row)).length,
+    );
     // The options may have changed since the plan. They do not apply to drains, or to corrections of optional moves.
     const isAllowed = ({ cause, partition }: PlannedMove): boolean =>
       cause === "drain" ||

@@ -1,11 +1,11 @@
 import type { Clock } from "#base/clock.ts";
-import type { BrokerId } from "#base/ids.ts";
+import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { mapInSteps, TimeSlices } from "#base/time-slices.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
 import type { Loads } from "#contract/load.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { ClusterModel, PlannerBroker, Planning } from "#planner/model.ts";
+import type { ClusterModel, PlacementBlock, PlannerBroker, Planning } from "#planner/model.ts";
 import { planHealing } from "#planner/replacement.ts";
 import type { LoadQueries } from "../balancing/load-queries.ts";
 import { knownLoads, plannerLoads } from "../balancing/planner-loads.ts";
@@ -48,6 +48,8 @@ export class MovePlanner {
   readonly #logger: Logger;
   /** The error of the latest plan, which retries do not log again. */
   readonly #errors = new Map<Purpose, string>();
+  /** By partition key. Null if the latest drain has no plan. */
+  #drainBlocks: ReadonlyMap<string, PlacementBlock> | null = new Map();
 
   constructor(ports: { clock: Clock; logger: Logger }, links: MovePlannerLinks) {
     this.#slices = new TimeSlices(ports.clock);
@@ -69,8 +71,18 @@ export class MovePlanner {
     return hasSession(broker) && (!loadQueries.reportsLoad(broker) || loads.broker(broker) !== null);
   }
 
-  drain(): Promise<PlannedMove[] | null> {
-    return this.#withLoads("drain", drainMoves);
+  async drain(): Promise<PlannedMove[] | null> {
+    const blocks = new Map<string, PlacementBlock>();
+    const moves = await this.#withLoads("drain", (state, loads) =>
+      drainMoves(state, loads, (row, reason) => blocks.set(partitionKey(row), reason)),
+    );
+    this.#drainBlocks = moves === null ? null : blocks;
+    return moves;
+  }
+
+  /** Why the latest plan of a drain leaves the partition on a draining broker; null if it does not. */
+  drainBlock(row: PartitionRow): PlacementBlock | "PlanningFailed" | null {
+    return this.#drainBlocks === null ? "PlanningFailed" : (this.#drainBlocks.get(partitionKey(row)) ?? null);
   }
 
   rebalance(): Promise<PlannedMove[] | null> {

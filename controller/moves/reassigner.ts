@@ -80,6 +80,14 @@ export class Reassigner {
     return this.#throttles.status(this.#links.state());
   }
 
+  /** What a new replica has yet to copy; null until the current leader has reported it. */
+  missingBytes(row: PartitionRow, broker: BrokerId): number | null {
+    if (row.isr.includes(broker)) return 0;
+    const progress = this.#progress.get(partitionKey(row));
+    if (progress?.leaderEpoch !== row.leaderEpoch) return null;
+    return progress.missing.find((one) => one.broker === broker)?.bytes ?? null;
+  }
+
   /** The rows of the reassignments in progress. */
   rows(): PartitionRow[] {
     const state = this.#links.state();
@@ -133,10 +141,8 @@ export class Reassigner {
   }
 
   #missing(row: PartitionRow): number | null {
-    if (row.adding.length === 0) return 0;
-    const progress = this.#progress.get(partitionKey(row));
-    if (progress === undefined || progress.leaderEpoch !== row.leaderEpoch) return null;
-    return progress.missing.reduce((sum, { bytes }) => sum + bytes, 0);
+    const missing = row.adding.map((broker) => this.missingBytes(row, broker));
+    return missing.reduce((sum, bytes) => (sum === null || bytes === null ? null : sum + bytes), 0);
   }
 
   /** A move to the first of these brokers that is in sync and has a session; empty when there is none. */

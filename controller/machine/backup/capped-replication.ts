@@ -3,20 +3,23 @@ import type { TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { targetOf } from "../reassignment.ts";
 import type { State } from "../state.ts";
+import { stayingCount } from "../staying-brokers.ts";
 
 /* A restore onto fewer brokers lowers the replication factor only until brokers are added. */
 
 const NAMED_MAX = 3;
 
+/** The most replicas that a restored partition gets. A replica on a draining broker would block the drain. */
+export const restorableReplicas = (state: State): number => stayingCount(state) || state.brokers.size;
+
 /** No line if the cluster has enough brokers for all these topics. */
-export function cappedWarning({ brokers }: State, topics: readonly BackedUpTopic[]): string[] {
-  const capped = topics.filter(({ replicationFactor }) => replicationFactor > brokers.size);
+export function cappedWarning(state: State, topics: readonly BackedUpTopic[]): string[] {
+  const replicas = restorableReplicas(state);
+  const capped = topics.filter(({ replicationFactor }) => replicationFactor > replicas);
   if (capped.length === 0) return [];
   const names = capped.slice(0, NAMED_MAX).map(({ name, replicationFactor }) => `${name} (from ${replicationFactor})`);
   const more = capped.length > NAMED_MAX ? ` and ${capped.length - NAMED_MAX} more` : "";
-  return [
-    `the replication factor was lowered to ${brokers.size}, until brokers are added, for ${names.join(", ")}${more}`,
-  ];
+  return [`the replication factor was lowered to ${replicas}, until brokers are added, for ${names.join(", ")}${more}`];
 }
 
 /** The topics that can get more of their replicas back, each with its next replication factor. */

@@ -6,6 +6,7 @@ import type { TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { newPartition, roomProblem } from "../new-partitions.ts";
 import { PartitionMemory } from "../partition-memory.ts";
+import { restorableReplicas } from "./capped-replication.ts";
 import { place } from "../placement.ts";
 import type { State } from "../state.ts";
 import { withRestoredTiering } from "../tiering/generations.ts";
@@ -39,7 +40,7 @@ export function restoredTopic(
   wanted: TopicToRestore,
 ): Change[] | { readonly errorCode: number; readonly errorMessage: string } {
   const { partitionCount } = wanted.topic;
-  const replicationFactor = Math.min(wanted.topic.replicationFactor, state.brokers.size);
+  const replicationFactor = Math.min(wanted.topic.replicationFactor, restorableReplicas(state));
   const assign = () => place(state, { partitionCount, replicationFactor, start: wanted.start });
   // Groups and transactions have to work in a full cluster, too.
   const placed = isInternalTopic(wanted.topic.name)

@@ -12,6 +12,7 @@ import { PartitionMemory } from "../partition-memory.ts";
 import { place } from "../placement.ts";
 import { targetOf } from "../reassignment.ts";
 import { type State, topicByName } from "../state.ts";
+import { drainConflict } from "../staying-brokers.ts";
 import { PARTITIONS_MAX } from "./topics-create-requested.ts";
 
 type Asked = Extract<AdminRequest, { kind: "createPartitions" }>["topics"][number];
@@ -94,6 +95,8 @@ function replicasOf(
   { asked, added, start }: { asked: Asked; added: number; start: number },
 ): (readonly BrokerId[])[] | Problem {
   const replicationFactor = targetSizeOf(state, topic);
+  const conflict = drainConflict(state, replicationFactor);
+  if (conflict !== null) return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage: conflict };
   if (asked.assignments === null) {
     if (replicationFactor > state.brokers.size) {
       const there = `only ${state.brokers.size} broker(s) are registered`;

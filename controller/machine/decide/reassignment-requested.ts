@@ -5,10 +5,12 @@ import { isSameList } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { moveThrottleOf } from "#contract/throttles.ts";
 import type { Change } from "../changes.ts";
+import { CopyLedger } from "../copy-ledger.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { isReassigning, originalOf, type RetargetProblem, retargeted, targetOf } from "../reassignment.ts";
 import { type State, topicByName } from "../state.ts";
+import { drainConflict } from "../staying-brokers.ts";
 
 type Asked = Extract<AdminRequest, { kind: "alterReassignments" }>["partitions"][number];
 type Answered = Extract<AdminResponse, { kind: "alterReassignments" }>["partitions"][number];
@@ -22,9 +24,16 @@ export function decideReassignmentRequested(
   const { partitions: all, ...options } = event.request;
   const changes: Change[] = [];
   const done = new Set<PartitionRow>();
+  const ledger = new CopyLedger(state, event.sizes);
+  const expectMove = (asked: Asked, sign: 1 | -1): void => {
+    const row = rowOf(state, asked);
+    if (row !== null) ledger.expect(row, asked.replicas ?? originalOf(row), sign);
+  };
+  for (const asked of all) expectMove(asked, 1);
   const partitions = all.map((asked): Answered => {
     const { topic, partition } = asked;
     const row = rowOf(state, asked);
+    expectMove(asked, -1);
     if (row !== null && done.has(row)) {
       return {
         topic,
@@ -35,7 +44,11 @@ export function decideReassignmentRequested(
     }
     const next = row === null ? UNKNOWN : aimed(state, row, { ...options, replicas: asked.replicas });
     if ("errorCode" in next) return { topic, partition, ...next };
-    if (row !== null) done.add(row);
+    const errorMessage = ledger.admit(row!, next)?.message;
+    if (errorMessage !== undefined) {
+      return { topic, partition, errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT, errorMessage };
+    }
+    done.add(row!);
     if (next !== row) changes.push({ kind: "partition", row: next });
     return { topic, partition, errorCode: kafkaErrors.NONE, errorMessage: null };
   });
@@ -69,6 +82,8 @@ function aimed(
     const errorMessage = `The partition has ${size} replicas, but the target assignment lists ${target.length}.`;
     return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage };
   }
+  const conflict = target.length > size ? drainConflict(state, target.length) : null;
+  if (conflict !== null) return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage: conflict };
   // A repeated request is the same reassignment. Another target is a new one, which inherits no throttle.
   const kept = isSameList(target, targetOf(row)) ? moveThrottleOf(row) : undefined;
   const next = retargeted(row, target, state, { moveThrottle: asked.throttleBytesPerSecond ?? kept });

@@ -19,6 +19,7 @@ import { assignmentProblem, newPartition, roomProblem } from "../new-partitions.
 import { type Assignments, PartitionMemory } from "../partition-memory.ts";
 import { place } from "../placement.ts";
 import { clusterConfigOf, collisionKey, type State } from "../state.ts";
+import { drainConflict } from "../staying-brokers.ts";
 import { withConfiguredTiering } from "../tiering/topic-tiering.ts";
 import { problemOfTransactions } from "../transactions.ts";
 
@@ -130,6 +131,9 @@ function create(
     topic.assignments === null ? placeByRule(draft, topic, start) : placeByHand(draft, topic.assignments);
   const placed = isCoordinatorTopic(topic.name) ? assign() : memory.admit(draft, 1, assign);
   if ("errorCode" in placed) return placed;
+  // Groups and transactions have to work during a drain, too. The drain then reports why it cannot complete.
+  const conflict = isCoordinatorTopic(topic.name) ? null : drainConflict(draft, placed[0]!.length);
+  if (conflict !== null) return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage: conflict };
   const row: TopicRow = { ...unplaced, partitionCount: placed.length };
   const changes = placed.map((replicas, partition): Change => {
     return { kind: "partition", row: newPartition(draft, row, { partition, replicas }) };

@@ -200,8 +200,9 @@ export class Scenario {
         return { kind: "replicaRemoved", broker, partition: row, leaderEpoch: epoch };
       }
       case "copies": {
-        const plan = words.has("rebalance") ? rebalanceMoves : drainMoves;
-        const moves = runAtOnce(plan(this.#state, {}, DEFAULT_MOVE_OPTIONS));
+        const state = this.#state;
+        const plan = words.has("rebalance") ? rebalanceMoves(state, {}, DEFAULT_MOVE_OPTIONS) : drainMoves(state, {});
+        const moves = runAtOnce(plan);
         return { kind: "movesPlanned", moves: moves.slice(0, Number(words.value("max") ?? 10)) };
       }
       case "removed": {

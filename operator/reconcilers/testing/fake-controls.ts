@@ -129,6 +129,7 @@ export function viewWith(
       return { brokers: waitingFor, reason: waitReason };
     },
     reassignments: () => reassignments,
+    stallsOf: (rows) => (rows.length === 0 ? [] : (status.stalledMoves ?? [])),
     security,
     quotas,
   };

@@ -1,0 +1,16 @@
+import type { State } from "./state.ts";
+
+/** The number of brokers that are not draining. */
+export const stayingCount = ({ brokers }: State): number =>
+  brokers.values().reduce((count, { isDraining }) => count + (isDraining ? 0 : 1), 0);
+
+/** Null, or why a partition with this many replicas would keep a drain from completing. */
+export function drainConflict(state: State, replicationFactor: number): string | null {
+  const staying = stayingCount(state);
+  if (replicationFactor <= staying || staying === state.brokers.size) return null;
+  const draining = [...state.brokers.values()].filter(({ isDraining }) => isDraining).map(({ id }) => id);
+  return (
+    `Replication factor ${replicationFactor} exceeds the ${staying} broker(s) that remain after broker ` +
+    `${draining.sort((a, b) => a - b).join(", ")} is drained. Use fewer replicas, or cancel the scale-down.`
+  );
+}

@@ -1,0 +1,142 @@
+import { type Clock, every, type Timer } from "#base/clock.ts";
+import { type BrokerId, partitionKey } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { StalledMoves, StallReason } from "#contract/stalled-moves.ts";
+import { isDraining } from "../machine/planned-moves.ts";
+import { isReassigning, targetOf } from "../machine/reassignment.ts";
+import { hasLeader, partitionsWhere, type State } from "../machine/state.ts";
+import { keptCopyObstacle, reassignmentObstacle, type StallCause, stallAdvice } from "./stall-causes.ts";
+
+const CHECK_MS = 5000;
+/** An obstacle that lasts this long is reported. A failover or a broker's restart usually takes less. */
+export const STALLED_AFTER_MS = 30_000;
+
+export interface StallLinks {
+  state(): State;
+  /** The rows of all running reassignments. */
+  reassigning(): readonly PartitionRow[];
+  missingBytes(row: PartitionRow, broker: BrokerId): number | null;
+  isCopyPaused(broker: BrokerId): boolean;
+  /** Why the latest plan of the drain leaves the partition on a draining broker; null if it does not. */
+  drainBlock(row: PartitionRow): StallReason | null;
+  onStatusChange(): void;
+}
+
+interface Obstacle extends StallCause {
+  readonly row: PartitionRow;
+}
+
+/** Finds the reassignments and drains that cannot progress. It only reports, and decides nothing. */
+export class StallMonitor {
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #links: StallLinks;
+  /** By partition key: since when the partition has had an obstacle, whichever one. */
+  #sinceMs = new Map<string, number>();
+  /** By broker: what its lagging target replicas lacked at the previous check, by partition key. */
+  #missingBytes = new Map<BrokerId, Map<string, number | null>>();
+  #lasting = new Map<string, Obstacle>();
+  #stalls: readonly StalledMoves[] = [];
+  #timer: Timer | null = null;
+
+  constructor(ports: { clock: Clock; logger: Logger }, links: StallLinks) {
+    this.#clock = ports.clock;
+    this.#logger = ports.logger;
+    this.#links = links;
+  }
+
+  start(): void {
+    this.#timer = every(this.#clock, CHECK_MS, () => this.#check());
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  get stalls(): readonly StalledMoves[] {
+    return this.#stalls;
+  }
+
+  /** The stalls among these partitions, counting only them. */
+  stallsOf(rows: readonly PartitionRow[]): StalledMoves[] {
+    if (this.#lasting.size === 0) return [];
+    const obstacles = rows.flatMap((row) => this.#lasting.get(partitionKey(row)) ?? []);
+    return summariesOf(this.#links.state(), obstacles);
+  }
+
+  #check(): void {
+    const state = this.#links.state();
+    const nowMs = this.#clock.monotonic();
+    const obstacles = [...this.#ofReassignments(state), ...this.#ofDrains(state)];
+    const keys = obstacles.map(({ row }) => partitionKey(row));
+    this.#sinceMs = new Map(keys.map((key) => [key, this.#sinceMs.get(key) ?? nowMs]));
+    const lasting = obstacles.filter((_, index) => nowMs - this.#sinceMs.get(keys[index]!)! >= STALLED_AFTER_MS);
+    this.#lasting = new Map(lasting.map((obstacle) => [partitionKey(obstacle.row), obstacle]));
+    const before = this.#stalls;
+    this.#stalls = summariesOf(state, lasting);
+    if (JSON.stringify(before) === JSON.stringify(this.#stalls)) return;
+    for (const { reason, broker, message } of this.#stalls) {
+      const isKnown = before.some((one) => one.reason === reason && one.broker === broker);
+      if (!isKnown) this.#logger.warn("partition moves are stalled", { reason, why: message });
+    }
+    this.#links.onStatusChange();
+  }
+
+  #ofReassignments(state: State): Obstacle[] {
+    const links = this.#links;
+    const obstacles: Obstacle[] = [];
+    const copying = new Map<BrokerId, PartitionRow[]>();
+    for (const row of links.reassigning()) {
+      const cause = reassignmentObstacle(state, row, links.isCopyPaused);
+      // Once the target is in sync, the reassignment waits for the leader.
+      const broker = targetOf(row).find((id) => !row.isr.includes(id)) ?? row.leader;
+      if (cause !== null) obstacles.push({ ...cause, row });
+      else if (copying.get(broker)?.push(row) === undefined) copying.set(broker, [row]);
+    }
+    const previous = this.#missingBytes;
+    this.#missingBytes = new Map();
+    for (const [broker, rows] of copying) {
+      const missing = new Map(rows.map((row) => [partitionKey(row), links.missingBytes(row, broker)]));
+      this.#missingBytes.set(broker, missing);
+      // The copies of one broker share its bandwidth and throttle, so one of them may wait while another progresses.
+      if (hasProgressed(previous.get(broker), missing)) continue;
+      for (const row of rows) obstacles.push({ reason: "NoProgress", broker, row });
+    }
+    return obstacles;
+  }
+
+  #ofDrains(state: State): Obstacle[] {
+    if (!state.brokers.values().some(({ isDraining }) => isDraining)) return [];
+    return partitionsWhere(state, (row) => !isReassigning(row) && isDrained(state, row)).flatMap(({ row }) => {
+      const isAssigned = row.replicas.some((id) => isDraining(state, id));
+      const reason = hasLeader(row) ? this.#links.drainBlock(row) : "NoLeader";
+      const cause = isAssigned ? reason && { reason } : keptCopyObstacle(state, row);
+      return cause === null ? [] : { ...cause, row };
+    });
+  }
+}
+
+const isDrained = (state: State, { replicas, removed }: PartitionRow): boolean =>
+  replicas.some((id) => isDraining(state, id)) || removed.some((id) => isDraining(state, id));
+
+/** Whether any copy has completed, or lacks fewer bytes than before. */
+function hasProgressed(before: Map<string, number | null> | undefined, now: Map<string, number | null>): boolean {
+  for (const [key, bytes] of before ?? []) {
+    if (!now.has(key) || (bytes !== null && (now.get(key) ?? bytes) < bytes)) return true;
+  }
+  return false;
+}
+
+function summariesOf(state: State, obstacles: readonly Obstacle[]): StalledMoves[] {
+  const groups = [...Map.groupBy(obstacles, ({ reason, broker }) => `${reason} ${broker}`)];
+  return groups.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, group]) => summaryOf(state, group));
+}
+
+function summaryOf(state: State, obstacles: readonly Obstacle[]): StalledMoves {
+  const { row: _, ...cause } = obstacles[0]!;
+  const partitions = obstacles.length;
+  const subject = partitions === 1 ? "The move of 1 partition is" : `The moves of ${partitions} partitions are`;
+  const blocksDrain = obstacles.some(({ row }) => isDrained(state, row));
+  return { ...cause, partitions, blocksDrain, message: `${subject} stalled: ${stallAdvice(state, cause)}` };
+}
