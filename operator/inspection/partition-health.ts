@@ -100,6 +100,7 @@ export function problemsOf(
     damagedOn: brokersIn(damaged, damagedBrokers),
     firstLoss: firstLossOf(lost, view),
     reassigning: reassigning.length,
+    stalls: view.stallsOf(reassigning),
     bytesLeft: reassigning.length === 0 ? null : bytesLeftOf(reassigning, view),
   };
 }
@@ -118,6 +119,7 @@ function firstLossOf(rows: readonly PartitionRow[], view: ControllerView): Parti
 
 function bytesLeftOf(rows: readonly PartitionRow[], view: ControllerView): number | null {
   const topics = new Set(rows.map(({ topicId }) => topicId));
-  const told = view.reassignments().flatMap((one) => (topics.has(one.topicId) ? (one.missingBytes ?? []) : []));
-  return told.length === 0 ? null : told.reduce((sum, bytes) => sum + bytes, 0);
+  const missing = view.reassignments().flatMap((one) => (topics.has(one.topicId) ? [one.missingBytes] : []));
+  if (missing.length === 0) return null;
+  return missing.reduce((sum, bytes) => (sum === null || bytes === null ? null : sum + bytes), 0);
 }

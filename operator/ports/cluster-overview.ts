@@ -6,6 +6,7 @@ import type { LossResult } from "#contract/loss-check.ts";
 import type { CurrentUser } from "#contract/managed-user.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import type { StalledMoves } from "#contract/stalled-moves.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
 
 /** Some partitions: how many, and the first few for a message. */
@@ -41,7 +42,9 @@ export interface PartitionHealth {
   /** The first partition of `noIntactCopy`; null if there is none. */
   readonly firstLoss: { readonly topic: string; readonly partition: number; readonly ranges: OffsetRanges } | null;
   readonly reassigning: number;
-  /** What copies under way still lack; null when no leader has told yet. */
+  /** Why moves of these partitions cannot progress. */
+  readonly stalls: readonly StalledMoves[];
+  /** What running copies still lack; null unless every leader has reported it. */
   readonly bytesLeft: number | null;
   /** The replication factors that partitions are to have, each once. */
   readonly factors: readonly number[];
@@ -207,6 +210,7 @@ export const NO_PARTITIONS: PartitionHealth = {
   damagedOn: [],
   firstLoss: null,
   reassigning: 0,
+  stalls: [],
   bytesLeft: null,
   factors: [],
 };

@@ -307,6 +307,34 @@ describe("scaling", () => {
     expect(world.kubernetes.all("PersistentVolumeClaim")).toHaveLength(3);
   });
 
+  test("down is stalled while the controller reports that the drain is, and says how to cancel it", async () => {
+    const world = new World();
+    await world.start({ replicas: 4 });
+    const held = partitionWith({ replicas: [0, 2, 3].map(brokerId), isr: [0, 2, 3].map(brokerId) });
+    const stall = { reason: "NoSpareBroker", partitions: 1, blocksDrain: true, message: "Broker 1 is down." } as const;
+    world.control.set({ topics: [topicWith()], partitions: [held], stalledMoves: [stall] });
+    world.edit({ replicas: 3 });
+    await world.pass(5000);
+    const message =
+      "Draining broker 3: 1 partitions remain. Broker 1 is down. To cancel the scale-down, set spec.replicas to 4.";
+    expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "ScaleDownBlocked", message });
+    world.control.set({ stalledMoves: [] });
+    await world.pass(5000);
+    expect(world.condition("Stalled")).toMatchObject({ status: "False", reason: "ScalingDown" });
+  });
+
+  test("a reassignment that cannot progress makes the Cluster stalled", async () => {
+    const world = new World();
+    await world.start();
+    const [replicas, isr] = [[0, 1, 2].map(brokerId), [0, 1].map(brokerId)];
+    const stall = { reason: "CopyPaused", partitions: 1, blocksDrain: false, message: "The disk is full." } as const;
+    const partitions = [partitionWith({ replicas, isr, adding: [brokerId(2)] })];
+    world.control.set({ topics: [topicWith()], partitions, stalledMoves: [stall] });
+    await world.pass(5000);
+    const { message } = stall;
+    expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "ReassignmentBlocked", message });
+  });
+
   test("down waits until set-aside records are released, which one Event reports", async () => {
     const world = new World();
     await world.start();

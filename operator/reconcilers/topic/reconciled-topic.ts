@@ -26,7 +26,7 @@ import {
 } from "./topic-plan.ts";
 
 /** No commit tells how many bytes a reassignment has left. */
-const PROGRESS_MS = 30_000;
+const PROGRESS_MS = 20_000;
 const WAITING_MS = 2000;
 const POLL_MS = 10_000;
 

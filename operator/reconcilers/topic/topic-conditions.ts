@@ -1,3 +1,4 @@
+import { stallText } from "#contract/stalled-moves.ts";
 import { REMOTE_STORAGE_KEY } from "#contract/tiering-conflict.ts";
 import { listNames } from "../../ports/cluster-overview.ts";
 import type { TopicConditionType } from "../../resources/conditions.ts";
@@ -111,10 +112,12 @@ function replicasIntactOf({ topic }: TopicObserved, { blocker, row, partitions }
 }
 
 function reassigningOf({ blocker, row, partitions }: TopicPlan): ConditionState {
+  if (blocker?.reason === "ControllerNotReady") return condition("Unknown", blocker.reason, blocker.message);
   if (blocker !== null || row === null)
     return condition("False", "NoTopic", "The topic does not exist yet; see Ready.");
   const { reassigning: moving, bytesLeft: bytes } = partitions;
   if (moving === 0) return condition("False", "Settled", "No partition is being reassigned.");
+  if (partitions.stalls.length > 0) return condition("True", "ReassignmentBlocked", stallText(partitions.stalls));
   const left = bytes === null ? "" : `, ${bytes} bytes to copy`;
   return condition("True", "Moving", `${moving} partitions are being reassigned${left}.`);
 }

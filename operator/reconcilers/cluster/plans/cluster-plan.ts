@@ -231,7 +231,7 @@ function scaleOf(observed: ClusterObserved, rack: RackPlan): ScalePlan {
     present: replicasOf(statefulSet),
     pods: new Set(pods.map(({ broker }) => broker)),
     status: activeControllerStatus(observed),
-    wasLevelling: progressReasonOf(cluster) === "ScalingUp",
+    wasLevelling: ["ScalingUp", "ScaleUpBlocked"].includes(progressReasonOf(cluster) ?? ""),
     rebalanceLeft: memory.rebalanceLeft,
     balancedLayout: memory.balancedLayout,
     excludedTopics: cluster.spec.balancing?.excludedTopics ?? [],

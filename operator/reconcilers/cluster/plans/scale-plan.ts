@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { stallText } from "#contract/stalled-moves.ts";
 import { type ClusterOverview, isVacated } from "../../../ports/cluster-overview.ts";
 import { hashOf } from "../../../specs/hash.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
@@ -47,13 +48,25 @@ export function planScale(input: ScaleInput): ScalePlan {
   const { wanted, present, status } = input;
   const rest = { requests: [], emptied: [], conditionState: null, isLevelling: false };
   if (present === null) return { ...rest, replicas: wanted };
-  if (status === null) return { ...rest, replicas: Math.max(present, wanted) };
+  if (status === null)
+    return { ...rest, replicas: Math.max(present, wanted), conditionState: withoutController(input) };
   const back = status.brokers.filter((broker) => broker.id < wanted && broker.isDraining);
   const requests: MoveRequest[] = back.map(({ id }) => ({ kind: "drainBroker", broker: id, isDraining: false }));
   const leaving = status.brokers.filter(({ id }) => id >= wanted).map(({ id }) => id);
   if (present > wanted || leaving.length > 0) return planDown(input, { status, leaving, requests });
   return planLevelling(input, { status, requests });
 }
+
+/** Scaling that has started is not complete just because its progress is unknown. */
+function withoutController({ wanted, present, wasLevelling }: ScaleInput): ConditionState | null {
+  const message = "waits for the controller, and its progress is unknown; see Ready.";
+  if ((present ?? 0) > wanted) return condition("True", "ScalingDown", `The scale-down ${message}`);
+  return wasLevelling ? condition("True", "ScalingUp", `The scale-up ${message}`) : null;
+}
+
+/** The bytes of the running copies only, so 0 would suggest that the queued partitions are empty. */
+const copyNote = ({ partitions: { bytesLeft } }: ClusterOverview): string =>
+  bytesLeft === null || bytesLeft === 0 ? "" : `, ${bytesLeft} bytes to copy`;
 
 const hasData = (status: ClusterOverview, broker: number): boolean =>
   heldBy(status, broker) > 0 || status.brokers.some(({ id, setAside }) => id === broker && setAside !== undefined);
@@ -92,8 +105,6 @@ function planDown(
       conditionState: condition("False", "ScaleDownRefused", message),
     };
   }
-  const held = leaving.map((broker) => ({ broker, partitions: heldBy(status, broker) }));
-  const busy = held.filter(({ partitions }) => partitions > 0);
   for (const id of leaving) {
     const broker = status.brokers.find((one) => one.id === id);
     if (broker !== undefined && !broker.isDraining)
@@ -114,37 +125,53 @@ function planDown(
       (status.brokers.find((broker) => broker.id === id)?.isFenced ?? false),
   );
   for (const broker of gone) requests.push({ kind: "removeBroker", broker });
-  const partitions = busy.reduce((sum, one) => sum + one.partitions, 0);
-  const bytes = status.partitions.bytesLeft;
-  const message =
-    busy.length === 0
-      ? `Broker ${leaving.join(", ")} is drained and is being removed.`
-      : `Draining broker ${busy.map(({ broker }) => broker).join(", ")}: ${partitions} partitions ` +
-        `remain${bytes === null ? "" : `, ${bytes} bytes to copy`}.${keptNote(status, leaving)}`;
-  return {
-    replicas,
-    requests,
-    emptied: gone,
-    isLevelling: false,
-    conditionState:
-      (busy.length === 0 ? awaitedRelease(status, wanted) : null) ?? condition("True", "ScalingDown", message),
-  };
+  const conditionState = drainCondition(status, { leaving, wanted, present: present ?? 0 });
+  return { replicas, requests, emptied: gone, isLevelling: false, conditionState };
+}
+
+function drainCondition(
+  status: ClusterOverview,
+  { leaving, wanted, present }: { leaving: readonly BrokerId[]; wanted: number; present: number },
+): ConditionState {
+  const busy = leaving.filter((broker) => heldBy(status, broker) > 0);
+  if (busy.length === 0) {
+    const message =
+      leaving.length === 0
+        ? `Removing ${present - wanted} pods whose brokers are not registered.`
+        : `Broker ${leaving.join(", ")} is drained and is being removed.`;
+    return awaitedRelease(status, wanted) ?? condition("True", "ScalingDown", message);
+  }
+  const partitions = busy.reduce((sum, broker) => sum + heldBy(status, broker), 0);
+  const progress = `Draining broker ${busy.join(", ")}: ${partitions} partitions remain`;
+  const stalls = status.stalledMoves?.filter(({ blocksDrain }) => blocksDrain) ?? [];
+  if (stalls.length === 0) {
+    return condition("True", "ScalingDown", `${progress}${copyNote(status)}.${keptNote(status, leaving)}`);
+  }
+  const cancel = `To cancel the scale-down, set spec.replicas to ${Math.max(...leaving) + 1}.`;
+  return condition("False", "ScaleDownBlocked", `${progress}. ${stallText(stalls)} ${cancel}`);
+}
+
+/** While brokers are missing. Null if neither a new broker nor a started rebalance waits for them. */
+function awaitedBrokers({ wanted, present, wasLevelling }: ScaleInput, status: ClusterOverview): ConditionState | null {
+  const brokers = status.brokers.filter(({ id }) => id < wanted);
+  const down = brokers.filter((broker) => broker.isFenced && !isVacated(broker)).map(({ id }) => id);
+  if ((present ?? 0) < wanted || brokers.length < wanted) {
+    const registered = brokers.filter(({ isFenced }) => !isFenced).length;
+    return condition("True", "ScalingUp", `${registered} of ${wanted} brokers have registered.`);
+  }
+  const message = `The scale-up continues when broker ${down.join(", ")} is running again; see Degraded.`;
+  return wasLevelling ? condition("True", "ScalingUp", message) : null;
 }
 
 function planLevelling(
-  { wanted, present, wasLevelling, rebalanceLeft, balancedLayout, excludedTopics, areLocationsKnown }: ScaleInput,
+  input: ScaleInput,
   { status, requests }: { status: ClusterOverview; requests: MoveRequest[] },
 ): ScalePlan {
+  const { wanted, wasLevelling, rebalanceLeft, balancedLayout, excludedTopics, areLocationsKnown } = input;
   const base = { replicas: wanted, requests, emptied: [] };
   const registered = status.brokers.filter(({ id, isFenced }) => id < wanted && !isFenced);
   if (registered.length + status.brokers.filter(isVacated).length < wanted) {
-    const isGrowing = (present ?? 0) < wanted || status.brokers.length < wanted;
-    const message = `${registered.length} of ${wanted} brokers have registered.`;
-    return {
-      ...base,
-      isLevelling: wasLevelling,
-      conditionState: isGrowing ? condition("True", "ScalingUp", message) : null,
-    };
+    return { ...base, isLevelling: wasLevelling, conditionState: awaitedBrokers(input, status) };
   }
   const replicas = status.brokers.reduce((sum, { assigned }) => sum + assigned, 0);
   // The controller returns exactly the replicas that healing took. A rebalance would move others too.
@@ -160,8 +187,11 @@ function planLevelling(
     return { ...base, isLevelling, conditionState: condition("True", "ScalingUp", waiting) };
   }
   requests.push({ kind: "rebalance" });
-  const bytes = status.partitions.bytesLeft;
+  const { stalls } = status.partitions;
+  if (stalls.length > 0) {
+    return { ...base, isLevelling, layout, conditionState: condition("False", "ScaleUpBlocked", stallText(stalls)) };
+  }
   const left = rebalanceLeft === null ? "" : `; ${rebalanceLeft} partitions remain`;
-  const message = `Moving partitions to the new brokers${left}${bytes === null ? "" : `, ${bytes} bytes to copy`}.`;
+  const message = `Moving partitions to the new brokers${left}${copyNote(status)}.`;
   return { ...base, isLevelling, layout, conditionState: condition("True", "ScalingUp", message) };
 }

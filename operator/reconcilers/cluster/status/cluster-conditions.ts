@@ -1,5 +1,6 @@
 import { ignoredKeysOf } from "#contract/ignored-keys.ts";
 import type { DiskShortage } from "#contract/rows.ts";
+import { stallText } from "#contract/stalled-moves.ts";
 import {
   type ClusterOverview,
   NO_PARTITIONS,
@@ -331,6 +332,7 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
   if (storage.conditionState.status === "False" && storage.conditionState.reason === "Resizing") {
     return condition("True", "Resizing", storage.conditionState.message);
   }
+  if (health.stalls.length > 0) return condition("False", "ReassignmentBlocked", stallText(health.stalls));
   if (health.reassigning > 0) {
     return condition("True", "Reassigning", `${health.reassigning} partitions are being reassigned.`);
   }
