@@ -445,6 +445,8 @@ export type AdminRequest =
         readonly changes: readonly ConfigChange[];
         /** Keys that no change names go back to their defaults. */
         readonly replaces?: boolean;
+        /** Set by the operator: a change of `spec.config` does not end the throttles of reassignments. */
+        readonly keepsMoveThrottles?: boolean;
       })[];
       readonly validateOnly: boolean;
     }

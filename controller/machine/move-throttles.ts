@@ -10,7 +10,8 @@ type Resource = Extract<AdminRequest, { kind: "alterConfigs" }>["resources"][num
  * Whether the request is `UNSET_THROTTLE_COMMAND`. Kafka's `kafka-reassign-partitions --verify` deletes the key of each
  * broker instead, so it does not end the throttle of another tool's reassignment.
  */
-export const unsetsThrottle = ({ kind, name, changes }: Resource): boolean =>
+export const unsetsThrottle = ({ kind, name, changes, keepsMoveThrottles }: Resource): boolean =>
+  keepsMoveThrottles !== true &&
   kind === "broker" &&
   name === "" &&
   changes.some(({ key, operation }) => key === LEADER_RATE_KEY && operation === "delete");

@@ -26,16 +26,18 @@ const reassign = (cluster: TestCluster, replicas: number[] | null, rate?: number
 function configure(
   cluster: TestCluster,
   name: string,
-  { key = LEADER_RATE_KEY, value = null, validateOnly = false }: Setting = {},
+  { key = LEADER_RATE_KEY, value = null, validateOnly = false, keepsMoveThrottles = false }: Setting = {},
 ): Promise<AdminResponse> {
   const changes = [{ key, operation: value === null ? "delete" : "set", value } as const];
-  return cluster.admin({ kind: "alterConfigs", resources: [{ kind: "broker", name, changes }], validateOnly });
+  const resources = [{ kind: "broker", name, changes, keepsMoveThrottles } as const];
+  return cluster.admin({ kind: "alterConfigs", resources, validateOnly });
 }
 
 interface Setting {
   readonly key?: RateKey;
   readonly value?: string | null;
   readonly validateOnly?: boolean;
+  readonly keepsMoveThrottles?: boolean;
 }
 
 describe("the throttle of a reassignment", () => {
@@ -90,6 +92,7 @@ describe("the throttle of a reassignment", () => {
     await configure(cluster, "1");
     await configure(cluster, "", { key: FOLLOWER_RATE_KEY });
     await configure(cluster, "", { validateOnly: true });
+    await configure(cluster, "", { keepsMoveThrottles: true });
     expect(cluster.row().moveThrottle).toBe(1000);
     await configure(cluster, "");
     expect(cluster.row().adding).toEqual([3]);

@@ -147,7 +147,7 @@ export function storageActions({ cluster, statefulSet }: ClusterObserved, storag
 /** Settings that running brokers take over without a restart. */
 export function configActions(changes: readonly ConfigChange[]): Action[] {
   if (changes.length === 0) return [];
-  const resources = [{ kind: "broker" as const, name: "", changes }];
+  const resources = [{ kind: "broker" as const, name: "", changes, keepsMoveThrottles: true }];
   return [ask(CONFIG_KEY, { kind: "alterConfigs", resources, validateOnly: false })];
 }
 

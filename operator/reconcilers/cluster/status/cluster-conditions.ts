@@ -51,6 +51,7 @@ import { resourcesCompleteOf } from "./resources-condition.ts";
 import { restoredOf, restoreStatusOf, retentionPausedOf, unrestoredOf } from "./restore-status.ts";
 import { securedOf } from "./secured-condition.ts";
 import { certificatesOf } from "./security-conditions.ts";
+import { withThrottles } from "./throttle-status.ts";
 import { replicasOf, updateRevisionOf } from "../plans/stateful-set-plan.ts";
 import { ownerUidOf, volumesOf } from "../plans/storage-plan.ts";
 
@@ -438,7 +439,8 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
     OperatorMemorySufficient: operatorMemoryOf(observed.host),
     ReconciliationPaused: paused,
   };
-  return { ...states, ...summaryOf(states.Ready, [observed.hold.conditionState, ...openOf(states)]) };
+  const shown = withThrottles(states, status, observed.cluster.spec);
+  return { ...shown, ...summaryOf(shown.Ready, [observed.hold.conditionState, ...openOf(shown)]) };
 }
 
 /** The problems and pending changes of a serving Cluster, most important first. */
