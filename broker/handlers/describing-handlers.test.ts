@@ -23,6 +23,15 @@ describe("DescribeConfigs", () => {
     return results[0]!;
   };
 
+  test("shows the min ISR that a topic has kept, in place of the default", async () => {
+    const broker = new TestBroker({ config: { "min.insync.replicas": "2" } });
+    broker.addTopic({ name: "kept", id: 1, replicas: [1, 2], row: { minIsr: 1 } });
+    broker.addTopic({ name: "capped", id: 2, replicas: [1], row: { minIsr: 1 } });
+    const shown = async (name: string) =>
+      (await ask(broker.connect(), { type: 2, name, keys: ["min.insync.replicas"] })).configs[0]?.value;
+    expect([await shown("kept"), await shown("capped")]).toEqual(["1", "2"]);
+  });
+
   test.each([1, 4])("shows every key of a topic with its source (v%i)", async (version) => {
     const broker = new TestBroker({ config: { "log.segment.bytes": "2048" } });
     broker.addTopic({ name: "t", id: 1, config: { "retention.ms": "9" } });

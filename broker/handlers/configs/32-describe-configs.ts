@@ -15,6 +15,7 @@ import {
 } from "#protocol/apis/32-describe-configs.ts";
 import { deduplicated } from "../shared/deduplicate.ts";
 import { configDenial, isResourceType, resourceKind, unknownResourceType } from "./config-resources.ts";
+import { withEffectiveMinIsr } from "./effective-min-isr.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 
@@ -93,7 +94,9 @@ function topicConfigs(broker: BrokerContext, name: string): DescribedConfig[] | 
   const topic = broker.image.topicByName(name);
   if (topic !== undefined) {
     const isTiered = topic.tiering?.isEnabled === true;
-    return describeTopicConfig(topic.config, broker.layersOf(String(broker.brokerId)), isTiered);
+    const rows = [...broker.image.partitions(topic.topicId)];
+    const configs = describeTopicConfig(topic.config, broker.layersOf(String(broker.brokerId)), isTiered);
+    return configs.map((config) => withEffectiveMinIsr(config, rows));
   }
   return { errorCode: kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: `topic ${name} does not exist` };
 }
