@@ -402,6 +402,10 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                advice:
+                  type: string
+                  description: Present if one failed broker would block the topic or take it offline. Names the remedy.
+                  maxLength: 512
       subresources:
         status: {}
       additionalPrinterColumns:

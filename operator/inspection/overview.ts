@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import type { BrokerId } from "#base/ids.ts";
 import { type BalancingOptions, DEFAULT_BALANCING, isExcludedTopic } from "#contract/balancing.ts";
+import { fragileFactorOf } from "#contract/fault-tolerance.ts";
 import type { RegisteredBroker } from "#contract/controller-status.ts";
 import { rangesOnlyOn } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -109,7 +110,8 @@ export function topicHealthOf(rows: readonly PartitionRow[], view: ControllerVie
     names: some.slice(0, NUMBERS_MAX).map(({ partition }) => String(partition)),
   });
   const factors = [...new Set(rows.map(targetFactor))];
-  return { count: rows.length, factors, ...problemsOf(rows.filter(isUnsettled), { view, tally }) };
+  const fragileFactor = fragileFactorOf(rows);
+  return { count: rows.length, factors, fragileFactor, ...problemsOf(rows.filter(isUnsettled), { view, tally }) };
 }
 
 /** Names the first in alphabetical order, so that a message does not change with the order of commits. */

@@ -48,6 +48,8 @@ export interface PartitionHealth {
   readonly bytesLeft: number | null;
   /** The replication factors that partitions are to have, each once. */
   readonly factors: readonly number[];
+  /** Of one topic: see `fragileFactorOf`. */
+  readonly fragileFactor?: number | null;
 }
 
 export interface BrokerOverview extends BrokerStatus {

@@ -19,6 +19,7 @@ const PASSING_FIELDS = [
   "balancing",
   "reassigningPartitions",
   "bytesLeft",
+  "advice",
   "binding",
   "otherAcls",
 ];

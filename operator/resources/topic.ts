@@ -118,6 +118,12 @@ const statusSchema = closed(
     offlinePartitions: count("Number of partitions without a leader."),
     reassigningPartitions: count("Number of partitions that are being reassigned."),
     bytesLeft: Type.Optional(wholeNumber("Bytes that remain to be copied during a reassignment.")),
+    advice: Type.Optional(
+      Type.String({
+        maxLength: 512,
+        description: "Present if one failed broker would block the topic or take it offline. Names the remedy.",
+      }),
+    ),
   },
   { description: "Observed state of the topic." },
 );

@@ -64,8 +64,8 @@ export const classicGroupKeys: ConfigKeyDrafts = {
     least: 1,
     most: 32767,
     doc:
-      "Replication factor of __consumer_offsets at its creation; groups wait until there are that many brokers. " +
-      "Clusters start with 3, or the number of brokers if that is lower.",
+      "Replication factor of __consumer_offsets at its creation and when a broker is added; groups wait until there " +
+      "are that many brokers. Clusters start with 3, or the number of brokers if that is lower.",
   },
   "offsets.topic.segment.bytes": {
     type: "int",

@@ -190,7 +190,7 @@ export const brokerKeysOfGroups: ConfigKeyDrafts = {
     defaultValue: "2",
     least: 1,
     most: 32_767,
-    doc: "min.insync.replicas of __share_group_state at its creation; 1 if the topic has fewer than three replicas.",
+    doc: "min.insync.replicas of __share_group_state at its creation or growth; 1 below three replicas.",
   },
   "share.coordinator.state.topic.num.partitions": {
     type: "int",
@@ -206,8 +206,8 @@ export const brokerKeysOfGroups: ConfigKeyDrafts = {
     most: 32_767,
     synonyms: ["share.coordinator.state.topic.replication.factor", "offsets.topic.replication.factor"],
     doc:
-      "Replication factor of __share_group_state at its creation; share groups wait until there are that many " +
-      "brokers. Defaults to the replication factor of __consumer_offsets.",
+      "Replication factor of __share_group_state at its creation and when a broker is added; share groups wait " +
+      "until there are that many brokers. Defaults to the replication factor of __consumer_offsets.",
   },
   "share.coordinator.state.topic.segment.bytes": {
     type: "int",

@@ -172,7 +172,8 @@ export const topicKeys: ConfigKeyDrafts = {
     synonyms: ["min.insync.replicas"],
     doc:
       "Minimum number of in-sync replicas, capped at the replication factor. With fewer, acks=all is rejected " +
-      "and nothing is committed. Clusters start with 2 if default.replication.factor is 3 or more.",
+      "and nothing is committed. New topics get 2 if default.replication.factor is 3 or more. Scaling keeps " +
+      "the value of existing partitions.",
   },
   "retention.bytes": {
     type: "long",

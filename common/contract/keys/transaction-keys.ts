@@ -26,7 +26,7 @@ export const transactionKeys: ConfigKeyDrafts = {
     defaultValue: "2",
     least: 1,
     most: 32767,
-    doc: "min.insync.replicas of __transaction_state at its creation; 1 if the topic has fewer than three replicas.",
+    doc: "min.insync.replicas of __transaction_state at its creation or growth; 1 below three replicas.",
   },
   "transaction.state.log.num.partitions": {
     type: "int",
@@ -42,8 +42,8 @@ export const transactionKeys: ConfigKeyDrafts = {
     most: 32767,
     synonyms: ["transaction.state.log.replication.factor", "offsets.topic.replication.factor"],
     doc:
-      "Replication factor of __transaction_state at its creation; transactions wait until there are that many " +
-      "brokers. Defaults to the replication factor of __consumer_offsets.",
+      "Replication factor of __transaction_state at its creation and when a broker is added; transactions wait " +
+      "until there are that many brokers. Defaults to the replication factor of __consumer_offsets.",
   },
   "transaction.state.log.segment.bytes": {
     type: "int",

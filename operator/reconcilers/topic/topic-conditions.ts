@@ -1,3 +1,4 @@
+import { faultToleranceAdvice } from "#contract/fault-tolerance.ts";
 import { stallText } from "#contract/stalled-moves.ts";
 import { REMOTE_STORAGE_KEY } from "#contract/tiering-conflict.ts";
 import { listNames } from "../../ports/cluster-overview.ts";
@@ -166,6 +167,7 @@ export function topicStatus(observed: TopicObserved, plan: TopicPlan, now: strin
           offlinePartitions: partitions.offline.count,
           ...(moving === 0 ? {} : { reassigningPartitions: moving }),
           ...(bytes === null ? {} : { bytesLeft: bytes }),
+          ...adviceOf(observed, plan),
         };
   return {
     observedGeneration: generation,
@@ -173,6 +175,12 @@ export function topicStatus(observed: TopicObserved, plan: TopicPlan, now: strin
     ...counts,
     conditions: conditionsOf(states, { previous: topic.status?.conditions ?? [], generation, now }),
   };
+}
+
+function adviceOf({ status }: TopicObserved, { partitions }: TopicPlan): { advice?: string } {
+  const { fragileFactor: replicationFactor = null } = partitions;
+  if (replicationFactor === null || status === null) return {};
+  return { advice: faultToleranceAdvice("the topic", { replicationFactor, brokers: status.brokers.count }) };
 }
 
 /** What was counted last, while the controller cannot be asked; of a topic that is not ours, nothing. */

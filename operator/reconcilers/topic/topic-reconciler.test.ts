@@ -42,6 +42,19 @@ describe("a new Topic", () => {
     expect(world.kubernetes.see("Topic", "orders")?.["status"]).toMatchObject({ partitions: 3, topicName: "orders" });
   });
 
+  test("that needs all of its replicas is ready, and has advice until that changes", async () => {
+    const row = topicWith();
+    const world = await withTopic({}, row);
+    const adviceAt = async (minIsr: number): Promise<unknown> => {
+      world.control.set({ partitions: [partitionWith({ topicId: row.topicId, minIsr })] });
+      await world.pass(20_000);
+      return (world.kubernetes.see("Topic", "orders")!["status"] as { advice?: string }).advice;
+    };
+    expect(await adviceAt(3)).toMatch(/would block writes.*min\.insync\.replicas=2/);
+    expect(world.condition("Reconciled", "Topic", "orders")?.status).toBe("True");
+    expect(await adviceAt(2)).toBeUndefined();
+  });
+
   test("with a reserved name gets no topic, and a condition says why", async () => {
     const kept = topicWith({ name: "__consumer_offsets", partitionCount: 1 });
     const world = await withTopic({ topicName: kept.name, partitions: 50 }, kept);

@@ -8,6 +8,7 @@ import { paths } from "../../lib/paths.ts";
 import { commandFor, currentSession } from "../../lib/session.ts";
 import { Button } from "../../ui/button.tsx";
 import { CodeBlock } from "../../ui/code.tsx";
+import { FaultToleranceNotice } from "../../ui/fault-tolerance-notice.tsx";
 import { Section, useTitle } from "../../ui/page.tsx";
 import { Loading } from "../../ui/states.tsx";
 import { BackupSection } from "./backup-section.tsx";
@@ -58,6 +59,7 @@ function Overview({ state }: { state: ClusterState }): VNode {
             {state.topics.length === 0 ? <FirstSteps /> : <PartitionsSection state={state} />}
             <Timeline state={state} />
           </div>
+          <FaultToleranceNotice topics={state.topics} brokers={state.brokers.length} />
         </>
       )}
     </>

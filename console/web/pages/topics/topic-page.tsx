@@ -13,6 +13,7 @@ import { paths } from "../../lib/paths.ts";
 import { currentSession, whyBlocked } from "../../lib/session.ts";
 import { Button } from "../../ui/button.tsx";
 import { CodeBlock } from "../../ui/code.tsx";
+import { FaultToleranceNotice } from "../../ui/fault-tolerance-notice.tsx";
 import { Facts, Page, Tabs } from "../../ui/page.tsx";
 import { Empty, Loading, Notice } from "../../ui/states.tsx";
 import { Badge, Bytes, Count, HealthBadge, Name } from "../../ui/values.tsx";
@@ -116,6 +117,7 @@ function ExistingTopic({ topic, state, tab }: { topic: TopicState; state: Cluste
     <Page title={name} parent={PARENT} badges={topic.isInternal && <Badge>Internal</Badge>} actions={actions}>
       <TopicFacts topic={topic} />
       {topic.wait !== null && <WaitNotice topic={topic} />}
+      <FaultToleranceNotice topics={[topic]} brokers={state.brokers.length} />
       <Tabs label="Views of the topic" tabs={tabs} />
       {tab === "records" && <RecordsTab topic={name} />}
       {tab === "partitions" && <PartitionsTab topic={topic} />}
