@@ -423,6 +423,19 @@ describe("a partition directory", () => {
     await logs.open(nameOf(1), defaultLogConfig);
     expect(directory.text("replication-offset-checkpoint")).toContain("t 1 2\n");
   });
+
+  test.each(["before", "after"])("that is opened %s the registration reports its damage only once", async (when) => {
+    const directory = await Directory.written();
+    directory.unreadable.add("t-1");
+    const { folder, logs } = await directory.start();
+    directory.unreadable.clear();
+    await replaceFile(directory.disk, "t-1/damaged", new Uint8Array(1));
+    if (when === "after") await folder.adopt("c1");
+    expect((await logs.open(nameOf(1), defaultLogConfig)).isDamaged).toBe(true);
+    expect((await directory.disk.list("t-1")).includes("damaged")).toBe(when === "before");
+    if (when === "before") await folder.adopt("c1");
+    expect((await directory.start()).folder.unreported).toEqual([]);
+  });
 });
 
 test("a running broker rewrites a damaged file", async () => {

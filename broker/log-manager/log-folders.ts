@@ -158,9 +158,13 @@ export class LogFolders implements LogStore {
   }
 
   async open(name: StoredName, config: LogConfig, options: ReopenOptions = {}): Promise<StoredPartition> {
+    const folder = folderOf(name.topic, name.partition);
+    const wasNotedIncomplete = this.#unopened.get(folder)?.topicId === name.topicId;
     const stored = await this.#openAfterStart(name, config, options);
+    if (!stored.isDamaged) return stored;
     // After a crash, a high watermark above the recovered log end would mark new records as committed.
-    if (stored.isDamaged) await this.#folder.writeCheckpoints([]);
+    await this.#folder.writeCheckpoints([]);
+    if (wasNotedIncomplete) await this.#folder.forgetDamageOnceReported(folder, name);
     return stored;
   }
 

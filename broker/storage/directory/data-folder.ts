@@ -372,6 +372,12 @@ export class DataFolder {
     this.#damaged.push(folder);
   }
 
+  /** For a log that opens late. A marker that stayed would make the next start report the same damage again. */
+  async forgetDamageOnceReported(folder: string, name: StoredPartitionName): Promise<void> {
+    if (this.unreported.some((one) => partitionKey(one) === partitionKey(name))) this.noteDamage(folder);
+    else await this.#disk.remove(`${folder}/${DAMAGE_NAME}`);
+  }
+
   /** Null when the checkpoint files do not name the folder. */
   checkpointOf(folder: string): PartitionCheckpoint | null {
     return this.#checkpoints.get(folder) ?? null;
