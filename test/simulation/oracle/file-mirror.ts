@@ -22,6 +22,13 @@ export function* batchCandidates(bytes: Uint8Array, from: number): Generator<num
   }
 }
 
+/** Whether the same batch occurs again later in the file. */
+const recursAfter = (bytes: Uint8Array, { at, sizeBytes }: MirroredBatch): boolean =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(
+    bytes.subarray(at, at + sizeBytes),
+    at + sizeBytes,
+  );
+
 /**
  * The valid, consecutive batches of one segment file. Only injected damage is skipped: the oracle remembers which
  * records it has destroyed.
@@ -89,6 +96,8 @@ export class FileMirror {
       if (baseOffset === 0 && at > 0) continue;
       const batch = baseOffset >= this.end && baseOffset <= knownTo ? validBatchAt(bytes, at) : null;
       if (batch === null || damage.forged.has(headerOf(batch))) continue;
+      // A misdirected write has copied this batch into the gap. Truncations and appends apply to the original.
+      if (damage.hasMisplacedBatch && recursAfter(bytes, batch)) continue;
       damage.fill(this, this.end, baseOffset);
       return batch;
     }
