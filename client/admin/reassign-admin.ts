@@ -206,7 +206,7 @@ export class ReassignAdmin {
   async canThrottleMoves(): Promise<boolean> {
     const request = { timeoutMs: TIMEOUT_MS, topics: [], throttleBytesPerSecond: 1 };
     const response = await this.#client.requestUnchecked(alterPartitionReassignments, request);
-    const { errorCode, errorMessage = null, throttleBytesPerSecond } = response;
+    const { errorCode, errorMessage, throttleBytesPerSecond } = response;
     if (errorCode === kafkaErrors.UNSUPPORTED_VERSION) return false;
     if (errorCode !== 0) throw new TidemarkError("REFUSED", refusalOf(errorCode, errorMessage) ?? "");
     return throttleBytesPerSecond !== NO_THROTTLE;
