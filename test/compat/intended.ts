@@ -326,4 +326,14 @@ export const corrected: readonly Corrected[] = [
     reason: "It overrode the file, whose Topics then failed.",
     test: "package/start-cluster.test.ts",
   },
+  {
+    title: "Scaling keeps the min ISR of existing partitions",
+    reason: "After a scale-up from two brokers to three, one failed broker blocked writes.",
+    test: "controller/cluster-size.test.ts",
+  },
+  {
+    title: "Internal topics get more replicas when a small cluster grows",
+    reason: "Groups and transactions kept depending on the first broker.",
+    test: "controller/cluster-size.test.ts",
+  },
 ];
