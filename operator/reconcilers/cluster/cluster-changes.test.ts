@@ -310,9 +310,11 @@ describe("scaling", () => {
   test("down is stalled while the controller reports that the drain is, and says how to cancel it", async () => {
     const world = new World();
     await world.start({ replicas: 4 });
-    const held = partitionWith({ replicas: [0, 2, 3].map(brokerId), isr: [0, 2, 3].map(brokerId) });
+    const replicas = [0, 2, 3].map(brokerId);
+    const held = partitionWith({ replicas, isr: replicas, removed: [brokerId(1)] });
+    const brokers = [0, 1, 2, 3].map((id) => brokerWith(id, id === 1 ? { isFenced: true, sessionAgeMs: null } : {}));
     const stall = { reason: "NoSpareBroker", partitions: 1, blocksDrain: true, message: "Broker 1 is down." } as const;
-    world.control.set({ topics: [topicWith()], partitions: [held], stalledMoves: [stall] });
+    world.control.set({ brokers, topics: [topicWith()], partitions: [held], stalledMoves: [stall] });
     world.edit({ replicas: 3 });
     await world.pass(5000);
     const message =
@@ -320,7 +322,8 @@ describe("scaling", () => {
     expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "ScaleDownBlocked", message });
     world.control.set({ stalledMoves: [] });
     await world.pass(5000);
-    expect(world.condition("Stalled")).toMatchObject({ status: "False", reason: "ScalingDown" });
+    expect(world.condition("Stalled")?.status).toBe("False");
+    expect(world.condition("Progressing")).toMatchObject({ status: "True", reason: "ScalingDown" });
   });
 
   test("a reassignment that cannot progress makes the Cluster stalled", async () => {

@@ -201,6 +201,10 @@ function podProblem({ pods, cluster, claims }: ObservedParts): string {
   const why = pod.waitsMessage === "" ? "" : ` (${pod.waitsMessage})`;
   return ` Pod ${pod.name} is waiting: ${pod.waitsFor}${why}.${volume}`;
 }
+
+const withPodProblem = (state: ConditionState, observed: ObservedParts): ConditionState =>
+  observed.pods.some(cannotStart) ? { ...state, message: `${state.message}${podProblem(observed)}` } : state;
+
 type ObservedParts = Pick<ClusterObserved, "pods" | "cluster" | "claims">;
 
 /** Reasons that do not resolve automatically. They take precedence over ReplaceRefused. */
@@ -325,11 +329,12 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
     return condition("False", "WaitingForCertificate", `A listener has no certificate yet; ${next} when it has one.`);
   }
   // A StatefulSet gets a new generation by scaling too, which is not a roll.
-  if (scale.conditionState !== null && updateRevisionOf(observed.statefulSet) === null) return scale.conditionState;
+  const scaling = scale.conditionState && withPodProblem(scale.conditionState, observed);
+  if (scaling !== null && updateRevisionOf(observed.statefulSet) === null) return scaling;
   if (roll.kind === "wait") return condition(roll.reason === "Rolling" ? "True" : "False", roll.reason, roll.message);
   if (roll.kind === "replace") return condition("True", "Rolling", roll.message);
   if (facts.hasOldTemplate) return condition("True", "Rolling", "A rolling restart of the brokers is about to start.");
-  if (scale.conditionState !== null) return scale.conditionState;
+  if (scaling !== null) return scaling;
   if (storage.conditionState.status === "False" && storage.conditionState.reason === "Resizing") {
     return condition("True", "Resizing", storage.conditionState.message);
   }
