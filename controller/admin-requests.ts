@@ -17,7 +17,7 @@ type Named = { readonly topic: string; readonly partition: number };
 export interface AdminLinks
   extends SkipLinks,
     Pick<Components, "handOvers" | "reassigner" | "automaticMoves" | "balancer" | "previews" | "backupReports">,
-    Pick<Components, "sizes" | "loadQueries"> {
+    Pick<Components, "sizes" | "loadQueries" | "stallMonitor"> {
   readonly random: Random;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
   send(broker: BrokerId, message: ToBroker): boolean;
@@ -73,7 +73,7 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
   return answer.response;
 }
 
-function describeBalancing({ automaticMoves, balancer, reassigner }: AdminLinks): AdminResponse {
+function describeBalancing({ automaticMoves, balancer, reassigner, stallMonitor }: AdminLinks): AdminResponse {
   const running = reassigner.list(null);
   return {
     kind: "describeBalancing",
@@ -84,6 +84,7 @@ function describeBalancing({ automaticMoves, balancer, reassigner }: AdminLinks)
       bytesPerSecond === undefined ? [] : [{ topic, partition, bytesPerSecond }],
     ),
     throttles: reassigner.throttles(),
+    stalledMoves: stallMonitor.stalls,
   };
 }
 

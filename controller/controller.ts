@@ -284,6 +284,7 @@ export class Controller {
       balancer: active.balancer,
       previews: active.previews,
       sizes: active.sizes,
+      stallMonitor: active.stallMonitor,
       loadQueries: active.loadQueries,
       backupReports,
       state: () => queue.state,

@@ -81,6 +81,7 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
     moves: list(object({ topic: text, partition: whole(0), cause: text })),
     throttledMoves: optional(list(object({ topic: text, partition: whole(0), bytesPerSecond: whole(1) }))),
     throttles: optional(list(object({ key: text, topic: text, followers: brokerIds }))),
+    stalledMoves: optional(list(object({ reason: text, partitions: whole(0), blocksDrain: flag, message: text }))),
   }),
   planReassignments: object({
     moves: list(object({ topic: text, partition: whole(0), from: brokerIds, to: brokerIds, copyBytes: bytes })),

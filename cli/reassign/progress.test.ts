@@ -42,3 +42,8 @@ test("moves that copy nothing are counted by partitions", () => {
   progress.update([moving(1, 0, 0)]);
   expect(progress.text(5)).toMatch(/^1 of 2 partitions .* 50 % /);
 });
+
+test("a partition of unknown size does not count as copied", () => {
+  const progress = new ReassignProgress([moving(0, 0), moving(1, null, null)]);
+  expect(progress.text(0)).toBe("0 of 2 partitions; the size of 1 partition is unknown");
+});

@@ -1,11 +1,13 @@
 import { topicPartitionKey } from "../../client/topic-partition.ts";
-import { barText, bytesText, spanText } from "../terminal/units.ts";
+import { barText, bytesText, counted, spanText } from "../terminal/units.ts";
 import type { Progressing } from "../../client/admin/reassign-admin.ts";
 
 interface Leg {
   totalBytes: number;
   missingBytes: number;
   isThere: boolean;
+  /** No leader has reported the sizes yet, so both are 0. */
+  isUnknown: boolean;
 }
 
 /** Progress of several reassignments since the watch began. A reassignment that is no longer listed is complete. */
@@ -21,13 +23,15 @@ export class ReassignProgress {
   /** What is under way now. */
   update(moving: readonly Progressing[]): void {
     const here = new Set(moving.map(topicPartitionKey));
-    for (const [key, leg] of this.#legs) if (!here.has(key)) Object.assign(leg, { missingBytes: 0, isThere: true });
+    for (const [key, leg] of this.#legs)
+      if (!here.has(key)) Object.assign(leg, { missingBytes: 0, isThere: true, isUnknown: false });
     for (const one of moving) {
       const before = this.#legs.get(topicPartitionKey(one));
       // What is written meanwhile is to be copied, too; what was not known yet is taken as it was.
       const missingBytes = one.missingBytes ?? before?.missingBytes ?? 0;
       const totalBytes = Math.max(one.totalBytes ?? 0, before?.totalBytes ?? 0, missingBytes);
-      this.#legs.set(topicPartitionKey(one), { totalBytes, missingBytes, isThere: false });
+      const isUnknown = one.missingBytes === null && before?.isUnknown !== false;
+      this.#legs.set(topicPartitionKey(one), { totalBytes, missingBytes, isThere: false, isUnknown });
     }
   }
 
@@ -35,6 +39,8 @@ export class ReassignProgress {
   text(seconds: number): string {
     const all = this.#legs.size;
     const there = [...this.#legs.values()].filter(({ isThere }) => isThere).length;
+    const unknown = this.#sum(({ isUnknown }) => Number(isUnknown));
+    if (unknown > 0) return `${there} of ${all} partitions; the size of ${counted(unknown, "partition")} is unknown`;
     const total = this.#sum(({ totalBytes }) => totalBytes);
     const missing = this.#sum(({ missingBytes }) => missingBytes);
     const share = total === 0 ? there / Math.max(1, all) : 1 - missing / total;

@@ -8,6 +8,7 @@ import { StatusLine } from "../terminal/progress-line.ts";
 import { idCell, print } from "../terminal/table.ts";
 import { barText, bytesText } from "../terminal/units.ts";
 import type { Progressing } from "../../client/admin/reassign-admin.ts";
+import { stallLines } from "./moves-report.ts";
 import { ReassignProgress } from "./progress.ts";
 import type { ReassignOptions } from "./reassign.ts";
 import { moveThrottleLines } from "./throttle-report.ts";
@@ -29,13 +30,16 @@ export async function showMoves(options: MovesOptions): Promise<void> {
     const look = async (): Promise<Progressing[]> =>
       (await admin.progress()).filter(({ topic }) => options.topic === undefined || topic === options.topic);
     const first = await look();
-    if (options.watch === true) await watch(first, look);
+    const stalls = async (): Promise<string[]> => stallLines(await admin.stalledMoves()).map(printable);
+    if (options.watch === true) await watch(first, { look, stalls });
     const moving = options.watch === true ? [] : first;
     print(options.output, { json: moving, rows: rowsOf(moving) });
-    if (moving.length === 0 || options.output !== "table") return;
+    if (options.output !== "table") return;
     const keys = (await admin.throttles()).map((throttle) => describeThrottle(throttle));
-    const lines = [new ReassignProgress(moving).text(0), ...moveThrottleLines(moving), ...keys];
-    process.stdout.write(`${lines.map(printable).join("\n")}\n`);
+    const running =
+      moving.length === 0 ? [] : [new ReassignProgress(moving).text(0), ...moveThrottleLines(moving), ...keys];
+    // A stalled drain may have no running reassignment.
+    for (const line of [...running.map(printable), ...(await stalls())]) process.stdout.write(`${line}\n`);
   });
 }
 
@@ -55,7 +59,10 @@ function rowsOf(moving: readonly Progressing[]): string[][] {
 }
 
 /** A bar on standard error for who watches a terminal; returns when nothing moves any more. */
-async function watch(first: readonly Progressing[], look: () => Promise<Progressing[]>): Promise<void> {
+async function watch(
+  first: readonly Progressing[],
+  { look, stalls }: { look(): Promise<Progressing[]>; stalls(): Promise<string[]> },
+): Promise<void> {
   const line = new StatusLine();
   const progress = new ReassignProgress(first);
   const startedAtMs = performance.now();
@@ -66,10 +73,14 @@ async function watch(first: readonly Progressing[], look: () => Promise<Progress
   });
   const retryBudget = new RetryBudget(RETRY_BUDGET_MS);
   let moving = first;
+  let reported: string[] = [];
   while (moving.length > 0) {
     const schedulePoll = async (): Promise<readonly Progressing[]> => {
       line.show(text);
       await pause(POLL_INTERVAL_MS);
+      const current = await stalls();
+      for (const stall of current) if (stall !== "" && !reported.includes(stall)) line.say(stall);
+      reported = current;
       return await look();
     };
     // Brokers and controllers come back: what moves goes on meanwhile.

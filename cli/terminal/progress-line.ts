@@ -25,6 +25,12 @@ export class StatusLine {
     this.#hasLine = false;
   }
 
+  /** Prints a line that stays, also without a terminal. */
+  say(text: string): void {
+    process.stderr.write(`${this.#hasLine ? "\r\x1b[K" : ""}${text}\n`);
+    this.#hasLine = false;
+  }
+
   #write(text: string): void {
     // A line that wraps cannot be rewritten.
     const columns = process.stderr.columns ?? 80;

@@ -34,9 +34,10 @@ async function checked<Response extends { errorCode: number; errorMessage: strin
 export async function describeBalancing(client: AdminClient): Promise<MoveStatuses | null> {
   const response = await checked(client, await sendIfSupported(client, describeApi, { timeoutMs: STATUS_TIMEOUT_MS }));
   if (response === null) return null;
-  const { healing, balancing, moves, throttledMoves, throttles } = response;
+  const { healing, balancing, moves, throttledMoves, throttles, stalledMoves } = response;
   const afterMs = healing === null || healing.afterMs < 0 ? null : healing.afterMs;
-  return { healing: healing && { ...healing, afterMs }, balancing, moves, throttledMoves, throttles } as MoveStatuses;
+  const running = { moves, throttledMoves, throttles, stalledMoves };
+  return { healing: healing && { ...healing, afterMs }, balancing, ...running } as MoveStatuses;
 }
 
 const known = (bytes: number): number | null => (bytes === UNKNOWN_BYTES ? null : bytes);

@@ -2,6 +2,7 @@ import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { MoveCause } from "#contract/balancing.ts";
 import type { MovePreview, MoveSelection } from "#contract/move-preview.ts";
+import type { StalledMoves } from "#contract/stalled-moves.ts";
 import { LEADER_RATE_KEY, type ThrottleStatus } from "#contract/throttles.ts";
 import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
 import { electLeaders } from "#protocol/apis/43-elect-leaders.ts";
@@ -215,6 +216,11 @@ export class ReassignAdmin {
   /** The throttle keys that are delaying replicas. */
   async throttles(): Promise<readonly ThrottleStatus[]> {
     return (await describeBalancing(this.#client))?.throttles ?? [];
+  }
+
+  /** The reassignments and drains that cannot progress. */
+  async stalledMoves(): Promise<readonly StalledMoves[]> {
+    return (await describeBalancing(this.#client))?.stalledMoves ?? [];
   }
 
   /** Limits each broker's replication to all out-of-sync replicas, until the key is unset. */

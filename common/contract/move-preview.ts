@@ -1,5 +1,6 @@
 import type { BalancingStatus, MoveCause } from "./balancing.ts";
 import type { HealingStatus } from "./healing.ts";
+import type { StalledMoves } from "./stalled-moves.ts";
 import type { ThrottleStatus } from "./throttles.ts";
 
 export interface MoveSelection {
@@ -45,6 +46,8 @@ export interface MoveStatuses {
   /** The running reassignments that have their own throttle. Controllers of 0.3.0 omit this field and the next. */
   readonly throttledMoves?: readonly { readonly topic: string; readonly partition: number; bytesPerSecond: number }[];
   readonly throttles?: readonly ThrottleStatus[];
+  /** Controllers of 0.3.0 omit it. */
+  readonly stalledMoves?: readonly Omit<StalledMoves, "broker">[];
 }
 
 export type BalancingRequest =

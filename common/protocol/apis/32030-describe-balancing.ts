@@ -53,6 +53,8 @@ const response = {
     topic: string,
     partition: int32,
   }).tagged(1),
+  /** See `StalledMoves`. */
+  stalledMoves: array({ reason: string, partitions: int32, blocksDrain: boolean, message: string }).tagged(2),
 };
 
 export type DescribeBalancingResponse = Draft<typeof response>;
