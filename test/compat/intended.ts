@@ -336,4 +336,19 @@ export const corrected: readonly Corrected[] = [
     reason: "Groups and transactions kept depending on the first broker.",
     test: "controller/cluster-size.test.ts",
   },
+  {
+    title: "A reassignment that cannot fit on the target's disk is rejected",
+    reason: "The target broker exited on a full disk.",
+    test: "controller/moves/move-guards.test.ts",
+  },
+  {
+    title: "During a drain, a replication factor above the number of remaining brokers is rejected",
+    reason: "The drain never completed.",
+    test: "controller/moves/move-guards.test.ts",
+  },
+  {
+    title: "A higher replication factor that no broker can accept is rejected",
+    reason: "The Topic reported an update in progress indefinitely.",
+    test: "controller/moves/move-guards.test.ts",
+  },
 ];
