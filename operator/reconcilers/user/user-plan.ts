@@ -15,7 +15,7 @@ import {
   type ReferenceBlocker,
   referenceBlocker,
 } from "../cluster-reference.ts";
-import { conditionOf } from "../conditions.ts";
+import { hasBeenReady } from "../conditions.ts";
 import { holderOf } from "../ownership.ts";
 import { limitsOf } from "../tenant-limits.ts";
 import { grantedPermissions } from "./user-grants.ts";
@@ -171,7 +171,7 @@ function listenerBlocker(
   }
   // Clients read their settings once, so wait for the CA. A serving Cluster without one uses a public CA.
   const isUnsigned = access.securityProtocol.endsWith("SSL") && access.authorities === null;
-  if (isUnsigned && conditionOf(cluster, "Ready")?.status !== "True") {
+  if (isUnsigned && !hasBeenReady(cluster)) {
     return {
       reason: "WaitingForCertificate",
       message: `Cluster ${name} has not published the CA certificate for its clients yet.`,
