@@ -1,6 +1,7 @@
 import { type Context, figuresOf } from "../context.ts";
+import { checkWithoutOperator } from "../no-operator.ts";
 
-export const name = "kill operator and leader together";
+export const name = "kill operator and leader together, then remove every operator pod";
 
 const GAP_MS_MAX = 8000;
 
@@ -16,6 +17,8 @@ export async function run(context: Context): Promise<string> {
       await load.goesOn();
       const gapMs = load.gapMs();
       if (gapMs > GAP_MS_MAX) throw new Error(`a partition was silent for ${Math.round(gapMs)} ms`);
+      await context.whole(topic);
+      await checkWithoutOperator(context, topic);
       return "";
     },
     { client: "java" },
