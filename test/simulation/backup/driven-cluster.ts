@@ -61,11 +61,12 @@ export class DrivenCluster {
     }
   }
 
-  /** Runs the cluster until all brokers are registered, and all replicas are in sync. */
+  /** Runs the cluster until all brokers that still exist are registered, and all replicas are in sync. */
   untilInSync(): void {
     const { brokers, oracle } = this.cluster;
     this.until(() => {
-      const slot = brokers.find(({ life }) => life?.broker.isRegistered !== true);
+      const { goneBrokers } = oracle.facts;
+      const slot = brokers.find(({ id, life }) => !goneBrokers.has(id) && life?.broker.isRegistered !== true);
       if (slot !== undefined) return `${slot.name} is not registered`;
       const behind = oracle.facts.partitions
         .values()
