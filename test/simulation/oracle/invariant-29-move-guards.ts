@@ -62,6 +62,12 @@ export class MoveGuards {
     return nodeCount(target) < nodeCount(targetOf(row)) ? "two replicas then share a node" : null;
   }
 
+  /** Whether `substitute` would share a node with a replica that was on another node than the lost one. */
+  joinsNodes(row: PartitionRow, { lost, substitute }: { lost: BrokerId; substitute: BrokerId }): boolean {
+    const nodeOf = (id: BrokerId): string | BrokerId => this.#brokers.get(id)?.node ?? id;
+    return nodeOf(substitute) !== nodeOf(lost) && targetOf(row).some((id) => nodeOf(id) === nodeOf(substitute));
+  }
+
   #commonGuardOf(row: PartitionRow): string | null {
     const { moves, oracle } = this.#cluster;
     if (moves.isPaused) return "the cluster is paused";

@@ -16,7 +16,9 @@ export function notReplicated({ brokers, oracle }: SimulatedCluster, guards: Mov
     const canReplace = (lost: BrokerId): boolean =>
       live.some(
         (id) =>
-          !row.replicas.includes(id) && guards.destinationGuardOf(row, target.with(target.indexOf(lost), id)) === null,
+          !row.replicas.includes(id) &&
+          !guards.joinsNodes(row, { lost, substitute: id }) &&
+          guards.destinationGuardOf(row, target.with(target.indexOf(lost), id)) === null,
       );
     const missing = target.find((id) => (isLost(id) ? canReplace(id) : !row.isr.includes(id)));
     const { name } = partition;
