@@ -56,7 +56,9 @@ export function checkStable(facts: Facts, partition: PartitionFacts, at: { broke
 /** A leader that may have lost records starts to serve. Its log must continue the newest manifest. */
 export function checkContinues(facts: Facts, partition: PartitionFacts, leader: number): void {
   const mirror = partition.mirrors.get(leader);
-  const from = Math.max(mirror?.start ?? 0, partition.goneTo);
+  // A fault may have deleted the only, empty segment. Then only `remote-state` has the local log start.
+  const start = mirror?.files.length === 0 ? mirror.copyStart : (mirror?.start ?? 0);
+  const from = Math.max(start, partition.goneTo);
   for (const { baseOffset, ids } of partition.remote?.newest?.batches ?? []) {
     const place = ids.findIndex((id, at) => {
       const held = mirror?.idAt(baseOffset + at);
