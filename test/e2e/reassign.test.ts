@@ -58,12 +58,17 @@ describe("partitions move by command", () => {
     const create = ["topics", "create", TOPIC, "--partitions", `${PARTITIONS}`, "--replication-factor", "2"];
     const run = site.run([...create, "--data", site.folder]);
     expect(await run.exit()).toBe(0);
-    await site.produce(TOPIC, lines);
   });
 
   afterAll(() => site.dispose());
 
+  // Before the topic has records: with sizes and traffic, the best layout changes with every load report.
+  test("an even cluster has nothing to move", async () => {
+    expect((await told("plan", "--topic", TOPIC)).out).toBe("no partition needs to move\n");
+  });
+
   test("a plan moves everything off a broker, is written for Kafka's tool, too, and changes nothing", async () => {
+    await site.produce(TOPIC, lines);
     const before = await assigned();
     expect(before.flat()).toContain(3);
     const table = await told("plan", "--remove-broker", "3", "--file", file);
@@ -95,10 +100,13 @@ describe("partitions move by command", () => {
     expect(byKey(await site.consume(TOPIC))).toEqual(byKey(lines));
   });
 
-  test("an even cluster has nothing to move; one with an empty broker gives it its share", async () => {
+  test("an empty broker gets its share, unless --brokers omits it", async () => {
     const { moves } = await json<Planned>("plan", "--topic", TOPIC);
     expect(moves.some(({ to }) => to.includes(3))).toBe(true);
-    expect((await told("plan", "--topic", TOPIC, "--brokers", "0,1,2")).out).toBe("no partition needs to move\n");
+    const without = await json<Planned>("plan", "--topic", TOPIC, "--brokers", "0,1,2");
+    // Each of these brokers has its share of the replicas, so a plan may only exchange them.
+    const replicas = (side: "from" | "to"): number[] => without.moves.flatMap((move) => move[side]).sort();
+    expect(replicas("to")).toEqual(replicas("from"));
   });
 
   test("a move that is cancelled goes back to what it was", async () => {
