@@ -33,8 +33,11 @@ type FactorChange = Extract<AdminRequest, { kind: "setReplicationFactor" }>;
 export class LocalTopics {
   readonly #topics: readonly Topic[];
   readonly #links: ClusterLinks;
-  /** The controller starts a limited number of moves per request, so these are repeated until none remains. */
-  readonly #unfinished = new Set<FactorChange>();
+  /**
+   * The controller starts a limited number of moves per request, so these are repeated until none remains. The value is
+   * the problem that was reported last, or null.
+   */
+  readonly #unfinished = new Map<FactorChange, string | null>();
 
   constructor(topics: readonly Topic[], links: ClusterLinks) {
     this.#topics = topics;
@@ -79,18 +82,26 @@ export class LocalTopics {
   }
 
   /**
-   * Continues the changes of replication factors. Call it periodically.
+   * Continues the changes of replication factors. Call it periodically. It warns of a change that must wait.
    * @throws TidemarkError REFUSED naming the topic, whose change is then abandoned until the next start.
    */
   async continueMoves(): Promise<void> {
-    for (const request of this.#unfinished) {
+    for (const request of this.#unfinished.keys()) {
       const response = await controllerAdmin(this.#links.controller(), request);
       // The controller is restarting.
       if (response?.kind !== "setReplicationFactor") return;
+      if (response.remaining > 0) this.#reportWait(request, problemOf(response));
       if (response.remaining > 0 || !this.#unfinished.delete(request)) continue;
       expectAccepted(request.topic, response);
       this.#links.say(`topic ${request.topic}: now replication factor ${request.replicationFactor}`);
     }
+  }
+
+  #reportWait(request: FactorChange, problem: string | null): void {
+    // An overlapping call may have completed the change.
+    if (!this.#unfinished.has(request) || this.#unfinished.get(request) === problem) return;
+    this.#unfinished.set(request, problem);
+    if (problem !== null) this.#links.say(`warning: topic ${request.topic}: ${problem}`);
   }
 
   async #existing(): Promise<ReadonlyMap<string, ExistingTopic>> {
@@ -122,14 +133,15 @@ export class LocalTopics {
     const updates = topicUpdates(topic.spec, existing, { resetsOmittedKeys: false });
     for (const update of updates) {
       await this.#send(name, update.request);
-      if (update.key === "replicate") this.#unfinished.add(update.request);
+      if (update.key === "replicate") this.#unfinished.set(update.request, null);
     }
     return updates.length === 0 ? "unchanged" : updates.map(summaryOf).join(", ");
   }
 
   async #send(name: string, request: AdminRequest): Promise<AdminResponse> {
     const response = await requestController(this.#links.controller(), request);
-    expectAccepted(name, response);
+    // Replicas that no broker can accept yet are retried: freeing disk space, for example, needs a running cluster.
+    if (response.kind !== "setReplicationFactor" || response.remaining === 0) expectAccepted(name, response);
     return response;
   }
 }
