@@ -87,6 +87,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
           object({ key: text, operation: oneOf("set", "delete", "append", "subtract"), value: nullable(text) }),
         ),
         replaces: optional(flag),
+        keepsMoveThrottles: optional(flag),
       }),
     ),
     validateOnly: flag,
