@@ -67,6 +67,11 @@ export class FakeBroker {
     return this.#stream !== null;
   }
 
+  /** On its current stream. */
+  get isRegistered(): boolean {
+    return this.#isRegistered;
+  }
+
   get registered(): Registered | null {
     return (this.received.findLast((message) => message.type === "registered") as Registered | undefined) ?? null;
   }

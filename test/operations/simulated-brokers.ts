@@ -68,8 +68,14 @@ export class SimulatedBrokers {
     }
     this.#copies = copies;
     for (const { topicId, waitingFor } of deletions.values()) {
-      for (const id of waitingFor) this.#running.get(id)?.say({ type: "topicRemoved", topicId });
+      for (const id of waitingFor) this.#registered(id)?.say({ type: "topicRemoved", topicId });
     }
+  }
+
+  /** The controller closes the stream of a broker that reports anything before it is registered. */
+  #registered(id: number): FakeBroker | undefined {
+    const broker = this.#running.get(id);
+    return broker?.isRegistered === true ? broker : undefined;
   }
 
   #replicate(row: PartitionRow, copies: Map<string, number>): void {
@@ -87,17 +93,17 @@ export class SimulatedBrokers {
     const { brokers } = this.#metadata.state;
     const isr = [...row.isr, ...caughtUp].map((broker) => ({ broker, brokerEpoch: brokers.get(broker)?.epoch ?? -1 }));
     const proposal = { topicId, partition, leaderEpoch, partitionEpoch, isr, compared, attempt: 1 };
-    this.#running.get(row.leader)?.say({ type: "isrProposal", ...proposal });
+    this.#registered(row.leader)?.say({ type: "isrProposal", ...proposal });
   }
 
   #finishMove(row: PartitionRow): void {
     const { topicId, partition, leaderEpoch } = row;
     if (row.awaitsSync === true || isTargetInSync(row)) {
       const partitions = [{ topicId, partition, leaderEpoch, missing: [], syncedEpoch: row.partitionEpoch }];
-      this.#running.get(row.leader)?.say({ type: "copyProgress", partitions });
+      this.#registered(row.leader)?.say({ type: "copyProgress", partitions });
     }
     if (row.awaitsSync === true) return;
     for (const id of row.removed)
-      this.#running.get(id)?.say({ type: "replicaRemoved", topicId, partition, leaderEpoch });
+      this.#registered(id)?.say({ type: "replicaRemoved", topicId, partition, leaderEpoch });
   }
 }
