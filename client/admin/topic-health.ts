@@ -1,9 +1,9 @@
 import type { PartitionDamage } from "#contract/partition-damage.ts";
 import type { PartitionView } from "./admin-client.ts";
 
-/** Summarizes the problems of a topic's partitions in a word or two. */
+/** Summarizes the problems of a topic's partitions in a word or two. Only the controller reports `minIsr`. */
 export function topicHealth(
-  partitions: readonly Omit<PartitionView, "partition">[],
+  partitions: readonly (Omit<PartitionView, "partition"> & { readonly minIsr?: number })[],
   damaged: readonly PartitionDamage[],
   awaitingStore: readonly number[] = [],
 ): string {
@@ -11,6 +11,8 @@ export function topicHealth(
   // Metadata reports no leader for a partition that waits for the object store.
   if (offline > awaitingStore.length) return `${offline} offline`;
   if (awaitingStore.length > 0) return `${awaitingStore.length} waiting for the object store`;
+  const blocked = partitions.filter(({ isr, minIsr = 0 }) => isr.length < minIsr).length;
+  if (blocked > 0) return `${blocked} below min ISR`;
   const lost = damaged.filter(({ noIntactCopy }) => noIntactCopy.length > 0).length;
   if (lost > 0) return `${lost} with unreadable records`;
   if (damaged.length > 0) return `${damaged.length} damaged`;
