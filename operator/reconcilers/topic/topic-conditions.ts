@@ -100,7 +100,7 @@ function unfulfilled(observed: TopicObserved, { partitions }: TopicPlan): Condit
 
 function replicatedOf({ blocker, row, partitions }: TopicPlan): ConditionState {
   if (blocker !== null || row === null)
-    return condition("Unknown", "NoTopic", "The topic does not exist yet; see Ready.");
+    return condition("Unknown", "NoTopic", "This Topic does not manage a topic yet; see Ready.");
   const short = partitions.notWhole;
   if (short.count > 0) return condition("False", "UnderReplicated", `Not in sync: partition ${listNames(short)}.`);
   return condition("True", "InSync", "Every replica is in sync.");
@@ -108,14 +108,14 @@ function replicatedOf({ blocker, row, partitions }: TopicPlan): ConditionState {
 
 function replicasIntactOf({ topic }: TopicObserved, { blocker, row, partitions }: TopicPlan): ConditionState {
   if (blocker !== null || row === null)
-    return condition("Unknown", "NoTopic", "The topic does not exist yet; see Ready.");
+    return condition("Unknown", "NoTopic", "This Topic does not manage a topic yet; see Ready.");
   return intactOf(partitions, { cluster: clusterNameOf(topic), prefix: "partition " });
 }
 
 function reassigningOf({ blocker, row, partitions }: TopicPlan): ConditionState {
   if (blocker?.reason === "ControllerNotReady") return condition("Unknown", blocker.reason, blocker.message);
   if (blocker !== null || row === null)
-    return condition("False", "NoTopic", "The topic does not exist yet; see Ready.");
+    return condition("False", "NoTopic", "This Topic does not manage a topic yet; see Ready.");
   const { reassigning: moving, bytesLeft: bytes } = partitions;
   if (moving === 0) return condition("False", "Settled", "No partition is being reassigned.");
   if (partitions.stalls.length > 0) return condition("True", "ReassignmentBlocked", stallText(partitions.stalls));
