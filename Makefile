@@ -15,7 +15,7 @@ IMAGE_FLAGS = --arch "$(ARCH)" --builder "$(BUILDER)" --base "$(BASE_IMAGE)"
 # These targets and the processes that they start use the compile cache that `make setup` fills. Benchmarks and checks
 # of the package and the image do not, because they must start processes as users do.
 CACHED := test test-integration test-all check compat compat-roll e2e histories chaos sim sim-store sim-smoke sim-ci \
-	conformance conformance-ci conformance-security dump-check test-crds test-crds-oldest panels-check
+	conformance conformance-ci conformance-security dump-check test-crds test-crds-oldest panels-check drill
 $(CACHED): export NODE_COMPILE_CACHE := $(CURDIR)/node_modules/.cache/tidemark
 JEST := $(NODE) --experimental-vm-modules --disable-warning=ExperimentalWarning node_modules/jest/bin/jest.js
 # The integration tests, as path prefixes: tests that start real clusters, build the image or the package, or take
@@ -255,6 +255,10 @@ chart-lint: setup ## Render the chart with several sets of values and check the 
 .PHONY: rules-check
 rules-check: setup ## Check that every alert fires on its fault and clears afterwards (needs promtool)
 	@$(NODE) charts/rules/main.ts
+
+.PHONY: drill
+drill: setup ## Check conditions, status and alerts in simulated incidents (needs promtool; ARGS="--trace full disk")
+	@$(NODE) test/drill/main.ts $(ARGS)
 
 .PHONY: panels-check
 panels-check: setup ## Run the queries of all broker panels against a scraped cluster (needs Prometheus)

@@ -38,7 +38,8 @@ export async function status(options: StatusOptions): Promise<void> {
   }
   const damaged = damagedIn(answer);
   const json = damaged.length === 0 ? answer : { ...answer, damaged };
-  const text = options.output === "json" ? `${jsonText(json)}\n` : report(running, answer, { ...options, damaged });
+  const text =
+    options.output === "json" ? `${jsonText(json)}\n` : statusReport(running, answer, { ...options, damaged });
   process.stdout.write(text);
 }
 
@@ -74,7 +75,7 @@ function brokerRows(running: ClusterFile, answer: ControllerStatus): string[][] 
   });
 }
 
-function report(
+export function statusReport(
   running: ClusterFile,
   answer: ControllerStatus,
   { data, damaged }: { data: string; damaged: readonly DamagedPartition[] },

@@ -23,7 +23,7 @@ interface Watcher extends WatchOptions {
 export class FakeKubernetes implements Kubernetes {
   readonly writes: string[] = [];
   readonly events: (KubernetesEvent & { readonly about: string })[] = [];
-  /** Answers of calls that are to fail, by "verb Kind name" or "verb Kind"; of watches by "list Kind in namespace". */
+  /** Failures of calls, by "verb Kind name", "verb Kind" or "verb"; of watches by "list Kind in namespace". */
   readonly failures = new Map<string, Failed>();
   isTopicEstablished = true;
   readonly #objects = new Map<string, KubernetesObject>();
@@ -183,7 +183,12 @@ export class FakeKubernetes implements Kubernetes {
   }
 
   #failure(verb: string, { kind, name }: ObjectReference): Failed | null {
-    return this.failures.get(`${verb} ${kind} ${name}`) ?? this.failures.get(`${verb} ${kind}`) ?? null;
+    return (
+      this.failures.get(`${verb} ${kind} ${name}`) ??
+      this.failures.get(`${verb} ${kind}`) ??
+      this.failures.get(verb) ??
+      null
+    );
   }
 
   #write(
