@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type ObjectName, objectKey } from "../../ports/kubernetes.ts";
+import { type ObjectName, objectKey, objectNameOf } from "../../ports/kubernetes.ts";
 import { type ClusterResource, isPaused, type TopicResource } from "../../specs/custom-resources.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
@@ -24,6 +24,7 @@ import {
   type TopicRequest,
   topicNameOf,
 } from "./topic-plan.ts";
+import { areSuccessorsListed } from "./topic-successors.ts";
 
 /** No commit tells how many bytes a reassignment has left. */
 const PROGRESS_MS = 20_000;
@@ -83,8 +84,11 @@ export class ReconciledTopic {
     const { status } = before;
     if (status !== null && isOwnerUnread(this.#links.caches.topics, status.row?.owner, status.lineage)) return null;
     const changesOwner = requests.some(({ key }) => key === "own" || key === "bind" || key === "delete");
-    if (changesOwner && !(await isLive(this.#ports.kubernetes, topic))) return null;
     const isDeleting = cluster !== null && requests.some(({ key }) => key === "delete");
+    // The deleted owner had the name of this Topic.
+    const succession = { name: topicNameOf(topic), owner: objectNameOf(topic) };
+    if (isDeleting && !areSuccessorsListed(this.#links.caches.topics, { ...succession, cluster })) return null;
+    if (changesOwner && !(await isLive(this.#ports.kubernetes, topic))) return null;
     if (isDeleting && !(await acceptsDeletions(this.#ports.kubernetes, cluster))) return null;
     const refusals = await this.#ask(requests, topic, clusterNameOf(topic));
     // The status tells of what was just done, which spares the API server a second write.

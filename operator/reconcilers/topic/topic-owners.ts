@@ -7,11 +7,11 @@ import { problemOf } from "../admin-outcome.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
-import { isOlder } from "../cluster-reference.ts";
+import { isAllowed, isOlder } from "../cluster-reference.ts";
 import { isBound, isLive, lineageOf, ownerOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { NOTHING_LEFT, type Reconciled } from "../work-queue.ts";
-import { successorNamespaces, successorsAmong } from "./topic-successors.ts";
+import { areSuccessorsListed, successorsAmong } from "./topic-successors.ts";
 
 /** A resource that the watch lacks, and whose absence is not proven, is asked for again after this. */
 const UNPROVEN_MS = 30_000;
@@ -34,7 +34,6 @@ export class TopicOwners {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;
   readonly #names: Claims<TopicResource>;
-  readonly #namespaces: readonly string[];
   readonly #absences: Absences;
   /** By cluster: the topics whose resource may be gone. */
   readonly #suspects = new Map<string, Set<string> | "all">();
@@ -43,7 +42,6 @@ export class TopicOwners {
     this.#ports = ports;
     this.#caches = caches;
     this.#names = names;
-    this.#namespaces = namespaces;
     this.#absences = new Absences(ports, { kind: "Topic", namespaces });
   }
 
@@ -97,9 +95,10 @@ export class TopicOwners {
     const found = await this.#absences.look(topicId, owner, { cluster });
     if (found !== "gone") return found;
     const succession = { cluster, name: row.name, owner };
-    if (successorNamespaces(succession).some((namespace) => this.#isUnlisted(namespace))) return "unproven";
+    if (!areSuccessorsListed(this.#caches.topics, succession)) return "unproven";
     const successors = successorsAmong(this.#names.ofName(control.cluster, row.name), succession);
-    const next = directSuccessor(successors, owner);
+    // A namespace that is no longer allowed must not replace the owner, and with it the deletion policy.
+    const next = isAllowed(cluster, owner.namespace) ? directSuccessor(successors, owner) : undefined;
     if (next !== undefined && !(await isLive(this.#ports.kubernetes, next))) return "later";
     const isDeleted = owner.deletionPolicy === "Delete" && successors.length === 0;
     const response = await control.admin(
@@ -124,12 +123,6 @@ export class TopicOwners {
       kubernetes.event(next, { type: "Normal", reason: "TopicAdopted", message });
     }
     return "done";
-  }
-
-  /** Whether the namespace may have Topics that the cache lacks, as just after the operator's start. */
-  #isUnlisted(namespace: string): boolean {
-    const isWatched = this.#namespaces.length === 0 || this.#namespaces.includes(namespace);
-    return isWatched && !this.#caches.topics.isSyncedIn(namespace);
   }
 }
 

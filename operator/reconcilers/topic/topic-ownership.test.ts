@@ -205,6 +205,32 @@ describe("when the owner is deleted while another Topic waits", () => {
     expect(rows(world)).toMatchObject([{ topicId, owner: { name: "old" } }]);
   });
 
+  test("a re-created owner deletes nothing while such a namespace is not listed yet", async () => {
+    const world = await started(GRANT);
+    put(world, "team/old", SAME);
+    await world.pass(1500);
+    const { topicId } = rows(world)[0]!;
+    world.kubernetes.failures.set("list Topic in other", { kind: "unreachable", status: 0, message: "not yet" });
+    put(world, "other/new", SAME);
+    drop(world, "team/old");
+    put(world, "team/old", SAME);
+    await world.pass(5000);
+    expect(rows(world)).toMatchObject([{ topicId }]);
+  });
+
+  test("a namespace that is no longer allowed cannot delete its retained topic by a rename", async () => {
+    const world = await started();
+    put(world, "team/old", { ...SAME, deletionPolicy: "Retain" });
+    await world.pass(1500);
+    world.edit({ allowedNamespaces: { from: "Same" } });
+    put(world, "team/new", SAME);
+    drop(world, "team/old");
+    await world.pass(5000);
+    drop(world, "team/new");
+    await world.pass(5000);
+    expect(rows(world)).toHaveLength(1);
+  });
+
   test("a re-created owner does not delete the topic", async () => {
     const [world, { topicId }] = await waiting({ old: "apps/old", next: "apps/new" });
     drop(world, "apps/old");

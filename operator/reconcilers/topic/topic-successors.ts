@@ -1,4 +1,5 @@
 import type { TopicOwner } from "#contract/rows.ts";
+import type { Cache } from "../../ports/kubernetes.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
 import { isAllowed } from "../cluster-reference.ts";
 import { isAdoptionGranted } from "../tenant-limits.ts";
@@ -13,12 +14,16 @@ interface Succession {
 }
 
 /** The namespaces whose Topics may take over the topic: its owner's, the Cluster's, and any with an adoption grant. */
-export function successorNamespaces({ cluster, name, owner }: Succession): readonly string[] {
+function successorNamespaces({ cluster, name, owner }: Succession): readonly string[] {
   const granted = (cluster.spec.allowedNamespaces?.adoption ?? [])
     .flatMap(({ namespaces }) => namespaces)
     .filter((namespace) => isAllowed(cluster, namespace) && isAdoptionGranted(cluster, { namespace, topic: name }));
   return [owner.namespace, cluster.metadata.namespace ?? "", ...granted];
 }
+
+/** False while the cache may lack a successor, as just after the operator's start. The topic is kept until then. */
+export const areSuccessorsListed = (topics: Cache, succession: Succession): boolean =>
+  successorNamespaces(succession).every((namespace) => topics.isSyncedIn(namespace));
 
 /**
  * The Topics that may take over the topic when its owner is deleted. A re-created owner is not a successor: deleting a
