@@ -80,9 +80,23 @@ export const cases: readonly Case[] = [
   {
     // A new controller elects before its first scrape.
     alert: "TidemarkUncleanElection",
-    series: { [`tidemark_controller_unclean_elections_total{${controller}}`]: "_x5 1x40" },
+    series: {
+      [`tidemark_controller_unclean_elections_total{${controller}}`]: "_x5 1x40",
+      [`${electedUncleanly}{${controller},loss="possible"}`]: "_x5 1x40",
+    },
     firesAtMinute: 5,
     clearAtMinute: 21,
+    labels: managed,
+  },
+  {
+    // Prometheus is down for ten minutes, long after an election. The gap must not look like another election.
+    alert: "TidemarkUncleanElection",
+    series: {
+      [`tidemark_controller_unclean_elections_total{${controller}}`]: "0x4 1x75 _x10 1x30",
+      [`${electedUncleanly}{${controller},loss="possible"}`]: "0x4 1x59 0x15 _x10 0x30",
+    },
+    firesAtMinute: 6,
+    clearAtMinute: 103,
     labels: managed,
   },
   {

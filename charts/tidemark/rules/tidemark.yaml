@@ -57,10 +57,12 @@ groups:
           runbook_url: RUNBOOKS/tidemark-healing-blocked.md
       - alert: TidemarkUncleanElection
         # A new controller may elect before its first scrape, and increase() ignores the first value of a series.
+        # The series also looks new to a new Prometheus and after a gap, so the election must still have its result.
         expr: |-
           max by (tidemark_namespace, tidemark_cluster) (
             max_over_time(tidemark_controller_unclean_elections_total[15m])
             unless last_over_time(tidemark_controller_unclean_elections_total[5m] offset 15m)
+            and ignoring (loss) max_over_time(tidemark_controller_partitions_elected_uncleanly[15m]) > 0
             or increase(tidemark_controller_unclean_elections_total[15m])
           ) > 0
           unless (
