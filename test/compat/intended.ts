@@ -87,6 +87,11 @@ export const corrected: readonly Corrected[] = [
     test: "operator/reconcilers/topic/topic-ownership.test.ts",
   },
   {
+    title: "`TidemarkOperatorInactive` also fires if Prometheus does not scrape the operator",
+    reason: "The alert did not fire when no operator pod existed.",
+    test: "charts/rules/cases.ts",
+  },
+  {
     title: "`reassign start --throttle` throttles only the moves that it starts, and ends with them",
     reason: "The throttle outlived its move, and slowed every later recovery.",
     test: "controller/moves/throttles.test.ts",
