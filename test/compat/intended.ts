@@ -97,6 +97,31 @@ export const corrected: readonly Corrected[] = [
     test: "controller/moves/throttles.test.ts",
   },
   {
+    title: "Scaling keeps the min ISR of existing partitions",
+    reason: "After a scale-up from two brokers to three, one failed broker blocked writes.",
+    test: "controller/cluster-size.test.ts",
+  },
+  {
+    title: "Internal topics get more replicas when a small cluster grows",
+    reason: "Groups and transactions kept depending on the first broker.",
+    test: "controller/cluster-size.test.ts",
+  },
+  {
+    title: "A reassignment that cannot fit on the target's disk is rejected",
+    reason: "The target broker exited on a full disk.",
+    test: "controller/moves/move-guards.test.ts",
+  },
+  {
+    title: "During a drain, a replication factor above the number of remaining brokers is rejected",
+    reason: "The drain never completed.",
+    test: "controller/moves/move-guards.test.ts",
+  },
+  {
+    title: "A higher replication factor that no broker can accept is rejected",
+    reason: "The Topic reported an update in progress indefinitely.",
+    test: "controller/moves/move-guards.test.ts",
+  },
+  {
     title: "Requests to an object store honour `HTTPS_PROXY` and `HTTP_PROXY`",
     reason: "A store behind a mandatory proxy was unreachable.",
     test: "common/adapters/object-store/s3-store.test.ts",
@@ -330,30 +355,5 @@ export const corrected: readonly Corrected[] = [
     title: "`startCluster()` starts its file's `spec.replicas` brokers",
     reason: "It overrode the file, whose Topics then failed.",
     test: "package/start-cluster.test.ts",
-  },
-  {
-    title: "Scaling keeps the min ISR of existing partitions",
-    reason: "After a scale-up from two brokers to three, one failed broker blocked writes.",
-    test: "controller/cluster-size.test.ts",
-  },
-  {
-    title: "Internal topics get more replicas when a small cluster grows",
-    reason: "Groups and transactions kept depending on the first broker.",
-    test: "controller/cluster-size.test.ts",
-  },
-  {
-    title: "A reassignment that cannot fit on the target's disk is rejected",
-    reason: "The target broker exited on a full disk.",
-    test: "controller/moves/move-guards.test.ts",
-  },
-  {
-    title: "During a drain, a replication factor above the number of remaining brokers is rejected",
-    reason: "The drain never completed.",
-    test: "controller/moves/move-guards.test.ts",
-  },
-  {
-    title: "A higher replication factor that no broker can accept is rejected",
-    reason: "The Topic reported an update in progress indefinitely.",
-    test: "controller/moves/move-guards.test.ts",
   },
 ];
