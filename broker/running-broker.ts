@@ -180,10 +180,7 @@ export class RunningBroker {
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
       limitReservations: ports.disk.limitReservations?.bind(ports.disk),
       onDiskShortage: () => session.hurryHeartbeat(),
-      onSpaceChecked: (result) => {
-        replicas.copySpace.onChecked(result.copyBytesMax);
-        replicas.onSpaceChecked(result);
-      },
+      onSpaceChecked: (result) => replicas.onSpaceChecked(result),
       keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
       heapLimitBytes: setup.heapLimitBytes,
       relieveMemory: ports.relieveMemory,

@@ -225,7 +225,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   }
 
   /** Called after each check of the free disk space. */
-  onSpaceChecked({ isShort }: { isShort: boolean }): void {
+  onSpaceChecked({ isShort, copyBytesMax = Infinity }: { isShort: boolean; copyBytesMax?: number }): void {
+    this.copySpace.onChecked(copyBytesMax);
     this.isShortOfSpace = isShort;
     if (isShort && this.remoteTier !== null) void this.#upkeep.freeSpace();
   }
