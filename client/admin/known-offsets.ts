@@ -35,7 +35,7 @@ export async function knownOffsets(
     const { topics, brokers } = await client.cluster([...byTopic(open).keys()]);
     const rowOf = ({ topic, partition }: TopicPartition) => topics.get(topic)?.[partition];
     const byLeader = Map.groupBy(open.filter(rowOf), (place) => brokers.get(rowOf(place)!.leader));
-    const responses = [...byLeader].map(([leader, led]) =>
+    const responses = [...byLeader].map(async ([leader, led]) =>
       leader === undefined ? unknown(led, NO_LEADER) : client.call((kafka) => offsetsFrom(kafka, leader, led)),
     );
     const found = (await Promise.all(responses)).flat();

@@ -21,7 +21,8 @@ async function alertInputsAre(context: Context, expected: { operators: number[];
   const { kube, cluster, operatorNamespace } = context;
   const areExpected = async (): Promise<boolean> => {
     const [operatorPods, brokerPods] = [await kube.operatorPods(operatorNamespace), await kube.brokerPods(cluster)];
-    const operators = (await scrape(operatorPods, { port: 8080, metric: "leader_election_master_status" })).sort();
+    const operators = await scrape(operatorPods, { port: 8080, metric: "leader_election_master_status" });
+    operators.sort((a, b) => a - b);
     const brokers = await scrape(brokerPods, { port: 8081, metric: "tidemark_has_controller" });
     if (operators.join() === expected.operators.join() && brokers.join() === expected.brokers.join()) return true;
     throw new Error(`they are ${JSON.stringify({ operators, brokers })}`);
