@@ -8,6 +8,7 @@ import { backupLines, disabledBackupLines, restoreLines } from "./backup/status-
 import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
 import { topicHealth } from "../client/admin/topic-health.ts";
 import { type DamagedPartition, damageLines } from "./damage/damage-report.ts";
+import { faultToleranceLines, fragileTopicsOf } from "./fault-tolerance-report.ts";
 import type { ClusterFile } from "./local/cluster-file.ts";
 import { controllerStatus } from "./local/controller-client.ts";
 import { controllerLiveness } from "./local/process-liveness.ts";
@@ -37,7 +38,12 @@ export async function status(options: StatusOptions): Promise<void> {
     throw new TidemarkError("PEER_UNREACHABLE", `${says}; is \`tidemark up\` running?`);
   }
   const damaged = damagedIn(answer);
-  const json = damaged.length === 0 ? answer : { ...answer, damaged };
+  const fragileTopics = fragileTopicsOf(answer);
+  const json = {
+    ...answer,
+    ...(damaged.length > 0 && { damaged }),
+    ...(fragileTopics.length > 0 && { fragileTopics }),
+  };
   const text =
     options.output === "json" ? `${jsonText(json)}\n` : statusReport(running, answer, { ...options, damaged });
   process.stdout.write(text);
@@ -107,7 +113,7 @@ export function statusReport(
   lines.push(...disabledBackupLines(answer.disabledBackup));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
   lines.push(...lossLines(answer), ...setAsideLines(answer.brokers));
-  lines.push(...damageLines(damaged, { data, isDataNamed: true }));
+  lines.push(...damageLines(damaged, { data, isDataNamed: true }), ...faultToleranceLines(answer));
   return `${lines.map(printable).join("\n")}\n`;
 }
 
