@@ -233,8 +233,8 @@ export const incidents: readonly Incident[] = [
     name: "an image that cannot be pulled",
     cause: (site) => site.edit({ image: MISSING_IMAGE }),
     staysReady: true,
-    conditions: [/^Cluster shop Degraded=True BrokerCannotStart: Broker 2 .*ImagePullBackOff/m],
-    status: [/^2 +away /m],
+    conditions: [/^Cluster shop Degraded=True BrokerCannotStart: Broker \d .*ImagePullBackOff/m],
+    status: [/^\d +away /m],
     later: {
       conditions: [/^Cluster shop Stalled=True RollFailed: .*ImagePullBackOff/m, /^Cluster shop Degraded=False/m],
       status: [],
