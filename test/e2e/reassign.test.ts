@@ -105,7 +105,8 @@ describe("partitions move by command", () => {
     expect(moves.some(({ to }) => to.includes(3))).toBe(true);
     const without = await json<Planned>("plan", "--topic", TOPIC, "--brokers", "0,1,2");
     // Each of these brokers has its share of the replicas, so a plan may only exchange them.
-    const replicas = (side: "from" | "to"): number[] => without.moves.flatMap((move) => move[side]).sort();
+    const replicas = (side: "from" | "to"): number[] =>
+      without.moves.flatMap((move) => move[side]).sort((a, b) => a - b);
     expect(replicas("to")).toEqual(replicas("from"));
   });
 

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { expect, test } from "@jest/globals";
@@ -19,9 +19,10 @@ test.each(["before", "after"])("up warns once of a replication factor that is bl
   const cluster = new TestCluster();
   await cluster.start(3);
   await cluster.createTopic("t", [[1, 2]]);
-  await using server = createServer(async (request, response) => {
-    const admin = request.method === "POST" ? cluster.admin((await json(request)) as AdminRequest) : null;
-    response.end(JSON.stringify((await admin) ?? cluster.controller.status()));
+  const respond = async (request: IncomingMessage): Promise<object> =>
+    request.method === "POST" ? cluster.admin((await json(request)) as AdminRequest) : cluster.controller.status();
+  await using server = createServer((request, response) => {
+    void respond(request).then((body) => response.end(JSON.stringify(body)));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const controller = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, token: "token" };
