@@ -95,6 +95,8 @@ export function statusReport(
     "",
     ...table([["BROKER", "STATE", "PID", "KAFKA", "HTTP", "LEADS", "REPLICAS"], ...brokerRows(running, answer)]),
   ];
+  // Above the tables of topics and partitions, which can fill several screens.
+  lines.push(...healingLines(answer.healing), ...stallLines(answer.stalledMoves));
   lines.push(...balancingLines(answer.balancing));
   if (answer.topics.length > 0)
     lines.push("", ...table([["TOPIC", "PARTITIONS", "REPLICAS", "STATE"], ...topicRows(answer)]));
@@ -107,8 +109,7 @@ export function statusReport(
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
   lines.push(...throttleLines(answer, data));
-  lines.push(...stallLines(answer.stalledMoves));
-  lines.push(...healingLines(answer.healing), ...keptCopyLines(answer));
+  lines.push(...keptCopyLines(answer));
   lines.push(...waitLines(answer, data), ...tieringLines(answer.tiering, { data }));
   lines.push(...disabledBackupLines(answer.disabledBackup));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
