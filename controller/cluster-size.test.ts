@@ -100,6 +100,22 @@ describe("the default min ISR", () => {
     expect(cluster.rowsOf("three")[0]!.minIsr).toBe(1);
   });
 
+  test("is 2 with three replicas during a rejected scale-down, so that the next scale-up changes nothing", async () => {
+    const cluster = await SizedCluster.of(3);
+    await cluster.create("raised", 1);
+    await cluster.scaleTo(2);
+    await cluster.setFactor("raised", 3);
+    await cluster.create("new", 3);
+    expect(cluster.shapeOf("raised", "new")).toEqual(["3/2", "3/2"]);
+  });
+
+  test("stays 1 with three replicas if the cluster sets a lower default replication factor", async () => {
+    const cluster = await SizedCluster.of(3, { "default.replication.factor": "2" });
+    await cluster.create("t", 3);
+    await cluster.scaleTo(4);
+    expect(cluster.shapeOf("t")).toEqual(["3/1"]);
+  });
+
   test.each(["t", ""])("yields to a setting of %j, and returns when that is unset", async (name) => {
     const cluster = await SizedCluster.of(2);
     await cluster.create("t");
@@ -139,6 +155,17 @@ describe("internal topics", () => {
     const cluster = await SizedCluster.of(3);
     await cluster.create(TRANSACTIONS_TOPIC, 1, { [MIN_ISR_KEY]: "1" });
     expect(cluster.shapeOf(TRANSACTIONS_TOPIC)).toEqual(["3/2"]);
+  });
+
+  test("are not created for the size of a rejected scale-down, but for that of a running one", async () => {
+    const cluster = await SizedCluster.of(3);
+    await cluster.scaleTo(2);
+    await cluster.create(OFFSETS_TOPIC, 3);
+    expect(cluster.shapeOf(OFFSETS_TOPIC)).toEqual(["3/2"]);
+    await cluster.setFactor(OFFSETS_TOPIC, 2);
+    await cluster.admin({ kind: "drainBroker", broker: brokerId(3), isDraining: true });
+    await cluster.create(TRANSACTIONS_TOPIC, 3, { [MIN_ISR_KEY]: "2" });
+    expect(cluster.shapeOf(TRANSACTIONS_TOPIC)).toEqual(["2/1"]);
   });
 
   test("keep a replication factor that was lowered for a scale-down", async () => {

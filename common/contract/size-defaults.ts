@@ -22,11 +22,13 @@ export function sizeDefaults(own: ConfigMap, brokers: number): Record<string, st
 
 /**
  * The controller's static config, from that of the brokers. It has `min.insync.replicas` only if `own` sets the key,
- * because a setting applies to existing partitions and the default does not. The controller derives the default.
+ * or implies 1 by a low default replication factor: a setting applies to existing partitions, and the default does not.
+ * The controller derives the default.
  */
 export function controllerConfigOf(config: ConfigMap, { own }: { own: ConfigMap }): ConfigMap {
   const { [MIN_ISR_KEY]: _, ...others } = config;
-  return MIN_ISR_KEY in own ? config : others;
+  const isImplied = Number(own[DEFAULT_FACTOR_KEY] ?? FULL_FACTOR) < FULL_FACTOR;
+  return MIN_ISR_KEY in own || isImplied ? config : others;
 }
 
 const completed = new WeakMap<ConfigMap, ConfigMap>();

@@ -1,7 +1,7 @@
 import { topicValue } from "#contract/config-values.ts";
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
-import { defaultMinIsrFor, FULL_FACTOR, MIN_ISR_KEY } from "#contract/size-defaults.ts";
+import { DEFAULT_FACTOR_KEY, defaultMinIsrFor, FULL_FACTOR, MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { type State, topicLayers } from "./state.ts";
 
 /** `min.insync.replicas` of a topic. */
@@ -14,9 +14,10 @@ export interface MinIsrSetting {
 
 export function minIsrSettingOf(state: State, topic: TopicRow): MinIsrSetting {
   const layers = topicLayers(state);
+  const isSet = [topic.config, layers.cluster, state.staticConfig].some((config) => MIN_ISR_KEY in config);
   return {
     value: Number(topicValue(MIN_ISR_KEY, topic.config, layers)),
-    isDefault: ![topic.config, layers.cluster, state.staticConfig].some((config) => MIN_ISR_KEY in config),
+    isDefault: !isSet && DEFAULT_FACTOR_KEY in state.staticConfig,
     isInternal: isCoordinatorTopic(topic.name),
   };
 }
@@ -36,12 +37,13 @@ export function minIsrOf(setting: MinIsrSetting, row: Sized): number {
 
 /**
  * An existing partition keeps its min ISR when the default changes: a higher one could block its writes after one
- * failure, and a lower one would weaken `acks=all`. With three replicas it can afford the higher default. It gets the
- * lower default when its replication factor is lowered; so does an internal topic, which has no owner to decide.
+ * failure, and a lower one would weaken `acks=all`. It gets the lower default when its replication factor is lowered;
+ * so does an internal topic, which has no owner to decide. Three replicas prove that the cluster has three brokers,
+ * even if `value` is that of a pending or rejected scale-down.
  */
 function defaultFor({ value, isInternal }: MinIsrSetting, row: Sized, factor: number): number {
-  const current = Math.min(row.minIsr ?? value, defaultMinIsrFor(FULL_FACTOR));
-  if (factor >= FULL_FACTOR) return Math.max(current, value);
+  if (factor >= FULL_FACTOR) return defaultMinIsrFor(factor);
+  const current = row.minIsr ?? value;
   return isInternal || row.removing.length > row.adding.length ? Math.min(current, value) : current;
 }
 

@@ -18,9 +18,7 @@ function marginsOf({ replicas, adding, removing, isr, minIsr }: PartitionRow): M
   // The surplus replicas of a running reassignment are temporary.
   const factor = replicas.length - Math.max(adding.length, removing.length);
   const inSync = Math.min(isr.length, factor);
-  // A partition with three replicas is due the default min ISR of 2, even if it gets that only after a scale-up.
-  const required = factor >= 3 ? Math.max(minIsr, 2) : minIsr;
-  return { writes: inSync - required, records: inSync - 1, acknowledgements: minIsr - 1 };
+  return { writes: inSync - minIsr, records: inSync - 1, acknowledgements: minIsr - 1 };
 }
 
 /** The least that a partition with this replication factor has, with either default of min ISR. */

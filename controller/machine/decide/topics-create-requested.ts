@@ -19,7 +19,7 @@ import { assignmentProblem, newPartition, roomProblem } from "../new-partitions.
 import { type Assignments, PartitionMemory } from "../partition-memory.ts";
 import { place } from "../placement.ts";
 import { clusterConfigOf, collisionKey, type State } from "../state.ts";
-import { drainConflict } from "../staying-brokers.ts";
+import { drainConflict, stayingCount } from "../staying-brokers.ts";
 import { withConfiguredTiering } from "../tiering/topic-tiering.ts";
 import { problemOfTransactions } from "../transactions.ts";
 
@@ -95,7 +95,9 @@ function asWritten(state: State, topic: NewTopic): NewTopic {
   const { partitionCount, replicationFactor, config } = newCoordinatorTopic(topic.name, clusterConfigOf(state));
   // Scaling restarts no broker, so a broker may request the defaults of the cluster's former size.
   const knowsSize = "offsets.topic.replication.factor" in state.staticConfig && replicationFactor <= state.brokers.size;
-  const isOutdated = knowsSize && topic.assignments === null && topic.replicationFactor !== replicationFactor;
+  // A scale-down counts once it drains brokers: until then it may be rejected, and nothing would add replicas later.
+  const fits = topic.replicationFactor >= replicationFactor && topic.replicationFactor <= stayingCount(state);
+  const isOutdated = knowsSize && topic.assignments === null && !fits;
   return {
     ...topic,
     partitionCount: topic.partitionCount === -1 ? partitionCount : topic.partitionCount,
