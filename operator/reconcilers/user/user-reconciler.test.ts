@@ -126,6 +126,16 @@ describe("a new User", () => {
     expect(Object.keys(authority?.data ?? {})).toEqual(["authorities.pem"]);
   });
 
+  test("does not wait for the deletion of a Secret that a User of another API group owns", async () => {
+    const world = new World();
+    await world.start(CLOSED);
+    const owner = { apiVersion: "iam.example.com/v1", kind: "User", name: "billing", uid: "other", controller: true };
+    world.kubernetes.put(secretWith("theirs", { ownerReferences: [owner] }));
+    world.kubernetes.put(userObject());
+    await world.pass();
+    expect(ready(world)).toMatchObject({ status: "False", reason: "SecretConflict" });
+  });
+
   test("does not touch a Secret that is not its own, nor makes a user for it", async () => {
     const world = new World();
     await world.start(CLOSED);

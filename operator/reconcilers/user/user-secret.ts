@@ -1,4 +1,5 @@
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
+import { API_GROUP } from "../../resources/fields.ts";
 import { hasCertificate, hasPassword, secretNameOf } from "../../resources/user.ts";
 import { casInSecret } from "../../specs/certificates.ts";
 import type { UserResource } from "../../specs/custom-resources.ts";
@@ -64,7 +65,9 @@ export class UserSecret {
     const isSure = seen !== null && textIn(seen, needed) !== null && !isRenewalRequested(seen, user);
     const read = isSure ? success(seen) : await this.#read(name);
     if (read.kind === "error" || read.value === null) return read;
-    const owner = read.value.metadata.ownerReferences?.find(({ kind }) => kind === "User");
+    const owner = read.value.metadata.ownerReferences?.find(
+      ({ apiVersion, kind }) => kind === "User" && apiVersion.startsWith(`${API_GROUP}/`),
+    );
     if (owner !== undefined && owner.uid === user.metadata.uid) return read;
     if (isRestoredSecret(read.value, kafkaNameOf(user))) return read;
     if (owner !== undefined && this.#caches.users.get({ ...name, name: owner.name })?.metadata.uid !== owner.uid) {
