@@ -346,6 +346,18 @@ describe("the health of a Cluster", () => {
     },
   );
 
+  test("does not count a fenced broker as serving, although its pod is still ready", async () => {
+    const world = new World();
+    await world.start();
+    const fenced = (id: number) => brokerWith(id, { isFenced: true, sessionAgeMs: null });
+    world.control.set({ brokers: [brokerWith(0), brokerWith(1), fenced(2)] });
+    await world.pass();
+    expect(world.condition("Ready")).toMatchObject({ status: "True", message: "2 of 3 brokers are serving." });
+    world.control.set({ brokers: [0, 1, 2].map(fenced) });
+    await world.pass();
+    expect(world.condition("Ready")).toMatchObject({ status: "False", reason: "NoBrokerReady" });
+  });
+
   test("distinguishes a clean shutdown from a lost broker, also while a roll waits", async () => {
     const world = new World();
     await world.start();

@@ -146,7 +146,8 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   if (health.underMinIsr.count > 0) {
     return condition("False", "BelowMinIsr", `Below min.insync.replicas: ${listNames(health.underMinIsr)}.`);
   }
-  const registered = status.brokers.filter(({ isFenced }) => !isFenced).length;
+  const unfenced = new Set<number>(status.brokers.flatMap(({ id, isFenced }) => (isFenced ? [] : id)));
+  const registered = unfenced.size;
   const wanted = cluster.spec.replicas;
   const awaitedCount = wanted - vacatedBrokers(status).filter((id) => id < wanted).length;
   if (!hasBeenReady(cluster) && registered < awaitedCount) {
@@ -156,8 +157,9 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
       `${registered} of ${wanted} brokers have registered.${podProblem(observed)}`,
     );
   }
-  // If pods cannot be read, the controller's sessions show which brokers are serving.
-  const ready = observed.unread.has("Pod") ? registered : pods.filter((pod) => pod.isReady).length;
+  // The pod of a fenced broker can stay ready. If pods cannot be read, the controller's sessions alone count.
+  const serving = pods.filter(({ broker, isReady }) => isReady && unfenced.has(broker));
+  const ready = observed.unread.has("Pod") ? registered : serving.length;
   const isNew = !hasBeenReady(cluster) && STARTING.has(conditionOf(cluster, "Ready")?.reason ?? "Starting");
   if (ready === 0 && !isNew) {
     const mayServe = pods.some(({ unreadySidecar }) => unreadySidecar !== undefined);
