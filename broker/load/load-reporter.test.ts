@@ -16,6 +16,7 @@ function reporting(replicas: readonly MeasuredReplica[]) {
   const reporter = new LoadReporter(clock, {
     replicas: () => replicas,
     space: () => ({ sizeBytes: 1000, freeBytes: 300 }),
+    copySpace: () => ({ availableBytes: 200, isPaused: false }),
     busyMs: () => clock.monotonic() / 4,
     send: (report) => sent.push(report),
   });
@@ -53,4 +54,11 @@ test("a copy of a tiered partition costs only the records that are not uploaded"
   const segments = [{ baseOffset: 0, endOffset: 10, sizeBytes: 100 }];
   const log = { sizeBytes: 100, logEnd: 10, segments, remote: { endOffset: 8 } };
   expect(reporting([replicaOf(0, { log })]).report()[0]?.topics[0]?.partitions).toEqual([[0, 100, 20, 0, 0]]);
+});
+
+test("the space for copies includes the local segments that are in the object store", () => {
+  const segments = [0, 10, 20].map((baseOffset) => ({ baseOffset, endOffset: baseOffset + 10, sizeBytes: 100 }));
+  const log = { sizeBytes: 300, logEnd: 30, segments, remote: { endOffset: 20 } };
+  const [report] = reporting([replicaOf(0, { log, isLeading: false }), replicaOf(1)]).report();
+  expect(report?.broker?.copySpace?.availableBytes).toBe(400);
 });

@@ -87,8 +87,10 @@ export class LoadReporter {
       return { type: "loadReport", periodMs, topics };
     };
     let count = 0;
+    let uploadedBytes = 0;
     for (const replica of this.#sources.replicas()) {
       const sample = this.#sample(replica, totals);
+      uploadedBytes += replica.log.sizeBytes - this.#reported.get(replica)!.copyBytes;
       if (sample === null) continue;
       if (!samples.has(replica.topicId)) samples.set(replica.topicId, []);
       samples.get(replica.topicId)!.push(sample);
@@ -96,7 +98,9 @@ export class LoadReporter {
     }
     const space = this.#sources.space();
     const disk = space && { totalBytes: space.sizeBytes, usedBytes: Math.max(0, space.sizeBytes - space.freeBytes) };
-    const copySpace = this.#sources.copySpace?.();
+    const free = this.#sources.copySpace?.();
+    // A broker that is short of space deletes the local segments that are in the object store.
+    const copySpace = free && { ...free, availableBytes: free.availableBytes + Math.max(0, uploadedBytes) };
     this.#sources.send({ ...message(), broker: { ...totals, busyMs, disk, ...(copySpace && { copySpace }) } });
   }
 
