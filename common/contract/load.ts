@@ -61,4 +61,5 @@ export interface PartitionLoad {
 export interface Loads {
   partition(name: { readonly topicId: TopicId; readonly partition: PartitionIndex }): PartitionLoad | null;
   broker(broker: BrokerId): BrokerLoad | null;
+  copySpace(broker: BrokerId): CopySpaceSample | null;
 }

@@ -22,6 +22,7 @@ export function knownLoads(state: State, loads: Loads): ModelOptions {
   return {
     brokerLoad: (id) => brokers.get(id),
     partitionLoad: (row) => partitionLoad(loads, row),
+    isCopyPaused: (id) => loads.copySpace(id)?.isPaused === true,
   };
 }
 

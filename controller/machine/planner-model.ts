@@ -21,6 +21,8 @@ export interface RowPartition extends PlannerPartition {
 export interface ModelOptions {
   readonly partitionLoad?: ((row: PartitionRow) => PartitionLoad | undefined) | undefined;
   readonly brokerLoad?: ((id: BrokerId) => Pick<PlannerBroker, "disk"> | undefined) | undefined;
+  /** A broker that has paused its copies for lack of disk space gets no further replicas. */
+  readonly isCopyPaused?: ((id: BrokerId) => boolean) | undefined;
   /** Partitions that are being reassigned or have no leader are always immovable. */
   readonly isImmovable?: ((topic: TopicRow, row: PartitionRow) => boolean) | undefined;
 }
@@ -42,7 +44,8 @@ export function* modelOf(state: State, options: ModelOptions = {}): Planning<Clu
   const brokers = [...state.brokers.values()].map((record): PlannerBroker => {
     const { disk } = options.brokerLoad?.(record.id) ?? {};
     const reserved = disk && { ...disk, usedBytes: disk.usedBytes + (incomingBytes.get(record.id) ?? 0) };
-    return { ...plannerBroker(state, record), disk: reserved };
+    const broker = { ...plannerBroker(state, record), disk: reserved };
+    return options.isCopyPaused?.(record.id) === true ? { ...broker, isDiskShort: true } : broker;
   });
   return { brokers, partitions };
 }

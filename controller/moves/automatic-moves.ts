@@ -12,7 +12,7 @@ import type { Event } from "../machine/events.ts";
 import { optionsGuard } from "../machine/healing-guards.ts";
 import type { PlannedMove } from "../machine/planned-moves.ts";
 import { isReassigning, isTargetInSync } from "../machine/reassignment.ts";
-import type { BrokerRecord, State } from "../machine/state.ts";
+import { type BrokerRecord, partitionOf, type State } from "../machine/state.ts";
 import { replanMs } from "./move-planner.ts";
 import { isCopying, MoveQueue } from "./move-queue.ts";
 import { Rebalance } from "./rebalance.ts";
@@ -256,7 +256,10 @@ export class AutomaticMoves {
       cause === "drain" ||
       (queue === this.#healing && cause !== "healing") ||
       optionsGuard(this.#links.moveOptions(), state.topics.get(partition.topicId)!) === null;
-    return this.#submit(moves.filter(isAllowed));
+    // Paused copies use no slot, so nothing else limits their number. The next plan omits the broker.
+    const wouldPause = ({ partition, target }: PlannedMove): boolean =>
+      target.some((id) => this.#links.isCopyPaused(id) && !partitionOf(state, partition)!.replicas.includes(id));
+    return this.#submit(moves.filter((move) => isAllowed(move) && !wouldPause(move)));
   }
 
   async #submit(moves: readonly PlannedMove[]): Promise<number> {

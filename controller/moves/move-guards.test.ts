@@ -4,6 +4,7 @@ import { brokerId } from "#base/ids.ts";
 import type { AdminResponse } from "#contract/control.ts";
 import type { CopySpaceSample, LoadReport } from "#contract/load.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
+import { COPIES_MAX } from "./automatic-moves.ts";
 import { STALLED_AFTER_MS } from "./stall-monitor.ts";
 
 const MB = 1_000_000;
@@ -121,6 +122,19 @@ describe("during a drain", () => {
     expect(await cluster.admin({ kind: "setReplicationFactor", topic: "t", replicationFactor: 2 })).toMatchObject(
       rejected,
     );
+  });
+
+  test("no further move starts to a broker that has paused its copies", async () => {
+    const assignments = Array.from({ length: 3 * COPIES_MAX }, () => [2]);
+    const cluster = await new SizedCluster().startWith(2, assignments);
+    await cluster.drain(2);
+    await cluster.pass(2000);
+    cluster.setSpace(1, 800, { isPaused: true });
+    await cluster.pass(STALLED_MS);
+    expect(cluster.stalls).toMatchObject([
+      { reason: "CopyPaused", partitions: COPIES_MAX },
+      { reason: "NoDiskSpace", partitions: 2 * COPIES_MAX },
+    ]);
   });
 });
 
