@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from "@jest/globals";
+import { afterEach, describe, expect, jest, test } from "@jest/globals";
 import { settle } from "#base/testing/fake-clock.ts";
 import type { BrokerId, LeaderEpoch } from "#base/ids.ts";
 import type { ReplicaRemoved } from "#contract/control.ts";
@@ -69,6 +69,22 @@ describe("a replica that is added", () => {
     await cluster.clock.advance(10_000);
     expect(cluster.log(3).content).toEqual(cluster.log(1).content);
     expect(copySpace.sample?.isPaused).toBe(false);
+  });
+
+  test("is not sent the same records every few seconds while it is paused", async () => {
+    await started();
+    for (let count = 0; count < 30; count++) cluster.produce(1, "x".repeat(100_000));
+    await settle();
+    const { copySpace } = cluster.manager(3);
+    copySpace.onChecked(0);
+    await add(3);
+    await cluster.clock.advance(1000);
+    const spend = jest.spyOn(cluster.manager(1).copyThrottle, "spend");
+    await cluster.clock.advance(20_000);
+    expect(spend).not.toHaveBeenCalled();
+    expect(copySpace.sample?.isPaused).toBe(true);
+    await cluster.clock.advance(20_000);
+    expect(spend).toHaveBeenCalled();
   });
 
   test("is not paused once it has caught up, and neither is an in-sync follower", async () => {
@@ -158,6 +174,13 @@ describe("a replica that is added", () => {
     const bytes = told.map(({ missing }) => missing[0]?.bytes ?? -1);
     expect(bytes[0]).toBeGreaterThan(bytes.at(-1) ?? 0);
     expect(bytes.at(-1)).toBeGreaterThan(0);
+  });
+
+  test("is reported together with an out-of-sync replica that the reassignment also waits for", async () => {
+    await started();
+    await cluster.commit({ isr: ids(1) });
+    await add(3);
+    expect(cluster.replica(1).leadership?.missingBytes()).toMatchObject([{ broker: 2 }, { broker: 3 }]);
   });
 });
 

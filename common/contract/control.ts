@@ -183,7 +183,7 @@ export interface CopyProgress {
   readonly type: "copyProgress";
   readonly partitions: readonly (PartitionName & {
     readonly leaderEpoch: LeaderEpoch;
-    /** The bytes that new replicas still lack. The controller only displays them. */
+    /** The bytes that new replicas still lack, and from 0.4.0 on also the other out-of-sync replicas of the target. */
     readonly missing: readonly { readonly broker: BrokerId; readonly bytes: number }[];
     /** In this partition epoch, all target replicas have synced what they copied. Older controllers ignore it. */
     readonly syncedEpoch?: PartitionEpoch;

@@ -80,7 +80,7 @@ export class Reassigner {
     return this.#throttles.status(this.#links.state());
   }
 
-  /** What a new replica has yet to copy; null until the current leader has reported it. */
+  /** What a target replica has yet to copy; null until the current leader has reported it. */
   missingBytes(row: PartitionRow, broker: BrokerId): number | null {
     if (row.isr.includes(broker)) return 0;
     const progress = this.#progress.get(partitionKey(row));

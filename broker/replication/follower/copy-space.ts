@@ -4,8 +4,13 @@ import type { Logger } from "#base/logging.ts";
 import type { CopySpaceSample } from "#contract/load.ts";
 import type { Following } from "./following.ts";
 
-/** A paused copy opens its channel again after this time. The leader then also reports the records that it deleted. */
+/** A paused copy checks the budget this often. */
 export const PAUSED_COPY_RETRY_MS = 2000;
+/**
+ * Without a budget, a paused copy opens its channel this often, to learn which records the leader has deleted. Each
+ * time the leader reads and sends megabytes, and charges them to the throttle that other replicas share.
+ */
+const PAUSED_COPY_REOPEN_MS = 30_000;
 /** A pause has ended if no copy was rejected for this time. */
 const PAUSE_EXPIRY_MS = 3 * PAUSED_COPY_RETRY_MS;
 
@@ -25,6 +30,7 @@ export class CopySpace {
   #budgetBytes = Number.POSITIVE_INFINITY;
   /** The appends that the next check may not include, because they were not written at the previous check. */
   #appends: Append[] = [];
+  readonly #rejected = new WeakMap<Following, Omit<Append, "following"> & { readonly atMs: number }>();
   #rejectedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(host: { readonly me: BrokerId; readonly clock: Clock; readonly logger: Logger }) {
@@ -68,6 +74,17 @@ export class CopySpace {
       logger.warn(`disk nearly full: pausing the copies of new replicas; ${advice}`, { topic, partition });
     }
     this.#rejectedAtMs = clock.monotonic();
+    this.#rejected.set(following, { start: log.logEnd, bytes, atMs: this.#rejectedAtMs });
     return false;
+  }
+
+  /** Whether the follower should keep its channel closed, because the batches that it has rejected still do not fit. */
+  staysPaused(following: Following): boolean {
+    const rejected = this.#rejected.get(following);
+    if (rejected?.start !== following.partition.log.logEnd || rejected.bytes <= this.#budgetBytes) return false;
+    const nowMs = this.#host.clock.monotonic();
+    if (nowMs - rejected.atMs >= PAUSED_COPY_REOPEN_MS) return false;
+    this.#rejectedAtMs = nowMs;
+    return true;
   }
 }

@@ -224,11 +224,14 @@ export class Leadership {
     return progress !== undefined && lagMs(progress, this.#view()) > this.#ports.lagTimeMsMax();
   }
 
-  /** The bytes that each replica being added still lacks, estimated from its share of the offsets. */
+  /** The bytes that the target replicas of a reassignment still lack, estimated from their share of the offsets. */
   missingBytes(): { broker: BrokerId; bytes: number }[] {
     const { row, log } = this.#partition;
+    if (row.adding.length + row.removing.length === 0) return [];
     const offsets = Math.max(1, log.logEnd - log.copyStart);
-    return row.adding.map((broker) => {
+    const isAwaited = (id: BrokerId): boolean =>
+      row.adding.includes(id) || !(row.isr.includes(id) || row.removing.includes(id));
+    return row.replicas.filter(isAwaited).map((broker) => {
       const acked = this.progressOf(broker)?.logEnd ?? 0;
       // A replica that has copied nothing yet skips the remote segments.
       const end = Math.max(acked <= historyStart(log) ? (log.remote?.endOffset ?? 0) : acked, log.copyStart);

@@ -274,6 +274,7 @@ export class LinkToLeader {
     copy.retry?.cancel();
     copy.retry = null;
     if (!following.isCopying) return this.#openLater(following);
+    if (this.#host.copySpace?.staysPaused(following) === true) return this.#openLater(following, PAUSED_COPY_RETRY_MS);
     const { topicId, partition } = following.partition;
     const handle = this.#nextHandle++;
     const channel: Channel = { handle, following, state: "asked", wantedStart: null, unwritten: [] };
