@@ -98,6 +98,27 @@ test.each([
   expect(cluster.row().leader).toBe(2);
 });
 
+test("an extension is requested again after a storage failure has interrupted it", async () => {
+  const cluster = await afterOutage();
+  await restart(cluster, 1, { bootId: "boot-2", logEnd: 5, strandedEnd: 30 });
+  await restart(cluster, 3, { bootId: "boot-2", logEnd: 5 });
+  await restart(cluster, 2, { bootId: "boot-2" });
+  const best = cluster.broker(2);
+  const lastQuery = () => best.received.findLast((message) => message.type === "queryLogEnds")!;
+  const respond = (tail: object): void => {
+    const { query, partitions } = lastQuery();
+    best.say({ type: "logEnds", query, ends: [{ ...partitions[0], lastEpoch: 0, logEnd: 20, ...tail }] });
+  };
+  respond({ isUnreadable: true });
+  for (const failure of ["1.1@10", undefined]) {
+    best.say({ type: "replicaDamage", ...lastQuery().partitions[0], ranges: [], failure });
+    await cluster.pass(300);
+  }
+  respond({});
+  await cluster.pass(50);
+  expect([cluster.row().leader, lastQuery().extendFrom]).toEqual([-1, [1]]);
+});
+
 test("the wait for an eligible replica does not shorten the wait for a replica outside the last ISR", async () => {
   const cluster = await afterOutage();
   await restart(cluster, 1, { bootId: "boot-2" });

@@ -50,8 +50,8 @@ interface Comparison {
 /** The last request to extend the best log. */
 interface Extension {
   readonly query: number;
-  /** The broker epochs of the processes that take part. */
-  readonly processes: string;
+  /** The broker epochs of the processes that take part. Null after one of their replicas has failed. */
+  processes: string | null;
   readonly attempt: number;
   readonly askedAtMs: number;
   isDone: boolean;
@@ -204,7 +204,10 @@ export class LogComparison {
     const open = this.#open.get(key);
     if (open !== undefined) {
       // A failed replica may reopen with a shorter log, and is then queried again.
-      open.ends = open.ends.filter(({ broker }) => !hasFailed(row, broker));
+      const ends = open.ends.filter(({ broker }) => !hasFailed(row, broker));
+      // The failure may have interrupted the extension.
+      if (ends.length < open.ends.length && open.extension !== undefined) open.extension.processes = null;
+      open.ends = ends;
       open.askedAtMs = null;
       open.lossSinceMs = lossSinceMs === null ? null : (open.lossSinceMs ?? lossSinceMs);
       return;
