@@ -100,17 +100,17 @@ export function statusReport(
   lines.push(...balancingLines(answer.balancing));
   if (answer.topics.length > 0)
     lines.push("", ...table([["TOPIC", "PARTITIONS", "REPLICAS", "STATE"], ...topicRows(answer)]));
-  const moving = movingRows(answer);
-  if (moving.length > 0) {
-    lines.push("", ...table([["MOVING", "REPLICAS", "ADDING", "REMOVING", "STILL TO COPY", "CAUSE"], ...moving]));
-  }
   const troubled = troubledRows(answer);
   if (troubled.length > 0) {
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
-  lines.push(...throttleLines(answer, data));
-  lines.push(...keptCopyLines(answer));
-  lines.push(...waitLines(answer, data), ...tieringLines(answer.tiering, { data }));
+  lines.push(...waitLines(answer, data));
+  const moving = movingRows(answer);
+  if (moving.length > 0) {
+    lines.push("", ...table([["MOVING", "REPLICAS", "ADDING", "REMOVING", "STILL TO COPY", "CAUSE"], ...moving]));
+  }
+  lines.push(...throttleLines(answer, data), ...keptCopyLines(answer));
+  lines.push(...tieringLines(answer.tiering, { data }));
   lines.push(...disabledBackupLines(answer.disabledBackup));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
   lines.push(...lossLines(answer), ...setAsideLines(answer.brokers));

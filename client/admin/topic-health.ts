@@ -8,10 +8,10 @@ export function topicHealth(
   awaitingStore: readonly number[] = [],
 ): string {
   const offline = partitions.filter(({ leader }) => leader < 0).length;
+  const blocked = partitions.filter(({ leader, isr, minIsr = 0 }) => leader >= 0 && isr.length < minIsr).length;
   // Metadata reports no leader for a partition that waits for the object store.
-  if (offline > awaitingStore.length) return `${offline} offline`;
+  if (offline > awaitingStore.length) return `${offline} offline${blocked > 0 ? `, ${blocked} below min ISR` : ""}`;
   if (awaitingStore.length > 0) return `${awaitingStore.length} waiting for the object store`;
-  const blocked = partitions.filter(({ isr, minIsr = 0 }) => isr.length < minIsr).length;
   if (blocked > 0) return `${blocked} below min ISR`;
   const lost = damaged.filter(({ noIntactCopy }) => noIntactCopy.length > 0).length;
   if (lost > 0) return `${lost} with unreadable records`;
