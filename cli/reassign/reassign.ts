@@ -41,6 +41,7 @@ interface CancelOptions extends ReassignOptions, OnePartition {
 }
 
 const NO_MOVES = [["no partition needs to move"]];
+const NO_MOVES_AMONG_LIVE = [["no partition needs to move among the brokers that are up"]];
 
 const bad = (message: string): TidemarkError => new TidemarkError("BAD_INPUT", message);
 
@@ -48,14 +49,22 @@ const bad = (message: string): TidemarkError => new TidemarkError("BAD_INPUT", m
 export async function planMoves(options: PlanOptions): Promise<void> {
   endWithReader();
   const preview = await withReassignAdmin(options, (admin) => previewOf(admin, options));
-  const { brokers } = preview;
+  const { brokers, down } = preview;
   const moves = preview.moves.toSorted(byTopicAndNumber);
   const targets = moves.map(({ topic, partition, to: replicas }) => ({ topic, partition, replicas }));
   if (options.file !== undefined) writeNewText(options.file, `${JSON.stringify(reassignmentJson(targets), null, 2)}\n`);
-  printMoves(options.output, { moves, brokers }, { ...reassignmentJson(targets), moves, brokers });
+  printMoves(options.output, { moves, brokers, down }, { ...reassignmentJson(targets), moves, brokers });
+  if (down.length === 0) return;
+  warn(
+    `the plan omits the brokers that are down (${down.join(", ")}): they keep their replicas and get no new ones; ` +
+      "plan again when they are up, or move their replicas with --remove-broker",
+  );
 }
 
-type Preview = Pick<MovePreview, "moves" | "brokers">;
+interface Preview extends Pick<MovePreview, "moves" | "brokers"> {
+  /** The brokers that the plan would have balanced too, if they were up. */
+  readonly down: readonly number[];
+}
 
 /** Only the controller knows nodes, traffic and excluded topics, so its plan takes precedence. */
 async function previewOf(admin: ReassignAdmin, options: PlanOptions): Promise<Preview> {
@@ -76,7 +85,12 @@ async function previewOf(admin: ReassignAdmin, options: PlanOptions): Promise<Pr
     brokers: options.brokers ?? null,
     removedBrokers: options.removeBroker,
   });
-  return preview ?? { moves: plan(input), brokers: [] };
+  const { moves, brokers } = preview ?? { moves: plan(input), brokers: [] };
+  // Only the controller knows a broker that is down and has no replicas.
+  const known = new Set([...input.kept.map(({ id }) => id), ...brokers.map(({ broker }) => broker)]);
+  const isDown = (id: number): boolean => !candidates.some((one) => one.id === id);
+  const isSelected = (id: number): boolean => options.brokers === undefined && !options.removeBroker.includes(id);
+  return { moves, brokers, down: [...known].filter((id) => isDown(id) && isSelected(id)).sort((a, b) => a - b) };
 }
 
 function ofTopics(partitions: readonly Assigned[], topics: readonly string[]): Assigned[] {
@@ -113,7 +127,7 @@ function brokerRow({ broker, before, after }: Preview["brokers"][number]): strin
   return [`${broker}`, change("replicas", String), change("leaders", String), change("sizeBytes", bytesText), traffic];
 }
 
-function printMoves(output: Output, { moves, brokers }: Preview, json: unknown): void {
+function printMoves(output: Output, { moves, brokers, down }: Preview, json: unknown): void {
   const rows = moves.map(({ topic, partition, from, to, copyBytes }) => [
     topic,
     `${partition}`,
@@ -122,7 +136,7 @@ function printMoves(output: Output, { moves, brokers }: Preview, json: unknown):
     copyBytes === 0 ? "-" : sizeCell(copyBytes),
   ]);
   if (output === "json") return print(output, { json, rows });
-  if (moves.length === 0) return print(output, { json, rows: NO_MOVES });
+  if (moves.length === 0) return print(output, { json, rows: down.length === 0 ? NO_MOVES : NO_MOVES_AMONG_LIVE });
   print(output, { json, rows: [["TOPIC", "PARTITION", "FROM", "TO", "COPIES"], ...rows] });
   if (brokers.length > 0) {
     const lines = table([["BROKER", "REPLICAS", "LEADERS", "SIZE", "TRAFFIC"], ...brokers.map(brokerRow)]);

@@ -128,21 +128,28 @@ describe("a cluster on one machine", () => {
     const report = site.run(["status", "--data", site.folder]);
     expect(await report.exit()).toBe(0);
     expect(report.out).toMatch(/^0 +away +- /m);
+    expect(report.out).toContain("\nOne failed broker would take t offline (1 replica). Scale to 3 brokers and raise");
     expect(report.out).toMatch(/^t-0 +none +\S+ +\S+ +0 +0$/m);
     run.process.kill("SIGUSR2");
     await until(async () => (await site.leaderOf("t")) === 0);
     expect(byKey(await site.consume("t"))).toEqual(byKey(lines));
   });
 
-  test("produce says what it waits for, and goes on when a leader is there", async () => {
+  test("with a broker down, a plan names it, and produce waits for a leader and says so", async () => {
     const run = await site.started("--brokers", "2", "--no-restart");
     expect(await site.run(["topics", "create", "t", "--replication-factor", "1", "--data", site.folder]).exit()).toBe(
       0,
     );
-    site.killBroker(await site.leaderOf("t"));
+    const leader = await site.leaderOf("t");
+    site.killBroker(leader);
     await until(async () => (await site.leaderOf("t")) === -1);
     const waiting = site.run(["produce", "t", "--data", site.folder], "x\n");
     await waiting.says("; retrying for up to two minutes");
+    expect(await site.told("reassign", "plan", "--topic", "t")).toEqual({
+      code: 0,
+      out: "no partition needs to move among the brokers that are up\n",
+      err: expect.stringContaining(`the plan omits the brokers that are down (${leader})`),
+    });
     run.process.kill("SIGUSR2");
     expect(await waiting.exit()).toBe(0);
   });
