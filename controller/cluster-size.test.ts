@@ -151,6 +151,20 @@ describe("internal topics", () => {
     expect(cluster.shapeOf(...INTERNAL_TOPICS)).toEqual(["3/2", "1/1", "3/1"]);
   });
 
+  test("keep a topic-level min ISR of 1 that is set while replicas are added, also at the next growth", async () => {
+    const cluster = await SizedCluster.of(2);
+    await cluster.create(TRANSACTIONS_TOPIC);
+    cluster.controller.configure(sizeDefaults({}, 3));
+    await cluster.join(new FakeBroker(3, { abilities: [TRANSACTIONS] }));
+    await cluster.replaceConfig(TRANSACTIONS_TOPIC, { [MIN_ISR_KEY]: "1" });
+    await cluster.catchUp();
+    expect(cluster.shapeOf(TRANSACTIONS_TOPIC)).toEqual(["3/1"]);
+    cluster.controller.configure({ ...sizeDefaults({}, 4), "transaction.state.log.replication.factor": "4" });
+    await cluster.join(new FakeBroker(4, { abilities: [TRANSACTIONS] }));
+    await cluster.catchUp();
+    expect(cluster.shapeOf(TRANSACTIONS_TOPIC)).toEqual(["4/1"]);
+  });
+
   test("are created for the current size when a broker requests the former defaults", async () => {
     const cluster = await SizedCluster.of(3);
     await cluster.create(TRANSACTIONS_TOPIC, 1, { [MIN_ISR_KEY]: "1" });

@@ -1,6 +1,6 @@
 import { isCoordinatorTopic, newCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
-import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
+import { FULL_FACTOR, MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import type { Change } from "./changes.ts";
 import { targetOf } from "./reassignment.ts";
 import { clusterConfigOf, type State } from "./state.ts";
@@ -20,8 +20,9 @@ function markedForRaise(state: State, topic: TopicRow): Change[] {
   const rows = state.partitions.get(topic.topicId) ?? [];
   const reached = rows.reduce((least, row) => Math.min(least, targetOf(row).length), wanted);
   if ((topic.cappedReplication?.wanted ?? reached) >= wanted) return [];
-  // The topic got 1 for its lack of replicas. Any other value was configured.
-  const minIsr = topic.config[MIN_ISR_KEY] === "1" ? config[MIN_ISR_KEY] : undefined;
+  // Below three replicas the topic was created with 1, which an explicit 1 cannot be told from.
+  const isDefault = reached < FULL_FACTOR && topic.config[MIN_ISR_KEY] === "1";
+  const minIsr = isDefault ? config[MIN_ISR_KEY] : topic.cappedReplication?.minIsr;
   const cappedReplication = { wanted, reached, ...(minIsr === undefined ? {} : { minIsr }) };
   return [{ kind: "topic", row: { ...topic, cappedReplication } }];
 }

@@ -5,6 +5,7 @@ import type { ConfigMap } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse, Outcome } from "#contract/control.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";
 import type { Decision } from "../decision.ts";
@@ -78,7 +79,7 @@ function alter(state: State, asked: Asked): Change | Problem {
     }
     const config = changed("topic", topic.config);
     if (isProblem(config)) return config;
-    const row = withConfiguredTiering(state, { ...topic, config }, topic);
+    const row = withConfiguredTiering(state, { ...withoutPendingMinIsr(topic, asked), config }, topic);
     return typeof row === "string"
       ? { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: row }
       : { kind: "topic", row };
@@ -90,6 +91,14 @@ function alter(state: State, asked: Asked): Change | Problem {
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: problem };
   const config = changed("broker", state.brokerConfigs.get(asked.name) ?? {});
   return isProblem(config) ? config : { kind: "brokerConfig", row: { broker: asked.name, config } };
+}
+
+/** An explicit min ISR replaces the one that the topic would get when its replicas have been added. */
+function withoutPendingMinIsr(topic: TopicRow, { changes }: Asked): TopicRow {
+  const isSet = changes.some(({ key, operation }) => key === MIN_ISR_KEY && operation === "set");
+  if (!isSet || topic.cappedReplication === undefined) return topic;
+  const { minIsr: _, ...cappedReplication } = topic.cappedReplication;
+  return { ...topic, cappedReplication };
 }
 
 /** A group can have settings without having members. Its row is added to `altered` if the request changes it. */
