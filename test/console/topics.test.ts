@@ -77,6 +77,7 @@ describe("topics", () => {
     await page.getByLabel("Filter topics").fill("ORD");
     await expectText(page, "1 topic, 3 partitions");
     await page.getByRole("link", { name: "orders" }).click();
+    await expectText(page, "One failed broker would take orders offline (1 replica). Scale to 3 brokers and raise");
 
     await openTab(page, "Partitions");
     await expectText(page.locator("tbody tr").first(), /^20$/);

@@ -21,17 +21,24 @@ metadata: {name: alice}
 spec:
   clusterRef: {name: shop}
   access: [{topics: [orders], roles: [Producer]}]
+---
+apiVersion: tidemark.dev/v1alpha1
+kind: User
+metadata: {name: reserved}
+spec: {clusterRef: {name: shop}, username: ANONYMOUS}
 `;
 const PASSWORD = "p\u00e4ss\u20ac";
 
 const site = new LiveSite();
 const inSite = (...parts: string[]): string => path.join(site.folder, ...parts);
+let startOutput = "";
 
 beforeAll(async () => {
   writeFileSync(inSite("cluster.yaml"), CLUSTER);
   writeFileSync(inSite("admin-password"), PASSWORD);
-  await site.started("-f", inSite("cluster.yaml"));
+  const up = await site.started("-f", inSite("cluster.yaml"));
   await site.produce("orders", ["k:v"]);
+  startOutput = up.out + up.err;
 });
 afterAll(() => site.dispose());
 
@@ -47,6 +54,12 @@ const loginWith = (password: string): string =>
 
 const topicsWith = (commandConfig: string): Promise<string[]> =>
   withAdmin({ data: site.folder, commandConfig }, async (client) => [...(await client.cluster(null)).topics.keys()]);
+
+test("`up` warns of a User that the operator would reject, and of no other", () => {
+  expect(startOutput.split("\n").filter((line) => line.includes("this User is rejected"))).toEqual([
+    expect.stringContaining("warning: On Kubernetes, this User is rejected. Clients cannot authenticate as ANONYMOUS."),
+  ]);
+});
 
 test("a password beyond ASCII authenticates with today's file, and as version 0.1.0 wrote it", async () => {
   expect(await topicsWith(inSite("client.properties"))).toContain("orders");
