@@ -116,6 +116,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
     ...copyLinks,
     ...sizes,
     drainBlock: (row) => planner.drainBlock(row),
+    isRebalanceUnplanned: (): boolean => automaticMoves.isUnplanned || balancer.isUnplanned,
   });
   const balancer = new Balancer(ports, {
     ...moveLinks,

@@ -13,12 +13,13 @@ export type StallReason =
   | "UpgradeRequired"
   /** No other reason applies, and the bytes to copy do not decrease. */
   | "NoProgress"
+  /** The planner fails for a drain or a rebalance. */
+  | "PlanningFailed"
   /* The remaining reasons are those of a drain. */
   | "NoSpareBroker"
   | "NoSpareNode"
   | "NoDiskSpace"
   | "PartitionLimit"
-  | "PlanningFailed"
   /** The partitions have moved, but cannot spare the copies on the draining broker. */
   | "CopiesKept";
 
@@ -27,6 +28,7 @@ export interface StalledMoves {
   readonly reason: StallReason;
   /** The broker that the reason is about; absent if it is about the partitions. */
   readonly broker?: BrokerId;
+  /** 0 for a rebalance that has no plan. */
   readonly partitions: number;
   /** Whether a drain waits for any of these partitions. */
   readonly blocksDrain: boolean;

@@ -95,6 +95,11 @@ export class Balancer {
     if (this.#phase.message !== before.message) this.#links.onStatusChange();
   }
 
+  /** Whether the latest attempt to plan has failed. */
+  get isUnplanned(): boolean {
+    return this.#phase === FAILED;
+  }
+
   /** Reads only brokers and running moves. */
   status(): BalancingStatus {
     const { loads, automaticMoves } = this.#links;

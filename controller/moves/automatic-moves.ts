@@ -152,6 +152,11 @@ export class AutomaticMoves {
     );
   }
 
+  /** Whether a requested rebalance waits for a plan, because the latest attempt has failed. */
+  get isUnplanned(): boolean {
+    return this.#rebalance.isUnplanned && !this.#links.moveOptions().isPaused && !this.#hasPriorWork();
+  }
+
   healingStatus(): HealingStatus {
     const movingPartitions = this.#running("healing").length;
     return { ...this.#healer.status(), movingPartitions, queuedPartitions: this.#healing.size };

@@ -25,6 +25,25 @@ test.each<[string, (cluster: LoadedCluster) => unknown, object]>([
   expect(cluster.rows.map(({ moveCause }) => moveCause)).toContain(cause);
 });
 
+test.each<[string, (cluster: LoadedCluster) => unknown]>([
+  ["a rebalance", (cluster) => cluster.admin({ kind: "rebalance" })],
+  ["continuous balancing", ({ controller }) => controller.configureMoves(BALANCING)],
+])("%s is stalled while the planner keeps failing", async (_, trigger) => {
+  const cluster = await new LoadedCluster().startWith([[1], [1], [1], [1], [1], [2, 3]]);
+  const stalls = (): unknown => cluster.controller.status().stalledMoves;
+  const defect = jest.spyOn(Layout.prototype, "add").mockImplementation(() => {
+    throw new Error("a defect");
+  });
+  await trigger(cluster);
+  await cluster.pass(25_000);
+  const early = stalls();
+  await cluster.pass(25_000);
+  defect.mockRestore();
+  expect([early, stalls()]).toMatchObject([undefined, [{ reason: "PlanningFailed", partitions: 0 }]]);
+  await cluster.pass(15_000);
+  expect(stalls()).toBeUndefined();
+});
+
 test.each([{ kind: "drainBroker", broker: brokerId(2), isDraining: true }, { kind: "rebalance" }] as const)(
   "$kind moves replicas to a broker only after its first load report",
   async (request) => {

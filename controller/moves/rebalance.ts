@@ -13,6 +13,7 @@ export class Rebalance {
   readonly queue = new MoveQueue();
   readonly #clock: Clock;
   #isRunning = false;
+  #isUnplanned = false;
   /** The moves of the current plan that have not started; null if there is no plan, or if it is outdated. */
   #unstarted: number | null = null;
   #planAtMs = 0;
@@ -24,6 +25,11 @@ export class Rebalance {
 
   get isRunning(): boolean {
     return this.#isRunning;
+  }
+
+  /** Whether the latest attempt to plan has failed. */
+  get isUnplanned(): boolean {
+    return this.#isUnplanned;
   }
 
   request(): void {
@@ -53,6 +59,7 @@ export class Rebalance {
       this.#resultUntilMs = Number.NEGATIVE_INFINITY;
       const moves = await plan();
       this.#planAtMs = this.#clock.monotonic() + retryMs;
+      this.#isUnplanned = moves === null;
       if (moves === null) return this.outdate();
       this.queue.replace(moves);
       if (this.#unstarted === null) return;

@@ -20,6 +20,8 @@ export interface StallLinks {
   isCopyPaused(broker: BrokerId): boolean;
   /** Why the latest plan of the drain leaves the partition on a draining broker; null if it does not. */
   drainBlock(row: PartitionRow): StallReason | null;
+  /** Whether a requested rebalance or continuous balancing has failed to get a plan. */
+  isRebalanceUnplanned(): boolean;
   onStatusChange(): void;
 }
 
@@ -27,7 +29,7 @@ interface Obstacle extends StallCause {
   readonly row: PartitionRow;
 }
 
-/** Finds the reassignments and drains that cannot progress. It only reports, and decides nothing. */
+/** Finds the reassignments, drains and rebalances that cannot progress. It only reports, and decides nothing. */
 export class StallMonitor {
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -37,6 +39,7 @@ export class StallMonitor {
   /** By broker: what its lagging target replicas lacked at the previous check, by partition key. */
   #missingBytes = new Map<BrokerId, Map<string, number | null>>();
   #lasting = new Map<string, Obstacle>();
+  #unplannedSinceMs: number | null = null;
   #stalls: readonly StalledMoves[] = [];
   #timer: Timer | null = null;
 
@@ -74,13 +77,21 @@ export class StallMonitor {
     const lasting = obstacles.filter((_, index) => nowMs - this.#sinceMs.get(keys[index]!)! >= STALLED_AFTER_MS);
     this.#lasting = new Map(lasting.map((obstacle) => [partitionKey(obstacle.row), obstacle]));
     const before = this.#stalls;
-    this.#stalls = summariesOf(state, lasting);
+    this.#stalls = [...summariesOf(state, lasting), ...this.#ofRebalance(state, nowMs)];
     if (JSON.stringify(before) === JSON.stringify(this.#stalls)) return;
     for (const { reason, broker, message } of this.#stalls) {
       const isKnown = before.some((one) => one.reason === reason && one.broker === broker);
       if (!isKnown) this.#logger.warn("partition moves are stalled", { reason, why: message });
     }
     this.#links.onStatusChange();
+  }
+
+  #ofRebalance(state: State, nowMs: number): StalledMoves[] {
+    this.#unplannedSinceMs = this.#links.isRebalanceUnplanned() ? (this.#unplannedSinceMs ?? nowMs) : null;
+    if (nowMs - (this.#unplannedSinceMs ?? nowMs) < STALLED_AFTER_MS) return [];
+    const reason = "PlanningFailed";
+    const message = `The rebalance is stalled: ${stallAdvice(state, { reason })}`;
+    return [{ reason, partitions: 0, blocksDrain: false, message }];
   }
 
   #ofReassignments(state: State): Obstacle[] {

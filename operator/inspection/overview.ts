@@ -71,6 +71,9 @@ export function overviewOf(
       ),
     };
   };
+  const problems = problemsOf(unsettled, { view, tally });
+  // The stall of a rebalance without a plan belongs to no partition.
+  const unplanned = standing.stalledMoves?.filter(({ partitions }) => partitions === 0) ?? [];
   return {
     ...standing,
     brokers: standing.brokers.map(brokerOf),
@@ -82,7 +85,8 @@ export function overviewOf(
     partitions: {
       count: census.partitionCount,
       factors: [...census.factors.keys()].sort((a, b) => a - b),
-      ...problemsOf(unsettled, { view, tally }),
+      ...problems,
+      stalls: [...problems.stalls, ...unplanned],
     },
     partitionsOutOfSync: unsettled.filter(({ isr, replicas }) => isr.length < replicas.length).length,
     lossResults: Object.fromEntries(census.lossResults),

@@ -338,6 +338,15 @@ describe("scaling", () => {
     expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "ReassignmentBlocked", message });
   });
 
+  test("a rebalance without a plan makes the Cluster stalled, although no partition is moving", async () => {
+    const world = new World();
+    await world.start();
+    const message = "The rebalance is stalled.";
+    world.control.set({ stalledMoves: [{ reason: "PlanningFailed", partitions: 0, blocksDrain: false, message }] });
+    await world.pass(5000);
+    expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "ReassignmentBlocked", message });
+  });
+
   test("down waits until set-aside records are released, which one Event reports", async () => {
     const world = new World();
     await world.start();
