@@ -115,6 +115,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const stallMonitor = new StallMonitor(ports, {
     ...copyLinks,
     ...sizes,
+    throttles: () => reassigner.throttles(),
     drainBlock: (row) => planner.drainBlock(row),
     isRebalanceUnplanned: (): boolean => automaticMoves.isUnplanned || balancer.isUnplanned,
   });

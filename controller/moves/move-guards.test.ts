@@ -38,13 +38,14 @@ class SizedCluster extends TestCluster {
   }
 
   /** The error message for each partition. */
-  async reassign(targets: Record<number, number[] | null>): Promise<(string | null)[]> {
+  async reassign(targets: Record<number, number[] | null>, options = {}): Promise<(string | null)[]> {
     const partitions = Object.entries(targets).map(([partition, replicas]) => ({
       topic: "t",
       partition: Number(partition),
       replicas: replicas?.map(brokerId) ?? null,
     }));
-    const response = await this.admin({ kind: "alterReassignments", partitions, mayChangeReplicationFactor: true });
+    const request = { kind: "alterReassignments", partitions, mayChangeReplicationFactor: true } as const;
+    const response = await this.admin({ ...request, ...options });
     return response.kind === "alterReassignments" ? response.partitions.map((one) => one.errorMessage) : [];
   }
 
@@ -185,5 +186,20 @@ describe("status", () => {
     }
     await cluster.pass(STALLED_MS);
     expect(cluster.stalls).toMatchObject([{ reason: "NoProgress", broker: 2, partitions: 2 }]);
+  });
+
+  test.each([
+    ["never reports a throttled copy that waits for its next frame", { produced: 2000, frameBytes: MB }, false],
+    ["reports a throttled copy that falls behind, also between frames", { produced: 20_000, frameBytes: MB }, true],
+    ["reports a throttled copy whose next frame is overdue", { produced: 0, frameBytes: 0 }, true],
+  ])("%s", async (_, { produced, frameBytes }, isStalled) => {
+    const cluster = await new SizedCluster().startWith(2, [[1]]);
+    await cluster.reassign({ 0: [2] }, { throttleBytesPerSecond: 10_000 });
+    for (let seconds = 0; seconds < 260; seconds += 2) {
+      cluster.reportMissing(0, 10 * MB + produced * seconds - frameBytes * Math.floor(seconds / 100));
+      await cluster.pass(2000);
+      if (!isStalled || seconds > 150)
+        expect(cluster.stalls).toMatchObject(isStalled ? [{ reason: "NoProgress" }] : []);
+    }
   });
 });

@@ -3,9 +3,11 @@ import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { StalledMoves, StallReason } from "#contract/stalled-moves.ts";
+import type { ThrottleStatus } from "#contract/throttles.ts";
 import { isDraining } from "../machine/planned-moves.ts";
 import { isReassigning, targetOf } from "../machine/reassignment.ts";
 import { hasLeader, partitionsWhere, type State } from "../machine/state.ts";
+import { CopyTrend, sharedThrottles } from "./copy-trend.ts";
 import { keptCopyObstacle, reassignmentObstacle, type StallCause, stallAdvice } from "./stall-causes.ts";
 
 const CHECK_MS = 5000;
@@ -18,6 +20,8 @@ export interface StallLinks {
   reassigning(): readonly PartitionRow[];
   missingBytes(row: PartitionRow, broker: BrokerId): number | null;
   isCopyPaused(broker: BrokerId): boolean;
+  /** The throttle keys that are delaying replicas. */
+  throttles(): readonly ThrottleStatus[];
   /** Why the latest plan of the drain leaves the partition on a draining broker; null if it does not. */
   drainBlock(row: PartitionRow): StallReason | null;
   /** Whether a requested rebalance or continuous balancing has failed to get a plan. */
@@ -36,8 +40,8 @@ export class StallMonitor {
   readonly #links: StallLinks;
   /** By partition key: since when the partition has had an obstacle, whichever one. */
   #sinceMs = new Map<string, number>();
-  /** By broker: what its lagging target replicas lacked at the previous check, by partition key. */
-  #missingBytes = new Map<BrokerId, Map<string, number | null>>();
+  /** By the broker of the lagging target replicas. */
+  #trends = new Map<BrokerId, CopyTrend>();
   #lasting = new Map<string, Obstacle>();
   #unplannedSinceMs: number | null = null;
   #stalls: readonly StalledMoves[] = [];
@@ -71,7 +75,7 @@ export class StallMonitor {
   #check(): void {
     const state = this.#links.state();
     const nowMs = this.#clock.monotonic();
-    const obstacles = [...this.#ofReassignments(state), ...this.#ofDrains(state)];
+    const obstacles = [...this.#ofReassignments(state, nowMs), ...this.#ofDrains(state)];
     const keys = obstacles.map(({ row }) => partitionKey(row));
     this.#sinceMs = new Map(keys.map((key) => [key, this.#sinceMs.get(key) ?? nowMs]));
     const lasting = obstacles.filter((_, index) => nowMs - this.#sinceMs.get(keys[index]!)! >= STALLED_AFTER_MS);
@@ -94,7 +98,7 @@ export class StallMonitor {
     return [{ reason, partitions: 0, blocksDrain: false, message }];
   }
 
-  #ofReassignments(state: State): Obstacle[] {
+  #ofReassignments(state: State, nowMs: number): Obstacle[] {
     const links = this.#links;
     const obstacles: Obstacle[] = [];
     const copying = new Map<BrokerId, PartitionRow[]>();
@@ -105,13 +109,14 @@ export class StallMonitor {
       if (cause !== null) obstacles.push({ ...cause, row });
       else if (copying.get(broker)?.push(row) === undefined) copying.set(broker, [row]);
     }
-    const previous = this.#missingBytes;
-    this.#missingBytes = new Map();
+    const previous = this.#trends;
+    this.#trends = new Map();
+    const throttles = sharedThrottles(copying, links.throttles());
     for (const [broker, rows] of copying) {
+      const trend = previous.get(broker) ?? new CopyTrend(nowMs);
+      this.#trends.set(broker, trend);
       const missing = new Map(rows.map((row) => [partitionKey(row), links.missingBytes(row, broker)]));
-      this.#missingBytes.set(broker, missing);
-      // The copies of one broker share its bandwidth and throttle, so one of them may wait while another progresses.
-      if (hasProgressed(previous.get(broker), missing)) continue;
+      if (trend.observe(missing, throttles.get(broker) ?? null, nowMs)) continue;
       for (const row of rows) obstacles.push({ reason: "NoProgress", broker, row });
     }
     return obstacles;
@@ -130,14 +135,6 @@ export class StallMonitor {
 
 const isDrained = (state: State, { replicas, removed }: PartitionRow): boolean =>
   replicas.some((id) => isDraining(state, id)) || removed.some((id) => isDraining(state, id));
-
-/** Whether any copy has completed, or lacks fewer bytes than before. */
-function hasProgressed(before: Map<string, number | null> | undefined, now: Map<string, number | null>): boolean {
-  for (const [key, bytes] of before ?? []) {
-    if (!now.has(key) || (bytes !== null && (now.get(key) ?? bytes) < bytes)) return true;
-  }
-  return false;
-}
 
 function summariesOf(state: State, obstacles: readonly Obstacle[]): StalledMoves[] {
   const groups = [...Map.groupBy(obstacles, ({ reason, broker }) => `${reason} ${broker}`)];
