@@ -14,7 +14,7 @@ import type { PlannedMove } from "../machine/planned-moves.ts";
 import { isReassigning, isTargetInSync } from "../machine/reassignment.ts";
 import { type BrokerRecord, partitionOf, type State } from "../machine/state.ts";
 import { replanMs } from "./move-planner.ts";
-import { isCopying, MoveQueue } from "./move-queue.ts";
+import { isCopying, MoveQueue, usesSlot } from "./move-queue.ts";
 import { Rebalance } from "./rebalance.ts";
 
 /** Maximum number of partitions that healing copies at the same time. All other moves share as many slots again. */
@@ -251,10 +251,9 @@ export class AutomaticMoves {
     // A broker that fails again and again must not postpone healing, whose moves the machine checks anyway.
     if (queue.size === 0 || (this.#arePlansOutdated && queue !== this.#healing)) return 0;
     const state = this.#links.state();
-    const isPaused = ({ adding }: PartitionRow): boolean => adding.some(this.#links.isCopyPaused);
     const moves = queue.take(
       state,
-      COPIES_MAX - competing.filter((row) => isCopying(state, row) && !isPaused(row)).length,
+      COPIES_MAX - competing.filter((row) => usesSlot(state, row, this.#links.isCopyPaused)).length,
     );
     // The options may have changed since the plan. They do not apply to drains, or to corrections of optional moves.
     const isAllowed = ({ cause, partition }: PlannedMove): boolean =>

@@ -155,6 +155,21 @@ describe("status", () => {
     expect(cluster.stalls).toEqual([]);
   });
 
+  test.each([
+    [COPIES_MAX, true],
+    [COPIES_MAX - 1, false],
+  ])("says whether %i stalled manual moves block a drain: %s", async (count, blocksDrain) => {
+    const manual = Array.from({ length: count }, () => [1]);
+    const cluster = await new SizedCluster().startWith(3, [...manual, [3]]);
+    await cluster.reassign(Object.fromEntries(manual.map((_, partition) => [partition, [2]])));
+    await cluster.pass(STALLED_MS);
+    await cluster.drain(3);
+    await cluster.pass(6000);
+    expect(cluster.row(count).adding.length === 0).toBe(blocksDrain);
+    expect(cluster.stalls).toMatchObject([{ reason: "NoProgress", partitions: count, blocksDrain }]);
+    expect(cluster.stalls[0]!.message.includes("use all copy slots")).toBe(blocksDrain);
+  });
+
   test("reports a drain for which no disk has space", async () => {
     const cluster = await new SizedCluster().startWith(2, [[2]]);
     cluster.setSpace(1, 5);

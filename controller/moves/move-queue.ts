@@ -1,3 +1,4 @@
+import type { BrokerId } from "#base/ids.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type PlannedMove, startedRow } from "../machine/planned-moves.ts";
@@ -17,6 +18,10 @@ export function isCopying(state: State, row: PartitionRow): boolean {
       state.brokers.get(broker)?.diskShortage !== "refused",
   );
 }
+
+/** `isCopying`, except for a copy that its broker has paused. */
+export const usesSlot = (state: State, row: PartitionRow, isCopyPaused: (broker: BrokerId) => boolean): boolean =>
+  isCopying(state, row) && !row.adding.some(isCopyPaused);
 
 /** The moves of one plan that have not started. */
 export class MoveQueue {

@@ -7,7 +7,9 @@ import type { ThrottleStatus } from "#contract/throttles.ts";
 import { isDraining } from "../machine/planned-moves.ts";
 import { isReassigning, targetOf } from "../machine/reassignment.ts";
 import { hasLeader, partitionsWhere, type State } from "../machine/state.ts";
+import { COPIES_MAX } from "./automatic-moves.ts";
 import { CopyTrend, sharedThrottles } from "./copy-trend.ts";
+import { usesSlot } from "./move-queue.ts";
 import { keptCopyObstacle, reassignmentObstacle, type StallCause, stallAdvice } from "./stall-causes.ts";
 
 const CHECK_MS = 5000;
@@ -31,6 +33,8 @@ export interface StallLinks {
 
 interface Obstacle extends StallCause {
   readonly row: PartitionRow;
+  /** Whether the move uses a copy slot, and stalled moves leave none for a drain or a rebalance. */
+  readonly blocksQueue?: boolean;
 }
 
 /** Finds the reassignments, drains and rebalances that cannot progress. It only reports, and decides nothing. */
@@ -78,7 +82,8 @@ export class StallMonitor {
     const obstacles = [...this.#ofReassignments(state, nowMs), ...this.#ofDrains(state)];
     const keys = obstacles.map(({ row }) => partitionKey(row));
     this.#sinceMs = new Map(keys.map((key) => [key, this.#sinceMs.get(key) ?? nowMs]));
-    const lasting = obstacles.filter((_, index) => nowMs - this.#sinceMs.get(keys[index]!)! >= STALLED_AFTER_MS);
+    const stalled = obstacles.filter((_, index) => nowMs - this.#sinceMs.get(keys[index]!)! >= STALLED_AFTER_MS);
+    const lasting = this.#withBlockedQueue(state, stalled);
     this.#lasting = new Map(lasting.map((obstacle) => [partitionKey(obstacle.row), obstacle]));
     const before = this.#stalls;
     this.#stalls = [...summariesOf(state, lasting), ...this.#ofRebalance(state, nowMs)];
@@ -96,6 +101,12 @@ export class StallMonitor {
     const reason = "PlanningFailed";
     const message = `The rebalance is stalled: ${stallAdvice(state, { reason })}`;
     return [{ reason, partitions: 0, blocksDrain: false, message }];
+  }
+
+  #withBlockedQueue(state: State, stalled: readonly Obstacle[]): readonly Obstacle[] {
+    const holdsSlot = ({ row }: Obstacle): boolean => usesSlot(state, row, this.#links.isCopyPaused);
+    if (stalled.filter(holdsSlot).length < COPIES_MAX) return stalled;
+    return stalled.map((obstacle) => ({ ...obstacle, blocksQueue: holdsSlot(obstacle) }));
   }
 
   #ofReassignments(state: State, nowMs: number): Obstacle[] {
@@ -136,15 +147,20 @@ export class StallMonitor {
 const isDrained = (state: State, { replicas, removed }: PartitionRow): boolean =>
   replicas.some((id) => isDraining(state, id)) || removed.some((id) => isDraining(state, id));
 
+const hasQueuedDrain = (state: State): boolean =>
+  partitionsWhere(state, (row) => !isReassigning(row) && row.replicas.some((id) => isDraining(state, id))).length > 0;
+
 function summariesOf(state: State, obstacles: readonly Obstacle[]): StalledMoves[] {
   const groups = [...Map.groupBy(obstacles, ({ reason, broker }) => `${reason} ${broker}`)];
   return groups.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, group]) => summaryOf(state, group));
 }
 
 function summaryOf(state: State, obstacles: readonly Obstacle[]): StalledMoves {
-  const { row: _, ...cause } = obstacles[0]!;
+  const { row: _row, blocksQueue: _blocksQueue, ...cause } = obstacles[0]!;
   const partitions = obstacles.length;
   const subject = partitions === 1 ? "The move of 1 partition is" : `The moves of ${partitions} partitions are`;
-  const blocksDrain = obstacles.some(({ row }) => isDrained(state, row));
-  return { ...cause, partitions, blocksDrain, message: `${subject} stalled: ${stallAdvice(state, cause)}` };
+  const blocksQueue = obstacles.some((obstacle) => obstacle.blocksQueue === true);
+  const blocksDrain = obstacles.some(({ row }) => isDrained(state, row)) || (blocksQueue && hasQueuedDrain(state));
+  const queue = blocksQueue ? " Stalled moves use all copy slots, so drains and rebalances wait for them." : "";
+  return { ...cause, partitions, blocksDrain, message: `${subject} stalled: ${stallAdvice(state, cause)}${queue}` };
 }
