@@ -2,7 +2,9 @@ import { TidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
 import { shellCommand } from "#base/shell-command.ts";
 import type { BrokerStatus, ControllerStatus, PartitionStatus } from "#contract/controller-status.ts";
+import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import { partitionDamageOf } from "#contract/partition-damage.ts";
+import type { DiskShortage } from "#contract/rows.ts";
 import { describeWait, END_WAIT_ADVICE, endWaitArguments, mergedWaits } from "#contract/wait-advice.ts";
 import { backupLines, disabledBackupLines, restoreLines } from "./backup/status-report.ts";
 import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
@@ -140,8 +142,22 @@ function topicRows(answer: ControllerStatus): string[][] {
         ),
         partitions.flatMap((row) => partitionDamageOf(row) ?? []),
       );
-      return [topic.name, String(topic.partitionCount), String(replicaCount(partitions[0])), health];
+      // Disk shortages hold back only produce requests, and not the writes of coordinators.
+      const shortage = isCoordinatorTopic(topic.name) ? null : shortageText(partitions, answer.brokers);
+      const state = shortage === null ? health : health === "healthy" ? shortage : `${health}, ${shortage}`;
+      return [topic.name, String(topic.partitionCount), String(replicaCount(partitions[0])), state];
     });
+}
+
+/** A leader rejects or throttles produce requests while any in-sync replica is short of disk space. */
+function shortageText(partitions: readonly PartitionStatus[], brokers: readonly BrokerStatus[]): string | null {
+  const count = (shortage: DiskShortage): number => {
+    const short = brokers.filter(({ diskShortage }) => diskShortage === shortage);
+    return partitions.filter(({ leader, isr }) => leader >= 0 && short.some(({ id }) => isr.includes(id))).length;
+  };
+  const [rejecting, throttling] = [count("refused"), count("slowed")];
+  if (rejecting > 0) return `${rejecting} rejecting writes (disk full)`;
+  return throttling > 0 ? `${throttling} throttling writes (disk full)` : null;
 }
 
 /** Partitions on their way to another assignment, at most a screenful. */

@@ -155,7 +155,7 @@ export const incidents: readonly Incident[] = [
     cause: (site) => site.volumeOf(1).setFreeBytes(2 ** 20),
     staysReady: false,
     conditions: [/^Cluster shop Stalled=True DiskFull: The disk of broker 1 .*Raise spec.storage.size/m],
-    status: [/^1 +disk full /m],
+    status: [/^1 +disk full /m, /^orders .* 4 rejecting writes \(disk full\)$/m],
     alerts: ["TidemarkDiskFull", "TidemarkDiskFilling"],
     alertsInMinutes: 7,
     remedy: (site) => site.volumeOf(1).setFreeBytes(2 ** 33),
