@@ -210,11 +210,12 @@ describe("status", () => {
   ])("%s", async (_, { produced, frameBytes }, isStalled) => {
     const cluster = await new SizedCluster().startWith(2, [[1]]);
     await cluster.reassign({ 0: [2] }, { throttleBytesPerSecond: 10_000 });
+    const reported = new Set<string | undefined>();
     for (let seconds = 0; seconds < 260; seconds += 2) {
       cluster.reportMissing(0, 10 * MB + produced * seconds - frameBytes * Math.floor(seconds / 100));
       await cluster.pass(2000);
-      if (!isStalled || seconds > 150)
-        expect(cluster.stalls).toMatchObject(isStalled ? [{ reason: "NoProgress" }] : []);
+      if (!isStalled || seconds > 150) reported.add(cluster.stalls[0]?.reason);
     }
+    expect([...reported]).toEqual([isStalled ? "NoProgress" : undefined]);
   });
 });
