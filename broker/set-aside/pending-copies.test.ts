@@ -12,6 +12,7 @@ import { defaultLogConfig } from "../storage/log-config.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import type { Source } from "../storage/repair/supply.ts";
 import { putFile } from "../storage/testing/file-damage.ts";
+import { stampPosition } from "#protocol/records/record-batch.ts";
 import { batchOf, FOLDER, seededRandom, TOPIC_ID, valuesOf } from "../storage/testing/log-fixture.ts";
 import { MemoryDisk } from "../storage/testing/memory-disk.ts";
 import { Scheduler } from "../tasks/scheduler.ts";
@@ -203,4 +204,20 @@ test.each([
   const others = [await start(faulty), await start(await withLostWrites({ lost: [1] }))];
   await (await start(disk)).extend(others.map(({ source }) => source));
   expect(valuesOf([disk.contentOf(SEGMENT)!]).join("")).toBe(values);
+});
+
+test.each([
+  ["two recoveries supply their batches", ["234", "34"], "34"],
+  ["one recovery, whose batches were out of order, supply nothing", ["23434"], ""],
+])("overlapping copies of %s", async (_, recoveries, supplied) => {
+  const { pending } = await start(new MemoryDisk());
+  async function* batchesAt(offsets: string) {
+    for (const at of offsets) {
+      const batch = batchOf([at]);
+      stampPosition(batch, 0, { baseOffset: offset(Number(at)), leaderEpoch: leaderEpoch(0) });
+      yield Object.assign(batch, { fitsNeighbours: true });
+    }
+  }
+  for (const offsets of recoveries) await pending.keep(NAME, batchesAt(offsets));
+  expect(valuesOf(await pending.read(NAME, offset(3))).join("")).toBe(supplied);
 });

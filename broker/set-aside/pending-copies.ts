@@ -128,9 +128,9 @@ export class PendingCopies {
     return this.#turns.pass(async () => {
       const copies = [...(this.#copies.get(partitionKey(partition)) ?? [])];
       const holders = copies.filter((copy) => copy.lastEpoch !== NO_EPOCH && copy.from <= from && from < copy.to);
-      // Batches were out of order, so an offset is damaged or belongs to another partition.
-      if (holders.some((copy) => copy.from !== holders[0]!.from)) return [];
-      for (const copy of holders) {
+      // One recovery found batches out of order, so an offset is damaged or belongs to another partition.
+      if (new Set(holders.map(({ atMs }) => atMs)).size < holders.length) return [];
+      for (const copy of holders.sort((one, other) => other.atMs - one.atMs)) {
         const { batches, next } = await readFrom(this.#host.disk, directoryOf(copy), {
           from,
           hint: copy.cursor ?? null,

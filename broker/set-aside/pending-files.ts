@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { NO_EPOCH, plusRecords } from "#base/ids.ts";
+import { NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { StrandedBatch } from "../storage/recovery/stranded-batches.ts";
 import { baseOffsetOf, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
@@ -19,7 +19,8 @@ interface Source {
 /**
  * Writes batches to pending copies, and yields each copy once it is durable. The offsets in a copy ascend, so a batch
  * that damage has put out of order starts another copy. Batches that do not fit their neighbours get copies of
- * their own, whose `lastEpoch` is unknown.
+ * their own, whose `lastEpoch` is unknown. The copies share one origin, which tells them from those of another
+ * recovery, except that a repeated first offset gets a new origin, and with it a unique name.
  * @throws TidemarkError for a disk error
  */
 export async function* writePending(
@@ -30,7 +31,14 @@ export async function* writePending(
   const rest = batches[Symbol.asyncIterator]();
   try {
     const source: Source = { head: (await rest.next()).value, rest };
-    while (source.head !== undefined) yield await writeCopy(disk, source, newOrigin());
+    const starts = new Set<Offset>();
+    let shared: Origin | undefined;
+    while (source.head !== undefined) {
+      const from = baseOffsetOf(source.head, 0);
+      const origin = starts.has(from) ? newOrigin() : (shared ??= newOrigin());
+      starts.add(from);
+      yield await writeCopy(disk, source, origin);
+    }
   } finally {
     await rest.return?.();
   }
