@@ -267,6 +267,7 @@ export const wholeTopicStatus: Value = {
   offlinePartitions: 0,
   reassigningPartitions: 0,
   bytesLeft: 0,
+  advice: "Raise the replication factor to 3.",
 };
 
 export const wholeUser: Value = {
