@@ -19,14 +19,14 @@ COPY client client
 COPY console console
 COPY cli cli
 COPY package package
-COPY charts/image charts/image
-RUN node charts/image/stage.ts /stage
+COPY tools/image tools/image
+RUN node tools/image/stage.ts /stage
 
 FROM scratch
 COPY --from=build /stage/system /
 COPY --from=build /stage/packages /
 COPY --from=build /stage/application /
-# These settings repeat charts/image/runtime-config.ts.
+# These settings repeat tools/image/runtime-config.ts.
 WORKDIR /app
 USER 65532:65532
 ENV PATH=/usr/local/bin:/usr/bin:/bin NODE_ENV=production HOME=/tmp

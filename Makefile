@@ -24,7 +24,7 @@ INTEGRATION := \
 	broker/storage/compaction/compaction-crash.test.ts \
 	broker/storage/compaction/compaction.test.ts \
 	broker/storage/compaction/transactions.test.ts \
-	charts/image/ \
+	tools/image/ \
 	cli/up/up.test.ts \
 	operator/chart-test.test.ts \
 	package/ \
@@ -76,11 +76,11 @@ sim: setup ## Run the simulator for SEEDS seeds, starting at SEED
 
 .PHONY: image
 image: setup ## Build the container image as a tar file (IMAGE=name:tag, OUT=file, ARCH=amd64|arm64|both, BUILDER=docker)
-	@$(NODE) charts/image/build.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
+	@$(NODE) tools/image/build.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
 
 .PHONY: kind
 kind: setup ## Install the chart and quickstart on a three-node kind cluster, or on the cluster of KUBECONFIG
-	@$(NODE) charts/kind.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
+	@$(NODE) tools/kind.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
 
 .PHONY: ci
 ci: ## Run every check that must pass before a change is merged
@@ -106,11 +106,11 @@ crds: setup ## Generate crds/, docs/reference/resources.md and the tables of doc
 
 .PHONY: release
 release: setup ## Build images, chart, npm tarball, SBOMs and checksums, and print the push commands (REGISTRY=host/path)
-	@$(NODE) charts/release.ts --registry "$(REGISTRY)" $(IMAGE_FLAGS)
+	@$(NODE) tools/release.ts --registry "$(REGISTRY)" $(IMAGE_FLAGS)
 
 .PHONY: chart
 chart: setup ## Generate the chart's CRDs, README and dashboards
-	@$(NODE) charts/generate/main.ts
+	@$(NODE) tools/generate/main.ts
 
 .PHONY: hooks
 hooks: ## Run `make check` before every commit of this checkout
@@ -250,11 +250,11 @@ test-crds-oldest: setup ## Install the CRDs on the oldest Kubernetes that the ch
 
 .PHONY: chart-lint
 chart-lint: setup ## Render the chart with several sets of values and check the output (needs helm, or Go to build it)
-	@$(NODE) charts/lint.ts
+	@$(NODE) tools/lint.ts
 
 .PHONY: rules-check
 rules-check: setup ## Check that every alert fires on its fault and clears afterwards (needs promtool)
-	@$(NODE) charts/rules/main.ts
+	@$(NODE) tools/rules/main.ts
 
 .PHONY: drill
 drill: setup ## Check conditions, status and alerts in simulated incidents (needs promtool; ARGS="--trace full disk")
@@ -262,7 +262,7 @@ drill: setup ## Check conditions, status and alerts in simulated incidents (need
 
 .PHONY: panels-check
 panels-check: setup ## Run the queries of all broker panels against a scraped cluster (needs Prometheus)
-	@$(NODE) charts/dashboards/main.ts
+	@$(NODE) tools/dashboards/main.ts
 
 ##@ Image and package
 

@@ -94,7 +94,7 @@ await withPodman({
     print(
       await outputOf([
         process.execPath,
-        path.join(root, "charts/image/build.ts"),
+        path.join(root, "tools/image/build.ts"),
         path.join(directory, "image.tar"),
         IMAGE,
       ]),

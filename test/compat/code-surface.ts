@@ -9,7 +9,7 @@ import { handlers } from "../../broker/handlers/table.ts";
 import { openApi } from "../../broker/http/api/openapi.ts";
 import { routes } from "../../broker/http/api/routes.ts";
 import { FrameKind, REPLICATION_VERSION } from "../../broker/replication/transport/frames.ts";
-import { knownMetrics } from "../../charts/generate/registry.ts";
+import { knownMetrics } from "../../tools/generate/registry.ts";
 import { CHANGES_VERSION } from "../../controller/machine/stored-format.ts";
 import { acceptedSurface } from "./accepted.ts";
 import { commandSurface } from "./command-surface.ts";

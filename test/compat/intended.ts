@@ -89,7 +89,7 @@ export const corrected: readonly Corrected[] = [
   {
     title: "`TidemarkOperatorInactive` also fires if Prometheus does not scrape the operator",
     reason: "The alert did not fire when no operator pod existed.",
-    test: "charts/rules/cases.ts",
+    test: "tools/rules/cases.ts",
   },
   {
     title: "`reassign start --throttle` throttles only the moves that it starts, and ends with them",
@@ -214,7 +214,7 @@ export const corrected: readonly Corrected[] = [
   {
     title: "`make kind` asks on a terminal before it uses a non-kind context",
     reason: "An exported KUBECONFIG made it install the chart and kill pods in any cluster, without a warning.",
-    test: "charts/kind.test.ts",
+    test: "tools/kind.test.ts",
   },
   {
     title: "New clusters re-create the replicas of a broker that stays down",

@@ -27,7 +27,7 @@ const archiveIn = (directory: string): string => path.join(directory, "image.tar
 
 await withPodman({
   async prepare(directory) {
-    const build = [process.execPath, path.join(ROOT, "charts/image/build.ts"), archiveIn(directory), IMAGE];
+    const build = [process.execPath, path.join(ROOT, "tools/image/build.ts"), archiveIn(directory), IMAGE];
     await step("the image builds", () => outputOf(build));
     for (const scenario of selected) await scenario.prepare?.(directory);
   },

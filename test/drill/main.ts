@@ -1,6 +1,6 @@
 /*
  * The incident drill: `node test/drill/main.ts [--seed N] [--trace] [TEXT]` runs the rows of rows.ts whose name
- * contains TEXT. Needs promtool, like charts/rules/main.ts.
+ * contains TEXT. Needs promtool, like tools/rules/main.ts.
  */
 import { parseArgs } from "node:util";
 import { Drill } from "./drill.ts";

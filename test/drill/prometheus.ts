@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { getOrCreate } from "#base/maps.ts";
-import { prometheusProgram } from "../../charts/debian-prometheus.ts";
-import { metricsIn, readRules, ruleFile } from "../../charts/rules/rule-file.ts";
+import { prometheusProgram } from "../../tools/debian-prometheus.ts";
+import { metricsIn, readRules, ruleFile } from "../../tools/rules/rule-file.ts";
 
 export const SCRAPE_INTERVAL_MS = 30_000;
 

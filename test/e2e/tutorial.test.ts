@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { afterAll, describe, expect, test } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
-import { steps } from "../../charts/kind.ts";
+import { steps } from "../../tools/kind.ts";
 import { program } from "../../cli/program.ts";
 
 const root = path.resolve(import.meta.dirname, "../..");
@@ -93,7 +93,7 @@ describe("the tutorial on Kubernetes", () => {
       "kubectl exec -i quickstart-broker-0 -- node --input-type=module < examples/tutorial/crash.mjs",
       "kubectl wait --for=condition=FullyReplicated --timeout=5m cluster.tidemark.dev/quickstart",
     ]);
-    const faults = read("charts/kind-faults.ts");
+    const faults = read("tools/kind-faults.ts");
     expect(faults).toContain('"FullyReplicated"');
   });
 

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { Run } from "#testing/tidemark.ts";
-import { buildImage } from "../../charts/image/build.ts";
-import { builderFor, thisHost } from "../../charts/image/builders.ts";
-import { inTemporaryDirectory, print, run, runTarget } from "../../charts/image/commands.ts";
-import { unpackImage } from "../../charts/image/unpack.ts";
+import { buildImage } from "../../tools/image/build.ts";
+import { builderFor, thisHost } from "../../tools/image/builders.ts";
+import { inTemporaryDirectory, print, run, runTarget } from "../../tools/image/commands.ts";
+import { unpackImage } from "../../tools/image/unpack.ts";
 
 const QEMU = "qemu-aarch64-static";
 const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"];

@@ -1,6 +1,6 @@
 import { cpSync, existsSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { print, run } from "../../charts/image/commands.ts";
+import { print, run } from "../../tools/image/commands.ts";
 
 const root = path.resolve(import.meta.dirname, "..", "..");
 

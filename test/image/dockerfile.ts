@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { lstatSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import path from "node:path";
-import { buildImage } from "../../charts/image/build.ts";
-import { architecturesOf, type Builder } from "../../charts/image/builders.ts";
-import { print } from "../../charts/image/commands.ts";
-import { unpackImage } from "../../charts/image/unpack.ts";
+import { buildImage } from "../../tools/image/build.ts";
+import { architecturesOf, type Builder } from "../../tools/image/builders.ts";
+import { print } from "../../tools/image/commands.ts";
+import { unpackImage } from "../../tools/image/unpack.ts";
 import { logLine, outputOf, podman, withPodman } from "../../bench/systems/podman.ts";
 import { writeBaseImage } from "./base-image.ts";
 

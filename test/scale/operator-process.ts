@@ -3,7 +3,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "nod
 import path from "node:path";
 import type { Address } from "#ports/network.ts";
 import { cpuSeconds, residentBytes } from "../../bench/measurement/machine.ts";
-import { applicationEntries } from "../../charts/image/production-files.ts";
+import { applicationEntries } from "../../tools/image/production-files.ts";
 import { builtFiles } from "../../package/files.ts";
 import { OPERATOR_NODE_FLAGS } from "../../operator/adapters/v8-settings.ts";
 

@@ -456,7 +456,7 @@ const around: readonly Layer[] = [
     hint: "the build finds the files to pack by following imports, and imports none of them",
   },
   {
-    path: "charts",
+    path: "tools",
     // The chart's descriptions of metrics and resources are generated from their declarations.
     may: ["common", "broker", "controller", "operator", "package/files", "package/components"],
     hint: "packaging is generated from the code that it packs, and does not depend on tests",
@@ -473,7 +473,7 @@ const around: readonly Layer[] = [
       "console",
       "examples",
       "bench",
-      "charts",
+      "tools",
       "package",
     ],
     hint: "tests may import everything",

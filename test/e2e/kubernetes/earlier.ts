@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
 import { OLDEST_RELEASE } from "../../compat/releases.ts";
 import { importEverywhere } from "./cluster/cluster.ts";
@@ -28,7 +28,9 @@ export async function earlierChart(revision = EARLIER_REVISION): Promise<Earlier
   // The two oldest releases have the same version, and so the same default tag.
   const tag = revision === OLDEST_RELEASE ? `e2e-${revision}` : version;
   const image = path.join(folder, "image.tar");
-  const build = [path.join(folder, "charts/image/build.ts"), image, `docker.io/local/tidemark:${tag}`];
+  // Releases up to 0.3.0 have the build script in charts/.
+  const tools = existsSync(path.join(folder, "tools")) ? "tools" : "charts";
+  const build = [path.join(folder, tools, "image", "build.ts"), image, `docker.io/local/tidemark:${tag}`];
   await run(process.execPath, build, { timeoutMs: 300_000 });
   await importEverywhere(image);
   rmSync(archive);

@@ -34,7 +34,7 @@ const wordsOf = (error: unknown): string => {
 async function importImage(): Promise<string> {
   const tag = `e2e-${Date.now()}`;
   mkdirSync(path.dirname(imageFile), { recursive: true });
-  await run(process.execPath, [path.join(root, "charts/image/build.ts"), imageFile, `docker.io/local/tidemark:${tag}`]);
+  await run(process.execPath, [path.join(root, "tools/image/build.ts"), imageFile, `docker.io/local/tidemark:${tag}`]);
   await importEverywhere(imageFile);
   return tag;
 }

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { runPrometheus } from "../../../charts/run-prometheus.ts";
+import { runPrometheus } from "../../../tools/run-prometheus.ts";
 import { until } from "./cluster/shell.ts";
 
 /** What of an alert of Prometheus' API is looked at. */

@@ -1,8 +1,8 @@
 import type { V1Pod } from "@kubernetes/client-node";
 import { readFileSync } from "node:fs";
-import { dashboards, queriesOf } from "../../../../charts/dashboards/all.ts";
-import { evaluateDashboards, evaluateRules } from "../../../../charts/dashboards/evaluate.ts";
-import { metricsIn, readRules, ruleFile } from "../../../../charts/rules/rule-file.ts";
+import { dashboards, queriesOf } from "../../../../tools/dashboards/all.ts";
+import { evaluateDashboards, evaluateRules } from "../../../../tools/dashboards/evaluate.ts";
+import { metricsIn, readRules, ruleFile } from "../../../../tools/rules/rule-file.ts";
 import { until } from "../cluster/shell.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { Prometheus, type TargetGroup } from "../prometheus.ts";

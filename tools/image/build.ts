@@ -13,7 +13,7 @@ import { crossBinaries } from "./cross-files.ts";
 import { hostBinaries, imageLayers } from "./layers.ts";
 import { RUNTIME_CONFIG } from "./runtime-config.ts";
 
-const USAGE = "usage: node charts/image/build.ts OUT.tar NAME:TAG [--arch ARCH] [--builder BUILDER] [--base IMAGE]";
+const USAGE = "usage: node tools/image/build.ts OUT.tar NAME:TAG [--arch ARCH] [--builder BUILDER] [--base IMAGE]";
 const root = path.resolve(import.meta.dirname, "..", "..");
 
 /** The flags of every program that builds the image. An empty value selects the default. */

@@ -1,4 +1,4 @@
-/* Writes everything in the chart that comes from elsewhere: `node charts/generate/main.ts`. */
+/* Writes everything in the chart that comes from elsewhere: `node tools/generate/main.ts`. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { generatedFiles, leftovers } from "./generated.ts";

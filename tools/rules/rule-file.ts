@@ -11,7 +11,7 @@ export interface Rule {
   readonly annotations: { readonly summary: string; readonly description: string; readonly runbook_url: string };
 }
 
-export const ruleFile = path.resolve(import.meta.dirname, "..", "tidemark", "rules", "tidemark.yaml");
+export const ruleFile = path.resolve(import.meta.dirname, "..", "..", "charts", "tidemark", "rules", "tidemark.yaml");
 
 export const rulesOf = (text: string): Rule[] =>
   (parse(text) as { groups: readonly { rules: readonly Rule[] }[] }).groups.flatMap(({ rules }) => rules);

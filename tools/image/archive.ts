@@ -35,7 +35,7 @@ export function imageArchive(image: ImageDescription): ImageArchive {
       created: epoch,
       config: image.config,
       rootfs: { type: "layers", diff_ids: layers.map(({ digest }) => `sha256:${digest}`) },
-      history: layers.map(({ comment }) => ({ created: epoch, created_by: "charts/image/build.ts", comment })),
+      history: layers.map(({ comment }) => ({ created: epoch, created_by: "tools/image/build.ts", comment })),
     }),
   );
   const id = sha256(configuration);

@@ -1,5 +1,5 @@
 /*
- * Tidemark on a Kubernetes of three nodes with kind: `node charts/kind.ts OUT.tar NAME:TAG`. It creates the cluster,
+ * Tidemark on a Kubernetes of three nodes with kind: `node tools/kind.ts OUT.tar NAME:TAG`. It creates the cluster,
  * loads the image, installs the chart, applies the quickstart, sends a record through it and runs `helm test`.
  * Then it kills and restarts brokers and operator while records are written. With KUBECONFIG set that cluster is used:
  * unless it is a kind cluster, its nodes must be able to pull the image.
@@ -171,7 +171,7 @@ async function withBuiltImage(
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({ options: BUILD_FLAGS, allowPositionals: true });
   const [archive, reference] = positionals;
-  if (archive === undefined || reference === undefined) throw new Error("usage: node charts/kind.ts OUT.tar NAME:TAG");
+  if (archive === undefined || reference === undefined) throw new Error("usage: node tools/kind.ts OUT.tar NAME:TAG");
   const given = process.env["KUBECONFIG"] ?? "";
   const makesCluster = given === "";
   const missing = missingTools(makesCluster, (process.env["PATH"] ?? "").split(path.delimiter));

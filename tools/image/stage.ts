@@ -1,4 +1,4 @@
-/* Writes the image's layers for the Dockerfile, each into a subdirectory: `node charts/image/stage.ts DIRECTORY`. */
+/* Writes the image's layers for the Dockerfile, each into a subdirectory: `node tools/image/stage.ts DIRECTORY`. */
 import { chmodSync, chownSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { builtFiles } from "../../package/files.ts";
@@ -18,7 +18,7 @@ function write(entry: TarEntry, file: string): void {
 
 await runTarget("stage", async () => {
   const directory = process.argv[2];
-  if (directory === undefined) throw new Error("usage: node charts/image/stage.ts DIRECTORY");
+  if (directory === undefined) throw new Error("usage: node tools/image/stage.ts DIRECTORY");
   const root = path.resolve(import.meta.dirname, "..", "..");
   for (const [layer, entries] of Object.entries(imageLayers(root, await builtFiles(root), hostBinaries(root)))) {
     for (const entry of withFolders(entries)) write(entry, path.join(directory, layer, entry.path));

@@ -1,6 +1,6 @@
 /*
  * Every panel of the dashboards of brokers, asked of a real Prometheus that scrapes a real cluster of this machine:
- * `node charts/dashboards/main.ts`. A panel without a series fails it. Panels and alerts about the operator need
+ * `node tools/dashboards/main.ts`. A panel without a series fails it. Panels and alerts about the operator need
  * Kubernetes: the end-to-end tests there ask the same questions of theirs.
  */
 import type { ChildProcess } from "node:child_process";

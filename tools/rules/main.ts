@@ -1,5 +1,5 @@
 /*
- * Every alert fires by its fault and clears without it, in Prometheus' own evaluation: `node charts/rules/main.ts`.
+ * Every alert fires by its fault and clears without it, in Prometheus' own evaluation: `node tools/rules/main.ts`.
  * Alerts and overview panels are also evaluated while series disappear (missing-series.ts).
  * Needs promtool: `PROMTOOL`, the one on the PATH, or Debian's, unpacked into .cache.
  */

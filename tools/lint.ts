@@ -5,7 +5,7 @@ import { argocdHealthBreaks } from "./lint/argocd-health.ts";
 import { checks } from "./lint/checks.ts";
 import { helmProgram, linted, rendered } from "./helm.ts";
 
-const crdFolder = path.resolve(import.meta.dirname, "tidemark", "files", "crds");
+const crdFolder = path.resolve(import.meta.dirname, "..", "charts", "tidemark", "files", "crds");
 const crds = existsSync(crdFolder) ? readdirSync(crdFolder).filter((name) => name.endsWith(".yaml")) : [];
 const helm = helmProgram();
 process.stdout.write(linted(helm));

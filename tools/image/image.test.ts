@@ -110,7 +110,7 @@ test("the image names every package that it has, with its licence", () => {
 test("the Dockerfile has whatever the build reads", () => {
   const admitted = readFileSync(path.join(root, ".dockerignore"), "utf8").split("\n");
   const ours = built.sources.filter((file) => !/^node_modules|^<|:/.test(file));
-  const folders = new Set([...ours.map((file) => file.split("/")[0]), "charts/image"]);
+  const folders = new Set([...ours.map((file) => file.split("/")[0]), "tools/image"]);
   expect(dockerfile).toMatch(/^COPY .*tsconfig\.json/m);
   expect(admitted).toContain("!tsconfig.json");
   expect(folders.size).toBeGreaterThan(5);
@@ -163,7 +163,7 @@ test("the loader is at the path that Node names, even if ldd reports another pat
 
 test("a second build, as the Dockerfile stages it, has the same files with the same bytes and modes", () => {
   inFolder((folder) => {
-    execFileSync(node, [path.join(root, "charts/image/stage.ts"), folder]);
+    execFileSync(node, [path.join(root, "tools/image/stage.ts"), folder]);
     for (const [layer, ofLayer] of Object.entries(layers)) {
       const expected = withFolders(ofLayer);
       expect([...readdirSync(path.join(folder, layer), { recursive: true, encoding: "utf8" })].sort()).toEqual(

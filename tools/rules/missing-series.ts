@@ -151,7 +151,7 @@ export function missingSeriesTests(rules: readonly Rule[]): object[] {
       },
       ...panels.map(({ name, query }) => {
         const value = PANELS[name]?.[column];
-        if (value === undefined) throw new Error(`add the panel "${name}" to PANELS in charts/rules/missing-series.ts`);
+        if (value === undefined) throw new Error(`add the panel "${name}" to PANELS in tools/rules/missing-series.ts`);
         return { expr: query, eval_time: time, exp_samples: value === null ? [] : [{ labels: "{}", value }] };
       }),
     ],
