@@ -1,0 +1,36 @@
+# The checks and tests of a pull request. `make ci` has more: see docs/development/testing.md.
+name: Pull request
+
+on: pull_request
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  make:
+    name: make ${{ matrix.targets }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        targets:
+          - check test
+          - compat compat-roll package-check chart-lint
+          - sim-ci ARGS=400
+          - e2e-kubernetes S=core
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The compatibility tests check out the releases.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - uses: mamba-org/setup-micromamba@v2
+      - run: make ${{ matrix.targets }}

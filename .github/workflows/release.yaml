@@ -1,0 +1,55 @@
+# Publishes the images and the chart of a version tag to the repository owner's registry, and attaches all artifacts
+# and their checksums to a GitHub release.
+name: Release
+
+on:
+  push:
+    tags: ["v[0-9]+.[0-9]+.[0-9]+*"]
+
+permissions: {}
+
+jobs:
+  release:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    permissions:
+      contents: write
+      packages: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - uses: docker/setup-qemu-action@v3
+        with:
+          platforms: arm64
+
+      - name: Check that the tag is the package's version
+        run: |
+          version=$(node -p 'require("./package.json").version')
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "::error::package.json has version $version: tag the commit v$version, or change the version"
+            exit 1
+          fi
+
+      - run: make check test
+
+      # Image names are lower case.
+      - run: make release BUILDER=docker REGISTRY="ghcr.io/${GITHUB_REPOSITORY_OWNER,,}"
+
+      - name: Push the images and the chart
+        working-directory: .cache/release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          sh -exc "$(grep -v '^npm publish ' PUSH.txt)"
+
+      - name: Create the GitHub release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh release create "$GITHUB_REF_NAME" .cache/release/* --verify-tag --notes "See CHANGELOG.md."
