@@ -1,8 +1,10 @@
 import { expect, test } from "@jest/globals";
 import type { PartitionRow } from "#contract/rows.ts";
+import { DAMAGE_NAME } from "../../../broker/storage/files/file-names.ts";
 import { ElectionPermits } from "./election-permits.ts";
 import { endFailedFsyncs } from "./failed-fsyncs.ts";
 import { Facts } from "./facts.ts";
+import { noteRecoveryTruncation } from "./recovery-truncations.ts";
 
 const rowWith = (fields: object): PartitionRow =>
   ({ replicas: [0, 1], isr: [], elr: [], lost: [], ...fields }) as never;
@@ -39,4 +41,20 @@ test.each<[string, { end: number; leaderEpoch: number; epochAtLeader?: number },
   const before = rowWith({ leader: 0, leaderEpoch: state.leaderEpoch, isr: [0] });
   endFailedFsyncs(facts, { partition, before, after: rowWith({ ...before, isr: [0, 1] }) });
   expect(facts.isUnsettled(partition, 1)).toBe(isSuspended);
+});
+
+test.each([
+  ["before its broker registers suspends", false],
+  ["after its broker has registered does not suspend", true],
+])("a damaged log that becomes shorter %s the checks", (_, isRegistered) => {
+  const facts = new Facts(() => 0);
+  const partition = facts.partition("orders", 0);
+  partition.row = rowWith({ isr: [0, 1] });
+  partition.damageOf(1).add({ baseOffset: 0, count: 1 } as never, [7], { isMissing: true });
+  partition.damageOf(1).isTailDoubtful = true;
+  if (isRegistered) facts.registered.add(1);
+  const folder = { entries: new Map([[DAMAGE_NAME, {}]]) };
+  const mirror = { broker: 1, start: 0, end: 0, folder, before: { batches: [] } } as never;
+  noteRecoveryTruncation(facts, partition, { mirror, fromOffset: 0 });
+  expect(facts.isUnsettled(partition, 1)).toBe(!isRegistered);
 });

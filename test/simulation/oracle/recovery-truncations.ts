@@ -13,7 +13,8 @@ export function noteRecoveryTruncation(
   { mirror, fromOffset }: { mirror: ReplicaMirror; fromOffset: number },
 ): void {
   const damage = partition.damage.get(mirror.broker);
-  if (damage === undefined || partition.isDeleted) return;
+  // Only a registration ends the excuse, and a registered process reports a failed replica before it recovers the log.
+  if (damage === undefined || partition.isDeleted || facts.registered.has(mirror.broker)) return;
   const { broker, folder } = mirror;
   // Recovery has stored that the replica is incomplete, and the registration will report it.
   const isReported = folder.entries.has(DAMAGE_NAME) && partition.members.includes(broker);
@@ -23,8 +24,7 @@ export function noteRecoveryTruncation(
   const isTailDoubtful = damage.isTailDoubtful || partition.torn.has(broker) || isBrokerDoubtful;
   if (!isTailDoubtful && !damage.wasLeftIncomplete && !mirror.hadUnconfirmedEnd) return;
   if (isReported) facts.unsettled.add(broker);
-  // A log that opens only after the registration was already reported by it as missing.
-  else if (folder.entries.has(DAMAGE_NAME) && !facts.registered.has(broker)) damage.isTruncationUnreported = true;
+  else if (folder.entries.has(DAMAGE_NAME)) damage.isTruncationUnreported = true;
 }
 
 /**
