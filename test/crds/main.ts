@@ -3,6 +3,7 @@ import { type CreateCase, cluster, type Kind, type StatusCase, topic, user } fro
 import { adapters } from "./cases/adapters.ts";
 import { behaviours } from "./cases/behaviour.ts";
 import { clusterCases } from "./cases/cluster.ts";
+import { largest } from "./cases/largest.ts";
 import { limitCases, statusCases } from "./cases/limits.ts";
 import { ratcheting } from "./cases/ratcheting.ts";
 import { rollback } from "./cases/rollback.ts";
@@ -49,6 +50,7 @@ async function suites(server: ApiServer): Promise<Record<string, readonly Judged
     // These put other schemas in place, and so come last.
     ratcheting: ratcheting.map((one) => ({ says: one.says, judge: () => one.judge(server) })),
     rollback: [{ says: rollback.says, judge: () => rollback.judge(server) }],
+    "cost limit": [{ says: largest.says, judge: () => largest.judge(server) }],
     "rules taken away": (["Cluster", "Topic", "User"] as const).flatMap((kind) => ruleRemovals(server, kind, notices)),
   };
 }

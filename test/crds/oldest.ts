@@ -4,6 +4,7 @@ import path from "node:path";
 import { installFromConda } from "../e2e/kubernetes/cluster/from-conda.ts";
 import { cacheFolder } from "../e2e/kubernetes/cluster/settings.ts";
 import { ApiServer } from "./api-server.ts";
+import { largest } from "./cases/largest.ts";
 import { installDefinitions, installPolicy } from "./installed.ts";
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -21,6 +22,8 @@ const server = await ApiServer.start(say, path.join(directory, "bin", "kube-apis
 try {
   await installDefinitions(server);
   await installPolicy(server);
+  const fault = await largest.judge(server);
+  if (fault !== null) throw new Error(`${largest.says}: ${fault}`);
   say(`Kubernetes ${version} accepts the CRDs and enforces the admission policy`);
 } finally {
   await server.stop();

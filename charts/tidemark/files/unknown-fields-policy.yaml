@@ -19,363 +19,269 @@ spec:
           - topics
           - users
   variables:
+    - name: fields
+      expression: |-
+        {'Cluster': {
+        'spec': ['replicas', 'brokersPerNode', 'balancing', 'storage', 'objectStore', 'backup', 'restore', 'security', 'listeners', 'http', 'console', 'authorization', 'config', 'rack', 'image', 'imagePullPolicy', 'imagePullSecrets', 'resources', 'affinity', 'tolerations', 'topologySpreadConstraints', 'priorityClassName', 'podSecurityContext', 'podLabels', 'podAnnotations', 'logLevel', 'env', 'volumes', 'volumeMounts', 'sidecars', 'podDisruptionBudget', 'networkPolicy', 'monitoring', 'allowedNamespaces'],
+        'spec.balancing': ['enabled', 'excludedTopics', 'minGainPercent', 'cooldown'],
+        'spec.storage': ['size', 'storageClass', 'ephemeral', 'replaceLostVolumes', 'deletionPolicy'],
+        'spec.objectStore': ['bucket', 'prefix', 'endpoint', 'region', 'forcePathStyle', 'credentials', 'caSecretName', 'encryption'],
+        'spec.objectStore.credentials': ['secretName', 'podIdentity', 'serviceAccountAnnotations'],
+        'spec.objectStore.encryption': ['type', 'kmsKeyId'],
+        'spec.backup': ['window', 'interval', 'autoRestore'],
+        'spec.restore': ['source', 'clusterId', 'time', 'name', 'allowPartial'],
+        'spec.restore.source': ['bucket', 'prefix', 'endpoint', 'region', 'forcePathStyle', 'credentials', 'caSecretName', 'encryption'],
+        'spec.restore.source.credentials': ['secretName', 'podIdentity', 'serviceAccountAnnotations'],
+        'spec.restore.source.encryption': ['type', 'kmsKeyId'],
+        'spec.listeners[]': ['name', 'port', 'type', 'expose', 'tls', 'authentication', 'security', 'advertisedHost', 'advertisedPort', 'nodePort', 'serviceAnnotations', 'brokerServiceAnnotations', 'loadBalancerClass', 'loadBalancerSourceRanges', 'networkPolicyPeers'],
+        'spec.listeners[].expose': ['type', 'hostTemplate', 'bootstrap', 'parentRefs', 'routeAnnotations'],
+        'spec.listeners[].expose.bootstrap': ['host', 'port'],
+        'spec.listeners[].expose.parentRefs[]': ['name', 'namespace', 'sectionName', 'port', 'kind', 'group'],
+        'spec.listeners[].tls': ['secretName', 'issuerRef', 'hosts'],
+        'spec.listeners[].tls.issuerRef': ['name', 'kind', 'group'],
+        'spec.listeners[].authentication': ['mechanisms', 'oauth', 'certificates', 'plainWithoutTls', 'serviceAccounts'],
+        'spec.listeners[].authentication.oauth': ['issuer', 'audience', 'allowMissingAudience', 'usernameClaim', 'jwksUrl', 'proxyUrl', 'localUrl', 'authorities', 'jwks'],
+        'spec.listeners[].authentication.certificates': ['mode', 'authorities', 'mappingRules'],
+        'spec.listeners[].authentication.serviceAccounts': [],
+        'spec.listeners[].networkPolicyPeers[]': ['namespaceSelector', 'podSelector', 'ipBlock'],
+        'spec.listeners[].networkPolicyPeers[].namespaceSelector': ['matchLabels', 'matchExpressions'],
+        'spec.listeners[].networkPolicyPeers[].namespaceSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.listeners[].networkPolicyPeers[].podSelector': ['matchLabels', 'matchExpressions'],
+        'spec.listeners[].networkPolicyPeers[].podSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.listeners[].networkPolicyPeers[].ipBlock': ['cidr', 'except'],
+        'spec.http': ['port', 'tls', 'security', 'networkPolicyPeers'],
+        'spec.http.tls': ['secretName', 'issuerRef', 'hosts'],
+        'spec.http.tls.issuerRef': ['name', 'kind', 'group'],
+        'spec.http.networkPolicyPeers[]': ['namespaceSelector', 'podSelector', 'ipBlock'],
+        'spec.http.networkPolicyPeers[].namespaceSelector': ['matchLabels', 'matchExpressions'],
+        'spec.http.networkPolicyPeers[].namespaceSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.http.networkPolicyPeers[].podSelector': ['matchLabels', 'matchExpressions'],
+        'spec.http.networkPolicyPeers[].podSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.http.networkPolicyPeers[].ipBlock': ['cidr', 'except'],
+        'spec.console': ['listener', 'anonymous', 'readOnly', 'tls', 'plaintext', 'hosts', 'basePath', 'idleTimeoutSeconds', 'schemaRegistry', 'networkPolicyPeers', 'resources'],
+        'spec.console.tls': ['secretName', 'issuerRef', 'hosts'],
+        'spec.console.tls.issuerRef': ['name', 'kind', 'group'],
+        'spec.console.schemaRegistry': ['url', 'secretName'],
+        'spec.console.networkPolicyPeers[]': ['namespaceSelector', 'podSelector'],
+        'spec.console.networkPolicyPeers[].namespaceSelector': ['matchLabels', 'matchExpressions'],
+        'spec.console.networkPolicyPeers[].namespaceSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.console.networkPolicyPeers[].podSelector': ['matchLabels', 'matchExpressions'],
+        'spec.console.networkPolicyPeers[].podSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.console.resources': ['requests', 'limits'],
+        'spec.console.resources.requests': ['cpu', 'memory', 'ephemeral-storage'],
+        'spec.console.resources.limits': ['cpu', 'memory', 'ephemeral-storage'],
+        'spec.authorization': ['mode', 'superUsers'],
+        'spec.rack': ['topologyKey'],
+        'spec.imagePullSecrets[]': ['name'],
+        'spec.resources': ['requests', 'limits'],
+        'spec.resources.requests': ['cpu', 'memory', 'ephemeral-storage'],
+        'spec.resources.limits': ['cpu', 'memory', 'ephemeral-storage'],
+        'spec.affinity': ['nodeAffinity', 'podAffinity', 'podAntiAffinity'],
+        'spec.affinity.nodeAffinity': ['requiredDuringSchedulingIgnoredDuringExecution', 'preferredDuringSchedulingIgnoredDuringExecution'],
+        'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution': ['nodeSelectorTerms'],
+        'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[]': ['matchExpressions', 'matchFields'],
+        'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[].matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[].matchFields[]': ['key', 'operator', 'values'],
+        'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[]': ['weight', 'preference'],
+        'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].preference': ['matchExpressions', 'matchFields'],
+        'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].preference.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].preference.matchFields[]': ['key', 'operator', 'values'],
+        'spec.affinity.podAffinity': ['requiredDuringSchedulingIgnoredDuringExecution', 'preferredDuringSchedulingIgnoredDuringExecution'],
+        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[]': ['topologyKey', 'labelSelector', 'namespaces', 'namespaceSelector', 'matchLabelKeys', 'mismatchLabelKeys'],
+        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector': ['matchLabels', 'matchExpressions'],
+        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector': ['matchLabels', 'matchExpressions'],
+        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[]': ['weight', 'podAffinityTerm'],
+        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm': ['topologyKey', 'labelSelector', 'namespaces', 'namespaceSelector', 'matchLabelKeys', 'mismatchLabelKeys'],
+        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector': ['matchLabels', 'matchExpressions'],
+        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector': ['matchLabels', 'matchExpressions'],
+        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.affinity.podAntiAffinity': ['requiredDuringSchedulingIgnoredDuringExecution', 'preferredDuringSchedulingIgnoredDuringExecution'],
+        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[]': ['topologyKey', 'labelSelector', 'namespaces', 'namespaceSelector', 'matchLabelKeys', 'mismatchLabelKeys'],
+        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector': ['matchLabels', 'matchExpressions'],
+        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector': ['matchLabels', 'matchExpressions'],
+        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[]': ['weight', 'podAffinityTerm'],
+        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm': ['topologyKey', 'labelSelector', 'namespaces', 'namespaceSelector', 'matchLabelKeys', 'mismatchLabelKeys'],
+        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector': ['matchLabels', 'matchExpressions'],
+        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector': ['matchLabels', 'matchExpressions'],
+        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.tolerations[]': ['key', 'operator', 'value', 'effect', 'tolerationSeconds'],
+        'spec.topologySpreadConstraints[]': ['maxSkew', 'topologyKey', 'whenUnsatisfiable', 'labelSelector', 'matchLabelKeys', 'minDomains', 'nodeAffinityPolicy', 'nodeTaintsPolicy'],
+        'spec.topologySpreadConstraints[].labelSelector': ['matchLabels', 'matchExpressions'],
+        'spec.topologySpreadConstraints[].labelSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.podSecurityContext': ['runAsUser', 'runAsGroup', 'fsGroup', 'supplementalGroups'],
+        'spec.env[]': ['name', 'value', 'valueFrom'],
+        'spec.env[].valueFrom': ['secretKeyRef', 'configMapKeyRef', 'fieldRef'],
+        'spec.env[].valueFrom.secretKeyRef': ['name', 'key', 'optional'],
+        'spec.env[].valueFrom.configMapKeyRef': ['name', 'key', 'optional'],
+        'spec.env[].valueFrom.fieldRef': ['fieldPath'],
+        'spec.volumes[]': ['name', 'configMap', 'secret', 'emptyDir'],
+        'spec.volumes[].configMap': ['name', 'items', 'defaultMode', 'optional'],
+        'spec.volumes[].configMap.items[]': ['key', 'path'],
+        'spec.volumes[].secret': ['secretName', 'items', 'defaultMode', 'optional'],
+        'spec.volumes[].secret.items[]': ['key', 'path'],
+        'spec.volumes[].emptyDir': ['medium', 'sizeLimit'],
+        'spec.volumeMounts[]': ['name', 'mountPath', 'subPath', 'readOnly'],
+        'spec.sidecars[]': ['name', 'image', 'imagePullPolicy', 'command', 'args', 'env', 'ports', 'resources', 'volumeMounts'],
+        'spec.sidecars[].env[]': ['name', 'value', 'valueFrom'],
+        'spec.sidecars[].env[].valueFrom': ['secretKeyRef', 'configMapKeyRef', 'fieldRef'],
+        'spec.sidecars[].env[].valueFrom.secretKeyRef': ['name', 'key', 'optional'],
+        'spec.sidecars[].env[].valueFrom.configMapKeyRef': ['name', 'key', 'optional'],
+        'spec.sidecars[].env[].valueFrom.fieldRef': ['fieldPath'],
+        'spec.sidecars[].ports[]': ['name', 'containerPort', 'protocol'],
+        'spec.sidecars[].resources': ['requests', 'limits'],
+        'spec.sidecars[].resources.requests': ['cpu', 'memory', 'ephemeral-storage'],
+        'spec.sidecars[].resources.limits': ['cpu', 'memory', 'ephemeral-storage'],
+        'spec.sidecars[].volumeMounts[]': ['name', 'mountPath', 'subPath', 'readOnly'],
+        'spec.podDisruptionBudget': ['enabled'],
+        'spec.networkPolicy': ['enabled'],
+        'spec.monitoring': ['podMonitor', 'networkPolicyPeers'],
+        'spec.monitoring.podMonitor': ['enabled', 'labels', 'annotations'],
+        'spec.monitoring.networkPolicyPeers[]': ['namespaceSelector', 'podSelector', 'ipBlock'],
+        'spec.monitoring.networkPolicyPeers[].namespaceSelector': ['matchLabels', 'matchExpressions'],
+        'spec.monitoring.networkPolicyPeers[].namespaceSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.monitoring.networkPolicyPeers[].podSelector': ['matchLabels', 'matchExpressions'],
+        'spec.monitoring.networkPolicyPeers[].podSelector.matchExpressions[]': ['key', 'operator', 'values'],
+        'spec.monitoring.networkPolicyPeers[].ipBlock': ['cidr', 'except'],
+        'spec.allowedNamespaces': ['from', 'names', 'access', 'adoption', 'limits'],
+        'spec.allowedNamespaces.access[]': ['namespaces', 'topics', 'groups', 'transactionalIds', 'allow'],
+        'spec.allowedNamespaces.adoption[]': ['namespaces', 'topics'],
+        'spec.allowedNamespaces.limits[]': ['namespaces', 'topicPrefixes', 'maxPartitions', 'maxQuotas'],
+        'spec.allowedNamespaces.limits[].maxQuotas': ['producerByteRate', 'consumerByteRate', 'requestPercentage', 'controllerMutationRate']
+        }, 'Topic': {
+        'spec': ['clusterRef', 'topicName', 'partitions', 'replicationFactor', 'config', 'unmanagedConfig', 'deletionPolicy'],
+        'spec.clusterRef': ['name', 'namespace']
+        }, 'User': {
+        'spec': ['clusterRef', 'username', 'authentication', 'access', 'acls', 'quotas', 'secretName', 'secretMetadata', 'passwordSecretRef', 'passwordOverlapSeconds', 'listener', 'deletionPolicy'],
+        'spec.clusterRef': ['name', 'namespace'],
+        'spec.authentication': ['type'],
+        'spec.access[]': ['topics', 'groups', 'transactionalIds', 'roles', 'allow'],
+        'spec.acls[]': ['type', 'resource', 'operations', 'host'],
+        'spec.acls[].resource': ['type', 'name', 'patternType'],
+        'spec.quotas': ['producerByteRate', 'consumerByteRate', 'requestPercentage', 'controllerMutationRate'],
+        'spec.secretMetadata': ['labels', 'annotations'],
+        'spec.passwordSecretRef': ['name', 'key']
+        }}[request.kind.kind]
+    - name: children
+      expression: |-
+        {'Cluster': {
+        'spec': [{'key': 'balancing', 'path': 'spec.balancing'}, {'key': 'storage', 'path': 'spec.storage'}, {'key': 'objectStore', 'path': 'spec.objectStore'}, {'key': 'backup', 'path': 'spec.backup'}, {'key': 'restore', 'path': 'spec.restore'}, {'key': 'listeners', 'path': 'spec.listeners[]'}, {'key': 'http', 'path': 'spec.http'}, {'key': 'console', 'path': 'spec.console'}, {'key': 'authorization', 'path': 'spec.authorization'}, {'key': 'rack', 'path': 'spec.rack'}, {'key': 'imagePullSecrets', 'path': 'spec.imagePullSecrets[]'}, {'key': 'resources', 'path': 'spec.resources'}, {'key': 'affinity', 'path': 'spec.affinity'}, {'key': 'tolerations', 'path': 'spec.tolerations[]'}, {'key': 'topologySpreadConstraints', 'path': 'spec.topologySpreadConstraints[]'}, {'key': 'podSecurityContext', 'path': 'spec.podSecurityContext'}, {'key': 'env', 'path': 'spec.env[]'}, {'key': 'volumes', 'path': 'spec.volumes[]'}, {'key': 'volumeMounts', 'path': 'spec.volumeMounts[]'}, {'key': 'sidecars', 'path': 'spec.sidecars[]'}, {'key': 'podDisruptionBudget', 'path': 'spec.podDisruptionBudget'}, {'key': 'networkPolicy', 'path': 'spec.networkPolicy'}, {'key': 'monitoring', 'path': 'spec.monitoring'}, {'key': 'allowedNamespaces', 'path': 'spec.allowedNamespaces'}],
+        'spec.objectStore': [{'key': 'credentials', 'path': 'spec.objectStore.credentials'}, {'key': 'encryption', 'path': 'spec.objectStore.encryption'}],
+        'spec.restore': [{'key': 'source', 'path': 'spec.restore.source'}],
+        'spec.restore.source': [{'key': 'credentials', 'path': 'spec.restore.source.credentials'}, {'key': 'encryption', 'path': 'spec.restore.source.encryption'}],
+        'spec.listeners[]': [{'key': 'expose', 'path': 'spec.listeners[].expose'}, {'key': 'tls', 'path': 'spec.listeners[].tls'}, {'key': 'authentication', 'path': 'spec.listeners[].authentication'}, {'key': 'networkPolicyPeers', 'path': 'spec.listeners[].networkPolicyPeers[]'}],
+        'spec.listeners[].expose': [{'key': 'bootstrap', 'path': 'spec.listeners[].expose.bootstrap'}, {'key': 'parentRefs', 'path': 'spec.listeners[].expose.parentRefs[]'}],
+        'spec.listeners[].tls': [{'key': 'issuerRef', 'path': 'spec.listeners[].tls.issuerRef'}],
+        'spec.listeners[].authentication': [{'key': 'oauth', 'path': 'spec.listeners[].authentication.oauth'}, {'key': 'certificates', 'path': 'spec.listeners[].authentication.certificates'}, {'key': 'serviceAccounts', 'path': 'spec.listeners[].authentication.serviceAccounts'}],
+        'spec.listeners[].networkPolicyPeers[]': [{'key': 'namespaceSelector', 'path': 'spec.listeners[].networkPolicyPeers[].namespaceSelector'}, {'key': 'podSelector', 'path': 'spec.listeners[].networkPolicyPeers[].podSelector'}, {'key': 'ipBlock', 'path': 'spec.listeners[].networkPolicyPeers[].ipBlock'}],
+        'spec.listeners[].networkPolicyPeers[].namespaceSelector': [{'key': 'matchExpressions', 'path': 'spec.listeners[].networkPolicyPeers[].namespaceSelector.matchExpressions[]'}],
+        'spec.listeners[].networkPolicyPeers[].podSelector': [{'key': 'matchExpressions', 'path': 'spec.listeners[].networkPolicyPeers[].podSelector.matchExpressions[]'}],
+        'spec.http': [{'key': 'tls', 'path': 'spec.http.tls'}, {'key': 'networkPolicyPeers', 'path': 'spec.http.networkPolicyPeers[]'}],
+        'spec.http.tls': [{'key': 'issuerRef', 'path': 'spec.http.tls.issuerRef'}],
+        'spec.http.networkPolicyPeers[]': [{'key': 'namespaceSelector', 'path': 'spec.http.networkPolicyPeers[].namespaceSelector'}, {'key': 'podSelector', 'path': 'spec.http.networkPolicyPeers[].podSelector'}, {'key': 'ipBlock', 'path': 'spec.http.networkPolicyPeers[].ipBlock'}],
+        'spec.http.networkPolicyPeers[].namespaceSelector': [{'key': 'matchExpressions', 'path': 'spec.http.networkPolicyPeers[].namespaceSelector.matchExpressions[]'}],
+        'spec.http.networkPolicyPeers[].podSelector': [{'key': 'matchExpressions', 'path': 'spec.http.networkPolicyPeers[].podSelector.matchExpressions[]'}],
+        'spec.console': [{'key': 'tls', 'path': 'spec.console.tls'}, {'key': 'schemaRegistry', 'path': 'spec.console.schemaRegistry'}, {'key': 'networkPolicyPeers', 'path': 'spec.console.networkPolicyPeers[]'}, {'key': 'resources', 'path': 'spec.console.resources'}],
+        'spec.console.tls': [{'key': 'issuerRef', 'path': 'spec.console.tls.issuerRef'}],
+        'spec.console.networkPolicyPeers[]': [{'key': 'namespaceSelector', 'path': 'spec.console.networkPolicyPeers[].namespaceSelector'}, {'key': 'podSelector', 'path': 'spec.console.networkPolicyPeers[].podSelector'}],
+        'spec.console.networkPolicyPeers[].namespaceSelector': [{'key': 'matchExpressions', 'path': 'spec.console.networkPolicyPeers[].namespaceSelector.matchExpressions[]'}],
+        'spec.console.networkPolicyPeers[].podSelector': [{'key': 'matchExpressions', 'path': 'spec.console.networkPolicyPeers[].podSelector.matchExpressions[]'}],
+        'spec.console.resources': [{'key': 'requests', 'path': 'spec.console.resources.requests'}, {'key': 'limits', 'path': 'spec.console.resources.limits'}],
+        'spec.resources': [{'key': 'requests', 'path': 'spec.resources.requests'}, {'key': 'limits', 'path': 'spec.resources.limits'}],
+        'spec.affinity': [{'key': 'nodeAffinity', 'path': 'spec.affinity.nodeAffinity'}, {'key': 'podAffinity', 'path': 'spec.affinity.podAffinity'}, {'key': 'podAntiAffinity', 'path': 'spec.affinity.podAntiAffinity'}],
+        'spec.affinity.nodeAffinity': [{'key': 'requiredDuringSchedulingIgnoredDuringExecution', 'path': 'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution'}, {'key': 'preferredDuringSchedulingIgnoredDuringExecution', 'path': 'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[]'}],
+        'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution': [{'key': 'nodeSelectorTerms', 'path': 'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[]'}],
+        'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[]': [{'key': 'matchExpressions', 'path': 'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[].matchExpressions[]'}, {'key': 'matchFields', 'path': 'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[].matchFields[]'}],
+        'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[]': [{'key': 'preference', 'path': 'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].preference'}],
+        'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].preference': [{'key': 'matchExpressions', 'path': 'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].preference.matchExpressions[]'}, {'key': 'matchFields', 'path': 'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].preference.matchFields[]'}],
+        'spec.affinity.podAffinity': [{'key': 'requiredDuringSchedulingIgnoredDuringExecution', 'path': 'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[]'}, {'key': 'preferredDuringSchedulingIgnoredDuringExecution', 'path': 'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[]'}],
+        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[]': [{'key': 'labelSelector', 'path': 'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector'}, {'key': 'namespaceSelector', 'path': 'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector'}],
+        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector': [{'key': 'matchExpressions', 'path': 'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector.matchExpressions[]'}],
+        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector': [{'key': 'matchExpressions', 'path': 'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector.matchExpressions[]'}],
+        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[]': [{'key': 'podAffinityTerm', 'path': 'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm'}],
+        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm': [{'key': 'labelSelector', 'path': 'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector'}, {'key': 'namespaceSelector', 'path': 'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector'}],
+        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector': [{'key': 'matchExpressions', 'path': 'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector.matchExpressions[]'}],
+        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector': [{'key': 'matchExpressions', 'path': 'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector.matchExpressions[]'}],
+        'spec.affinity.podAntiAffinity': [{'key': 'requiredDuringSchedulingIgnoredDuringExecution', 'path': 'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[]'}, {'key': 'preferredDuringSchedulingIgnoredDuringExecution', 'path': 'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[]'}],
+        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[]': [{'key': 'labelSelector', 'path': 'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector'}, {'key': 'namespaceSelector', 'path': 'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector'}],
+        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector': [{'key': 'matchExpressions', 'path': 'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector.matchExpressions[]'}],
+        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector': [{'key': 'matchExpressions', 'path': 'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector.matchExpressions[]'}],
+        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[]': [{'key': 'podAffinityTerm', 'path': 'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm'}],
+        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm': [{'key': 'labelSelector', 'path': 'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector'}, {'key': 'namespaceSelector', 'path': 'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector'}],
+        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector': [{'key': 'matchExpressions', 'path': 'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector.matchExpressions[]'}],
+        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector': [{'key': 'matchExpressions', 'path': 'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector.matchExpressions[]'}],
+        'spec.topologySpreadConstraints[]': [{'key': 'labelSelector', 'path': 'spec.topologySpreadConstraints[].labelSelector'}],
+        'spec.topologySpreadConstraints[].labelSelector': [{'key': 'matchExpressions', 'path': 'spec.topologySpreadConstraints[].labelSelector.matchExpressions[]'}],
+        'spec.env[]': [{'key': 'valueFrom', 'path': 'spec.env[].valueFrom'}],
+        'spec.env[].valueFrom': [{'key': 'secretKeyRef', 'path': 'spec.env[].valueFrom.secretKeyRef'}, {'key': 'configMapKeyRef', 'path': 'spec.env[].valueFrom.configMapKeyRef'}, {'key': 'fieldRef', 'path': 'spec.env[].valueFrom.fieldRef'}],
+        'spec.volumes[]': [{'key': 'configMap', 'path': 'spec.volumes[].configMap'}, {'key': 'secret', 'path': 'spec.volumes[].secret'}, {'key': 'emptyDir', 'path': 'spec.volumes[].emptyDir'}],
+        'spec.volumes[].configMap': [{'key': 'items', 'path': 'spec.volumes[].configMap.items[]'}],
+        'spec.volumes[].secret': [{'key': 'items', 'path': 'spec.volumes[].secret.items[]'}],
+        'spec.sidecars[]': [{'key': 'env', 'path': 'spec.sidecars[].env[]'}, {'key': 'ports', 'path': 'spec.sidecars[].ports[]'}, {'key': 'resources', 'path': 'spec.sidecars[].resources'}, {'key': 'volumeMounts', 'path': 'spec.sidecars[].volumeMounts[]'}],
+        'spec.sidecars[].env[]': [{'key': 'valueFrom', 'path': 'spec.sidecars[].env[].valueFrom'}],
+        'spec.sidecars[].env[].valueFrom': [{'key': 'secretKeyRef', 'path': 'spec.sidecars[].env[].valueFrom.secretKeyRef'}, {'key': 'configMapKeyRef', 'path': 'spec.sidecars[].env[].valueFrom.configMapKeyRef'}, {'key': 'fieldRef', 'path': 'spec.sidecars[].env[].valueFrom.fieldRef'}],
+        'spec.sidecars[].resources': [{'key': 'requests', 'path': 'spec.sidecars[].resources.requests'}, {'key': 'limits', 'path': 'spec.sidecars[].resources.limits'}],
+        'spec.monitoring': [{'key': 'podMonitor', 'path': 'spec.monitoring.podMonitor'}, {'key': 'networkPolicyPeers', 'path': 'spec.monitoring.networkPolicyPeers[]'}],
+        'spec.monitoring.networkPolicyPeers[]': [{'key': 'namespaceSelector', 'path': 'spec.monitoring.networkPolicyPeers[].namespaceSelector'}, {'key': 'podSelector', 'path': 'spec.monitoring.networkPolicyPeers[].podSelector'}, {'key': 'ipBlock', 'path': 'spec.monitoring.networkPolicyPeers[].ipBlock'}],
+        'spec.monitoring.networkPolicyPeers[].namespaceSelector': [{'key': 'matchExpressions', 'path': 'spec.monitoring.networkPolicyPeers[].namespaceSelector.matchExpressions[]'}],
+        'spec.monitoring.networkPolicyPeers[].podSelector': [{'key': 'matchExpressions', 'path': 'spec.monitoring.networkPolicyPeers[].podSelector.matchExpressions[]'}],
+        'spec.allowedNamespaces': [{'key': 'access', 'path': 'spec.allowedNamespaces.access[]'}, {'key': 'adoption', 'path': 'spec.allowedNamespaces.adoption[]'}, {'key': 'limits', 'path': 'spec.allowedNamespaces.limits[]'}],
+        'spec.allowedNamespaces.limits[]': [{'key': 'maxQuotas', 'path': 'spec.allowedNamespaces.limits[].maxQuotas'}]
+        }, 'Topic': {
+        'spec': [{'key': 'clusterRef', 'path': 'spec.clusterRef'}]
+        }, 'User': {
+        'spec': [{'key': 'clusterRef', 'path': 'spec.clusterRef'}, {'key': 'authentication', 'path': 'spec.authentication'}, {'key': 'access', 'path': 'spec.access[]'}, {'key': 'acls', 'path': 'spec.acls[]'}, {'key': 'quotas', 'path': 'spec.quotas'}, {'key': 'secretMetadata', 'path': 'spec.secretMetadata'}, {'key': 'passwordSecretRef', 'path': 'spec.passwordSecretRef'}],
+        'spec.acls[]': [{'key': 'resource', 'path': 'spec.acls[].resource'}]
+        }}[request.kind.kind]
     - name: unknown
-      expression: "[object, oldObject].map(one, (one == null ? '' : request.kind.kind == 'Cluster' ? one.spec.filter(key,
-        !(key in ['replicas', 'brokersPerNode', 'balancing', 'storage', 'objectStore', 'backup', 'restore', 'security',
-        'listeners', 'http', 'console', 'authorization', 'config', 'rack', 'image', 'imagePullPolicy',
-        'imagePullSecrets', 'resources', 'affinity', 'tolerations', 'topologySpreadConstraints', 'priorityClassName',
-        'podSecurityContext', 'podLabels', 'podAnnotations', 'logLevel', 'env', 'volumes', 'volumeMounts', 'sidecars',
-        'podDisruptionBudget', 'networkPolicy', 'monitoring', 'allowedNamespaces'])).map(key, 'spec.' + key +
-        '\\n').join('') + ('balancing' in one.spec ? one.spec['balancing'].filter(key, !(key in ['enabled',
-        'excludedTopics', 'minGainPercent', 'cooldown'])).map(key, 'spec.balancing.' + key + '\\n').join('') : '') +
-        ('storage' in one.spec ? one.spec['storage'].filter(key, !(key in ['size', 'storageClass', 'ephemeral',
-        'replaceLostVolumes', 'deletionPolicy'])).map(key, 'spec.storage.' + key + '\\n').join('') : '') +
-        ('objectStore' in one.spec ? one.spec['objectStore'].filter(key, !(key in ['bucket', 'prefix', 'endpoint',
-        'region', 'forcePathStyle', 'credentials', 'caSecretName', 'encryption'])).map(key, 'spec.objectStore.' + key +
-        '\\n').join('') + ('credentials' in one.spec['objectStore'] ? one.spec['objectStore']['credentials'].filter(key,
-        !(key in ['secretName', 'podIdentity', 'serviceAccountAnnotations'])).map(key, 'spec.objectStore.credentials.' +
-        key + '\\n').join('') : '') + ('encryption' in one.spec['objectStore'] ?
-        one.spec['objectStore']['encryption'].filter(key, !(key in ['type', 'kmsKeyId'])).map(key,
-        'spec.objectStore.encryption.' + key + '\\n').join('') : '') : '') + ('backup' in one.spec ?
-        one.spec['backup'].filter(key, !(key in ['window', 'interval', 'autoRestore'])).map(key, 'spec.backup.' + key +
-        '\\n').join('') : '') + ('restore' in one.spec ? one.spec['restore'].filter(key, !(key in ['source',
-        'clusterId', 'time', 'name', 'allowPartial'])).map(key, 'spec.restore.' + key + '\\n').join('') + ('source' in
-        one.spec['restore'] ? one.spec['restore']['source'].filter(key, !(key in ['bucket', 'prefix', 'endpoint',
-        'region', 'forcePathStyle', 'credentials', 'caSecretName', 'encryption'])).map(key, 'spec.restore.source.' + key
-        + '\\n').join('') + ('credentials' in one.spec['restore']['source'] ?
-        one.spec['restore']['source']['credentials'].filter(key, !(key in ['secretName', 'podIdentity',
-        'serviceAccountAnnotations'])).map(key, 'spec.restore.source.credentials.' + key + '\\n').join('') : '') +
-        ('encryption' in one.spec['restore']['source'] ? one.spec['restore']['source']['encryption'].filter(key, !(key
-        in ['type', 'kmsKeyId'])).map(key, 'spec.restore.source.encryption.' + key + '\\n').join('') : '') : '') : '') +
-        ('listeners' in one.spec ? one.spec['listeners'].map(item1, item1.filter(key, !(key in ['name', 'port', 'type',
-        'expose', 'tls', 'authentication', 'security', 'advertisedHost', 'advertisedPort', 'nodePort',
-        'serviceAnnotations', 'brokerServiceAnnotations', 'loadBalancerClass', 'loadBalancerSourceRanges',
-        'networkPolicyPeers'])).map(key, 'spec.listeners[].' + key + '\\n').join('') + ('expose' in item1 ?
-        item1['expose'].filter(key, !(key in ['type', 'hostTemplate', 'bootstrap', 'parentRefs',
-        'routeAnnotations'])).map(key, 'spec.listeners[].expose.' + key + '\\n').join('') + ('bootstrap' in
-        item1['expose'] ? item1['expose']['bootstrap'].filter(key, !(key in ['host', 'port'])).map(key,
-        'spec.listeners[].expose.bootstrap.' + key + '\\n').join('') : '') + ('parentRefs' in item1['expose'] ?
-        item1['expose']['parentRefs'].map(item2, item2.filter(key, !(key in ['name', 'namespace', 'sectionName', 'port',
-        'kind', 'group'])).map(key, 'spec.listeners[].expose.parentRefs[].' + key + '\\n').join('')).join('') : '') :
-        '') + ('tls' in item1 ? item1['tls'].filter(key, !(key in ['secretName', 'issuerRef', 'hosts'])).map(key,
-        'spec.listeners[].tls.' + key + '\\n').join('') + ('issuerRef' in item1['tls'] ?
-        item1['tls']['issuerRef'].filter(key, !(key in ['name', 'kind', 'group'])).map(key,
-        'spec.listeners[].tls.issuerRef.' + key + '\\n').join('') : '') : '') + ('authentication' in item1 ?
-        item1['authentication'].filter(key, !(key in ['mechanisms', 'oauth', 'certificates', 'plainWithoutTls',
-        'serviceAccounts'])).map(key, 'spec.listeners[].authentication.' + key + '\\n').join('') + ('oauth' in
-        item1['authentication'] ? item1['authentication']['oauth'].filter(key, !(key in ['issuer', 'audience',
-        'allowMissingAudience', 'usernameClaim', 'jwksUrl', 'proxyUrl', 'localUrl', 'authorities', 'jwks'])).map(key,
-        'spec.listeners[].authentication.oauth.' + key + '\\n').join('') : '') + ('certificates' in
-        item1['authentication'] ? item1['authentication']['certificates'].filter(key, !(key in ['mode', 'authorities',
-        'mappingRules'])).map(key, 'spec.listeners[].authentication.certificates.' + key + '\\n').join('') : '') +
-        ('serviceAccounts' in item1['authentication'] ? item1['authentication']['serviceAccounts'].filter(key, !(key in
-        [])).map(key, 'spec.listeners[].authentication.serviceAccounts.' + key + '\\n').join('') : '') : '') +
-        ('networkPolicyPeers' in item1 ? item1['networkPolicyPeers'].map(item2, item2.filter(key, !(key in
-        ['namespaceSelector', 'podSelector', 'ipBlock'])).map(key, 'spec.listeners[].networkPolicyPeers[].' + key +
-        '\\n').join('') + ('namespaceSelector' in item2 ? item2['namespaceSelector'].filter(key, !(key in
-        ['matchLabels', 'matchExpressions'])).map(key, 'spec.listeners[].networkPolicyPeers[].namespaceSelector.' + key
-        + '\\n').join('') + ('matchExpressions' in item2['namespaceSelector'] ?
-        item2['namespaceSelector']['matchExpressions'].map(item3, item3.filter(key, !(key in ['key', 'operator',
-        'values'])).map(key, 'spec.listeners[].networkPolicyPeers[].namespaceSelector.matchExpressions[].' + key +
-        '\\n').join('')).join('') : '') : '') + ('podSelector' in item2 ? item2['podSelector'].filter(key, !(key in
-        ['matchLabels', 'matchExpressions'])).map(key, 'spec.listeners[].networkPolicyPeers[].podSelector.' + key +
-        '\\n').join('') + ('matchExpressions' in item2['podSelector'] ?
-        item2['podSelector']['matchExpressions'].map(item3, item3.filter(key, !(key in ['key', 'operator',
-        'values'])).map(key, 'spec.listeners[].networkPolicyPeers[].podSelector.matchExpressions[].' + key +
-        '\\n').join('')).join('') : '') : '') + ('ipBlock' in item2 ? item2['ipBlock'].filter(key, !(key in ['cidr',
-        'except'])).map(key, 'spec.listeners[].networkPolicyPeers[].ipBlock.' + key + '\\n').join('') : '')).join('') :
-        '')).join('') : '') + ('http' in one.spec ? one.spec['http'].filter(key, !(key in ['port', 'tls', 'security',
-        'networkPolicyPeers'])).map(key, 'spec.http.' + key + '\\n').join('') + ('tls' in one.spec['http'] ?
-        one.spec['http']['tls'].filter(key, !(key in ['secretName', 'issuerRef', 'hosts'])).map(key, 'spec.http.tls.' +
-        key + '\\n').join('') + ('issuerRef' in one.spec['http']['tls'] ?
-        one.spec['http']['tls']['issuerRef'].filter(key, !(key in ['name', 'kind', 'group'])).map(key,
-        'spec.http.tls.issuerRef.' + key + '\\n').join('') : '') : '') + ('networkPolicyPeers' in one.spec['http'] ?
-        one.spec['http']['networkPolicyPeers'].map(item1, item1.filter(key, !(key in ['namespaceSelector',
-        'podSelector', 'ipBlock'])).map(key, 'spec.http.networkPolicyPeers[].' + key + '\\n').join('') +
-        ('namespaceSelector' in item1 ? item1['namespaceSelector'].filter(key, !(key in ['matchLabels',
-        'matchExpressions'])).map(key, 'spec.http.networkPolicyPeers[].namespaceSelector.' + key + '\\n').join('') +
-        ('matchExpressions' in item1['namespaceSelector'] ? item1['namespaceSelector']['matchExpressions'].map(item2,
-        item2.filter(key, !(key in ['key', 'operator', 'values'])).map(key,
-        'spec.http.networkPolicyPeers[].namespaceSelector.matchExpressions[].' + key + '\\n').join('')).join('') : '') :
-        '') + ('podSelector' in item1 ? item1['podSelector'].filter(key, !(key in ['matchLabels',
-        'matchExpressions'])).map(key, 'spec.http.networkPolicyPeers[].podSelector.' + key + '\\n').join('') +
-        ('matchExpressions' in item1['podSelector'] ? item1['podSelector']['matchExpressions'].map(item2,
-        item2.filter(key, !(key in ['key', 'operator', 'values'])).map(key,
-        'spec.http.networkPolicyPeers[].podSelector.matchExpressions[].' + key + '\\n').join('')).join('') : '') : '') +
-        ('ipBlock' in item1 ? item1['ipBlock'].filter(key, !(key in ['cidr', 'except'])).map(key,
-        'spec.http.networkPolicyPeers[].ipBlock.' + key + '\\n').join('') : '')).join('') : '') : '') + ('console' in
-        one.spec ? one.spec['console'].filter(key, !(key in ['listener', 'anonymous', 'readOnly', 'tls', 'plaintext',
-        'hosts', 'basePath', 'idleTimeoutSeconds', 'schemaRegistry', 'networkPolicyPeers', 'resources'])).map(key,
-        'spec.console.' + key + '\\n').join('') + ('tls' in one.spec['console'] ? one.spec['console']['tls'].filter(key,
-        !(key in ['secretName', 'issuerRef', 'hosts'])).map(key, 'spec.console.tls.' + key + '\\n').join('') +
-        ('issuerRef' in one.spec['console']['tls'] ? one.spec['console']['tls']['issuerRef'].filter(key, !(key in
-        ['name', 'kind', 'group'])).map(key, 'spec.console.tls.issuerRef.' + key + '\\n').join('') : '') : '') +
-        ('schemaRegistry' in one.spec['console'] ? one.spec['console']['schemaRegistry'].filter(key, !(key in ['url',
-        'secretName'])).map(key, 'spec.console.schemaRegistry.' + key + '\\n').join('') : '') + ('networkPolicyPeers' in
-        one.spec['console'] ? one.spec['console']['networkPolicyPeers'].map(item1, item1.filter(key, !(key in
-        ['namespaceSelector', 'podSelector'])).map(key, 'spec.console.networkPolicyPeers[].' + key + '\\n').join('') +
-        ('namespaceSelector' in item1 ? item1['namespaceSelector'].filter(key, !(key in ['matchLabels',
-        'matchExpressions'])).map(key, 'spec.console.networkPolicyPeers[].namespaceSelector.' + key + '\\n').join('') +
-        ('matchExpressions' in item1['namespaceSelector'] ? item1['namespaceSelector']['matchExpressions'].map(item2,
-        item2.filter(key, !(key in ['key', 'operator', 'values'])).map(key,
-        'spec.console.networkPolicyPeers[].namespaceSelector.matchExpressions[].' + key + '\\n').join('')).join('') :
-        '') : '') + ('podSelector' in item1 ? item1['podSelector'].filter(key, !(key in ['matchLabels',
-        'matchExpressions'])).map(key, 'spec.console.networkPolicyPeers[].podSelector.' + key + '\\n').join('') +
-        ('matchExpressions' in item1['podSelector'] ? item1['podSelector']['matchExpressions'].map(item2,
-        item2.filter(key, !(key in ['key', 'operator', 'values'])).map(key,
-        'spec.console.networkPolicyPeers[].podSelector.matchExpressions[].' + key + '\\n').join('')).join('') : '') :
-        '')).join('') : '') + ('resources' in one.spec['console'] ? one.spec['console']['resources'].filter(key, !(key
-        in ['requests', 'limits'])).map(key, 'spec.console.resources.' + key + '\\n').join('') + ('requests' in
-        one.spec['console']['resources'] ? one.spec['console']['resources']['requests'].filter(key, !(key in ['cpu',
-        'memory', 'ephemeral-storage'])).map(key, 'spec.console.resources.requests.' + key + '\\n').join('') : '') +
-        ('limits' in one.spec['console']['resources'] ? one.spec['console']['resources']['limits'].filter(key, !(key in
-        ['cpu', 'memory', 'ephemeral-storage'])).map(key, 'spec.console.resources.limits.' + key + '\\n').join('') : '')
-        : '') : '') + ('authorization' in one.spec ? one.spec['authorization'].filter(key, !(key in ['mode',
-        'superUsers'])).map(key, 'spec.authorization.' + key + '\\n').join('') : '') + ('rack' in one.spec ?
-        one.spec['rack'].filter(key, !(key in ['topologyKey'])).map(key, 'spec.rack.' + key + '\\n').join('') : '') +
-        ('imagePullSecrets' in one.spec ? one.spec['imagePullSecrets'].map(item1, item1.filter(key, !(key in
-        ['name'])).map(key, 'spec.imagePullSecrets[].' + key + '\\n').join('')).join('') : '') + ('resources' in
-        one.spec ? one.spec['resources'].filter(key, !(key in ['requests', 'limits'])).map(key, 'spec.resources.' + key
-        + '\\n').join('') + ('requests' in one.spec['resources'] ? one.spec['resources']['requests'].filter(key, !(key
-        in ['cpu', 'memory', 'ephemeral-storage'])).map(key, 'spec.resources.requests.' + key + '\\n').join('') : '') +
-        ('limits' in one.spec['resources'] ? one.spec['resources']['limits'].filter(key, !(key in ['cpu', 'memory',
-        'ephemeral-storage'])).map(key, 'spec.resources.limits.' + key + '\\n').join('') : '') : '') + ('affinity' in
-        one.spec ? one.spec['affinity'].filter(key, !(key in ['nodeAffinity', 'podAffinity',
-        'podAntiAffinity'])).map(key, 'spec.affinity.' + key + '\\n').join('') + ('nodeAffinity' in one.spec['affinity']
-        ? one.spec['affinity']['nodeAffinity'].filter(key, !(key in ['requiredDuringSchedulingIgnoredDuringExecution',
-        'preferredDuringSchedulingIgnoredDuringExecution'])).map(key, 'spec.affinity.nodeAffinity.' + key +
-        '\\n').join('') + ('requiredDuringSchedulingIgnoredDuringExecution' in one.spec['affinity']['nodeAffinity'] ?
-        one.spec['affinity']['nodeAffinity']['requiredDuringSchedulingIgnoredDuringExecution'].filter(key, !(key in
-        ['nodeSelectorTerms'])).map(key, 'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.' +
-        key + '\\n').join('') + ('nodeSelectorTerms' in
-        one.spec['affinity']['nodeAffinity']['requiredDuringSchedulingIgnoredDuringExecution'] ?
-        one.spec['affinity']['nodeAffinity']['requiredDuringSchedulingIgnoredDuringExecution']['nodeSelectorTerms'].map\
-        (item1, item1.filter(key, !(key in ['matchExpressions', 'matchFields'])).map(key,
-        'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[].' + key +
-        '\\n').join('') + ('matchExpressions' in item1 ? item1['matchExpressions'].map(item2, item2.filter(key, !(key in
-        ['key', 'operator', 'values'])).map(key,
-        'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[].matchExpressions\
-        [].' + key + '\\n').join('')).join('') : '') + ('matchFields' in item1 ? item1['matchFields'].map(item2,
-        item2.filter(key, !(key in ['key', 'operator', 'values'])).map(key,
-        'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[].matchFields[].' +
-        key + '\\n').join('')).join('') : '')).join('') : '') : '') + ('preferredDuringSchedulingIgnoredDuringExecution'
-        in one.spec['affinity']['nodeAffinity'] ?
-        one.spec['affinity']['nodeAffinity']['preferredDuringSchedulingIgnoredDuringExecution'].map(item1,
-        item1.filter(key, !(key in ['weight', 'preference'])).map(key,
-        'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].' + key + '\\n').join('') +
-        ('preference' in item1 ? item1['preference'].filter(key, !(key in ['matchExpressions', 'matchFields'])).map(key,
-        'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].preference.' + key +
-        '\\n').join('') + ('matchExpressions' in item1['preference'] ?
-        item1['preference']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key', 'operator',
-        'values'])).map(key,
-        'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].preference.matchExpressions[].' +
-        key + '\\n').join('')).join('') : '') + ('matchFields' in item1['preference'] ?
-        item1['preference']['matchFields'].map(item2, item2.filter(key, !(key in ['key', 'operator',
-        'values'])).map(key,
-        'spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[].preference.matchFields[].' + key +
-        '\\n').join('')).join('') : '') : '')).join('') : '') : '') + ('podAffinity' in one.spec['affinity'] ?
-        one.spec['affinity']['podAffinity'].filter(key, !(key in ['requiredDuringSchedulingIgnoredDuringExecution',
-        'preferredDuringSchedulingIgnoredDuringExecution'])).map(key, 'spec.affinity.podAffinity.' + key +
-        '\\n').join('') + ('requiredDuringSchedulingIgnoredDuringExecution' in one.spec['affinity']['podAffinity'] ?
-        one.spec['affinity']['podAffinity']['requiredDuringSchedulingIgnoredDuringExecution'].map(item1,
-        item1.filter(key, !(key in ['topologyKey', 'labelSelector', 'namespaces', 'namespaceSelector', 'matchLabelKeys',
-        'mismatchLabelKeys'])).map(key, 'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].' +
-        key + '\\n').join('') + ('labelSelector' in item1 ? item1['labelSelector'].filter(key, !(key in ['matchLabels',
-        'matchExpressions'])).map(key,
-        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector.' + key +
-        '\\n').join('') + ('matchExpressions' in item1['labelSelector'] ?
-        item1['labelSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key', 'operator',
-        'values'])).map(key,
-        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector.matchExpressions[].' +
-        key + '\\n').join('')).join('') : '') : '') + ('namespaceSelector' in item1 ?
-        item1['namespaceSelector'].filter(key, !(key in ['matchLabels', 'matchExpressions'])).map(key,
-        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector.' + key +
-        '\\n').join('') + ('matchExpressions' in item1['namespaceSelector'] ?
-        item1['namespaceSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key', 'operator',
-        'values'])).map(key,
-        'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector.matchExpressions[\
-        ].' + key + '\\n').join('')).join('') : '') : '')).join('') : '') +
-        ('preferredDuringSchedulingIgnoredDuringExecution' in one.spec['affinity']['podAffinity'] ?
-        one.spec['affinity']['podAffinity']['preferredDuringSchedulingIgnoredDuringExecution'].map(item1,
-        item1.filter(key, !(key in ['weight', 'podAffinityTerm'])).map(key,
-        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].' + key + '\\n').join('') +
-        ('podAffinityTerm' in item1 ? item1['podAffinityTerm'].filter(key, !(key in ['topologyKey', 'labelSelector',
-        'namespaces', 'namespaceSelector', 'matchLabelKeys', 'mismatchLabelKeys'])).map(key,
-        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.' + key +
-        '\\n').join('') + ('labelSelector' in item1['podAffinityTerm'] ?
-        item1['podAffinityTerm']['labelSelector'].filter(key, !(key in ['matchLabels', 'matchExpressions'])).map(key,
-        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector.' +
-        key + '\\n').join('') + ('matchExpressions' in item1['podAffinityTerm']['labelSelector'] ?
-        item1['podAffinityTerm']['labelSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key',
-        'operator', 'values'])).map(key,
-        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector.matc\
-        hExpressions[].' + key + '\\n').join('')).join('') : '') : '') + ('namespaceSelector' in
-        item1['podAffinityTerm'] ? item1['podAffinityTerm']['namespaceSelector'].filter(key, !(key in ['matchLabels',
-        'matchExpressions'])).map(key,
-        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector.'
-        + key + '\\n').join('') + ('matchExpressions' in item1['podAffinityTerm']['namespaceSelector'] ?
-        item1['podAffinityTerm']['namespaceSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key',
-        'operator', 'values'])).map(key,
-        'spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelector.\
-        matchExpressions[].' + key + '\\n').join('')).join('') : '') : '') : '')).join('') : '') : '') +
-        ('podAntiAffinity' in one.spec['affinity'] ? one.spec['affinity']['podAntiAffinity'].filter(key, !(key in
-        ['requiredDuringSchedulingIgnoredDuringExecution', 'preferredDuringSchedulingIgnoredDuringExecution'])).map(key,
-        'spec.affinity.podAntiAffinity.' + key + '\\n').join('') + ('requiredDuringSchedulingIgnoredDuringExecution' in
-        one.spec['affinity']['podAntiAffinity'] ?
-        one.spec['affinity']['podAntiAffinity']['requiredDuringSchedulingIgnoredDuringExecution'].map(item1,
-        item1.filter(key, !(key in ['topologyKey', 'labelSelector', 'namespaces', 'namespaceSelector', 'matchLabelKeys',
-        'mismatchLabelKeys'])).map(key,
-        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].' + key + '\\n').join('') +
-        ('labelSelector' in item1 ? item1['labelSelector'].filter(key, !(key in ['matchLabels',
-        'matchExpressions'])).map(key,
-        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector.' + key +
-        '\\n').join('') + ('matchExpressions' in item1['labelSelector'] ?
-        item1['labelSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key', 'operator',
-        'values'])).map(key,
-        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].labelSelector.matchExpressions[\
-        ].' + key + '\\n').join('')).join('') : '') : '') + ('namespaceSelector' in item1 ?
-        item1['namespaceSelector'].filter(key, !(key in ['matchLabels', 'matchExpressions'])).map(key,
-        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector.' + key +
-        '\\n').join('') + ('matchExpressions' in item1['namespaceSelector'] ?
-        item1['namespaceSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key', 'operator',
-        'values'])).map(key,
-        'spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector.matchExpressi\
-        ons[].' + key + '\\n').join('')).join('') : '') : '')).join('') : '') +
-        ('preferredDuringSchedulingIgnoredDuringExecution' in one.spec['affinity']['podAntiAffinity'] ?
-        one.spec['affinity']['podAntiAffinity']['preferredDuringSchedulingIgnoredDuringExecution'].map(item1,
-        item1.filter(key, !(key in ['weight', 'podAffinityTerm'])).map(key,
-        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].' + key + '\\n').join('') +
-        ('podAffinityTerm' in item1 ? item1['podAffinityTerm'].filter(key, !(key in ['topologyKey', 'labelSelector',
-        'namespaces', 'namespaceSelector', 'matchLabelKeys', 'mismatchLabelKeys'])).map(key,
-        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.' + key +
-        '\\n').join('') + ('labelSelector' in item1['podAffinityTerm'] ?
-        item1['podAffinityTerm']['labelSelector'].filter(key, !(key in ['matchLabels', 'matchExpressions'])).map(key,
-        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector.'
-        + key + '\\n').join('') + ('matchExpressions' in item1['podAffinityTerm']['labelSelector'] ?
-        item1['podAffinityTerm']['labelSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key',
-        'operator', 'values'])).map(key,
-        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.labelSelector.\
-        matchExpressions[].' + key + '\\n').join('')).join('') : '') : '') + ('namespaceSelector' in
-        item1['podAffinityTerm'] ? item1['podAffinityTerm']['namespaceSelector'].filter(key, !(key in ['matchLabels',
-        'matchExpressions'])).map(key,
-        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelec\
-        tor.' + key + '\\n').join('') + ('matchExpressions' in item1['podAffinityTerm']['namespaceSelector'] ?
-        item1['podAffinityTerm']['namespaceSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key',
-        'operator', 'values'])).map(key,
-        'spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm.namespaceSelec\
-        tor.matchExpressions[].' + key + '\\n').join('')).join('') : '') : '') : '')).join('') : '') : '') : '') +
-        ('tolerations' in one.spec ? one.spec['tolerations'].map(item1, item1.filter(key, !(key in ['key', 'operator',
-        'value', 'effect', 'tolerationSeconds'])).map(key, 'spec.tolerations[].' + key + '\\n').join('')).join('') : '')
-        + ('topologySpreadConstraints' in one.spec ? one.spec['topologySpreadConstraints'].map(item1, item1.filter(key,
-        !(key in ['maxSkew', 'topologyKey', 'whenUnsatisfiable', 'labelSelector', 'matchLabelKeys', 'minDomains',
-        'nodeAffinityPolicy', 'nodeTaintsPolicy'])).map(key, 'spec.topologySpreadConstraints[].' + key + '\\n').join('')
-        + ('labelSelector' in item1 ? item1['labelSelector'].filter(key, !(key in ['matchLabels',
-        'matchExpressions'])).map(key, 'spec.topologySpreadConstraints[].labelSelector.' + key + '\\n').join('') +
-        ('matchExpressions' in item1['labelSelector'] ? item1['labelSelector']['matchExpressions'].map(item2,
-        item2.filter(key, !(key in ['key', 'operator', 'values'])).map(key,
-        'spec.topologySpreadConstraints[].labelSelector.matchExpressions[].' + key + '\\n').join('')).join('') : '') :
-        '')).join('') : '') + ('podSecurityContext' in one.spec ? one.spec['podSecurityContext'].filter(key, !(key in
-        ['runAsUser', 'runAsGroup', 'fsGroup', 'supplementalGroups'])).map(key, 'spec.podSecurityContext.' + key +
-        '\\n').join('') : '') + ('env' in one.spec ? one.spec['env'].map(item1, item1.filter(key, !(key in ['name',
-        'value', 'valueFrom'])).map(key, 'spec.env[].' + key + '\\n').join('') + ('valueFrom' in item1 ?
-        item1['valueFrom'].filter(key, !(key in ['secretKeyRef', 'configMapKeyRef', 'fieldRef'])).map(key,
-        'spec.env[].valueFrom.' + key + '\\n').join('') + ('secretKeyRef' in item1['valueFrom'] ?
-        item1['valueFrom']['secretKeyRef'].filter(key, !(key in ['name', 'key', 'optional'])).map(key,
-        'spec.env[].valueFrom.secretKeyRef.' + key + '\\n').join('') : '') + ('configMapKeyRef' in item1['valueFrom'] ?
-        item1['valueFrom']['configMapKeyRef'].filter(key, !(key in ['name', 'key', 'optional'])).map(key,
-        'spec.env[].valueFrom.configMapKeyRef.' + key + '\\n').join('') : '') + ('fieldRef' in item1['valueFrom'] ?
-        item1['valueFrom']['fieldRef'].filter(key, !(key in ['fieldPath'])).map(key, 'spec.env[].valueFrom.fieldRef.' +
-        key + '\\n').join('') : '') : '')).join('') : '') + ('volumes' in one.spec ? one.spec['volumes'].map(item1,
-        item1.filter(key, !(key in ['name', 'configMap', 'secret', 'emptyDir'])).map(key, 'spec.volumes[].' + key +
-        '\\n').join('') + ('configMap' in item1 ? item1['configMap'].filter(key, !(key in ['name', 'items',
-        'defaultMode', 'optional'])).map(key, 'spec.volumes[].configMap.' + key + '\\n').join('') + ('items' in
-        item1['configMap'] ? item1['configMap']['items'].map(item2, item2.filter(key, !(key in ['key',
-        'path'])).map(key, 'spec.volumes[].configMap.items[].' + key + '\\n').join('')).join('') : '') : '') + ('secret'
-        in item1 ? item1['secret'].filter(key, !(key in ['secretName', 'items', 'defaultMode', 'optional'])).map(key,
-        'spec.volumes[].secret.' + key + '\\n').join('') + ('items' in item1['secret'] ?
-        item1['secret']['items'].map(item2, item2.filter(key, !(key in ['key', 'path'])).map(key,
-        'spec.volumes[].secret.items[].' + key + '\\n').join('')).join('') : '') : '') + ('emptyDir' in item1 ?
-        item1['emptyDir'].filter(key, !(key in ['medium', 'sizeLimit'])).map(key, 'spec.volumes[].emptyDir.' + key +
-        '\\n').join('') : '')).join('') : '') + ('volumeMounts' in one.spec ? one.spec['volumeMounts'].map(item1,
-        item1.filter(key, !(key in ['name', 'mountPath', 'subPath', 'readOnly'])).map(key, 'spec.volumeMounts[].' + key
-        + '\\n').join('')).join('') : '') + ('sidecars' in one.spec ? one.spec['sidecars'].map(item1, item1.filter(key,
-        !(key in ['name', 'image', 'imagePullPolicy', 'command', 'args', 'env', 'ports', 'resources',
-        'volumeMounts'])).map(key, 'spec.sidecars[].' + key + '\\n').join('') + ('env' in item1 ?
-        item1['env'].map(item2, item2.filter(key, !(key in ['name', 'value', 'valueFrom'])).map(key,
-        'spec.sidecars[].env[].' + key + '\\n').join('') + ('valueFrom' in item2 ? item2['valueFrom'].filter(key, !(key
-        in ['secretKeyRef', 'configMapKeyRef', 'fieldRef'])).map(key, 'spec.sidecars[].env[].valueFrom.' + key +
-        '\\n').join('') + ('secretKeyRef' in item2['valueFrom'] ? item2['valueFrom']['secretKeyRef'].filter(key, !(key
-        in ['name', 'key', 'optional'])).map(key, 'spec.sidecars[].env[].valueFrom.secretKeyRef.' + key +
-        '\\n').join('') : '') + ('configMapKeyRef' in item2['valueFrom'] ?
-        item2['valueFrom']['configMapKeyRef'].filter(key, !(key in ['name', 'key', 'optional'])).map(key,
-        'spec.sidecars[].env[].valueFrom.configMapKeyRef.' + key + '\\n').join('') : '') + ('fieldRef' in
-        item2['valueFrom'] ? item2['valueFrom']['fieldRef'].filter(key, !(key in ['fieldPath'])).map(key,
-        'spec.sidecars[].env[].valueFrom.fieldRef.' + key + '\\n').join('') : '') : '')).join('') : '') + ('ports' in
-        item1 ? item1['ports'].map(item2, item2.filter(key, !(key in ['name', 'containerPort', 'protocol'])).map(key,
-        'spec.sidecars[].ports[].' + key + '\\n').join('')).join('') : '') + ('resources' in item1 ?
-        item1['resources'].filter(key, !(key in ['requests', 'limits'])).map(key, 'spec.sidecars[].resources.' + key +
-        '\\n').join('') + ('requests' in item1['resources'] ? item1['resources']['requests'].filter(key, !(key in
-        ['cpu', 'memory', 'ephemeral-storage'])).map(key, 'spec.sidecars[].resources.requests.' + key + '\\n').join('')
-        : '') + ('limits' in item1['resources'] ? item1['resources']['limits'].filter(key, !(key in ['cpu', 'memory',
-        'ephemeral-storage'])).map(key, 'spec.sidecars[].resources.limits.' + key + '\\n').join('') : '') : '') +
-        ('volumeMounts' in item1 ? item1['volumeMounts'].map(item2, item2.filter(key, !(key in ['name', 'mountPath',
-        'subPath', 'readOnly'])).map(key, 'spec.sidecars[].volumeMounts[].' + key + '\\n').join('')).join('') :
-        '')).join('') : '') + ('podDisruptionBudget' in one.spec ? one.spec['podDisruptionBudget'].filter(key, !(key in
-        ['enabled'])).map(key, 'spec.podDisruptionBudget.' + key + '\\n').join('') : '') + ('networkPolicy' in one.spec
-        ? one.spec['networkPolicy'].filter(key, !(key in ['enabled'])).map(key, 'spec.networkPolicy.' + key +
-        '\\n').join('') : '') + ('monitoring' in one.spec ? one.spec['monitoring'].filter(key, !(key in ['podMonitor',
-        'networkPolicyPeers'])).map(key, 'spec.monitoring.' + key + '\\n').join('') + ('podMonitor' in
-        one.spec['monitoring'] ? one.spec['monitoring']['podMonitor'].filter(key, !(key in ['enabled', 'labels',
-        'annotations'])).map(key, 'spec.monitoring.podMonitor.' + key + '\\n').join('') : '') + ('networkPolicyPeers' in
-        one.spec['monitoring'] ? one.spec['monitoring']['networkPolicyPeers'].map(item1, item1.filter(key, !(key in
-        ['namespaceSelector', 'podSelector', 'ipBlock'])).map(key, 'spec.monitoring.networkPolicyPeers[].' + key +
-        '\\n').join('') + ('namespaceSelector' in item1 ? item1['namespaceSelector'].filter(key, !(key in
-        ['matchLabels', 'matchExpressions'])).map(key, 'spec.monitoring.networkPolicyPeers[].namespaceSelector.' + key +
-        '\\n').join('') + ('matchExpressions' in item1['namespaceSelector'] ?
-        item1['namespaceSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key', 'operator',
-        'values'])).map(key, 'spec.monitoring.networkPolicyPeers[].namespaceSelector.matchExpressions[].' + key +
-        '\\n').join('')).join('') : '') : '') + ('podSelector' in item1 ? item1['podSelector'].filter(key, !(key in
-        ['matchLabels', 'matchExpressions'])).map(key, 'spec.monitoring.networkPolicyPeers[].podSelector.' + key +
-        '\\n').join('') + ('matchExpressions' in item1['podSelector'] ?
-        item1['podSelector']['matchExpressions'].map(item2, item2.filter(key, !(key in ['key', 'operator',
-        'values'])).map(key, 'spec.monitoring.networkPolicyPeers[].podSelector.matchExpressions[].' + key +
-        '\\n').join('')).join('') : '') : '') + ('ipBlock' in item1 ? item1['ipBlock'].filter(key, !(key in ['cidr',
-        'except'])).map(key, 'spec.monitoring.networkPolicyPeers[].ipBlock.' + key + '\\n').join('') : '')).join('') :
-        '') : '') + ('allowedNamespaces' in one.spec ? one.spec['allowedNamespaces'].filter(key, !(key in ['from',
-        'names', 'access', 'adoption', 'limits'])).map(key, 'spec.allowedNamespaces.' + key + '\\n').join('') +
-        ('access' in one.spec['allowedNamespaces'] ? one.spec['allowedNamespaces']['access'].map(item1,
-        item1.filter(key, !(key in ['namespaces', 'topics', 'groups', 'transactionalIds', 'allow'])).map(key,
-        'spec.allowedNamespaces.access[].' + key + '\\n').join('')).join('') : '') + ('adoption' in
-        one.spec['allowedNamespaces'] ? one.spec['allowedNamespaces']['adoption'].map(item1, item1.filter(key, !(key in
-        ['namespaces', 'topics'])).map(key, 'spec.allowedNamespaces.adoption[].' + key + '\\n').join('')).join('') : '')
-        + ('limits' in one.spec['allowedNamespaces'] ? one.spec['allowedNamespaces']['limits'].map(item1,
-        item1.filter(key, !(key in ['namespaces', 'topicPrefixes', 'maxPartitions', 'maxQuotas'])).map(key,
-        'spec.allowedNamespaces.limits[].' + key + '\\n').join('') + ('maxQuotas' in item1 ?
-        item1['maxQuotas'].filter(key, !(key in ['producerByteRate', 'consumerByteRate', 'requestPercentage',
-        'controllerMutationRate'])).map(key, 'spec.allowedNamespaces.limits[].maxQuotas.' + key + '\\n').join('') :
-        '')).join('') : '') : '') : request.kind.kind == 'Topic' ? one.spec.filter(key, !(key in ['clusterRef',
-        'topicName', 'partitions', 'replicationFactor', 'config', 'unmanagedConfig', 'deletionPolicy'])).map(key,
-        'spec.' + key + '\\n').join('') + ('clusterRef' in one.spec ? one.spec['clusterRef'].filter(key, !(key in
-        ['name', 'namespace'])).map(key, 'spec.clusterRef.' + key + '\\n').join('') : '') : request.kind.kind == 'User'
-        ? one.spec.filter(key, !(key in ['clusterRef', 'username', 'authentication', 'access', 'acls', 'quotas',
-        'secretName', 'secretMetadata', 'passwordSecretRef', 'passwordOverlapSeconds', 'listener',
-        'deletionPolicy'])).map(key, 'spec.' + key + '\\n').join('') + ('clusterRef' in one.spec ?
-        one.spec['clusterRef'].filter(key, !(key in ['name', 'namespace'])).map(key, 'spec.clusterRef.' + key +
-        '\\n').join('') : '') + ('authentication' in one.spec ? one.spec['authentication'].filter(key, !(key in
-        ['type'])).map(key, 'spec.authentication.' + key + '\\n').join('') : '') + ('access' in one.spec ?
-        one.spec['access'].map(item1, item1.filter(key, !(key in ['topics', 'groups', 'transactionalIds', 'roles',
-        'allow'])).map(key, 'spec.access[].' + key + '\\n').join('')).join('') : '') + ('acls' in one.spec ?
-        one.spec['acls'].map(item1, item1.filter(key, !(key in ['type', 'resource', 'operations', 'host'])).map(key,
-        'spec.acls[].' + key + '\\n').join('') + ('resource' in item1 ? item1['resource'].filter(key, !(key in ['type',
-        'name', 'patternType'])).map(key, 'spec.acls[].resource.' + key + '\\n').join('') : '')).join('') : '') +
-        ('quotas' in one.spec ? one.spec['quotas'].filter(key, !(key in ['producerByteRate', 'consumerByteRate',
-        'requestPercentage', 'controllerMutationRate'])).map(key, 'spec.quotas.' + key + '\\n').join('') : '') +
-        ('secretMetadata' in one.spec ? one.spec['secretMetadata'].filter(key, !(key in ['labels',
-        'annotations'])).map(key, 'spec.secretMetadata.' + key + '\\n').join('') : '') + ('passwordSecretRef' in
-        one.spec ? one.spec['passwordSecretRef'].filter(key, !(key in ['name', 'key'])).map(key,
-        'spec.passwordSecretRef.' + key + '\\n').join('') : '') : '').split('\\n'))"
+      expression: |-
+        (dyn(object).spec.map(key, !(key in variables.fields['spec']), 'spec' + '.' + key + '\n').join('') +
+        variables.children[?'spec'].orValue([]).map(child7, child7.key in dyn(object).spec,
+        (child7.path.endsWith('[]') ? dyn(object).spec[child7.key] : [dyn(object).spec[child7.key]]).map(item7,
+        item7.map(key, !(key in variables.fields[child7.path]), child7.path + '.' + key + '\n').join('') +
+        variables.children[?child7.path].orValue([]).map(child6, child6.key in item7,
+        (child6.path.endsWith('[]') ? item7[child6.key] : [item7[child6.key]]).map(item6,
+        item6.map(key, !(key in variables.fields[child6.path]), child6.path + '.' + key + '\n').join('') +
+        variables.children[?child6.path].orValue([]).map(child5, child5.key in item6,
+        (child5.path.endsWith('[]') ? item6[child5.key] : [item6[child5.key]]).map(item5,
+        item5.map(key, !(key in variables.fields[child5.path]), child5.path + '.' + key + '\n').join('') +
+        variables.children[?child5.path].orValue([]).map(child4, child4.key in item5,
+        (child4.path.endsWith('[]') ? item5[child4.key] : [item5[child4.key]]).map(item4,
+        item4.map(key, !(key in variables.fields[child4.path]), child4.path + '.' + key + '\n').join('') +
+        variables.children[?child4.path].orValue([]).map(child3, child3.key in item4,
+        (child3.path.endsWith('[]') ? item4[child3.key] : [item4[child3.key]]).map(item3,
+        item3.map(key, !(key in variables.fields[child3.path]), child3.path + '.' + key + '\n').join('') +
+        variables.children[?child3.path].orValue([]).map(child2, child2.key in item3,
+        (child2.path.endsWith('[]') ? item3[child2.key] : [item3[child2.key]]).map(item2,
+        item2.map(key, !(key in variables.fields[child2.path]), child2.path + '.' + key + '\n').join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).split('\n')
+    - name: stored
+      expression: |-
+        oldObject == null ? [] : (dyn(oldObject).spec.map(key, !(key in variables.fields['spec']), 'spec' + '.' + key + '\n').join('') +
+        variables.children[?'spec'].orValue([]).map(child7, child7.key in dyn(oldObject).spec,
+        (child7.path.endsWith('[]') ? dyn(oldObject).spec[child7.key] : [dyn(oldObject).spec[child7.key]]).map(item7,
+        item7.map(key, !(key in variables.fields[child7.path]), child7.path + '.' + key + '\n').join('') +
+        variables.children[?child7.path].orValue([]).map(child6, child6.key in item7,
+        (child6.path.endsWith('[]') ? item7[child6.key] : [item7[child6.key]]).map(item6,
+        item6.map(key, !(key in variables.fields[child6.path]), child6.path + '.' + key + '\n').join('') +
+        variables.children[?child6.path].orValue([]).map(child5, child5.key in item6,
+        (child5.path.endsWith('[]') ? item6[child5.key] : [item6[child5.key]]).map(item5,
+        item5.map(key, !(key in variables.fields[child5.path]), child5.path + '.' + key + '\n').join('') +
+        variables.children[?child5.path].orValue([]).map(child4, child4.key in item5,
+        (child4.path.endsWith('[]') ? item5[child4.key] : [item5[child4.key]]).map(item4,
+        item4.map(key, !(key in variables.fields[child4.path]), child4.path + '.' + key + '\n').join('') +
+        variables.children[?child4.path].orValue([]).map(child3, child3.key in item4,
+        (child3.path.endsWith('[]') ? item4[child3.key] : [item4[child3.key]]).map(item3,
+        item3.map(key, !(key in variables.fields[child3.path]), child3.path + '.' + key + '\n').join('') +
+        variables.children[?child3.path].orValue([]).map(child2, child2.key in item3,
+        (child2.path.endsWith('[]') ? item3[child2.key] : [item3[child2.key]]).map(item2,
+        item2.map(key, !(key in variables.fields[child2.path]), child2.path + '.' + key + '\n').join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).join('')).split('\n')
     - name: added
-      expression: variables.unknown[0].filter(path, !(path in variables.unknown[1]))
+      expression: variables.unknown.filter(path, path != '' && !(path in variables.stored))
   validations:
     - expression: size(variables.added) == 0
       message: spec has an unknown field

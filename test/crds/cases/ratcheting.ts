@@ -6,7 +6,7 @@ import { faultOf, objectOf, stored, write } from "../judge.ts";
 import type { Behaviour } from "./behaviour.ts";
 
 /** Takes anything, as a looser version of the definition might have. */
-const loose = {
+export const loose = {
   type: "object",
   properties: {
     spec: { type: "object", "x-kubernetes-preserve-unknown-fields": true },
