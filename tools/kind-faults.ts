@@ -1,9 +1,11 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { promisify } from "node:util";
+import { hasExited } from "#testing/processes.ts";
 import { until, type WaitOptions } from "#testing/until.ts";
 
 const WRITER = "tidemark-writer";
+const CLUSTER = "cluster.tidemark.dev/quickstart";
 const TOPIC = "cities";
 const BOOTSTRAP = "quickstart-bootstrap:9092";
 const LINE_EVERY_MS = 5;
@@ -21,37 +23,83 @@ export interface FaultOptions {
 
 type Kubectl = (...args: string[]) => Promise<string>;
 
-/** What is done to the quickstart's Cluster, by means that every Kubernetes has. */
-const faults = (kubectl: Kubectl, namespace: string): readonly { readonly what: string; act(): Promise<unknown> }[] => [
-  {
-    what: "a broker is killed",
-    act: () => kubectl("delete", "pod", "quickstart-broker-0", "--grace-period=0", "--force"),
-  },
-  {
-    what: "both pods of the operator are killed",
-    act: () =>
-      kubectl(
-        ...["--namespace", namespace, "delete", "pod", "--grace-period=0", "--force"],
-        "--selector=app.kubernetes.io/component=operator",
-      ),
-  },
-  {
-    what: "all brokers are restarted",
-    async act() {
-      const before = new Set(await brokers(kubectl));
-      const annotation = `tidemark.dev/restarted-at=${new Date().toISOString()}`;
-      await kubectl("annotate", "cluster.tidemark.dev/quickstart", "--overwrite", annotation);
-      await until("all brokers are new", async () => (await brokers(kubectl)).every((uid) => !before.has(uid)), WAIT);
-    },
-  },
-];
-
 export const BROKER_SELECTOR = "--selector=tidemark.dev/cluster=quickstart,app.kubernetes.io/component=broker";
 
-/** The uids of the brokers' pods. */
-const brokers = async (kubectl: Kubectl): Promise<string[]> => {
-  return (await kubectl("get", "pods", BROKER_SELECTOR, "--output=jsonpath={.items[*].metadata.uid}")).split(" ");
-};
+interface Fault {
+  readonly what: string;
+  /** The flags of `kubectl get pods` that select the pods that the fault replaces. */
+  readonly pods: readonly string[];
+  /** The arguments of kubectl. */
+  readonly command: readonly string[];
+}
+
+/** Faults that need only kubectl. */
+function faults(operatorNamespace: string): Fault[] {
+  const kill = (what: string, pods: string[]): Fault => ({
+    what,
+    pods,
+    command: ["delete", "pods", ...pods, "--grace-period=0", "--force"],
+  });
+  const annotation = `tidemark.dev/restarted-at=${new Date().toISOString()}`;
+  return [
+    kill("a broker is killed", ["--field-selector=metadata.name=quickstart-broker-0"]),
+    kill("both pods of the operator are killed", [
+      `--namespace=${operatorNamespace}`,
+      "--selector=app.kubernetes.io/component=operator",
+    ]),
+    {
+      what: "all brokers are restarted",
+      pods: [BROKER_SELECTOR],
+      command: ["annotate", CLUSTER, "--overwrite", annotation],
+    },
+  ];
+}
+
+export interface Pod {
+  readonly metadata: { readonly uid: string };
+  readonly status: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
+}
+
+/** Whether each pod of `before` has a replacement that is Ready. */
+export const areReplaced = (before: readonly Pod[], now: readonly Pod[]): boolean =>
+  now.length === before.length &&
+  now.every(
+    ({ metadata, status }) =>
+      before.every((old) => old.metadata.uid !== metadata.uid) &&
+      status.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True"),
+  );
+
+/** Runs the CLI in the broker that every fault of a broker replaces. */
+const tidemark = (kubectl: Kubectl, ...args: string[]): Promise<string> =>
+  kubectl("exec", "quickstart-broker-0", "--", "tidemark", ...args, "--bootstrap", BOOTSTRAP);
+
+async function isInSync(kubectl: Kubectl): Promise<boolean> {
+  const { partitions } = JSON.parse(await tidemark(kubectl, "topics", "show", TOPIC, "--json")) as {
+    partitions: { isr: number[]; replicas: number[] }[];
+  };
+  return partitions.length > 0 && partitions.every(({ isr, replicas }) => isr.length === replicas.length);
+}
+
+/**
+ * Injects a fault, and waits for the recovery. A condition stays True until the operator notices the fault, and for as
+ * long as no operator runs. So the condition is read last, after the pods, the controller and the brokers.
+ */
+async function injectAndRecover(kubectl: Kubectl, fault: Fault): Promise<void> {
+  const pods = async (): Promise<Pod[]> =>
+    (JSON.parse(await kubectl("get", "pods", ...fault.pods, "--output=json")) as { items: Pod[] }).items;
+  const wait = (what: string, probe: () => Promise<unknown>): Promise<unknown> =>
+    until(`${fault.what}: waiting until ${what}`, probe, { ...WAIT, retriesErrors: true });
+  const before = await pods();
+  if (before.length === 0) throw new Error(`no pod matches ${fault.pods.join(" ")}`);
+  await kubectl(...fault.command);
+  await wait("the new pods are Ready", async () => areReplaced(before, await pods()));
+  // Only an active controller creates a topic.
+  const probe = `probe-${Date.now().toString(36)}`;
+  await wait("a topic is created", () => tidemark(kubectl, "topics", "create", probe, "--if-not-exists"));
+  await wait("the topic is deleted", () => tidemark(kubectl, "topics", "delete", probe, "--if-exists"));
+  await wait("the brokers report every replica in sync", () => isInSync(kubectl));
+  await kubectl("wait", "--for=condition=FullyReplicated", "--timeout=5m", CLUSTER);
+}
 
 /** How many of the lines `RUN-0`, `RUN-1`, … were not read, and how many too often. Lines of others do not count. */
 export function misread(
@@ -75,32 +123,31 @@ export async function hurt(options: FaultOptions, say: (line: string) => void): 
     const { stdout } = await promisify(execFile)("kubectl", [...config, ...args], { maxBuffer: OUTPUT_BYTES_MAX });
     return stdout;
   };
-  const isWhole = async (): Promise<boolean> => {
-    const path = '--output=jsonpath={.status.conditions[?(@.type=="FullyReplicated")].status}';
-    return (await kubectl("get", "cluster.tidemark.dev/quickstart", path)) === "True";
-  };
+  const consume = async (): Promise<string[]> => (await tidemark(kubectl, "consume", TOPIC)).split("\n");
   const run = Date.now().toString(36);
-  const client = ["run", WRITER, "--stdin", "--rm", "--quiet", "--restart=Never", `--image=${image}`];
+  const client = ["run", `${WRITER}-${run}`, "--stdin", "--rm", "--quiet", "--restart=Never", `--image=${image}`];
   const produce = ["--command", "--", "tidemark", "produce", TOPIC, "--bootstrap", BOOTSTRAP];
   const writer = spawn("kubectl", [...config, ...client, ...produce], { stdio: ["pipe", "ignore", "inherit"] });
   const ended = once(writer, "exit");
+  // The exit code reports a writer that has failed.
+  writer.stdin.on("error", () => {});
   let written = 0;
   const timer = setInterval(() => writer.stdin.write(`${run}-${written++}\n`), LINE_EVERY_MS);
   try {
-    for (const { what, act } of faults(kubectl, namespace)) {
-      await act();
-      await until("the Cluster is whole again", isWhole, WAIT);
-      say(`${what}: every replica is in sync again`);
+    // Until its pod runs, the lines only wait in a pipe, and a fault would hit no write.
+    const isWriting = async (): Promise<boolean> => (await consume()).includes(`${run}-0`);
+    await until("waiting for the writer's first record", isWriting, { ...WAIT, hasExited: () => hasExited(writer) });
+    for (const fault of faults(namespace)) {
+      await injectAndRecover(kubectl, fault);
+      say(`${fault.what}: every replica is in sync again`);
     }
   } finally {
     clearInterval(timer);
     writer.stdin.end();
   }
   const [code] = (await ended) as [number | null];
-  if (code !== 0) throw new Error(`the pod that wrote ended with ${code}`);
-  const inBroker = ["exec", "quickstart-broker-0", "--", "tidemark"];
-  const read = await kubectl(...inBroker, "consume", TOPIC, "--bootstrap", BOOTSTRAP);
-  const { lost, duplicated } = misread({ run, written }, read.split("\n"));
+  if (code !== 0) throw new Error(`the writer's pod exited with code ${code}`);
+  const { lost, duplicated } = misread({ run, written }, await consume());
   say(`${written} records written meanwhile: ${lost} lost, ${duplicated} duplicated`);
   if (lost + duplicated > 0) throw new Error("records were lost or duplicated");
 }

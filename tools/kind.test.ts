@@ -1,6 +1,6 @@
 import { PassThrough } from "node:stream";
 import { expect, test } from "@jest/globals";
-import { misread } from "./kind-faults.ts";
+import { areReplaced, misread, type Pod } from "./kind-faults.ts";
 import { isConfirmed, missingTools, steps } from "./kind.ts";
 
 const options = {
@@ -17,6 +17,22 @@ test("kind makes a cluster of three nodes, and has one of an earlier run again",
   const [create] = steps(options);
   expect(create?.input?.match(/role:/g)).toHaveLength(3);
   expect(commands({ isThere: true }).slice(0, 2)).toEqual(["kind export", "kind load"]);
+});
+
+test("a new cluster has kind's default node image, unless another is given", () => {
+  expect(steps(options)[0]?.args).not.toContain("--image");
+  expect(steps({ ...options, nodeImage: "node:1" })[0]?.args.join(" ")).toContain("--image node:1");
+});
+
+test("a fault is over only when each of its pods has a replacement that is Ready", () => {
+  const pod = (uid: string, status = "True"): Pod => ({
+    metadata: { uid },
+    status: { conditions: [{ type: "Ready", status }] },
+  });
+  const before = [pod("a"), pod("b")];
+  const unfinished = [before, [], [pod("c")], [pod("c"), pod("b")], [pod("c"), pod("d", "False")]];
+  expect(unfinished.filter((now) => areReplaced(before, now))).toEqual([]);
+  expect(areReplaced(before, [pod("c"), pod("d")])).toBe(true);
 });
 
 test("a cluster of another kind is used as it is, and only through its own kubeconfig", () => {

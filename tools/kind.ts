@@ -2,7 +2,8 @@
  * Tidemark on a Kubernetes of three nodes with kind: `node tools/kind.ts OUT.tar NAME:TAG`. It creates the cluster,
  * loads the image, installs the chart, applies the quickstart, sends a record through it and runs `helm test`.
  * Then it kills and restarts brokers and operator while records are written. With KUBECONFIG set that cluster is used:
- * unless it is a kind cluster, its nodes must be able to pull the image.
+ * unless it is a kind cluster, its nodes must be able to pull the image. NODE_IMAGE replaces kind's default
+ * node image.
  */
 import { existsSync } from "node:fs";
 import path from "node:path";
@@ -18,9 +19,14 @@ const NAME = "tidemark";
 const root = path.resolve(import.meta.dirname, "..");
 const quickstart = path.join(root, "examples", "quickstart.yaml");
 
+/** The control plane has no taint, so that each of the three brokers gets its own node. */
 const NODES = `kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
-nodes: [{ role: control-plane }, { role: worker }, { role: worker }]
+nodes:
+  - role: control-plane
+    kubeadmConfigPatches: ["{ kind: InitConfiguration, nodeRegistration: { taints: [] } }"]
+  - role: worker
+  - role: worker
 `;
 
 export interface Step {
@@ -44,6 +50,8 @@ export interface KindOptions {
   readonly isThere: boolean;
   /** The context of the user's kubeconfig. Every command names it, because the current context can change. */
   readonly context?: string | undefined;
+  /** The node image of a new cluster; empty for kind's default. */
+  readonly nodeImage?: string;
 }
 
 type Target = Pick<KindOptions, "kubeconfig" | "context">;
@@ -64,7 +72,7 @@ function clusterToLoad({ makesCluster, context, reference }: KindOptions): strin
 
 /** All that is run, in order. */
 export function steps(options: KindOptions): Step[] {
-  const { archive, reference, makesCluster, isThere } = options;
+  const { archive, reference, makesCluster, isThere, nodeImage = "" } = options;
   const config = flagsOf(options);
   const cluster = clusterToLoad(options);
   const colon = reference.lastIndexOf(":");
@@ -77,9 +85,10 @@ export function steps(options: KindOptions): Step[] {
   });
   const client = ["exec", "-i", "quickstart-broker-0", "--", "tidemark"];
   const bootstrap = ["--bootstrap", "quickstart-bootstrap:9092"];
+  const create = ["create", "cluster", "--name", NAME, ...(nodeImage === "" ? [] : ["--image", nodeImage])];
   const make: Step = isThere
     ? { command: "kind", args: ["export", "kubeconfig", "--name", NAME, ...config] }
-    : { command: "kind", args: ["create", "cluster", "--name", NAME, "--config", "-", ...config], input: NODES };
+    : { command: "kind", args: [...create, "--config", "-", ...config], input: NODES };
   const rollout: Step = {
     ...kubectl("get", "pods", BROKER_SELECTOR, "--output=jsonpath={.items[*].spec.containers[0].image}"),
     awaited: {
@@ -92,6 +101,8 @@ export function steps(options: KindOptions): Step[] {
     ...(cluster === undefined
       ? []
       : [{ command: "kind", args: ["load", "image-archive", archive, "--name", cluster] }]),
+    // A broker stays on the node of its volume, so every node must accept pods before the first broker is scheduled.
+    ...(makesCluster ? [kubectl("wait", "--for=condition=Ready", "--timeout=5m", "nodes", "--all")] : []),
     helm(
       "upgrade",
       "--install",
@@ -176,9 +187,14 @@ async function main(): Promise<void> {
   const makesCluster = given === "";
   const missing = missingTools(makesCluster, (process.env["PATH"] ?? "").split(path.delimiter));
   if (missing.length > 0) throw new Error(`install ${missing.join(", ")} first`);
-  let options: KindOptions = { archive, reference, makesCluster, isThere: false, ...(await chooseTarget(given)) };
+  const nodeImage = process.env["NODE_IMAGE"] ?? "";
+  const target = await chooseTarget(given);
+  let options: KindOptions = { archive, reference, makesCluster, nodeImage, isThere: false, ...target };
   if (clusterToLoad(options) !== undefined) options = await withBuiltImage(options, values);
   else print(`kind: the nodes must be able to pull ${reference}; to roll out a changed image, give it a new tag`);
+  if (nodeImage !== "" && (options.isThere || !makesCluster)) {
+    print("kind: NODE_IMAGE is ignored, because the cluster exists already");
+  }
   for (const { command, args, input = "", awaited } of steps(options)) {
     print(`${command} ${args.join(" ")}`);
     if (awaited === undefined) run(command, args, { input, stdio: ["pipe", "inherit", "inherit"] });

@@ -91,10 +91,12 @@ describe("the tutorial on Kubernetes", () => {
       ),
     ).toEqual([
       "kubectl exec -i quickstart-broker-0 -- node --input-type=module < examples/tutorial/crash.mjs",
+      expect.stringMatching(/^kubectl wait .*restartCount.* pod\/quickstart-broker-0$/),
+      "kubectl wait --for=condition=Ready --timeout=5m pod/quickstart-broker-0",
       "kubectl wait --for=condition=FullyReplicated --timeout=5m cluster.tidemark.dev/quickstart",
     ]);
     const faults = read("tools/kind-faults.ts");
-    expect(faults).toContain('"FullyReplicated"');
+    expect(faults).toContain("--for=condition=FullyReplicated");
   });
 
   test("calls tidemark with existing commands and options, for the resources of the example", () => {
