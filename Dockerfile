@@ -22,7 +22,7 @@ COPY package package
 COPY tools/image tools/image
 RUN node tools/image/stage.ts /stage
 
-FROM scratch
+FROM scratch AS production
 COPY --from=build /stage/system /
 COPY --from=build /stage/packages /
 COPY --from=build /stage/application /
@@ -34,3 +34,15 @@ EXPOSE 9092/tcp
 VOLUME /var/lib/tidemark
 HEALTHCHECK --interval=5s --timeout=10s --start-period=60s --retries=3 CMD ["/usr/local/bin/tidemark", "health"]
 ENTRYPOINT ["/usr/local/bin/node", "/app/dist/cli-container-main.js"]
+
+# The development image (`--target dev`) adds a shell, tools from Debian's packages, and Kafka's scripts.
+FROM build AS build-dev
+RUN node tools/image/stage.ts /stage-dev dev
+
+FROM production AS dev
+COPY --from=build-dev /stage-dev/dev /
+WORKDIR /
+ENTRYPOINT ["/usr/local/bin/entrypoint.sh"]
+
+# The last stage is the default target.
+FROM production

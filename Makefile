@@ -8,9 +8,9 @@ SEED ?= 1
 SEEDS ?= 1
 # For programs that choose a random seed unless SEED is set.
 GIVEN_SEED := $(if $(filter file,$(origin SEED)),,--seed $(SEED))
-IMAGE ?= docker.io/local/tidemark:$(shell sed -n 's/^  "version": "\(.*\)",/\1/p' package.json)
+IMAGE ?= docker.io/local/tidemark:$(shell sed -n 's/^  "version": "\(.*\)",/\1/p' package.json)$(IMAGE_SUFFIX)
 FROM ?= $(shell $(NODE) -p 'require("./test/compat/releases.ts").NEWEST_RELEASE')
-OUT ?= .cache/tidemark-image.tar
+OUT ?= .cache/tidemark-image$(IMAGE_SUFFIX).tar
 IMAGE_FLAGS = --arch "$(ARCH)" --builder "$(BUILDER)" --base "$(BASE_IMAGE)"
 # These targets and the processes that they start use the compile cache that `make setup` fills. Benchmarks and checks
 # of the package and the image do not, because they must start processes as users do.
@@ -75,8 +75,9 @@ sim: setup ## Run the simulator for SEEDS seeds, starting at SEED
 	@$(NODE) test/simulation/main.ts --seed $(SEED) --seeds $(SEEDS)
 
 .PHONY: image
-image: setup ## Build the container image as a tar file (IMAGE=name:tag, OUT=file, ARCH=amd64|arm64|both, BUILDER=docker)
-	@$(NODE) tools/image/build.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
+image: IMAGE_SUFFIX = $(if $(filter dev,$(VARIANT)),-dev)
+image: setup ## Build the image as a tar file (VARIANT=dev, IMAGE=name:tag, OUT=file, ARCH=amd64|arm64|both, BUILDER=docker)
+	@$(NODE) tools/image/build.ts $(OUT) $(IMAGE) --variant "$(VARIANT)" $(IMAGE_FLAGS)
 
 .PHONY: kind
 kind: setup ## Install the chart and quickstart on a three-node kind cluster, or on the cluster of KUBECONFIG

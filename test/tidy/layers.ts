@@ -458,7 +458,17 @@ const around: readonly Layer[] = [
   {
     path: "tools",
     // The chart's descriptions of metrics and resources are generated from their declarations.
-    may: ["common", "broker", "controller", "operator", "package/files", "package/components"],
+    // The development image has a link for each of Kafka's scripts.
+    may: [
+      "common",
+      "broker",
+      "controller",
+      "operator",
+      "package/bundle",
+      "package/files",
+      "package/components",
+      "cli/kafka-scripts/names",
+    ],
     hint: "packaging is generated from the code that it packs, and does not depend on tests",
   },
   {

@@ -7,13 +7,24 @@ import path from "node:path";
 import { parseArgs } from "node:util";
 import { type Built, builtFiles } from "../../package/files.ts";
 import { imageArchive } from "./archive.ts";
-import { type Architecture, ARCHITECTURES, architecturesOf, type Builder, builderFor, thisHost } from "./builders.ts";
+import {
+  type Architecture,
+  ARCHITECTURES,
+  architecturesOf,
+  type Builder,
+  builderFor,
+  thisHost,
+  type Variant,
+  variantOf,
+} from "./builders.ts";
 import { inTemporaryDirectory, print, run, runTarget } from "./commands.ts";
 import { crossBinaries } from "./cross-files.ts";
+import { devFiles } from "./dev/files.ts";
 import { hostBinaries, imageLayers } from "./layers.ts";
-import { RUNTIME_CONFIG } from "./runtime-config.ts";
+import { DEV_CONFIG, RUNTIME_CONFIG } from "./runtime-config.ts";
 
-const USAGE = "usage: node tools/image/build.ts OUT.tar NAME:TAG [--arch ARCH] [--builder BUILDER] [--base IMAGE]";
+const USAGE =
+  "usage: node tools/image/build.ts OUT.tar NAME:TAG [--variant dev] [--arch ARCH] [--builder BUILDER] [--base IMAGE]";
 const root = path.resolve(import.meta.dirname, "..", "..");
 
 /** The flags of every program that builds the image. An empty value selects the default. */
@@ -28,6 +39,8 @@ export interface ImageBuild {
   readonly reference: string;
   readonly architecture: Architecture;
   readonly builder: Builder;
+  /** By default `production`. */
+  readonly variant?: Variant;
   /** The Dockerfile's `BASE`; empty for its default. */
   readonly base: string;
   /** Whether to append the image's id to the tag, so that a changed image has a new name. */
@@ -55,10 +68,11 @@ async function buildDaemonless(build: ImageBuild): Promise<string> {
   const built = (bundled ??= await builtFiles(root));
   const isNative = ARCHITECTURES[architecture].cpu === process.arch;
   if (!isNative) print(`image: downloading Node, native add-ons and Debian's libraries for ${architecture}`);
+  const dev = build.variant === "dev" ? await devFiles(root, architecture) : undefined;
   const layers = await inTemporaryDirectory((directory) =>
-    imageLayers(root, built, isNative ? hostBinaries(root) : crossBinaries(root, architecture, directory)),
+    imageLayers(root, built, isNative ? hostBinaries(root) : crossBinaries(root, architecture, directory), dev),
   );
-  const config = { ...RUNTIME_CONFIG, Labels: labels() };
+  const config = { ...RUNTIME_CONFIG, ...(dev && DEV_CONFIG), Labels: labels() };
   const { pieces, id } = imageArchive({ referenceOf: (id) => referenceOf(build, id), architecture, config, layers });
   for (const piece of pieces) appendFileSync(build.out, piece);
   return id;
@@ -67,7 +81,7 @@ async function buildDaemonless(build: ImageBuild): Promise<string> {
 function buildDockerfile(build: ImageBuild): string {
   const { builder, reference } = build;
   const args = [
-    ...["--platform", `linux/${build.architecture}`, "--tag", reference],
+    ...["--platform", `linux/${build.architecture}`, "--target", build.variant ?? "production", "--tag", reference],
     ...(build.base === "" ? [] : ["--build-arg", `BASE=${build.base}`]),
     ...Object.entries(labels()).flatMap(([key, value]) => ["--label", `${key}=${value}`]),
   ];
@@ -103,10 +117,12 @@ export async function buildImage(build: ImageBuild): Promise<string> {
 }
 
 async function main(): Promise<void> {
-  const { values, positionals } = parseArgs({ options: BUILD_FLAGS, allowPositionals: true });
+  const options = { ...BUILD_FLAGS, variant: { type: "string", default: "" } } as const;
+  const { values, positionals } = parseArgs({ options, allowPositionals: true });
   const [out, reference] = positionals;
   if (out === undefined || reference === undefined) throw new Error(USAGE);
   const host = thisHost();
+  const variant = variantOf(values.variant);
   const architectures = architecturesOf(values.arch || host.cpu);
   const builds = architectures.map(
     (architecture): ImageBuild => ({
@@ -114,7 +130,8 @@ async function main(): Promise<void> {
       out: architectures.length === 1 ? out : `${out.replace(/\.tar$/, "")}-${architecture}.tar`,
       reference,
       architecture,
-      builder: builderFor(host, architecture, values.builder),
+      variant,
+      builder: builderFor(host, architecture, values.builder, variant),
       base: values.base,
     }),
   );

@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { architecturesOf, builderFor, type Engine, type Host } from "./builders.ts";
+import { architecturesOf, builderFor, type Engine, type Host, variantOf } from "./builders.ts";
 
 const mac = (...running: Engine[]): Host => ({
   cpu: "arm64",
@@ -23,6 +23,13 @@ test("Linux builds its own architecture without a daemon, and Debian builds both
   expect(builderFor(fedora, "amd64")).toBe("daemonless");
   expect(builderFor(fedora, "arm64")).toBe("podman");
   expect(builderFor({ ...fedora, isDebian: true }, "arm64")).toBe("daemonless");
+});
+
+test("the development image has Debian's packages, so other machines build it with the Dockerfile", () => {
+  expect(builderFor(fedora, "amd64", "", variantOf("dev"))).toBe("podman");
+  expect(builderFor({ ...fedora, isDebian: true }, "amd64", "", "dev")).toBe("daemonless");
+  expect(() => builderFor(fedora, "amd64", "daemonless", "dev")).toThrow("the development image needs Debian");
+  expect(() => variantOf("debug")).toThrow("VARIANT must be production or dev");
 });
 
 test("macOS uses Docker, else Podman, else says what to start", () => {

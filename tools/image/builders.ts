@@ -8,6 +8,10 @@ export const ARCHITECTURES = {
 } as const;
 export type Architecture = keyof typeof ARCHITECTURES;
 
+/** `dev` adds a shell and Kafka's scripts to `production`. The Dockerfile has a target of each name. */
+export const VARIANTS = ["production", "dev"] as const;
+export type Variant = (typeof VARIANTS)[number];
+
 const ENGINES = ["docker", "podman"] as const;
 export type Engine = (typeof ENGINES)[number];
 export type Builder = Engine | "daemonless";
@@ -43,13 +47,25 @@ export function architecturesOf(value: string): [Architecture, ...Architecture[]
   throw new Error(`ARCH must be amd64, arm64 or both, not "${value}"`);
 }
 
+/** Parses `VARIANT`. @throws Error for an unsupported value. */
+export function variantOf(value: string): Variant {
+  const variant = VARIANTS.find((name) => name === (value || "production"));
+  if (variant === undefined) throw new Error(`VARIANT must be production or dev, not "${value}"`);
+  return variant;
+}
+
 export const runningEngine = (host: Host): Engine | undefined => ENGINES.find((engine) => host.isRunning(engine));
 
 /**
  * The requested builder; by default the daemonless build where it works, else Docker, else Podman.
  * @throws Error that says what to install or start.
  */
-export function builderFor(host: Host, architecture: Architecture, requested = ""): Builder {
+export function builderFor(
+  host: Host,
+  architecture: Architecture,
+  requested = "",
+  variant: Variant = "production",
+): Builder {
   const engine = ENGINES.find((name) => name === requested);
   if (engine !== undefined) {
     if (host.isRunning(engine)) return engine;
@@ -59,8 +75,10 @@ export function builderFor(host: Host, architecture: Architecture, requested = "
     throw new Error(`BUILDER must be daemonless, docker or podman, not "${requested}"`);
   }
   const isNative = ARCHITECTURES[architecture].cpu === host.cpu;
-  if (host.hasGlibc && (isNative || host.isDebian)) return "daemonless";
-  const reason = `the daemonless build for ${architecture} needs ${isNative ? "Linux with glibc" : "Debian"}`;
+  const needsDebian = !isNative || variant === "dev";
+  if (host.hasGlibc && (!needsDebian || host.isDebian)) return "daemonless";
+  const image = variant === "dev" ? "the development image" : architecture;
+  const reason = `the daemonless build for ${image} needs ${needsDebian ? "Debian" : "Linux with glibc"}`;
   if (requested !== "") throw new Error(`${reason}: use BUILDER=docker or BUILDER=podman`);
   const running = runningEngine(host);
   if (running === undefined) throw new Error(`install and start Docker or Podman: ${reason}`);

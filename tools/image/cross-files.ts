@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFil
 import path from "node:path";
 import { type Architecture, ARCHITECTURES } from "./builders.ts";
 import { run } from "./commands.ts";
-import { describePackages } from "./debian-packages.ts";
+import { type DebianPackages, describePackages } from "./debian-packages.ts";
 import { librariesNeededBy } from "./elf.ts";
 import type { Binaries } from "./layers.ts";
 import { linuxOn, lockedPackages } from "./production-files.ts";
@@ -26,8 +26,12 @@ function downloadNpmPackage(
   run("tar", ["-xzf", file, "-C", into, "--strip-components=1"]);
 }
 
-/** Uses the machine's APT sources and keys, but separate package lists. Returns the .deb files. */
-function downloadDebianPackages(architecture: Architecture, directory: string): string[] {
+/** Downloads and unpacks packages. Uses the machine's APT sources and keys, but separate package lists. */
+export function downloadDebianPackages(
+  names: readonly string[],
+  architecture: Architecture,
+  directory: string,
+): { readonly unpacked: string; readonly described: DebianPackages } {
   mkdirSync(path.join(directory, "lists", "partial"), { recursive: true });
   writeFileSync(path.join(directory, "status"), "");
   const config = path.join(directory, "apt.conf");
@@ -42,17 +46,19 @@ Acquire::Languages "none";
 `,
   );
   run("apt-get", ["update", "-c", config]);
-  run("apt-get", ["download", "-c", config, ...LIBRARY_PACKAGES], { cwd: directory });
-  return readdirSync(directory)
+  run("apt-get", ["download", "-c", config, ...names], { cwd: directory });
+  const files = readdirSync(directory)
     .filter((name) => name.endsWith(".deb"))
     .sort()
     .map((name) => path.join(directory, name));
+  const unpacked = path.join(directory, "unpacked");
+  for (const file of files) run("dpkg-deb", ["--extract", file, unpacked]);
+  const statuses = files.map((file) => `${run("dpkg-deb", ["--field", file])}\nStatus: install ok installed\n`);
+  return { unpacked, described: describePackages(statuses, unpacked) };
 }
 
 function debianLibraries(architecture: Architecture, directory: string): LibrarySource {
-  const packages = downloadDebianPackages(architecture, directory);
-  const unpacked = path.join(directory, "unpacked");
-  for (const file of packages) run("dpkg-deb", ["--extract", file, unpacked]);
+  const { unpacked, described } = downloadDebianPackages(LIBRARY_PACKAGES, architecture, directory);
   const libraryDirectory = `/lib/${ARCHITECTURES[architecture].machine}-linux-gnu`;
   const fileOf = (name: string): string => {
     const file = ["", "usr"].map((prefix) => path.join(unpacked, prefix, libraryDirectory, name)).find(existsSync);
@@ -65,8 +71,7 @@ function debianLibraries(architecture: Architecture, directory: string): Library
       for (const file of files) for (const name of librariesNeededBy(readFileSync(file))) files.add(fileOf(name));
       return { files: [...files].slice(programs.length), directory: libraryDirectory };
     },
-    packagesOf: () =>
-      describePackages(packages.map((file) => `${run("dpkg-deb", ["--field", file])}\nStatus: install ok installed\n`)),
+    packagesOf: () => described,
   };
 }
 

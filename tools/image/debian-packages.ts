@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { readFileSync, realpathSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import type { Component } from "../../package/components.ts";
 import type { TarEntry } from "./tar.ts";
 
@@ -28,12 +28,14 @@ export function debianPackagesOf(files: readonly string[]): DebianPackages {
   return describePackages([...owners].sort().map((name) => dpkgQuery(["--status", name])));
 }
 
-/** Describes packages by their entries in dpkg's status file. Licences do not depend on the architecture. */
-export function describePackages(statuses: readonly string[]): DebianPackages {
+/** Describes packages by their entries in dpkg's status file. `root` is the directory into which they are unpacked. */
+export function describePackages(statuses: readonly string[], root = ""): DebianPackages {
   const found = statuses.map((status) => {
     const field = (key: string): string => new RegExp(`^${key}: (.*)$`, "m").exec(status)?.[1] ?? "";
     const name = field("Package");
-    const licence = readFileSync(`/usr/share/doc/${name}/copyright`, "utf8");
+    // The directory of GCC's libraries is a link to that of another package, which the machine has.
+    const copyright = `/usr/share/doc/${name}/copyright`;
+    const licence = readFileSync(existsSync(root + copyright) ? root + copyright : copyright, "utf8");
     const purl = `pkg:deb/debian/${name}@${encodeURIComponent(field("Version"))}?arch=${field("Architecture")}`;
     return {
       component: { name, version: field("Version"), licence: null, purl, texts: [licence] },

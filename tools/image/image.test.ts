@@ -8,7 +8,7 @@ import { imageArchive } from "./archive.ts";
 import { librariesNeededBy, loaderOf } from "./elf.ts";
 import { hostBinaries, imageLayers } from "./layers.ts";
 import { linuxOn, packageComponents, productionPackages } from "./production-files.ts";
-import { RUNTIME_CONFIG, SECOND_NS } from "./runtime-config.ts";
+import { DEV_CONFIG, RUNTIME_CONFIG, SECOND_NS } from "./runtime-config.ts";
 import { hostLibraries, type LibrarySource, systemFiles } from "./system-files.ts";
 import { tarOf, type TarEntry, withFolders } from "./tar.ts";
 
@@ -151,6 +151,11 @@ test("the image's user is not root, and any user can write the data directories"
     expect(entryAt(at)).toMatchObject({ uid: 65532, mode: 0o1777 });
 });
 
+test("the production image has no shell, and none of Kafka's scripts", () => {
+  const programs = entries.filter(({ path: at }) => /(?:^|\/)s?bin\/|\.sh$|kafka-scripts/.test(at));
+  expect(programs.map(({ path: at }) => at)).toEqual(["usr/local/bin/node", "usr/local/bin/tidemark"]);
+});
+
 test("the loader is at the path that Node names, even if ldd reports another path, as on Arch Linux", () => {
   const program = entryAt("usr/local/bin/node")?.content ?? Buffer.alloc(0);
   const { files, directory } = hostLibraries.resolve([node]);
@@ -188,7 +193,7 @@ test("the Dockerfile has the layers and the settings of the daemonless build", (
     "start-period": health.StartPeriod,
   });
   const flags = times.map(([name, durationNs]) => `--${name}=${durationNs / SECOND_NS}s`).join(" ");
-  expect(dockerfile.split("\nFROM scratch\n")[1]?.match(/^\w.*/gm)).toEqual([
+  expect(dockerfile.split("\nFROM scratch AS production\n")[1]?.match(/^\w.*/gm)).toEqual([
     ...Object.keys(layers).map((layer) => `COPY --from=build /stage/${layer} /`),
     `WORKDIR ${WorkingDir}`,
     `USER ${User}`,
@@ -197,5 +202,12 @@ test("the Dockerfile has the layers and the settings of the daemonless build", (
     `VOLUME ${Object.keys(Volumes).join(" ")}`,
     `HEALTHCHECK ${flags} --retries=${health.Retries} CMD ${list(health.Test.slice(1))}`,
     `ENTRYPOINT ${list(Entrypoint)}`,
+    "FROM build AS build-dev",
+    "RUN node tools/image/stage.ts /stage-dev dev",
+    "FROM production AS dev",
+    "COPY --from=build-dev /stage-dev/dev /",
+    `WORKDIR ${DEV_CONFIG.WorkingDir}`,
+    `ENTRYPOINT ${list(DEV_CONFIG.Entrypoint)}`,
+    "FROM production",
   ]);
 });

@@ -1,5 +1,6 @@
 import path from "node:path";
 import type { Built } from "../../package/files.ts";
+import type { DebianPackages } from "./debian-packages.ts";
 import { applicationEntries, billEntry, linuxOn, packageComponents, packageEntries } from "./production-files.ts";
 import { hostLibraries, type LibrarySource, systemFiles } from "./system-files.ts";
 import type { TarEntry } from "./tar.ts";
@@ -13,7 +14,9 @@ export interface Binaries {
   readonly libraries: LibrarySource;
 }
 
-export type Layers = Readonly<Record<"system" | "packages" | "application", readonly TarEntry[]>>;
+export type Layers = Readonly<Record<"system" | "packages" | "application", readonly TarEntry[]>> & {
+  readonly dev?: readonly TarEntry[];
+};
 
 export const hostBinaries = (root: string): Binaries => ({
   cpu: process.arch,
@@ -22,8 +25,12 @@ export const hostBinaries = (root: string): Binaries => ({
   libraries: hostLibraries,
 });
 
-/** All files of the image, for both builds. Layers that rarely change come first, so an upgrade pulls little. */
-export function imageLayers(root: string, built: Built, { cpu, node, packageRoot, libraries }: Binaries): Layers {
+/**
+ * All files of the image, for both builds. Layers that rarely change come first, so an upgrade pulls little.
+ * @param dev  The files of the development image, which become a layer on top of the production image's layers.
+ */
+export function imageLayers(root: string, built: Built, binaries: Binaries, dev?: DebianPackages): Layers {
+  const { cpu, node, packageRoot, libraries } = binaries;
   const packages = packageEntries(packageRoot, linuxOn(cpu));
   const addOns = packages
     .filter((entry) => entry.path.endsWith(".node"))
@@ -34,5 +41,6 @@ export function imageLayers(root: string, built: Built, { cpu, node, packageRoot
     system: system.entries,
     packages,
     application: [...applicationEntries(root, built), billEntry(root, components)],
+    ...(dev && { dev: [...dev.entries, billEntry(root, [...components, ...dev.components])] }),
   };
 }

@@ -27,3 +27,6 @@ export const RUNTIME_CONFIG = {
     Retries: 3,
   },
 } as const;
+
+/** The settings in which the development image differs. Scripts for Kafka's images use paths relative to `/`. */
+export const DEV_CONFIG = { WorkingDir: "/", Entrypoint: ["/usr/local/bin/entrypoint.sh"] } as const;

@@ -1,8 +1,10 @@
-/* Writes the image's layers for the Dockerfile, each into a subdirectory: `node tools/image/stage.ts DIRECTORY`. */
+/* Writes the image's layers for the Dockerfile, each into a subdirectory: `stage.ts DIRECTORY [VARIANT]`. */
 import { chmodSync, chownSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { builtFiles } from "../../package/files.ts";
+import { architecturesOf, variantOf } from "./builders.ts";
 import { runTarget } from "./commands.ts";
+import { devFiles } from "./dev/files.ts";
 import { hostBinaries, imageLayers } from "./layers.ts";
 import { type TarEntry, withFolders } from "./tar.ts";
 
@@ -17,10 +19,12 @@ function write(entry: TarEntry, file: string): void {
 }
 
 await runTarget("stage", async () => {
-  const directory = process.argv[2];
-  if (directory === undefined) throw new Error("usage: node tools/image/stage.ts DIRECTORY");
+  const [directory, variant = ""] = process.argv.slice(2);
+  if (directory === undefined) throw new Error("usage: node tools/image/stage.ts DIRECTORY [VARIANT]");
   const root = path.resolve(import.meta.dirname, "..", "..");
-  for (const [layer, entries] of Object.entries(imageLayers(root, await builtFiles(root), hostBinaries(root)))) {
+  const dev = variantOf(variant) === "dev" ? await devFiles(root, architecturesOf(process.arch)[0]) : undefined;
+  const layers = imageLayers(root, await builtFiles(root), hostBinaries(root), dev);
+  for (const [layer, entries] of Object.entries(layers)) {
     for (const entry of withFolders(entries)) write(entry, path.join(directory, layer, entry.path));
   }
 });

@@ -11,6 +11,8 @@ export interface TarEntry {
   readonly target?: string;
 }
 
+export const linkEntry = (path: string, target: string): TarEntry => ({ path, kind: "link", mode: 0o777, target });
+
 const BLOCK_BYTES = 512;
 const NAME_BYTES_MAX = 100;
 const PREFIX_BYTES_MAX = 155;
