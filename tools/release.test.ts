@@ -14,9 +14,19 @@ test("both architectures are published under the tag that the chart installs", (
   );
 });
 
+test("the development image is published under its own tag, from its own archives", () => {
+  const steps = pushSteps({ version: "1.0.0", registry: "r.io", architectures: ["arm64"] });
+  expect(steps.filter((step) => /^docker.*-dev/.test(step))).toEqual([
+    "docker load -i tidemark-1.0.0-image-dev-arm64.tar",
+    "docker push r.io/tidemark:1.0.0-dev-arm64",
+    "docker manifest create r.io/tidemark:1.0.0-dev r.io/tidemark:1.0.0-dev-arm64",
+    "docker manifest push r.io/tidemark:1.0.0-dev",
+  ]);
+});
+
 test("without a registry, no step publishes to a public default", () => {
   const pushes = pushSteps({ version: "1.0.0", registry: "", architectures: ["arm64"] }).filter((step) =>
     / (?:push|publish) /.test(step),
   );
-  expect(pushes.map((step) => step.includes("REGISTRY"))).toEqual([true, true, true, true, true]);
+  expect(pushes.map((step) => step.includes("REGISTRY"))).toEqual(Array(8).fill(true));
 });

@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 import { parseDocument } from "yaml";
 import { helmProgram } from "./helm.ts";
 import { BUILD_FLAGS, buildImage } from "./image/build.ts";
-import { type Architecture, architecturesOf, builderFor, thisHost } from "./image/builders.ts";
+import { type Architecture, architecturesOf, builderFor, thisHost, type Variant, VARIANTS } from "./image/builders.ts";
 import { inTemporaryDirectory, print, run, runTarget } from "./image/commands.ts";
 import { unpackImage } from "./image/unpack.ts";
 
@@ -27,25 +27,37 @@ const fileOf = ({ version }: Release, suffix: string): string => `tidemark-${ver
 export const isRegistry = (value: string): boolean =>
   /^(?=[^/]*[.:]|localhost(?:\/|$))[a-z0-9.-]+(?::\d+)?(?:\/[a-z0-9._-]+)*$/.test(value);
 
-/** Shell commands, to be run in the directory of the release. */
-export function pushSteps(release: Release): string[] {
-  const { version, architectures } = release;
-  const registry = release.registry || "REGISTRY";
-  const image = `${registry}/tidemark:${version}`;
-  const setRepository = release.registry === "" ? ` --set image.repository=${registry}/tidemark` : "";
+const suffixOf = (variant: Variant): string => (variant === "dev" ? "-dev" : "");
+const tagOf = ({ version }: Release, variant: Variant): string => `${version}${suffixOf(variant)}`;
+const archiveOf = (release: Release, variant: Variant, architecture: Architecture): string =>
+  fileOf(release, `image${suffixOf(variant)}-${architecture}.tar`);
+
+function imageSteps(release: Release, variant: Variant): string[] {
+  const { architectures } = release;
+  const tag = tagOf(release, variant);
+  const image = `${release.registry || "REGISTRY"}/tidemark:${tag}`;
   return [
-    "shasum -a 256 -c SHA256SUMS",
-    "# The images. Log in to the registry first. You can replace docker with podman.",
     ...architectures.flatMap((architecture) => [
-      `docker load -i ${fileOf(release, `image-${architecture}.tar`)}`,
+      `docker load -i ${archiveOf(release, variant, architecture)}`,
       ...(release.registry === ""
-        ? [`docker tag ${repositoryOf(release)}:${version}-${architecture} ${image}-${architecture}`]
+        ? [`docker tag ${repositoryOf(release)}:${tag}-${architecture} ${image}-${architecture}`]
         : []),
       `docker push ${image}-${architecture}`,
     ]),
     `docker manifest create ${image} ${architectures.map((architecture) => `${image}-${architecture}`).join(" ")}`,
     `# With Podman: podman manifest push --all ${image} docker://${image}`,
     `docker manifest push ${image}`,
+  ];
+}
+
+/** Shell commands, to be run in the directory of the release. */
+export function pushSteps(release: Release): string[] {
+  const registry = release.registry || "REGISTRY";
+  const setRepository = release.registry === "" ? ` --set image.repository=${registry}/tidemark` : "";
+  return [
+    "shasum -a 256 -c SHA256SUMS",
+    "# The images. Log in to the registry first. You can replace docker with podman.",
+    ...VARIANTS.flatMap((variant) => imageSteps(release, variant)),
     `# The chart. To install it: helm install tidemark oci://${registry}/charts/tidemark${setRepository}`,
     `helm push ${fileOf(release, "chart.tgz")} oci://${registry}/charts`,
     "# The npm package.",
@@ -103,10 +115,13 @@ async function main(): Promise<void> {
   const { version } = JSON.parse(readFileSync(path.join(root, "package.json"), "utf8"));
   const release: Release = { version, registry, architectures: architecturesOf(values.arch || "both") };
   const host = thisHost();
-  const builds = release.architectures.map((architecture) => ({
-    architecture,
-    builder: builderFor(host, architecture, values.builder),
-  }));
+  const builds = VARIANTS.flatMap((variant) =>
+    release.architectures.map((architecture) => ({
+      variant,
+      architecture,
+      builder: builderFor(host, architecture, values.builder, variant),
+    })),
+  );
   const helm = helmProgram();
   const directory = path.join(root, ".cache", "release");
   const partial = `${directory}.partial`;
@@ -115,8 +130,9 @@ async function main(): Promise<void> {
   await packChart(helm, release, partial);
   packNpm(release, partial);
   for (const build of builds) {
-    const out = path.join(partial, fileOf(release, `image-${build.architecture}.tar`));
-    await buildImage({ ...build, base, out, reference: `${repositoryOf(release)}:${version}-${build.architecture}` });
+    const out = path.join(partial, archiveOf(release, build.variant, build.architecture));
+    const reference = `${repositoryOf(release)}:${tagOf(release, build.variant)}-${build.architecture}`;
+    await buildImage({ ...build, base, out, reference });
     await copyImageSbom(out);
   }
   const steps = pushSteps(release).join("\n");
