@@ -50,8 +50,6 @@ export class DamagedRecords {
    */
   readonly overwritten = new Map<number, number>();
   readonly #records = new Map<number, DamagedRecord>();
-  /** The offsets that a fault has ever destroyed. A failed fsync destroys nothing: it leaves records unsynced. */
-  readonly #destroyed = new Set<number>();
   #end = 0;
 
   /** The process that leads or follows now was started after the last fault. */
@@ -68,18 +66,12 @@ export class DamagedRecords {
     for (const [place, id] of ids.entries()) {
       const offset = batch.baseOffset + place;
       this.#records.set(offset, { batch, id, isMissing: isMissing || this.isMissing(offset) });
-      if (isMissing) this.#destroyed.add(offset);
     }
     this.#end = Math.max(this.#end, batch.baseOffset + batch.count);
   }
 
   isMissing(offset: number): boolean {
     return this.#records.get(offset)?.isMissing === true;
-  }
-
-  wasDestroyed({ baseOffset, count }: MirroredBatch): boolean {
-    for (let offset = baseOffset; offset < baseOffset + count; offset++) if (this.#destroyed.has(offset)) return true;
-    return false;
   }
 
   /** The leader epoch of a missing record; undefined if the record is not missing. */

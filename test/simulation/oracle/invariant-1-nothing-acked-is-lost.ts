@@ -7,7 +7,7 @@ import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
 import { knowsDeletions } from "./invariant-1-deleted-stays-deleted.ts";
 import type { PermittedElection } from "./ledger.ts";
-import { holdersOf, noteSkip } from "./ledger-evidence.ts";
+import { holdersOf } from "./ledger-evidence.ts";
 import { noteLossyElection } from "./lossy-elections.ts";
 import { GONE } from "./record-names.ts";
 import { noteRecoveryTruncation } from "./recovery-truncations.ts";
@@ -156,10 +156,7 @@ function checkRemoved(
     return;
   }
   partition.goneIn[offset] = batch.leaderEpoch;
-  if (partition.destroyed.has(offset)) {
-    facts.counters.skippedRecords++;
-    return noteSkip(partition, { offset, leaderEpoch: batch.leaderEpoch });
-  }
+  if (partition.destroyed.has(offset)) return void facts.counters.skippedRecords++;
   if (partition.isDeletedAt(offset)) return;
   facts.fail(
     1,

@@ -1,7 +1,7 @@
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
-import type { Copies, Evidence, LedgerRecord, PermittedElection } from "./ledger.ts";
+import type { Evidence, LedgerRecord, PermittedElection } from "./ledger.ts";
 import { meaningOfBatch, meaningOfCoordinatorRecord } from "./record-meaning.ts";
 import { GONE } from "./record-names.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
@@ -39,21 +39,8 @@ export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, f
       if (record !== undefined) deleted.push(record);
     }
   }
-  // A mirror spans the writes that were lost after a failed fsync. StrandedCopies follows the copies after such a gap.
-  const damage = partition.damage.get(mirror.broker);
-  const gaps = batches.filter(({ isIntact }) => !isIntact);
-  const lostWriteAt = gaps.find((gap) => damage?.wasDestroyed(gap) === false)?.baseOffset ?? Number.POSITIVE_INFINITY;
-  for (const { offset, strandedOn, deletedBy } of deleted) {
-    const isStranded = offset > lostWriteAt && strandedOn?.has(mirror.broker) === true;
-    if (!isStranded) deletedBy.push(mirror.broker);
-  }
+  for (const { deletedBy } of deleted) deletedBy.push(mirror.broker);
   return deleted;
-}
-
-/** A replica has replaced a record with a placeholder at an administrator's request. The first replica decides. */
-export function noteSkip(partition: PartitionFacts, place: { offset: number; leaderEpoch: number }): void {
-  const record = partition.ledger.find(place);
-  if (record !== undefined) record.copiesAtSkip ??= copiesOf(partition, record);
 }
 
 /** The brokers whose files hold an intact copy, whether or not they are running or in sync. */
@@ -72,11 +59,6 @@ function extendersOf({ row, mirrors }: PartitionFacts, { offset, leaderEpoch, st
   return row!.replicas.filter((broker) => strandedOn?.has(broker) === true);
 }
 
-const copiesOf = (partition: PartitionFacts, record: LedgerRecord): Copies => ({
-  heldBy: [...holdersOf(partition, record), ...extendersOf(partition, record)],
-  deletedBy: [...new Set(record.deletedBy)],
-});
-
 export function evidenceOf(
   facts: Facts,
   partition: PartitionFacts,
@@ -84,11 +66,13 @@ export function evidenceOf(
 ): Evidence {
   const { offset, leaderEpoch } = record;
   const isCompacted = partition.isCompacted && partition.goneIn[offset] === leaderEpoch;
+  const extenders = extendersOf(partition, record);
   // A forced election does not wait for the replicas to fill each other's gaps.
-  const skipped = permit?.permit === "forcedElection" ? extendersOf(partition, record) : [];
+  const skipped = permit?.permit === "forcedElection" ? extenders : [];
   return {
     atMs: facts.nowMs,
-    ...copiesOf(partition, record),
+    heldBy: [...holdersOf(partition, record), ...extenders],
+    deletedBy: [...new Set(record.deletedBy)],
     isStranded: (record.strandedOn?.size ?? 0) > 0,
     permit: permit?.permit ?? null,
     present: permit?.present.filter((broker) => !skipped.includes(broker)) ?? [],

@@ -14,10 +14,7 @@ export function judgeLedgers(facts: Facts, { isHealed }: { isHealed: boolean }):
     if (partition.isDeleted || facts.isVolatile(partition.topicId)) continue;
     for (const record of partition.ledger.entries) {
       if ((!isHealed && record.loss === null) || !isMissing(facts, partition, record)) continue;
-      const evidence = record.loss ?? {
-        ...evidenceOf(facts, partition, { record, permit: null }),
-        ...record.copiesAtSkip,
-      };
+      const evidence = record.loss ?? evidenceOf(facts, partition, { record, permit: null });
       const cause = causeOf(evidence);
       if (cause !== null) lost[cause]++;
       // The earliest violation is reported, because it may have caused the others.

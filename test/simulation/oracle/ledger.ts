@@ -52,8 +52,6 @@ export interface Evidence {
   readonly mustBeSynced: boolean;
 }
 
-export type Copies = Pick<Evidence, "heldBy" | "deletedBy">;
-
 /** The rule for a missing record. Null: the record was due for removal, so it is not lost. */
 export function causeOf(evidence: Evidence): LossCause | null {
   if (evidence.isObsolete) return null;
@@ -78,8 +76,6 @@ export interface LedgerRecord extends RecordMeaning {
   readonly deletedBy: number[];
   /** The brokers that have an intact copy outside their log: see StrandedCopies. */
   strandedOn?: Set<number>;
-  /** The copies when the offset was first skipped. A directory that reverts later can bring a copy back. */
-  copiesAtSkip?: Copies;
   /** Null unless the record was committed, and has left the log. */
   loss: Evidence | null;
 }
