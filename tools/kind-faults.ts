@@ -9,7 +9,7 @@ const CLUSTER = "cluster.tidemark.dev/quickstart";
 const TOPIC = "cities";
 const BOOTSTRAP = "quickstart-bootstrap:9092";
 const LINE_EVERY_MS = 5;
-export const WAIT: WaitOptions = { limitMs: 300_000, stepMs: 500 };
+export const WAIT = { limitMs: 300_000, stepMs: 500 } satisfies WaitOptions;
 const OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
 
 export interface FaultOptions {
@@ -87,12 +87,13 @@ async function isInSync(kubectl: Kubectl): Promise<boolean> {
 async function injectAndRecover(kubectl: Kubectl, fault: Fault): Promise<void> {
   const pods = async (): Promise<Pod[]> =>
     (JSON.parse(await kubectl("get", "pods", ...fault.pods, "--output=json")) as { items: Pod[] }).items;
-  const wait = (what: string, probe: () => Promise<unknown>): Promise<unknown> =>
-    until(`${fault.what}: waiting until ${what}`, probe, { ...WAIT, retriesErrors: true });
+  const wait = (what: string, probe: () => Promise<unknown>, limitMs = WAIT.limitMs): Promise<unknown> =>
+    until(`${fault.what}: waiting until ${what}`, probe, { ...WAIT, limitMs, retriesErrors: true });
   const before = await pods();
   if (before.length === 0) throw new Error(`no pod matches ${fault.pods.join(" ")}`);
   await kubectl(...fault.command);
-  await wait("the new pods are Ready", async () => areReplaced(before, await pods()));
+  // A rolling restart replaces one pod after the other.
+  await wait("the new pods are Ready", async () => areReplaced(before, await pods()), WAIT.limitMs * before.length);
   // Only an active controller creates a topic.
   const probe = `probe-${Date.now().toString(36)}`;
   await wait("a topic is created", () => tidemark(kubectl, "topics", "create", probe, "--if-not-exists"));
