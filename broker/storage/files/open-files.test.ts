@@ -51,6 +51,10 @@ describe("open files", () => {
     for (const path of named("old", 200)) await write(path);
     await files.closeAll();
     for (const path of named("active", 50)) await write(path);
+    await files.closeAll();
+    for (const path of named("active", 50)) {
+      await files.useExisting(path, (file) => file.write([bytes(path)], 0), { isWrite: true });
+    }
     for (const path of named("old", 200)) await files.useExisting(path, (file) => file.read(new Uint8Array(1), 0));
     expect(named("active", 50).filter((path) => files.held(path) === null)).toEqual([]);
   });

@@ -19,6 +19,12 @@ interface OpenFile {
   isForgotten: boolean;
 }
 
+interface UseOptions {
+  readonly create: boolean;
+  /** Files that are written stay open longer than those that are only read. `create` implies a write. */
+  readonly isWrite?: boolean;
+}
+
 /** Answer of {@link OpenFiles.use} for a file that is not there. */
 export const missing: unique symbol = Symbol("missing");
 
@@ -64,11 +70,7 @@ export class OpenFiles {
    * for room while all open files are in use. Of all callers, only one at a time may use further files within `work`,
    * or they could wait for each other.
    */
-  async use<T>(
-    path: string,
-    options: { create: boolean },
-    work: (file: DiskFile) => Promise<T>,
-  ): Promise<T | typeof missing> {
+  async use<T>(path: string, options: UseOptions, work: (file: DiskFile) => Promise<T>): Promise<T | typeof missing> {
     for (;;) {
       const result = await this.#useOnce(path, options, work);
       // A missing file means that another caller was just looking for it without creating it: try again.
@@ -78,7 +80,7 @@ export class OpenFiles {
 
   async #useOnce<T>(
     path: string,
-    options: { create: boolean },
+    options: UseOptions,
     work: (file: DiskFile) => Promise<T>,
   ): Promise<T | typeof missing> {
     const entry = this.#acquire(path, options);
@@ -93,8 +95,8 @@ export class OpenFiles {
   }
 
   /** As `use`, of a file that must exist. Throws DISK_FAILED when it is gone. */
-  async useExisting<T>(path: string, work: (file: DiskFile) => Promise<T>): Promise<T> {
-    const result = await this.use(path, { create: false }, work);
+  async useExisting<T>(path: string, work: (file: DiskFile) => Promise<T>, { isWrite = false } = {}): Promise<T> {
+    const result = await this.use(path, { create: false, isWrite }, work);
     if (result === missing)
       throw new TidemarkError(
         "DISK_FAILED",
@@ -176,9 +178,10 @@ export class OpenFiles {
     for (const path of [...this.#open.keys(), ...this.#closing.keys()]) await this.forget(path);
   }
 
-  #acquire(path: string, options: { create: boolean }): OpenFile {
+  #acquire(path: string, options: UseOptions): OpenFile {
     let entry = this.#open.get(path);
-    const isOnlyRead = (entry === undefined || this.#onlyRead.delete(entry)) && !options.create;
+    const isWrite = options.create || options.isWrite === true;
+    const isOnlyRead = (entry === undefined || this.#onlyRead.delete(entry)) && !isWrite;
     entry ??= { path, opened: this.#openFile(path, options), file: null, users: 0, isRecent: true, isForgotten: false };
     this.#markUsed(entry);
     if (isOnlyRead) this.#onlyRead.add(entry);
@@ -199,7 +202,7 @@ export class OpenFiles {
     this.#onlyRead.delete(entry);
   }
 
-  async #openFile(path: string, options: { create: boolean }): Promise<DiskFile | null> {
+  async #openFile(path: string, options: UseOptions): Promise<DiskFile | null> {
     if (this.#closing.has(path)) await this.#closing.get(path);
     if (this.#failures.has(path)) throw this.#failures.get(path);
     await this.#take();

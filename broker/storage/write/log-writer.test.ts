@@ -5,7 +5,7 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import { defaultLogConfig } from "../log-config.ts";
 import { PartitionLog } from "../partition-log.ts";
 import { COLD_WRITES_AT_ONCE, SharedStorage } from "../shared-storage.ts";
-import { batchOf, TOPIC_ID } from "../testing/log-fixture.ts";
+import { batchOf, LogFixture, TOPIC_ID } from "../testing/log-fixture.ts";
 import { MemoryDisk } from "../testing/memory-disk.ts";
 
 test("a topic's first write does not wait for all earlier first writes of another topic", async () => {
@@ -20,4 +20,15 @@ test("a topic's first write does not wait for all earlier first writes of anothe
   }
   while (written.length < folders.length) await clock.advance(0);
   expect(written.indexOf("other-0")).toBeLessThan(2 * COLD_WRITES_AT_ONCE);
+});
+
+test("a write fails the log if the file of the active segment has been deleted", async () => {
+  const fixture = new LogFixture();
+  const log = await fixture.open();
+  fixture.append(["a"]);
+  await log.flush();
+  await fixture.shared.removeFile(`${log.folder}/00000000000000000000.log`);
+  fixture.append(["b"]);
+  await expect(log.flush()).rejects.toThrow("no longer exists");
+  expect(log.writtenEnd).toBe(1);
 });

@@ -129,7 +129,9 @@ export class LogWriter {
     while (this.#log.persistence.mustCopyEpochs) await this.#log.persistence.copyEpochs();
     const write = tail.nextWrite(WRITE_BYTES_MAX);
     if (write === null) return false;
-    await folder.shared.files.use(segment.path, { create: true }, (file) => file.write(write.chunks, write.position));
+    // Creating a deleted file again would hide the loss of its records, and no sync would make its name durable.
+    const { files } = folder.shared;
+    await files.useExisting(segment.path, (file) => file.write(write.chunks, write.position), { isWrite: true });
     this.#wrote(write);
     if (segment.mustPersistIndexes) await segment.persistIndexes();
     return true;
