@@ -98,6 +98,19 @@ test.each([
   expect(cluster.row().leader).toBe(2);
 });
 
+test.each([
+  ["the wait for an absent replica expires", false],
+  ["the other last in-sync replica has lost records", true],
+])("the log of a crashed candidate is extended if %s", async (_, haveAllReturned) => {
+  const cluster = await afterOutage();
+  await restart(cluster, 1, {});
+  await restart(cluster, haveAllReturned ? 2 : 3, { bootId: "boot-2", logEnd: 5, strandedEnd: 11 });
+  if (haveAllReturned) await restart(cluster, 3, { logEnd: 5 });
+  await cluster.pass(3500);
+  const { extendFrom } = cluster.broker(1).received.findLast((message) => message.type === "queryLogEnds")!;
+  expect([cluster.row().leader, extendFrom]).toEqual([-1, [haveAllReturned ? 2 : 3]]);
+});
+
 test("an extension is requested again after a storage failure has interrupted it", async () => {
   const cluster = await afterOutage();
   await restart(cluster, 1, { bootId: "boot-2", logEnd: 5, strandedEnd: 30 });

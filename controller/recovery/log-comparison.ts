@@ -290,9 +290,11 @@ export class LogComparison {
     this.#links.send(broker, { type: "queryLogEnds", query: ++this.#query, partitions });
   }
 
-  /** Before a lossy election, lets the best log append the batches that replicas have after a gap (docs/adr/0053). */
+  /** Before an election, lets the best log append the batches that replicas have after a gap (docs/adr/0053). */
   #awaitsExtension(comparison: Comparison, { row, ends, wait }: Findings): boolean {
-    if (wait.reason === "UncleanShutdown" || row.awaitsRestore === true) return false;
+    // A crashed candidate may have lost its end unnoticed. Only the other last members can confirm that it has not.
+    const isConfirmed = wait.reason === "UncleanShutdown" && wait.brokers.length === 0 && row.lost.length === 0;
+    if (isConfirmed || row.awaitsRestore === true) return false;
     const best = greatestEnd(row, ends)!;
     const sources = ends.filter(({ strandedEnd = 0 }) => strandedEnd > best.logEnd);
     if (sources.length === 0) return false;
