@@ -2,7 +2,9 @@
 import { readFileSync, symlinkSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { outputOf, podman, withPodman } from "../systems/podman.ts";
+import { ENGINE, engine } from "../../test/docker/client.ts";
+import { outputOf } from "../../test/docker/command.ts";
+import { withEngine } from "../../test/docker/harness.ts";
 import { describeMachine, nowMs, sleep } from "../measurement/machine.ts";
 import { summarise } from "../measurement/statistics.ts";
 import { requiredJars, root } from "../systems/jars.ts";
@@ -45,18 +47,18 @@ function memoryOf(pids: readonly number[]): Pick<Round, "pssMb" | "anonymousMb">
 
 async function containerRound(idleMs: number): Promise<Round> {
   const setupAtMs = nowMs();
-  const container = await podman("create", "--publish", "9092:9092", IMAGE);
-  // `init` sets up the storage, the network and the namespaces; `start` then executes the entry point.
-  await podman("init", container);
-  const pid = Number(await podman("inspect", "--format", "{{.State.Pid}}", container));
+  const container = await engine("create", "--publish", "9092:9092", IMAGE);
+  // `init` sets up the storage, the network and the namespaces. Docker does all that as part of `start`.
+  if (ENGINE === "podman") await engine("init", container);
   const startAtMs = nowMs();
-  await podman("start", container);
+  await engine("start", container);
+  const pid = Number(await engine("inspect", "--format", "{{.State.Pid}}", container));
   await untilUsable({ host: "127.0.0.1", port: 9092 }, [pid], 1);
   const times = { startMs: nowMs() - startAtMs, withSetupMs: nowMs() - setupAtMs };
   await sleep(idleMs);
   const pids = await outputOf(["pgrep", "--ns", `${pid}`, "--nslist", "pid"]);
   const memory = memoryOf(pids.split("\n").map(Number));
-  await podman("rm", "--force", "--volumes", container);
+  await engine("rm", "--force", "--volumes", container);
   return { ...times, ...memory };
 }
 
@@ -88,7 +90,8 @@ function report({ tidemark, kafka }: Record<"tidemark" | "kafka", readonly Round
 }
 
 const { rounds, idleMs } = settings();
-await withPodman({
+await withEngine({
+  needsOwnEngine: true,
   async prepare(directory) {
     symlinkSync(await requiredJars(), path.join(directory, "jars"));
     print(
@@ -101,7 +104,7 @@ await withPodman({
     );
   },
   async run(directory) {
-    await podman("load", "--input", path.join(directory, "image.tar"));
+    await engine("load", "--input", path.join(directory, "image.tar"));
     // Otherwise the first round's fsync calls would wait for the image's dirty pages.
     await outputOf(["sync", "--file-system", directory]);
     const tidemark: Round[] = [];

@@ -2,10 +2,13 @@
 import assert from "node:assert/strict";
 import path from "node:path";
 import { until } from "#testing/until.ts";
-import { logLine, logsOf, outcomeOf, outputOf, podman, type RunOptions } from "../../bench/systems/podman.ts";
+import { ENGINE, engine, logLine, logsOf } from "../docker/client.ts";
+import { outcomeOf, outputOf, type RunOptions } from "../docker/command.ts";
+import { PREFIX } from "../docker/harness.ts";
 
 export const ROOT = path.resolve(import.meta.dirname, "../..");
 export const IMAGE = "localhost/tidemark:test";
+export const NETWORK = PREFIX;
 export const READY = /^ready in \d+ ms.*/m;
 
 export interface Scenario {
@@ -19,23 +22,27 @@ export const words = (text: string): string[] => text.split(/\s+/).filter(Boolea
 
 /** Starts the container `kafka`, and returns its ready line. */
 export async function start(options: string, args = ""): Promise<string> {
-  await podman(...words(`run --detach --name kafka ${options} ${IMAGE} ${args}`));
+  await engine(...words(`run --detach --name kafka ${options} ${IMAGE} ${args}`));
   return (await logLine("kafka", READY))[0];
 }
 
 /** Stops the container `kafka`, which must exit cleanly, and removes it. */
 export async function stop(): Promise<void> {
   const startMs = performance.now();
-  await podman("stop", "--time", "60", "kafka");
+  await engine("stop", "-t", "60", "kafka");
   process.stdout.write(`    stopped in ${Math.round(performance.now() - startMs)} ms\n`);
-  assert.equal(await podman("inspect", "--format", "{{.State.ExitCode}}", "kafka"), "0");
+  assert.equal(await engine("inspect", "--format", "{{.State.ExitCode}}", "kafka"), "0");
   assert.doesNotMatch(await logsOf("kafka"), /was killed/);
-  await podman("rm", "kafka");
+  await engine("rm", "--volumes", "kafka");
 }
 
-/** Without systemd, Podman runs a health check only on request. */
-export const isHealthy = async (container: string): Promise<boolean> =>
-  (await outcomeOf(["podman", "healthcheck", "run", container])).code === 0;
+/** Docker runs the health check by itself. Without systemd, Podman runs it only on request. */
+export async function isHealthy(container: string): Promise<boolean> {
+  if (ENGINE === "podman") return (await outcomeOf(["podman", "healthcheck", "run", container])).code === 0;
+  const health = async (): Promise<{ ExitCode: number } | undefined> =>
+    JSON.parse(await engine("inspect", "--format", "{{json .State.Health.Log}}", container))?.at(-1);
+  return (await until(`a health check of ${container}`, health, { stepMs: 500 })).ExitCode === 0;
+}
 
 export const whenHealthy = (container: string): Promise<boolean> =>
   until(`the health check of ${container}`, () => isHealthy(container));
@@ -46,8 +53,8 @@ export const onHost = (command: string, options: RunOptions = {}): Promise<strin
 
 /** Runs `tidemark` in the container `kafka`. */
 export const inCluster = (command: string, options: RunOptions = {}): Promise<string> =>
-  outputOf(words(`podman exec --interactive kafka tidemark ${command}`), options);
+  outputOf(words(`${ENGINE} exec --interactive kafka tidemark ${command}`), options);
 
-/** Runs the image in a second container on the network `apps`. */
+/** Runs the image in a second container on {@link NETWORK}. */
 export const inPeer = (command: string, options: RunOptions = {}): Promise<string> =>
-  outputOf(words(`podman run --rm --interactive --network apps ${IMAGE} ${command}`), options);
+  outputOf(words(`${ENGINE} run --rm --interactive --network ${NETWORK} ${IMAGE} ${command}`), options);

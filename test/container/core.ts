@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
-import { inCluster, inPeer, onHost, ROOT, type Scenario, start, stop, whenHealthy } from "./containers.ts";
-import { logLine } from "../../bench/systems/podman.ts";
+import { logLine } from "../docker/client.ts";
+import { PREFIX } from "../docker/harness.ts";
+import { inCluster, inPeer, NETWORK, onHost, ROOT, type Scenario, start, stop, whenHealthy } from "./containers.ts";
 
 const HOST = "localhost:9092";
 
@@ -22,7 +23,7 @@ async function produceInTransaction(value: string): Promise<void> {
 export const core: Scenario = {
   title: "the host and a second container exchange records, and a re-created container continues on its volume",
   async run() {
-    const published = "-p 9092:9092 -v data:/var/lib/tidemark";
+    const published = `-p 9092:9092 -v ${PREFIX}-data:/var/lib/tidemark`;
     await start(published);
     await whenHealthy("kafka");
     await inCluster("topics create events --partitions 1");
@@ -31,7 +32,7 @@ export const core: Scenario = {
     assert.equal(await onHost(consumeNext), "from the host");
     await stop();
 
-    await start(`${published} --network apps -v ${ROOT}/examples/compose/topics.yaml:/etc/tidemark/topics.yaml:ro
+    await start(`${published} --network ${NETWORK} -v ${ROOT}/examples/compose/topics.yaml:/etc/tidemark/topics.yaml:ro
       -e KAFKA_LISTENERS=HOST://:9092,DOCKER://:19092,CONTROLLER://:9093 -e KAFKA_NODE_ID=1
       -e KAFKA_ADVERTISED_LISTENERS=HOST://${HOST},DOCKER://kafka:19092`);
     await logLine("kafka", /without effect: listener CONTROLLER, KAFKA_NODE_ID$/m);

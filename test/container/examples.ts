@@ -4,8 +4,10 @@ import { spawn } from "node:child_process";
 import { cpSync, existsSync } from "node:fs";
 import path from "node:path";
 import { until } from "#testing/until.ts";
+import { ENGINE, logLine, logsOf } from "../docker/client.ts";
+import { outputOf } from "../docker/command.ts";
+import { PREFIX } from "../docker/harness.ts";
 import { IMAGE, onHost, READY, ROOT, type Scenario, whenHealthy, words } from "./containers.ts";
-import { logLine, logsOf, outputOf } from "../../bench/systems/podman.ts";
 
 const DOWNLOAD_TIMEOUT_MS = 600_000;
 
@@ -13,17 +15,19 @@ export const compose: Scenario = {
   title: "in examples/compose, a service consumes a record from the host, and the record survives `down` and `up`",
   async run() {
     const options = { cwd: path.join(ROOT, "examples/compose"), env: { TIDEMARK_IMAGE: IMAGE } };
-    const podmanCompose = (command: string): Promise<string> => outputOf(words(`podman-compose ${command}`), options);
-    await podmanCompose("up -d");
-    await whenHealthy("compose_kafka_1");
-    await logLine("compose_kafka_1", /:9080\/#token=/);
+    const [program, separator] = ENGINE === "podman" ? ["podman-compose", "_"] : ["docker compose", "-"];
+    const run = (command: string): Promise<string> => outputOf(words(`${program} -p ${PREFIX} ${command}`), options);
+    const containerOf = (service: string): string => [PREFIX, service, 1].join(separator);
+    await run("up -d");
+    await whenHealthy(containerOf("kafka"));
+    await logLine(containerOf("kafka"), /:9080\/#token=/);
     await onHost("produce orders --partition 2 --bootstrap localhost:9092", { input: "first order\n" });
-    await until("the consumer", async () => (await logsOf("compose_consumer_1")).includes("first order"));
-    await podmanCompose("down");
-    await podmanCompose("up -d kafka");
-    await logLine("compose_kafka_1", READY);
+    await until("the consumer", async () => (await logsOf(containerOf("consumer"))).includes("first order"));
+    await run("down");
+    await run("up -d kafka");
+    await logLine(containerOf("kafka"), READY);
     assert.equal(await onHost("consume orders --bootstrap localhost:9092"), "first order");
-    await podmanCompose("down");
+    await run("down");
   },
 };
 
@@ -38,21 +42,23 @@ function testcontainers(language: string, steps: { install: string; test: string
     },
     async run(directory) {
       const socket = path.join(directory, `${language}.sock`);
-      const service = spawn("podman", ["system", "service", "--time", "0", `unix://${socket}`], { stdio: "ignore" });
+      // Testcontainers needs Docker's API, which Podman serves only on request.
+      const args = ["system", "service", "--time", "0", `unix://${socket}`];
+      const service = ENGINE === "podman" ? spawn("podman", args, { stdio: "ignore" }) : null;
       const env = {
         PATH,
         TIDEMARK_IMAGE: IMAGE,
-        DOCKER_HOST: `unix://${socket}`,
+        ...(service === null ? {} : { DOCKER_HOST: `unix://${socket}` }),
         TESTCONTAINERS_HOST_OVERRIDE: "localhost",
         // The reaper and the startup checks would pull images.
         TESTCONTAINERS_RYUK_DISABLED: "true",
         TESTCONTAINERS_CHECKS_DISABLE: "true",
       };
       try {
-        await until("Podman's socket", async () => existsSync(socket));
+        if (service !== null) await until("Podman's socket", async () => existsSync(socket));
         assert.match(await outputOf(words(steps.test), { cwd: path.join(directory, language), env }), steps.passed);
       } finally {
-        service.kill();
+        service?.kill();
       }
     },
   };

@@ -1,11 +1,15 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { ConsoleClient } from "../../console/server/testing/console-client.ts";
+import { ENGINE, engine, logLine, logsOf } from "../docker/client.ts";
+import { outcomeOf } from "../docker/command.ts";
+import { PREFIX } from "../docker/harness.ts";
 import {
   IMAGE,
   inCluster,
   inPeer,
   isHealthy,
+  NETWORK,
   onHost,
   ROOT,
   type Scenario,
@@ -14,7 +18,6 @@ import {
   whenHealthy,
   words,
 } from "./containers.ts";
-import { logLine, logsOf, outcomeOf, podman } from "../../bench/systems/podman.ts";
 
 const USER = `apiVersion: tidemark.dev/v1alpha1
 kind: User
@@ -28,20 +31,20 @@ export const secure: Scenario = {
   title: "with --secure, a User of a mounted file connects from the host and from a second container",
   async run(directory) {
     writeFileSync(`${directory}/user.yaml`, USER);
-    const options = `-p 9092:9092 --network apps -v ${directory}/user.yaml:/etc/tidemark/user.yaml
+    const options = `-p 9092:9092 --network ${NETWORK} -v ${directory}/user.yaml:/etc/tidemark/user.yaml
       -v ${ROOT}/examples/compose/topics.yaml:/etc/tidemark/topics.yaml:ro
       -e KAFKA_ADVERTISED_LISTENERS=HOST://localhost:9092,DOCKER://kafka:19092`;
     await start(options, "--secure");
     await whenHealthy("kafka");
     const [admin, billing] = [`${directory}/admin.properties`, `${directory}/billing.properties`];
-    await podman("cp", "kafka:/var/lib/tidemark/client.properties", admin);
-    await podman("cp", "kafka:/var/lib/tidemark/secrets/billing-kafka/client.properties", billing);
+    await engine("cp", "kafka:/var/lib/tidemark/client.properties", admin);
+    await engine("cp", "kafka:/var/lib/tidemark/secrets/billing-kafka/client.properties", billing);
     await onHost(`produce orders --command-config ${billing}`, { input: "paid\n" });
     assert.equal(await onHost(`consume orders --command-config ${admin}`), "paid");
     assert.equal(await inCluster("consume orders"), "paid");
-    const peer = `run --rm --user 0 --network apps -v ${billing}:/billing ${IMAGE}`;
+    const peer = `run --rm --user 0 --network ${NETWORK} -v ${billing}:/billing ${IMAGE}`;
     assert.equal(
-      await podman(...words(`${peer} consume orders --bootstrap kafka:19092 --command-config /billing`)),
+      await engine(...words(`${peer} consume orders --bootstrap kafka:19092 --command-config /billing`)),
       "paid",
     );
     await assert.rejects(onHost(`topics create other --command-config ${billing}`), /ACL|authoriz/i);
@@ -54,8 +57,8 @@ export const secure: Scenario = {
 
 /** The ports on which the container accepts connections from outside. */
 async function exposedPorts(): Promise<number[]> {
-  const pid = await podman("inspect", "--format", "{{.State.Pid}}", "kafka");
-  const table = ["tcp", "tcp6"].map((name) => readFileSync(`/proc/${pid}/net/${name}`, "utf8")).join("");
+  const script = '["tcp", "tcp6"].map((name) => fs.readFileSync("/proc/net/" + name)).join("")';
+  const table = await engine("exec", "kafka", "node", "--print", script);
   // State 0A is LISTEN, and 0100007F is 127.0.0.1.
   const listening = [...table.matchAll(/: (?!0100007F)\w+:(\w+) \w+:\w+ 0A /g)];
   return listening.map(([, port = ""]) => Number.parseInt(port, 16)).sort((a, b) => a - b);
@@ -87,8 +90,10 @@ export const brokers: Scenario = {
 export const memory: Scenario = {
   title: "a read-only container with a limit of 256 MiB and an arbitrary user stores more records than its memory",
   async run() {
-    await start("-p 9092:9092 --memory 256m --read-only --read-only-tmpfs=false --cap-drop all --user 1000:1000");
-    const heaps = [...(await podman("top", "kafka", "args")).matchAll(/--max-old-space-size=(\d+)/g)];
+    // Unlike Docker, Podman mounts a tmpfs on /tmp of a read-only container.
+    const readOnly = ENGINE === "podman" ? "--read-only --read-only-tmpfs=false" : "--read-only";
+    await start(`-p 9092:9092 --memory 256m ${readOnly} --cap-drop all --user 1000:1000`);
+    const heaps = [...(await engine("top", "kafka")).matchAll(/--max-old-space-size=(\d+)/g)];
     assert.equal(heaps.length, 2);
     assert.ok(heaps.reduce((sum, [, megabytes]) => sum + Number(megabytes), 0) < 256);
     await onHost("produce load --bootstrap localhost:9092", { input: `${"x".repeat(9999)}\n`.repeat(30_000) });
@@ -101,15 +106,15 @@ export const backup: Scenario = {
   title: "a re-created container continues its backup, also after a kill, and an empty volume is restored from it",
   async run() {
     // The image's second data directory is writable, so a new volume there is too.
-    const store = "-v store:/var/lib/kafka/data -e TIDEMARK_DATA=/var/lib/tidemark";
+    const store = `-v ${PREFIX}-store:/var/lib/kafka/data -e TIDEMARK_DATA=/var/lib/tidemark`;
     const args = "--store /var/lib/kafka/data --backup";
     for (const record of ["stopped", "killed", "last"]) {
-      await start(`${store} -v backed-up:/var/lib/tidemark`, args);
+      await start(`${store} -v ${PREFIX}-backed-up:/var/lib/tidemark`, args);
       await inCluster("produce events", { input: `${record}\n` });
       await inCluster(`backup pin ${record}`);
       const listed = await inCluster("backup list --json");
       assert.equal(new Set(listed.match(/"generation": ?"[^"]+"/g)).size, 1, listed);
-      if (record === "killed") await podman("kill", "kafka").then(() => podman("rm", "--force", "kafka"));
+      if (record === "killed") await engine("kill", "kafka").then(() => engine("rm", "--force", "kafka"));
       else await stop();
     }
     await start(store, `${args} --auto-restore`);
@@ -121,7 +126,7 @@ export const backup: Scenario = {
 export const kafkaVolume: Scenario = {
   title: "a volume at Kafka's path keeps the data, and KAFKA_* configs apply",
   async run() {
-    const options = "-v kafka:/var/lib/kafka/data -e KAFKA_NUM_PARTITIONS=4";
+    const options = `-v ${PREFIX}-kafka:/var/lib/kafka/data -e KAFKA_NUM_PARTITIONS=4`;
     await start(options);
     await inCluster("topics create kept");
     await stop();
@@ -139,7 +144,7 @@ export const errors: Scenario = {
     writeFileSync(`${directory}/of-kafka/meta.properties`, "version=1\n");
     const mistakes: readonly (readonly [command: string, line: RegExp])[] = [
       [`-v ${directory}/of-root:/var/lib/tidemark ${IMAGE}`, /65532/],
-      [`-v read-only:/var/lib/tidemark:ro ${IMAGE}`, /read-only/],
+      [`-v ${PREFIX}-read-only:/var/lib/tidemark:ro ${IMAGE}`, /read-only/],
       [`-v ${directory}/of-kafka:/var/lib/kafka/data ${IMAGE}`, /data of a Kafka broker.*empty volume/],
       [`-v ${directory}/of-kafka/meta.properties:/mnt/shared/config/server.properties ${IMAGE}`, /KAFKA_\*/],
       [`-e KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://0.0.0.0:9092 ${IMAGE}`, /0\.0\.0\.0.*localhost/],
@@ -152,7 +157,7 @@ export const errors: Scenario = {
     ];
     for (const [command, line] of mistakes) {
       // Without systemd, Podman prints its own errors about scheduling the health check.
-      const { code, stdout, stderr } = await outcomeOf(words(`podman run --rm --no-healthcheck ${command}`));
+      const { code, stdout, stderr } = await outcomeOf(words(`${ENGINE} run --rm --no-healthcheck ${command}`));
       process.stdout.write(`    ${stderr}`);
       assert.ok(code === 1 || code === 2, `${command} exited with ${code}`);
       assert.match(stdout + stderr, /^tidemark: .*\n$/);
@@ -164,11 +169,11 @@ export const errors: Scenario = {
 export const waiting: Scenario = {
   title: "a container that waits for its advertised listeners is unhealthy, and exits on SIGTERM",
   async run() {
-    await podman(...words(`run --detach --name kafka -e TIDEMARK_ADVERTISED_LISTENERS_FILE=/tmp/never ${IMAGE}`));
+    await engine(...words(`run --detach --name kafka -e TIDEMARK_ADVERTISED_LISTENERS_FILE=/tmp/never ${IMAGE}`));
     await logLine("kafka", /waiting for the advertised listeners/);
     assert.equal(await isHealthy("kafka"), false);
-    await podman("stop", "kafka");
-    assert.equal(await podman("wait", "kafka"), "143");
-    await podman("rm", "kafka");
+    await engine("stop", "kafka");
+    assert.equal(await engine("wait", "kafka"), "143");
+    await engine("rm", "--volumes", "kafka");
   },
 };

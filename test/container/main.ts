@@ -1,10 +1,12 @@
-/* Builds the image and runs it with Podman: `node test/container/main.ts [SCENARIO… | features]`. */
+/* Builds the image and runs it in a container engine: `node test/container/main.ts [SCENARIO… | features]`. */
 import path from "node:path";
-import { IMAGE, ROOT, type Scenario } from "./containers.ts";
+import { ENGINE, engine } from "../docker/client.ts";
+import { outputOf } from "../docker/command.ts";
+import { withEngine } from "../docker/harness.ts";
+import { IMAGE, NETWORK, ROOT, type Scenario } from "./containers.ts";
 import { core } from "./core.ts";
 import * as examples from "./examples.ts";
 import * as features from "./features.ts";
-import { outputOf, podman, withPodman } from "../../bench/systems/podman.ts";
 
 const scenarios = new Map<string, Scenario>(Object.entries({ core, ...features, ...examples }));
 
@@ -25,15 +27,15 @@ async function step(title: string, run: () => Promise<unknown>): Promise<void> {
 const selected = process.argv.length > 2 ? process.argv.slice(2).flatMap(scenariosOf) : [core];
 const archiveIn = (directory: string): string => path.join(directory, "image.tar");
 
-await withPodman({
+await withEngine({
   async prepare(directory) {
     const build = [process.execPath, path.join(ROOT, "tools/image/build.ts"), archiveIn(directory), IMAGE];
     await step("the image builds", () => outputOf(build));
     for (const scenario of selected) await scenario.prepare?.(directory);
   },
   async run(directory) {
-    await step("Podman loads the image", () => podman("load", "--input", archiveIn(directory)));
-    await podman("network", "create", "apps");
+    await step(`${ENGINE} loads the image`, () => engine("load", "--input", archiveIn(directory)));
+    await engine("network", "create", NETWORK);
     for (const scenario of selected) await step(scenario.title, () => scenario.run(directory));
   },
 });

@@ -21,7 +21,8 @@ mount --bind /proc/sys/net /proc/sys/net
 mount --rbind /proc/sys /proc/sys
 mount -o remount,bind,ro /proc/sys
 
-# Docker would use a containerd whose socket it finds in /run.
+# Docker would use a containerd whose socket it finds in /run. Podman keeps state in both directories, whatever
+# its configuration says.
 mount -t tmpfs -o mode=755 tmpfs /run
 [ ! -d /var/lib/containers ] || mount -t tmpfs tmpfs /var/lib/containers
 
@@ -35,4 +36,7 @@ done
 # The mounts are already private to this namespace, so they propagate only to containers.
 mount --make-rshared /
 ip link set lo up
-exec "$@"
+
+# As PID 1, the shell reaps the daemons that an engine starts. Without the second line, it could replace itself.
+"$@"
+exit $?

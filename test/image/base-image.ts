@@ -27,7 +27,7 @@ function fillNpmCache({ cache, scratch }: { cache: string; scratch: string }): v
   rmSync(scratch, { recursive: true });
 }
 
-/** Writes a root file system that replaces node:26-slim, for `podman import`. Needs the network. */
+/** Writes a root file system that replaces node:26-slim, for `docker import`. Needs the network. */
 export function writeBaseImage(out: string): void {
   const files = `${out}.files`;
   const at = (name: string): string => path.join(files, "usr", "local", name);

@@ -7,7 +7,10 @@ import { buildImage } from "../../tools/image/build.ts";
 import { architecturesOf, type Builder } from "../../tools/image/builders.ts";
 import { print } from "../../tools/image/commands.ts";
 import { unpackImage } from "../../tools/image/unpack.ts";
-import { logLine, outputOf, podman, withPodman } from "../../bench/systems/podman.ts";
+import { ENGINE, engine, logLine } from "../docker/client.ts";
+import { outputOf } from "../docker/command.ts";
+import { withEngine } from "../docker/harness.ts";
+import { whenHealthy } from "../container/containers.ts";
 import { writeBaseImage } from "./base-image.ts";
 
 const BASE = "localhost/base:test";
@@ -44,29 +47,29 @@ async function build(builder: Builder, directory: string): Promise<Image> {
     base,
     hasIdInTag: true,
   });
-  await podman("load", "--input", out);
-  const [{ Config, Healthcheck }] = JSON.parse(await podman("image", "inspect", reference));
+  await engine("load", "--input", out);
+  const [{ Config, Healthcheck }] = JSON.parse(await engine("image", "inspect", reference));
   delete Config.Labels["io.buildah.version"];
   await unpackImage({ archive: out, into });
   return { reference, config: { Healthcheck, ...Config }, files: listingOf(into) };
 }
 
 async function exchangeRecord({ reference }: Image, flags: readonly string[]): Promise<void> {
-  const container = await podman("run", "--detach", ...flags, reference);
+  const container = await engine("run", "--detach", ...flags, reference);
   await logLine(container, /^ready/m);
-  await podman("healthcheck", "run", container);
-  const tidemark = ["podman", "exec", "--interactive", container, "tidemark"];
+  await whenHealthy(container);
+  const tidemark = [ENGINE, "exec", "--interactive", container, "tidemark"];
   await outputOf([...tidemark, "topics", "create", "greetings"]);
   await outputOf([...tidemark, "produce", "greetings"], { input: "hello\n" });
   assert.equal(await outputOf([...tidemark, "consume", "greetings"]), "hello");
-  await podman("stop", container);
+  await engine("stop", container);
 }
 
-await withPodman({
+await withEngine({
   prepare: async (directory) => writeBaseImage(path.join(directory, "base.tar")),
   async run(directory) {
-    await podman("import", path.join(directory, "base.tar"), BASE);
-    const [actual, expected] = [await build("podman", directory), await build("daemonless", directory)];
+    await engine("import", path.join(directory, "base.tar"), BASE);
+    const [actual, expected] = [await build(ENGINE as Builder, directory), await build("daemonless", directory)];
     assert.deepEqual([actual.files, actual.config], [expected.files, expected.config]);
     print(
       `dockerfile: both builds have the same settings, and the same ${actual.files.length} paths, modes and owners`,
