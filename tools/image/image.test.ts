@@ -147,7 +147,7 @@ test("the image's user is not root, and any user can write the data directories"
   expect(String(entryAt("etc/passwd")?.content)).toContain(`tidemark:x:${RUNTIME_CONFIG.User}:`);
   expect(RUNTIME_CONFIG.User).toBe("65532:65532");
   expect(entryAt("tmp")?.mode).toBe(0o1777);
-  for (const at of ["var/lib/tidemark", "var/lib/kafka/data"])
+  for (const at of ["var/lib/tidemark", "var/lib/kafka/data", "bitnami", "bitnami/kafka", "bitnami/kafka/data"])
     expect(entryAt(at)).toMatchObject({ uid: 65532, mode: 0o1777 });
 });
 

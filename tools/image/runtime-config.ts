@@ -2,8 +2,14 @@ export const USER_ID = 65532;
 
 const DATA_DIRECTORY = "/var/lib/tidemark";
 
-/** Where a volume can hold the data. Compose files for Kafka mount theirs at the second path. */
-export const DATA_DIRECTORIES: readonly string[] = [DATA_DIRECTORY, "/var/lib/kafka/data"];
+/** Where a new named volume is writable: Tidemark's own path, and the paths that Compose files for Kafka use. */
+export const DATA_DIRECTORIES: readonly string[] = [
+  DATA_DIRECTORY,
+  ...["/var/lib/kafka", "/var/lib/kafka/data", "/var/lib/kraft-combined-logs"],
+  ...["/bitnami", "/bitnami/kafka", "/bitnami/kafka/data"],
+  ...["/tmp/kraft-combined-logs", "/tmp/kafka-logs"],
+  ...["/data", "/kafka", "/opt/kafka/data"],
+];
 
 export const SECOND_NS = 1e9;
 
