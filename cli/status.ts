@@ -12,6 +12,7 @@ import { topicHealth } from "../client/admin/topic-health.ts";
 import { type DamagedPartition, damageLines } from "./damage/damage-report.ts";
 import { faultToleranceLines, fragileTopicsOf } from "./fault-tolerance-report.ts";
 import type { ClusterFile } from "./local/cluster-file.ts";
+import { waitForStart } from "./local/cluster-start.ts";
 import { controllerStatus } from "./local/controller-client.ts";
 import { controllerLiveness } from "./local/process-liveness.ts";
 import { lossLines } from "./loss-report.ts";
@@ -27,9 +28,13 @@ interface StatusOptions {
   readonly output: Output;
 }
 
+/** The status explains why a start is stuck, so it does not wait as long as other commands. */
+const START_TIMEOUT_MS = 5000;
+
 /** `tidemark status`: what runs, who leads, and whom an offline partition waits for. */
 export async function status(options: StatusOptions): Promise<void> {
   endWithReader();
+  await waitForStart(options.data, { controllerTimeoutMs: START_TIMEOUT_MS });
   const running = runningCluster(options.data);
   const isOurs = (await controllerLiveness(options.data, running)) !== "gone";
   // Nobody else is shown the token. What the file says of a cluster that is gone altogether is not repeated.

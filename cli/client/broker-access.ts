@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { CLIENT_FILE } from "../local/cluster-file.ts";
+import { waitForStart } from "../local/cluster-start.ts";
 import { warn } from "../terminal/exit.ts";
 import type { BrokerAccess } from "../../client/access.ts";
 import { probingDial } from "../../client/network/probing-dial.ts";
@@ -34,6 +35,7 @@ type Open = (security: ClientSecurity | null) => Promise<BrokerAccess>;
 /** @throws TidemarkError BAD_INPUT, PEER_UNREACHABLE, REFUSED. */
 export async function brokerAccess(options: ClientOptions): Promise<BrokerAccess> {
   const { bootstrap, cluster, data, isDataNamed = false } = options;
+  if (dependsOnData(options)) await waitForStart(data);
   const { config, open } = await targetOf(options);
   const opened = async (security: ClientSecurity | null, { isTrial = false } = {}): Promise<BrokerAccess> => {
     const found = await open(security);
@@ -55,6 +57,13 @@ export async function brokerAccess(options: ClientOptions): Promise<BrokerAccess
     if (isTidemarkError(error) && error.code === "REFUSED") return opened(config.asUtf8);
     throw error;
   });
+}
+
+/** Whether the command reads files of the data directory, which a starting cluster may not have written yet. */
+function dependsOnData({ bootstrap, cluster, data, isDataNamed = false, commandConfig }: ClientOptions): boolean {
+  if (isDataNamed) return true;
+  if (commandConfig === undefined) return (bootstrap ?? cluster) === undefined;
+  return path.resolve(commandConfig).startsWith(path.resolve(data) + path.sep);
 }
 
 async function targetOf(options: ClientOptions): Promise<{ config: ClientConfig | null; open: Open }> {

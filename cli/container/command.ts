@@ -9,7 +9,7 @@ const args = process.argv.slice(2);
 const hasOwnCluster = args[0] === "up" || existsSync(dataDefault.directory);
 const data = dataDirectory();
 // In a broker's pod, errors must not advise starting a cluster on the broker's volume.
-if (!hasOwnCluster && !isBrokerDirectory(data)) dataDefault.directory = data;
+if (!hasOwnCluster && !isBrokerDirectory(data)) Object.assign(dataDefault, { directory: data, isContainer: true });
 // The health check runs every few seconds, so it does not load the other commands.
 if (args.join() === "health") {
   const { health } = await import("../local/health.ts");

@@ -17,6 +17,8 @@ export interface ClusterFile {
   readonly brokers: readonly BrokerEntry[];
   /** Present until every broker is registered, and the Topics and Users of the files exist. */
   readonly isStarting?: true;
+  /** The start is waiting for a restore or a scale-down. Either can take hours, so commands do not wait. */
+  readonly isMovingData?: true;
 }
 
 export interface ProcessEntry {

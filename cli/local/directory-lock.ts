@@ -7,7 +7,8 @@ import { failed } from "./files.ts";
 
 /** The lock that `tidemark up` holds on its data directory. The socket keeps the name that version 0.1.0 uses. */
 function namesOf(folder: string): LockNames {
-  const digest = createHash("sha256").update(realpathSync(folder)).digest("hex").slice(0, 32);
+  const realPath = existsSync(folder) ? realpathSync(folder) : path.resolve(folder);
+  const digest = createHash("sha256").update(realPath).digest("hex").slice(0, 32);
   return {
     file: path.join(folder, LOCK_FILE),
     socket: process.platform === "linux" ? `\0tidemark-up-${digest}` : path.join(tmpdir(), `tidemark-${digest}.sock`),
@@ -26,6 +27,5 @@ export async function lockDataDirectory(folder: string): Promise<FolderLock | nu
   }
 }
 
-/** Whether a process holds the lock of `folder`. */
-export const isDataDirectoryLocked = async (folder: string): Promise<boolean> =>
-  existsSync(folder) && (await isLockHeld(namesOf(folder)));
+/** Whether a process holds the lock of `folder`, which may have been deleted since. */
+export const isDataDirectoryLocked = (folder: string): Promise<boolean> => isLockHeld(namesOf(folder));

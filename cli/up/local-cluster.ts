@@ -122,6 +122,7 @@ export class LocalCluster {
   #startFault: ((error: TidemarkError) => void) | null = null;
   #pollTimer: Timer | null = null;
   #isStopping = false;
+  #isMovingData = false;
   #wasBlocked = false;
 
   constructor(ports: LocalEndpoints, options: LocalOptions) {
@@ -188,6 +189,8 @@ export class LocalCluster {
     const running = readClusterFile(this.#path(CLUSTER_FILE));
     const ours = running?.clusterId === identity?.clusterId ? running : null;
     const adoptable = await adoptableProcesses(ours, (id) => this.#optionsFile(id));
+    // Commands would take the file of a killed cluster as a sign that this start is complete.
+    if (ours !== null && adoptable.size === 0) removeFile(this.#path(CLUSTER_FILE));
     this.#settle({ isRunning: adoptable.size > 0 });
     if (this.#options.recovers && adoptable.has(-1)) rejectStray(-1, running?.controller.pid, "and does not recover");
     await this.#plan(identity, adoptable);
@@ -213,6 +216,8 @@ export class LocalCluster {
     if (this.#options.recovers) this.#updateControllerOptions({ recover: false });
     if (adoptable.has(-1)) await this.#moves.send();
     this.#store.remember(this.#path(IDENTITY_FILE));
+    this.#isMovingData = this.#restore.isActive || this.#brokers.length > this.#scaling.desired;
+    if (this.#isMovingData) this.#writeClusterFile();
     // Users and Topics adopt what is restored, so they must not be created first.
     await Promise.race([fault, this.#restore.reach("Loading", () => this.#controllerAt())]);
     const users = await Promise.race([fault, this.#renewAccess()]);
@@ -523,7 +528,7 @@ export class LocalCluster {
         http: broker.url,
         ...(api[id] === undefined ? {} : { api: api[id] }),
       })),
-      ...(this.#startFault === null ? {} : { isStarting: true }),
+      ...(this.#startFault === null ? {} : { isStarting: true, ...(this.#isMovingData && { isMovingData: true }) }),
     } satisfies ClusterFile);
   }
 

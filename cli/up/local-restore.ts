@@ -50,6 +50,10 @@ export class LocalRestore {
     this.#active = choice.restore?.isDone === true ? null : choice.restore;
   }
 
+  get isActive(): boolean {
+    return this.#active !== null;
+  }
+
   get identityField(): Pick<Identity, "restore"> {
     return this.#choice.restore === null ? {} : { restore: this.#choice.restore };
   }

@@ -11,8 +11,8 @@ const CHECKOUT: Executable = {
 const READY = "ready in ";
 /** The launcher `cli/tidemark` sets the same. Without it, every run loads Node's type stripper for the entry point. */
 const NODE_COMPILE_CACHE = path.resolve("node_modules/.cache/tidemark");
-/** What `up` and `produce` print when they have waited for ten seconds, as any run can on a slow machine. */
-const WAIT_NOTICES = /^(?:still waiting for .*|.*; retrying for up to two minutes)\n/gm;
+/** What commands print when they have waited for several seconds, as any run can on a slow machine. */
+const WAIT_NOTICES = /^(?:(?:still|tidemark:) waiting for .*|.*; retrying for up to two minutes)\n/gm;
 
 /** The output and exit code of one run of the command. */
 export interface CommandResult {
