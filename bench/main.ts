@@ -65,7 +65,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: "Measure the web console",
     usage: "[--smoke] [assets] [paint] [failover] [large] [search] [produce] [idle]",
   },
-  container: { program: "bench/container/main.ts", summary: "Measure the container's startup and idle memory" },
+  container: { program: "test/container/benchmark.ts", summary: "Measure the container's startup and idle memory" },
   storage: {
     program: "bench/micro/storage.ts",
     summary: "Measure the log alone, in a directory that is deleted afterwards",

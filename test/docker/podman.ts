@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 
-/** Gives this process's Podman its own storage. Configuration files, unlike flags, also apply when Compose starts Podman. */
+/** Gives Podman its own storage. Configuration files, unlike flags, also apply when Compose starts Podman. */
 export function configurePodman(directory: string): void {
   const files = {
     // crun rejects hybrid cgroups, and Podman's default limits can exceed the hard limits.

@@ -526,11 +526,6 @@ const around: readonly Layer[] = [
     hint: "the console is measured as a process of its own, through a browser or its API",
   },
   {
-    path: "bench/container",
-    may: ["bench", "common", "test/docker"],
-    hint: "the image is measured through a container engine and a client",
-  },
-  {
     path: "bench/planner",
     may: ["common", "controller/machine"],
     hint: "the planner is measured as a pure function, without a cluster",

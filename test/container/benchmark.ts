@@ -2,14 +2,14 @@
 import { readFileSync, symlinkSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { ENGINE, engine } from "../../test/docker/client.ts";
-import { outputOf } from "../../test/docker/command.ts";
-import { withEngine } from "../../test/docker/harness.ts";
-import { describeMachine, nowMs, sleep } from "../measurement/machine.ts";
-import { summarise } from "../measurement/statistics.ts";
-import { requiredJars, root } from "../systems/jars.ts";
-import { kafkaSystem } from "../systems/kafka-system.ts";
-import { untilUsable } from "../systems/system.ts";
+import { ENGINE, engine } from "../docker/client.ts";
+import { outputOf } from "../docker/command.ts";
+import { withEngine } from "../docker/harness.ts";
+import { describeMachine, nowMs, sleep } from "../../bench/measurement/machine.ts";
+import { summarise } from "../../bench/measurement/statistics.ts";
+import { requiredJars, root } from "../../bench/systems/jars.ts";
+import { kafkaSystem } from "../../bench/systems/kafka-system.ts";
+import { untilUsable } from "../../bench/systems/system.ts";
 
 const IMAGE = "localhost/tidemark:bench";
 const USAGE = "usage: node bench/main.ts container [--rounds 3] [--idle-seconds 5]";
@@ -47,7 +47,7 @@ function memoryOf(pids: readonly number[]): Pick<Round, "pssMb" | "anonymousMb">
 
 async function containerRound(idleMs: number): Promise<Round> {
   const setupAtMs = nowMs();
-  const container = await engine("create", "--publish", "9092:9092", IMAGE);
+  const container = await engine("create", "--no-healthcheck", "--publish", "9092:9092", IMAGE);
   // `init` sets up the storage, the network and the namespaces. Docker does all that as part of `start`.
   if (ENGINE === "podman") await engine("init", container);
   const startAtMs = nowMs();
