@@ -8,11 +8,13 @@ import { PREFIX } from "../docker/harness.ts";
 
 export const ROOT = path.resolve(import.meta.dirname, "../..");
 export const IMAGE = "localhost/tidemark:test";
+export const DEV_IMAGE = `${IMAGE}-dev`;
 export const NETWORK = PREFIX;
 export const READY = /^ready in \d+ ms.*/m;
 
 export interface Scenario {
   readonly title: string;
+  readonly needsDevImage?: boolean;
   /** Downloads dependencies; `run` has no network. */
   prepare?(directory: string): Promise<void>;
   run(directory: string): Promise<void>;

@@ -35,6 +35,7 @@ function testcontainers(language: string, steps: { install: string; test: string
   const PATH = [path.dirname(process.execPath), process.env["PATH"]].join(path.delimiter);
   return {
     title: `the test of examples/testcontainers/${language} passes`,
+    needsDevImage: true,
     async prepare(directory) {
       const cwd = path.join(directory, language);
       cpSync(path.join(ROOT, "examples/testcontainers", language), cwd, { recursive: true });
@@ -67,12 +68,18 @@ function testcontainers(language: string, steps: { install: string; test: string
 export const node = testcontainers("node", {
   install: "npm install --ignore-scripts --no-audit",
   test: "npm test",
-  passed: /pass 1$/m,
+  passed: /pass 2$/m,
 });
 
 export const java = testcontainers("java", {
   // Maven downloads its JUnit runner only for a test run. No test has this tag.
   install: "mvn -B -q test -Dgroups=download",
   test: "mvn -B --offline test",
-  passed: /Tests run: 1, Failures: 0, Errors: 0, Skipped: 0/,
+  passed: /Tests run: 2, Failures: 0, Errors: 0, Skipped: 0/,
+});
+
+export const go = testcontainers("go", {
+  install: "go test -c -o greetings.test",
+  test: "./greetings.test -test.v",
+  passed: /^--- PASS: TestGreetingArrives/m,
 });

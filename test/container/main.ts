@@ -3,12 +3,13 @@ import path from "node:path";
 import { ENGINE, engine } from "../docker/client.ts";
 import { outputOf } from "../docker/command.ts";
 import { withEngine } from "../docker/harness.ts";
-import { IMAGE, NETWORK, ROOT, type Scenario } from "./containers.ts";
+import { DEV_IMAGE, IMAGE, NETWORK, ROOT, type Scenario } from "./containers.ts";
 import { core } from "./core.ts";
+import { dev } from "./dev.ts";
 import * as examples from "./examples.ts";
 import * as features from "./features.ts";
 
-const scenarios = new Map<string, Scenario>(Object.entries({ core, ...features, ...examples }));
+const scenarios = new Map<string, Scenario>(Object.entries({ core, dev, ...features, ...examples }));
 
 function scenariosOf(name: string): Scenario[] {
   if (name === "features") return Object.values(features);
@@ -24,17 +25,24 @@ async function step(title: string, run: () => Promise<unknown>): Promise<void> {
   process.stdout.write(`ok  ${title} (${Math.round((performance.now() - startMs) / 1000)} s)\n`);
 }
 
-const selected = process.argv.length > 2 ? process.argv.slice(2).flatMap(scenariosOf) : [core];
-const archiveIn = (directory: string): string => path.join(directory, "image.tar");
+const selected = process.argv.length > 2 ? process.argv.slice(2).flatMap(scenariosOf) : [core, dev];
+const needsDevImage = selected.some((scenario) => scenario.needsDevImage === true);
+const images = Object.entries({ production: IMAGE, ...(needsDevImage && { dev: DEV_IMAGE }) });
+const archiveOf = (directory: string, variant: string): string => path.join(directory, `${variant}.tar`);
 
 await withEngine({
   async prepare(directory) {
-    const build = [process.execPath, path.join(ROOT, "tools/image/build.ts"), archiveIn(directory), IMAGE];
-    await step("the image builds", () => outputOf(build));
+    for (const [variant, image] of images) {
+      const build = [path.join(ROOT, "tools/image/build.ts"), archiveOf(directory, variant), image];
+      await step(`the ${variant} image builds`, () => outputOf([process.execPath, ...build, "--variant", variant]));
+    }
     for (const scenario of selected) await scenario.prepare?.(directory);
   },
   async run(directory) {
-    await step(`${ENGINE} loads the image`, () => engine("load", "--input", archiveIn(directory)));
+    for (const [variant] of images) {
+      const archive = archiveOf(directory, variant);
+      await step(`${ENGINE} loads the ${variant} image`, () => engine("load", "--input", archive));
+    }
     await engine("network", "create", NETWORK);
     for (const scenario of selected) await step(scenario.title, () => scenario.run(directory));
   },

@@ -1,15 +1,14 @@
 // npm install && npm test
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { KafkaContainer } from "@testcontainers/kafka";
 import { Kafka } from "kafkajs";
 import { bootstrapServerOf, TidemarkContainer } from "./tidemark-container.ts";
 
 const IMAGE = process.env["TIDEMARK_IMAGE"] ?? "docker.io/local/tidemark:0.4.0";
 
-void test("a greeting arrives", { timeout: 120_000 }, async (context) => {
-  const container = await new TidemarkContainer(IMAGE).start();
-  context.after(() => container.stop());
-  const kafka = new Kafka({ brokers: [bootstrapServerOf(container)] });
+async function exchangeGreeting(bootstrapServer: string): Promise<void> {
+  const kafka = new Kafka({ brokers: [bootstrapServer] });
 
   const producer = kafka.producer();
   await producer.connect();
@@ -24,4 +23,18 @@ void test("a greeting arrives", { timeout: 120_000 }, async (context) => {
   });
   await consumer.disconnect();
   assert.equal(received, "hello");
+}
+
+// Testcontainers' own class needs the development image. It waits for the broker only if `testcontainers` and
+// `@testcontainers/kafka` have the same version.
+void test("a greeting arrives with KafkaContainer", { timeout: 120_000 }, async (context) => {
+  const container = await new KafkaContainer(`${IMAGE}-dev`).start();
+  context.after(() => container.stop());
+  await exchangeGreeting(`${container.getHost()}:${container.getMappedPort(9093)}`);
+});
+
+void test("a greeting arrives", { timeout: 120_000 }, async (context) => {
+  const container = await new TidemarkContainer(IMAGE).start();
+  context.after(() => container.stop());
+  await exchangeGreeting(bootstrapServerOf(container));
 });
