@@ -43,7 +43,7 @@ export function brokerApiVersions(args: readonly string[]): Promise<string[]> {
           .send(broker, apiVersions, request)
           .then((response) => `(\n${throwIfError(response).apiKeys.map(apiLine).join(",\n")}\n)`)
           .catch((error: unknown) => `ERROR: ${reasonOf(error)}`);
-        const { host, port, nodeId, rack = null } = broker;
+        const { host, port, nodeId, rack } = broker;
         return `${host}:${port} (id: ${nodeId} rack: ${rack} isFenced: false) -> ${versions}`;
       });
       return (await Promise.all(describe)).flatMap((text) => text.split("\n"));
