@@ -1,21 +1,18 @@
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { installFromConda } from "./from-conda.ts";
 import { buildFromGo, goFolder } from "./from-go.ts";
-import { cacheFolder } from "./settings.ts";
-import { run } from "./shell.ts";
+import { cacheFolder, KIND_VERSION, KUBERNETES_VERSION } from "./settings.ts";
 
-type Program =
-  | "coredns"
-  | "helm"
-  | "kube-apiserver"
-  | "kube-controller-manager"
-  | "kube-proxy"
-  | "kube-scheduler"
-  | "kubectl"
-  | "kubelet"
-  | "pause";
+type Program = "helm" | "kind" | "kube-apiserver" | "kubectl";
+
+const CONDA_PACKAGES = [
+  `kubernetes-server=${KUBERNETES_VERSION}`,
+  `kubernetes-client=${KUBERNETES_VERSION}`,
+  `kubernetes-kind=${KIND_VERSION}`,
+  "kubernetes-helm=3.18.5",
+];
 
 export interface Binaries {
   /** All of them are in here, to be put on a PATH. */
@@ -29,25 +26,16 @@ function inputsHash(): string {
   for (const name of readdirSync(goFolder, { recursive: true, encoding: "utf8" }).sort()) {
     if (/\.(?:go|mod|sum)$/.test(name)) hash.update(name).update(readFileSync(path.join(goFolder, name)));
   }
-  for (const name of ["pause.c", "from-go.ts", "from-conda.ts"]) {
-    hash.update(readFileSync(path.join(import.meta.dirname, name)));
-  }
+  hash.update(CONDA_PACKAGES.join()).update(readFileSync(path.join(import.meta.dirname, "from-go.ts")));
   return hash.digest("hex").slice(0, 16);
 }
 
-/**
- * Kubernetes, Helm and CoreDNS without a registry of images: from conda-forge where micromamba is installed, else from
- * Go modules. Done once a machine.
- */
+/** From conda-forge where micromamba is installed, otherwise from Go modules. Cached for the machine. */
 export async function ensureBinaries(say: (line: string) => void): Promise<Binaries> {
   const place = path.join(cacheFolder, "kubernetes", inputsHash());
-  const isInstalled = await installFromConda(place, say);
+  const isInstalled = await installFromConda(place, say, CONDA_PACKAGES);
   const folder = isInstalled ? path.join(place, "bin") : place;
   mkdirSync(folder, { recursive: true });
   if (!isInstalled) await buildFromGo(folder, say);
-  const at = (program: Program): string => path.join(folder, program);
-  if (!existsSync(at("pause"))) {
-    await run("gcc", ["-static", "-O2", "-s", "-o", at("pause"), path.join(import.meta.dirname, "pause.c")]);
-  }
-  return { folder, at };
+  return { folder, at: (program) => path.join(folder, program) };
 }

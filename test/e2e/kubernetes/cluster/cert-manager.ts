@@ -2,9 +2,8 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { built, goBuild, goFolder } from "./from-go.ts";
-import { killAll } from "./processes.ts";
 import { cacheFolder, kubeconfigFile } from "./settings.ts";
-import { run, startDetached } from "./shell.ts";
+import { run, startDetached, stopDetached } from "./shell.ts";
 
 const MODULE = "github.com/cert-manager/cert-manager";
 const source = path.join(goFolder, "cert-manager");
@@ -28,10 +27,10 @@ export async function withCertManager<T>(
   const list = ["list", "-m", "-mod=mod", "-f", "{{.Dir}}", MODULE];
   const module = (await run("go", list, { folder: source })).trim();
   await kubectl(["apply", "--server-side", "--force-conflicts", `--filename=${path.join(module, "deploy/crds")}`]);
-  const pid = startDetached("cert-manager", file, ["--kubeconfig", kubeconfigFile]);
+  startDetached("cert-manager", file, ["--kubeconfig", kubeconfigFile]);
   try {
     return await act();
   } finally {
-    await killAll([pid]);
+    stopDetached("cert-manager");
   }
 }

@@ -1,141 +1,150 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+/* Creates and deletes the kind cluster of the Kubernetes tests. */
+import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
+import { missingForEngine, startEngine, stopEngine } from "../../../docker/engine.ts";
+import { downloadPrograms } from "../../../docker/programs.ts";
 import { type Binaries, ensureBinaries } from "./binaries.ts";
-import { makeCertificates } from "./certificates.ts";
-import { isApiReady, startControlPlane } from "./control-plane.ts";
-import { dnsObjects } from "./dns.ts";
-import { writeImageArchive } from "./image-archive.ts";
-import { importImage, isNodeUp, prepareNode, startNode } from "./node.ts";
-import { installPackages } from "./packages.ts";
-import { processesOf } from "./processes.ts";
+import { configureDns } from "./dns.ts";
+import { docker, dockerEnvironment, enterPrefix, inNetwork, usesOwnEngine } from "./docker.ts";
+import { writeKindConfig } from "./kind-config.ts";
+import { ensureNodeArchive, importNodeImage } from "./node-image/build.ts";
 import {
-  BRIDGE,
-  COREDNS_IMAGE,
-  HOST_ADDRESS,
+  CLUSTER_LABEL,
+  CLUSTER_NAME,
+  CONTROL_PLANE,
   kubeconfigFile,
-  LOAD_BALANCER_RANGE,
+  KUBERNETES_VERSION,
   nodes,
-  PAUSE_IMAGE,
-  RULE_COMMENT,
-  SERVICE_RANGE,
   stateFolder,
 } from "./settings.ts";
-import { HarnessError, logFileOf, run, startDetached, tryRun, until } from "./shell.ts";
-import { refuseForeignCluster, tearDown } from "./teardown.ts";
+import { detachedPid, HarnessError, logFileOf, run, type Say, startDetached, stopDetached, timed } from "./shell.ts";
 
-type Say = (line: string) => void;
+const OFFICIAL_IMAGE = `kindest/node:v${KUBERNETES_VERSION}`;
+const CREATE_LIMIT_MS = 15 * 60_000;
+const logs = path.join(stateFolder, "logs");
+/** The `make kube-up` variants of kubectl, helm and kind. */
+export const wrappersFolder = path.join(stateFolder, "bin");
 
-const infrastructure = path.join(import.meta.dirname, "..", "infrastructure", "main.ts");
+const kubectl = (binaries: Binaries, args: readonly string[]): Promise<string> =>
+  inNetwork([binaries.at("kubectl"), `--kubeconfig=${kubeconfigFile}`, ...args]);
 
-const kubectl = (binaries: Binaries, args: readonly string[], input?: string): Promise<string> =>
-  run(binaries.at("kubectl"), ["--kubeconfig", kubeconfigFile, ...args], input === undefined ? {} : { input });
-
-/** The bridge on which all pods hang, and the ways to it from the machine. */
-async function makeNetwork(): Promise<void> {
-  const bridgeFilter = "/proc/sys/net/bridge/bridge-nf-call-iptables";
-  await tryRun("modprobe", ["br_netfilter"]);
-  await run("ip", ["link", "add", BRIDGE, "type", "bridge"]);
-  await run("ip", ["link", "set", BRIDGE, "alias", stateFolder]);
-  await run("ip", ["address", "add", `${HOST_ADDRESS}/16`, "dev", BRIDGE]);
-  await run("ip", ["link", "set", BRIDGE, "up"]);
-  for (const range of [SERVICE_RANGE, LOAD_BALANCER_RANGE]) await run("ip", ["route", "add", range, "dev", BRIDGE]);
-  if (!existsSync(bridgeFilter)) {
-    // Without it an answer from pod to pod over a Service's address would not be translated back.
-    throw new HarnessError("the kernel's br_netfilter is missing: load it (modprobe br_netfilter) and try again");
-  }
-  writeFileSync(bridgeFilter, "1");
-  writeFileSync("/proc/sys/net/ipv4/ip_forward", "1");
-  for (const way of ["--in-interface", "--out-interface"]) {
-    const mark = ["--match", "comment", "--comment", RULE_COMMENT, "--jump", "ACCEPT"];
-    await run("iptables", ["--wait", "--insert", "FORWARD", way, BRIDGE, ...mark]);
-  }
-}
-
-export function systemImages(binaries: Binaries): string[] {
-  const folder = path.join(stateFolder, "images");
-  mkdirSync(folder, { recursive: true });
-  const images = [
-    { tag: PAUSE_IMAGE, program: binaries.at("pause") },
-    { tag: COREDNS_IMAGE, program: binaries.at("coredns") },
-  ];
-  return images.map((image) => {
-    const out = path.join(folder, `${path.basename(image.program)}.tar`);
-    writeImageArchive(out, image);
-    return out;
-  });
-}
-
-async function applyObjects(binaries: Binaries, objects: readonly object[]): Promise<void> {
-  const list = { apiVersion: "v1", kind: "List", items: objects };
-  await kubectl(binaries, ["apply", "--server-side", "--filename=-"], JSON.stringify(list));
-}
-
-/**
- * Every kubelet removes and binds the same socket for device plugins, whatever its own folder is. It exits when another
- * one binds in between. A node is Ready only after that step, so the nodes join one after the other.
- */
-async function joinNodes(binaries: Binaries): Promise<void> {
-  const readiness = '--output=jsonpath={.status.conditions[?(@.type=="Ready")].status}';
-  const endMs = performance.now() + 90_000;
-  for (const node of nodes) {
-    await startNode(node, binaries);
-    const isReady = async () => (await kubectl(binaries, ["get", "node", node.name, readiness])).trim() === "True";
-    const limitMs = Math.round(endMs - performance.now());
-    await until(`${node.name} is Ready (see ${logFileOf(`kubelet-${node.name}`)})`, isReady, { limitMs });
-  }
-}
-
-async function isUp(): Promise<boolean> {
-  if (!existsSync(kubeconfigFile) || !nodes.every(isNodeUp)) return false;
-  const isServed = processesOf().some(({ program }) => program === "node");
-  return isServed && (await isApiReady());
-}
-
-/** A run's logs stay until the next but one. */
-function keepOldLogs(): void {
-  const logs = path.join(stateFolder, "logs");
-  if (!existsSync(logs)) return;
-  const old = path.join(stateFolder, "logs.previous");
-  rmSync(old, { recursive: true, force: true });
-  renameSync(logs, old);
-}
-
-function refuseUnfit(): void {
-  if (process.platform !== "linux" || process.getuid?.() !== 0) {
-    throw new HarnessError("a Kubernetes of our own takes root on Linux; see docs/development/testing.md");
-  }
-  if (!/^ID(?:_LIKE)?=.*debian/m.test(readFileSync("/etc/os-release", "utf8"))) {
-    throw new HarnessError("a Kubernetes of our own takes Debian's packages: see docs/development/testing.md");
-  }
-}
-
-/** A Kubernetes of three nodes on this machine: built if need be, found if it runs, made anew if it is half there. */
-export async function bringUp(say: Say): Promise<Binaries> {
-  refuseUnfit();
-  await installPackages(say);
+/** Downloads and builds everything that a cluster needs, and starts nothing. CI can do this ahead of the tests. */
+export async function fillCache(say: Say): Promise<Binaries> {
+  if (!(await usesOwnEngine())) return await ensureBinaries(say);
+  const missing = missingForEngine();
+  if (missing !== null) throw new HarnessError(`start Docker, or provide what the tests' own engine needs: ${missing}`);
   const binaries = await ensureBinaries(say);
-  if (await isUp()) return binaries;
-  const started = performance.now();
-  await refuseForeignCluster();
-  await tearDown();
-  mkdirSync(stateFolder, { recursive: true });
-  keepOldLogs();
-  mkdirSync(path.join(stateFolder, "logs"));
-  await makeCertificates();
-  await makeNetwork();
-  const images = systemImages(binaries);
-  await Promise.all([startControlPlane(binaries), ...nodes.map((node) => prepareNode(node, images))]);
-  await joinNodes(binaries);
-  await applyObjects(binaries, dnsObjects);
-  startDetached("infrastructure", process.execPath, [infrastructure, `--state=${stateFolder}`]);
-  const rollout = ["--namespace=kube-system", "rollout", "status", "deployment/coredns", "--timeout=60s"];
-  await kubectl(binaries, rollout);
-  say(`three nodes are ready after ${((performance.now() - started) / 1000).toFixed(1)} s`);
+  await Promise.all([downloadPrograms(say), ensureNodeArchive(say)]);
   return binaries;
 }
 
-/** An image's archive onto every node. */
+/** Starts the tests' own Docker Engine if it is needed. Returns the name of the node image. */
+export async function prepareEngine(say: Say): Promise<string> {
+  const chosen = process.env["NODE_IMAGE"];
+  if (!(await usesOwnEngine())) return chosen || OFFICIAL_IMAGE;
+  await startEngine(stateFolder, say);
+  const image = await importNodeImage(await ensureNodeArchive(say), say);
+  if (chosen && chosen !== image) {
+    throw new HarnessError(`the tests' own Docker Engine cannot pull ${chosen}: start Docker, or unset NODE_IMAGE`);
+  }
+  return image;
+}
+
+/** Whether exactly the cluster's own nodes exist, and all of them run and are Ready. */
+async function isUp(binaries: Binaries): Promise<boolean> {
+  if (!existsSync(kubeconfigFile)) return false;
+  const names = [CONTROL_PLANE, ...nodes.map(({ name }) => name)];
+  const readiness = '{range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status} {end}';
+  try {
+    const running = await docker([
+      "ps",
+      `--filter=label=${CLUSTER_LABEL}`,
+      "--filter=status=running",
+      "--format={{.Names}}",
+    ]);
+    const found = await kubectl(binaries, ["get", "nodes", "--request-timeout=10s", `--output=jsonpath=${readiness}`]);
+    const areRunning = names.every((name) => running.split("\n").includes(name));
+    return areRunning && found === names.map((name) => `${name}=True `).join("");
+  } catch {
+    return false;
+  }
+}
+
+/** Keeps the logs of one earlier cluster. */
+function rotateLogs(): void {
+  if (existsSync(logs)) {
+    rmSync(`${logs}.previous`, { recursive: true, force: true });
+    renameSync(logs, `${logs}.previous`);
+  }
+  mkdirSync(logs, { recursive: true });
+}
+
+async function create(binaries: Binaries, image: string): Promise<void> {
+  // The final name marks a complete cluster, so a run that is killed before the rename is not built upon.
+  const kubeconfig = `${kubeconfigFile}.new`;
+  const options = [`--config=${writeKindConfig()}`, `--image=${image}`, `--kubeconfig=${kubeconfig}`, "--retain"];
+  const logged = ["sh", "-c", 'exec "$@" >"$0" 2>&1', logFileOf("kind"), binaries.at("kind")];
+  try {
+    await inNetwork([...logged, "create", "cluster", ...options], { timeoutMs: CREATE_LIMIT_MS });
+  } catch (cause) {
+    await inNetwork([binaries.at("kind"), "export", "logs", `--name=${CLUSTER_NAME}`, logs]).catch(() => null);
+    throw new HarnessError(`kind could not create the cluster: see ${logFileOf("kind")}`, { cause });
+  }
+  const ask = (args: readonly string[]): Promise<string> => kubectl(binaries, [`--kubeconfig=${kubeconfig}`, ...args]);
+  await configureDns(ask);
+  await ask(["wait", "nodes", "--all", "--for=condition=Ready", "--timeout=100s"]);
+  await ask(["--namespace=kube-system", "rollout", "status", "daemonset/kube-proxy", "--timeout=100s"]);
+  renameSync(kubeconfig, kubeconfigFile);
+}
+
+function startInfrastructure(): void {
+  const main = path.join(import.meta.dirname, "../infrastructure/main.ts");
+  const [program = "", ...args] = [...enterPrefix(), process.execPath, main];
+  startDetached("infrastructure", program, args, { ...dockerEnvironment(), TIDEMARK_KUBE_STATE: stateFolder });
+}
+
+/** Removes the containers with this cluster's label, so other kind clusters on the same engine remain. */
+async function deleteCluster(): Promise<void> {
+  for (const name of ["infrastructure", "cert-manager"]) stopDetached(name);
+  rmSync(kubeconfigFile, { force: true });
+  const listed = await docker(["ps", "--all", "--quiet", `--filter=label=${CLUSTER_LABEL}`]);
+  if (listed !== "") await docker(["rm", "--force", "--volumes", ...listed.trim().split("\n")]);
+}
+
+/** Reuses a healthy cluster, and replaces any other. */
+export async function bringUp(say: Say): Promise<Binaries> {
+  const binaries = await fillCache(say);
+  if (!(await isUp(binaries))) {
+    const image = await prepareEngine(say);
+    await deleteCluster();
+    rotateLogs();
+    await timed(say, `created a kind cluster from ${image}`, () => create(binaries, image));
+  }
+  if (detachedPid("infrastructure") === null) startInfrastructure();
+  return binaries;
+}
+
+/** Removes everything except the logs, also after a run that was killed. */
+export async function tearDown(): Promise<void> {
+  for (const name of ["infrastructure", "cert-manager"]) stopDetached(name);
+  if (!(await usesOwnEngine())) await deleteCluster();
+  await stopEngine(stateFolder);
+  const files = ["kind.json", "audit-policy.json"].map((name) => path.join(stateFolder, name));
+  for (const file of [...files, kubeconfigFile, `${kubeconfigFile}.new`, wrappersFolder]) {
+    rmSync(file, { recursive: true, force: true });
+  }
+}
+
+/** Imports an image archive into a node's containerd. Unlike `kind load`, this also works for an added node. */
+export async function importImage(node: string, file: string): Promise<void> {
+  const command = ["docker", "exec", "--interactive", node, "ctr", "--namespace=k8s.io", "images", "import", "-"];
+  await run("sh", ["-c", 'exec "$@" <"$0"', file, ...command], {
+    environment: dockerEnvironment(),
+    timeoutMs: 180_000,
+  });
+}
+
 export async function importEverywhere(file: string): Promise<void> {
   if (!existsSync(file)) throw new HarnessError(`${file}: no such file`);
-  await Promise.all(nodes.map((node) => importImage(node, file)));
+  await Promise.all(nodes.map(({ name }) => importImage(name, file)));
 }

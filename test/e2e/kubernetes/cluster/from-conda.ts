@@ -2,15 +2,13 @@ import { existsSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { run, tryRun } from "./shell.ts";
 
-// 1.34 is the last minor whose kubelet runs on cgroup v1 when told to, and on containerd 1.6, which Debian 12 has.
-const PACKAGES = ["kubernetes-server=1.34.3", "kubernetes-client=1.34.3", "kubernetes-helm=3.18.5", "coredns=1.8.4"];
 const LIMIT_MS = 5 * 60_000;
 
-/** Installs Kubernetes, CoreDNS and Helm from conda-forge: seconds. False where that is not to be had. */
+/** Installs packages from conda-forge, unless `folder` already has them. False if they are not available. */
 export async function installFromConda(
   folder: string,
   say: (line: string) => void,
-  packages: readonly string[] = PACKAGES,
+  packages: readonly string[],
 ): Promise<boolean> {
   if (existsSync(path.join(folder, "conda-meta"))) return true;
   if ((await tryRun("micromamba", ["--version"])) === null) return false;
@@ -25,8 +23,12 @@ export async function installFromConda(
     say(`conda-forge does not serve Kubernetes here (${Error.isError(error) ? error.message : String(error)})`);
     return false;
   }
-  rmSync(folder, { recursive: true, force: true });
-  renameSync(fresh, folder);
+  // Another process may have installed them in the meantime, and may be using them.
+  if (existsSync(path.join(folder, "conda-meta"))) rmSync(fresh, { recursive: true });
+  else {
+    rmSync(folder, { recursive: true, force: true });
+    renameSync(fresh, folder);
+  }
   say(`installed from conda-forge: ${packages.join(", ")}`);
   return true;
 }

@@ -1,20 +1,15 @@
 import { cpSync, existsSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
+import { KIND_VERSION } from "./settings.ts";
 import { run } from "./shell.ts";
 
 export const goFolder = path.join(import.meta.dirname, "go");
 /** That of go/kube/go.mod. */
 const KUBERNETES_VERSION = "1.34.4";
 const HELM_MODULE = "helm.sh/helm/v3/cmd/helm@v3.22.0";
+const KIND_MODULE = `sigs.k8s.io/kind@v${KIND_VERSION}`;
 const BUILD_LIMIT_MS = 40 * 60_000;
-const COMPONENTS = [
-  "kube-apiserver",
-  "kube-controller-manager",
-  "kube-proxy",
-  "kube-scheduler",
-  "kubectl",
-  "kubelet",
-] as const;
+const COMPONENTS = ["kube-apiserver", "kubectl"] as const;
 
 const version = "k8s.io/component-base/version";
 const [major, minor] = KUBERNETES_VERSION.split(".");
@@ -54,20 +49,20 @@ export async function goBuild(module: string, out: string, flags = "-s -w"): Pro
   }
 }
 
-async function goInstallHelm(out: string): Promise<void> {
+async function goInstall(module: string, name: string, out: string): Promise<void> {
   const bin = `${out}.bin`;
   const options = { environment: { ...environment, GOBIN: bin }, timeoutMs: BUILD_LIMIT_MS };
-  await run("go", ["install", "-ldflags=-s -w", HELM_MODULE], options);
-  renameSync(path.join(bin, "helm"), out);
+  await run("go", ["install", "-ldflags=-s -w", module], options);
+  renameSync(path.join(bin, name), out);
   rmSync(bin, { recursive: true });
 }
 
-/** Builds Kubernetes, CoreDNS and Helm from Go modules: ten minutes, once a machine. */
+/** Builds the API server, kubectl, kind and Helm from Go modules: ten minutes, once a machine. */
 export async function buildFromGo(folder: string, say: (line: string) => void): Promise<void> {
   const at = (name: string): string => path.join(folder, name);
   await built(at("kube"), (out) => goBuild("kube", out, kubeFlags), say);
-  await built(at("coredns"), (out) => goBuild("coredns", out), say);
-  await built(at("helm"), goInstallHelm, say);
+  await built(at("kind"), (out) => goInstall(KIND_MODULE, "kind", out), say);
+  await built(at("helm"), (out) => goInstall(HELM_MODULE, "helm", out), say);
   // The one binary is the component by whose name it is called.
   for (const name of COMPONENTS) if (!existsSync(at(name))) symlinkSync("kube", at(name));
 }

@@ -1,5 +1,14 @@
 import { execFile, spawn } from "node:child_process";
-import { closeSync, mkdirSync, openSync } from "node:fs";
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { untilWith } from "#testing/until.ts";
 import { stateFolder } from "./settings.ts";
@@ -48,17 +57,47 @@ export const tryRun = (command: string, args: readonly string[], options: RunOpt
 
 export const logFileOf = (name: string): string => path.join(stateFolder, "logs", `${name}.log`);
 
+const pidFileOf = (name: string): string => path.join(stateFolder, `${name}.pid`);
+
 /** Starts a process that outlives this one; what it says goes to `logs/NAME.log`. */
-export function startDetached(name: string, command: string, args: readonly string[]): number {
+export function startDetached(name: string, command: string, args: readonly string[], environment = {}): void {
+  stopDetached(name);
   mkdirSync(path.dirname(logFileOf(name)), { recursive: true });
   const log = openSync(logFileOf(name), "a");
-  const env = { ...process.env, PATH: searchPath };
+  const env = { ...process.env, PATH: searchPath, ...environment };
   const child = spawn(command, [...args], { detached: true, stdio: ["ignore", log, log], cwd: stateFolder, env });
   child.on("error", (error) => process.stderr.write(`${name}: ${error.message}\n`));
   child.unref();
   closeSync(log);
-  return child.pid ?? -1;
+  if (child.pid !== undefined) writeFileSync(pidFileOf(name), String(child.pid));
+}
+
+/** The PID of the process that {@link startDetached} started with this name, or null if it has exited. */
+export function detachedPid(name: string): number | null {
+  try {
+    const pid = Number(readFileSync(pidFileOf(name), "utf8"));
+    // Another process can have the same PID by now, but it does not write to this log.
+    return readlinkSync(`/proc/${pid}/fd/1`) === realpathSync(logFileOf(name)) ? pid : null;
+  } catch {
+    return null;
+  }
+}
+
+export function stopDetached(name: string): void {
+  const pid = detachedPid(name);
+  if (pid !== null) process.kill(pid, "SIGKILL");
+  rmSync(pidFileOf(name), { force: true });
 }
 
 /** Retries errors, because the API server and the pods are often unavailable while a scenario runs. */
 export const until = untilWith({ limitMs: 60_000, retriesErrors: true });
+
+export type Say = (line: string) => void;
+
+/** Runs a step, and then reports `done` with the time that it took. */
+export async function timed<T>(say: Say, done: string, step: () => Promise<T>): Promise<T> {
+  const startedMs = performance.now();
+  const result = await step();
+  say(`${done} in ${((performance.now() - startedMs) / 1000).toFixed(0)} s`);
+  return result;
+}
