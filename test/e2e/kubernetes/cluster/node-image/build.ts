@@ -28,6 +28,7 @@ const UNUSED = [
   "usr/lib/cni/!(ptp|host-local|portmap|loopback)",
   "usr/bin/containerd-shim?(-runc-v1)",
   "usr/share/{doc,info,locale,man}",
+  "var/run",
 ];
 
 function inputsHash(): string {
