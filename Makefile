@@ -234,7 +234,7 @@ scale: setup ## Run the operator and a real API server with 100 simulated broker
 	@$(NODE) test/scale/main.ts $(ARGS)
 
 .PHONY: kube-up
-kube-up: setup ## Start a three-node Kubernetes cluster on this machine (root, Debian): eval "$$(make -s kube-up)"
+kube-up: setup ## Start the kind cluster of those tests (NODE_IMAGE overrides its image): eval "$$(make -s kube-up)"
 	@$(NODE) test/e2e/kubernetes/cluster/main.ts up
 
 .PHONY: kube-down

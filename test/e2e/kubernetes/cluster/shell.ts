@@ -69,18 +69,17 @@ export function startDetached(name: string, command: string, args: readonly stri
   child.on("error", (error) => process.stderr.write(`${name}: ${error.message}\n`));
   child.unref();
   closeSync(log);
-  if (child.pid !== undefined) writeFileSync(pidFileOf(name), String(child.pid));
+  if (child.pid !== undefined) writeFileSync(pidFileOf(name), `${child.pid}\n${args.at(-1)}`);
 }
 
 /** The PID of the process that {@link startDetached} started with this name, or null if it has exited. */
 export function detachedPid(name: string): number | null {
-  try {
-    const pid = Number(readFileSync(pidFileOf(name), "utf8"));
-    // Another process can have the same PID by now, but it does not write to this log.
-    return readlinkSync(`/proc/${pid}/fd/1`) === realpathSync(logFileOf(name)) ? pid : null;
-  } catch {
-    return null;
-  }
+  if (!existsSync(pidFileOf(name))) return null;
+  const [pid = "", lastArgument = ""] = readFileSync(pidFileOf(name), "utf8").split("\n");
+  // Another process can have the same PID by now.
+  const { stdout, error } = spawnSync("ps", ["-ww", "-o", "args=", "-p", pid], { encoding: "utf8" });
+  if (error !== undefined) throw error;
+  return stdout.trim().endsWith(lastArgument) ? Number(pid) : null;
 }
 
 export function stopDetached(name: string): void {

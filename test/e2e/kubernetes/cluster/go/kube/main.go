@@ -1,9 +1,8 @@
-// Kube is every Kubernetes component that a cluster needs, in one binary: the first argument chooses, or the name
-// under which the binary is called. One binary, because the components share nearly all of their code.
+// Kube is the API server and kubectl in one binary, because they share much of their code. The first argument chooses,
+// or the name under which the binary is called.
 package main
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,19 +18,11 @@ import (
 	kubectl "k8s.io/kubectl/pkg/cmd"
 
 	apiserver "k8s.io/kubernetes/cmd/kube-apiserver/app"
-	controllermanager "k8s.io/kubernetes/cmd/kube-controller-manager/app"
-	proxy "k8s.io/kubernetes/cmd/kube-proxy/app"
-	scheduler "k8s.io/kubernetes/cmd/kube-scheduler/app"
-	kubelet "k8s.io/kubernetes/cmd/kubelet/app"
 )
 
 var components = map[string]func() *cobra.Command{
-	"kube-apiserver":          apiserver.NewAPIServerCommand,
-	"kube-controller-manager": controllermanager.NewControllerManagerCommand,
-	"kube-proxy":              proxy.NewProxyCommand,
-	"kube-scheduler":          func() *cobra.Command { return scheduler.NewSchedulerCommand() },
-	"kubectl":                 kubectl.NewDefaultKubectlCommand,
-	"kubelet":                 func() *cobra.Command { return kubelet.NewKubeletCommand(context.Background()) },
+	"kube-apiserver": apiserver.NewAPIServerCommand,
+	"kubectl":        kubectl.NewDefaultKubectlCommand,
 }
 
 func main() {
