@@ -22,7 +22,7 @@ import { detachedPid, HarnessError, logFileOf, run, type Say, startDetached, sto
 const OFFICIAL_IMAGE = `kindest/node:v${KUBERNETES_VERSION}`;
 const CREATE_LIMIT_MS = 15 * 60_000;
 const logs = path.join(stateFolder, "logs");
-/** The `make kube-up` variants of kubectl, helm and kind. */
+/** The kubectl, helm and kind that `make kube-up` puts on the PATH. */
 export const wrappersFolder = path.join(stateFolder, "bin");
 
 const kubectl = (binaries: Binaries, args: readonly string[]): Promise<string> =>
@@ -50,20 +50,21 @@ export async function prepareEngine(say: Say): Promise<string> {
   return image;
 }
 
-/** Whether exactly the cluster's own nodes exist, and all of them run and are Ready. */
-async function isUp(binaries: Binaries): Promise<boolean> {
+/** Whether exactly the cluster's own nodes exist, and all of them run `image` and are Ready. */
+async function isUp(binaries: Binaries, image: string): Promise<boolean> {
   if (!existsSync(kubeconfigFile)) return false;
   const names = [CONTROL_PLANE, ...nodes.map(({ name }) => name)];
   const readiness = '{range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status} {end}';
   try {
     const running = await docker([
       "ps",
+      "--no-trunc",
       `--filter=label=${CLUSTER_LABEL}`,
       "--filter=status=running",
-      "--format={{.Names}}",
+      "--format={{.Names}} {{.Image}}",
     ]);
     const found = await kubectl(binaries, ["get", "nodes", "--request-timeout=10s", `--output=jsonpath=${readiness}`]);
-    const areRunning = names.every((name) => running.split("\n").includes(name));
+    const areRunning = names.every((name) => running.split("\n").includes(`${name} ${image}`));
     return areRunning && found === names.map((name) => `${name}=True `).join("");
   } catch {
     return false;
@@ -114,8 +115,8 @@ async function deleteCluster(): Promise<void> {
 /** Reuses a healthy cluster, and replaces any other. */
 export async function bringUp(say: Say): Promise<Binaries> {
   const binaries = await fillCache(say);
-  if (!(await isUp(binaries))) {
-    const image = await prepareEngine(say);
+  const image = await prepareEngine(say);
+  if (!(await isUp(binaries, image))) {
     await deleteCluster();
     rotateLogs();
     await timed(say, `created a kind cluster from ${image}`, () => create(binaries, image));

@@ -20,7 +20,7 @@ export async function installFromConda(
     });
   } catch (error) {
     rmSync(fresh, { recursive: true, force: true });
-    say(`conda-forge does not serve Kubernetes here (${Error.isError(error) ? error.message : String(error)})`);
+    say(`conda-forge does not serve these packages here (${Error.isError(error) ? error.message : String(error)})`);
     return false;
   }
   // Another process may have installed them in the meantime, and may be using them.
