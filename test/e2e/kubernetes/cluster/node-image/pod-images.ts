@@ -15,7 +15,8 @@ export interface BuildDirectories {
 
 /** glibc and iptables, as shell patterns in the node's file system. */
 const BASE_FILES = [
-  "bin/busybox lib*/ld-linux* lib/*/ld-linux* lib/*/libc.so.* lib/*/libm.so.* lib/*/libpthread.so.* lib/*/libresolv.so.*",
+  "bin/busybox lib*/ld-linux* lib/*/ld-linux*",
+  "lib/*/libc.so.* lib/*/libm.so.* lib/*/libpthread.so.* lib/*/libresolv.so.*",
   "usr/lib/*/libmnl.* usr/lib/*/libnftnl.* usr/lib/*/libxtables.* usr/lib/*/xtables",
   "usr/sbin/xtables-nft-multi usr/sbin/iptables* usr/sbin/ip6tables* etc/protocols tmp run",
 ].join(" ");
