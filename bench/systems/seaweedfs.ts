@@ -10,9 +10,12 @@ interface Placement {
   readonly launch?: (program: string, args: readonly string[]) => { file: string; args: readonly string[] };
 }
 
+/** @returns the program. */
+export const installSeaweedFs = (): Promise<string> => installed("weed", "seaweedfs=4.18");
+
 /** Installs SeaweedFS if necessary, and starts it with its data in `directory`. */
 export async function startSeaweedFs(directory: string, { host = HOST, launch }: Placement = {}): Promise<S3Server> {
-  const program = await installed("weed", "seaweedfs=4.18");
+  const program = await installSeaweedFs();
   const ports = await freePorts(HOST, PORTS.length);
   const args = [
     ...["server", "-s3", `-dir=${directory}`, `-ip=${host}`, `-ip.bind=${host}`, "-master.telemetry=false"],

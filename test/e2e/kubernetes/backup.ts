@@ -1,5 +1,7 @@
 import path from "node:path";
-import { run, until } from "./cluster/shell.ts";
+import { inNode } from "./cluster/docker.ts";
+import { until } from "./cluster/shell.ts";
+import { locationOf } from "./infrastructure/provisioner.ts";
 import type { Kube } from "./kube.ts";
 
 /* Saves objects and volumes as docs/how-to/backup.md describes, and as Velero does. */
@@ -16,7 +18,6 @@ export interface Saved {
   readonly spec?: Readonly<Record<string, unknown>>;
 }
 
-const FOLDER_ANNOTATION = "tidemark.dev/folder";
 /** What Kubernetes has chosen for the original, and chooses again for its copy. */
 const ASSIGNED_FIELDS = ["clusterIP", "clusterIPs", "nodeName", "priority", "volumeName"];
 
@@ -47,19 +48,18 @@ export async function copyVolumes(kube: Kube, namespace: string): Promise<object
     ({ spec, status }) => spec?.claimRef?.namespace === namespace && status?.phase === "Bound",
   );
   const copies: object[] = [];
-  for (const { metadata, spec } of volumes) {
-    const source = spec?.local?.path ?? "";
+  for (const volume of volumes) {
+    const { metadata, spec } = volume;
+    const { node, directory: source } = locationOf(volume);
     const copy = path.join(path.dirname(source), `copy-of-${path.basename(source)}`);
     // The broker may rename a temporary file while it is being copied.
-    const isCopied = async (): Promise<boolean> => (await run("cp", ["--archive", `${source}/.`, copy])) === "";
+    const isCopied = async (): Promise<boolean> =>
+      (await inNode(node, ["cp", "--archive", `${source}/.`, copy])) === "";
     await until(`${source} is copied`, isCopied, { limitMs: 10_000 });
     copies.push({
       apiVersion: "v1",
       kind: "PersistentVolume",
-      metadata: {
-        name: `copy-of-${metadata?.name}`,
-        annotations: { ...metadata?.annotations, [FOLDER_ANNOTATION]: copy },
-      },
+      metadata: { name: `copy-of-${metadata?.name}`, annotations: metadata?.annotations },
       spec: { ...spec, local: { path: copy }, claimRef: { namespace, name: spec?.claimRef?.name } },
     });
   }

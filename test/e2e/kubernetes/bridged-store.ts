@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { startSeaweedFs } from "../../../bench/systems/seaweedfs.ts";
-import { HOST_ADDRESS } from "./cluster/settings.ts";
+import { ownAddress } from "./scenario-container.ts";
 
 export interface BridgedStore {
   /** For pods. */
@@ -13,7 +13,7 @@ export interface BridgedStore {
   stop(): Promise<void>;
 }
 
-/** SeaweedFS listens on loopback, which pods cannot reach. Only its S3 port is forwarded from the pods' bridge. */
+/** SeaweedFS listens on loopback, which pods cannot reach. Only its S3 port is forwarded from kind's network. */
 export async function startBridgedStore(): Promise<BridgedStore> {
   const directory = mkdtempSync(path.join(tmpdir(), "tidemark-store-"));
   const server = await startSeaweedFs(directory);
@@ -29,9 +29,9 @@ export async function startBridgedStore(): Promise<BridgedStore> {
     forward(pod, store);
     forward(store, pod);
   });
-  await once(forwarder.listen(0, HOST_ADDRESS), "listening");
+  await once(forwarder.listen(0, ownAddress()), "listening");
   return {
-    endpoint: `http://${HOST_ADDRESS}:${(forwarder.address() as AddressInfo).port}`,
+    endpoint: `http://${ownAddress()}:${(forwarder.address() as AddressInfo).port}`,
     async stop(): Promise<void> {
       forwarder.close();
       for (const socket of sockets) socket.destroy();

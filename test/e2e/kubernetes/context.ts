@@ -1,16 +1,21 @@
 import { type Admin, Kafka, logLevel } from "kafkajs";
 import { faultOf, readBack } from "./checker.ts";
+import { CONTROL_PLANE } from "./cluster/settings.ts";
 import { run, until } from "./cluster/shell.ts";
-import type { Faults } from "./faults.ts";
 import { GROUP, isPodReady, type Kube, OPERATOR_NAME, type Place, VERSION } from "./kube.ts";
 import { hasJava, javaLanes } from "./java-lanes.ts";
 import { Load, type LoadFigures, type LoadTarget } from "./load.ts";
+import { scenariosPolicy } from "./network-policy.ts";
+import { addressOf, type Nodes } from "./nodes.ts";
+import { ownAddress } from "./scenario-container.ts";
 
 export const PARTITIONS = 6;
 
 /** What a scenario module exports. */
 export interface Scenario {
   readonly name: string;
+  /** Fetches what `run` needs, before the scenarios start. Their container may reach no package registry. */
+  download?(): unknown;
   /** Acts and asserts; answers its figures, in words. */
   run(context: Context): Promise<string>;
 }
@@ -37,13 +42,11 @@ export interface Written {
 
 export interface ContextOptions {
   readonly kube: Kube;
-  readonly faults: Faults;
+  readonly nodes: Nodes;
   readonly cluster: Place;
   readonly operatorNamespace: string;
   /** Name of the chart's release. */
   readonly release: string;
-  /** The program. */
-  readonly helm: string;
   /** Addresses of pods by name, kept up to date, for clients in other processes. */
   readonly hostsFile: string;
 }
@@ -51,11 +54,10 @@ export interface ContextOptions {
 /** What scenarios have in common: one installed operator, one Cluster of three brokers, a load with its checker. */
 export class Context {
   readonly kube: Kube;
-  readonly faults: Faults;
+  readonly nodes: Nodes;
   readonly cluster: Place;
   readonly operatorNamespace: string;
   readonly release: string;
-  readonly #helm: string;
   readonly #hostsFile: string;
   readonly #written: Written[] = [];
   /** In names of topics: two runs on one Cluster must not meet in one. */
@@ -64,11 +66,10 @@ export class Context {
 
   constructor(options: ContextOptions) {
     this.kube = options.kube;
-    this.faults = options.faults;
+    this.nodes = options.nodes;
     this.cluster = options.cluster;
     this.operatorNamespace = options.operatorNamespace;
     this.release = options.release;
-    this.#helm = options.helm;
     this.#hostsFile = options.hostsFile;
   }
 
@@ -77,6 +78,12 @@ export class Context {
     const where = { namespace: cluster.namespace, name: `${cluster.name}-bootstrap` };
     const { spec } = await this.kube.core.readNamespacedService(where);
     return `${spec?.clusterIP}:${spec?.ports?.[0]?.port}`;
+  }
+
+  /** Lets the scenarios reach restricted ports in a namespace, where NetworkPolicies are enforced. */
+  async admitScenarios(namespace: string): Promise<void> {
+    // The control plane forwards the connections to Services, and masquerades them.
+    await this.kube.apply(scenariosPolicy(namespace, [ownAddress(), await addressOf(CONTROL_PLANE)]));
   }
 
   /** With six partitions, three replicas each, two of which must be in sync; `spec` may say otherwise. */
@@ -154,6 +161,9 @@ export class Context {
       throw new Error(`partitions ${lagging.map(({ partition }) => partition).join(", ")} are not`);
     };
     await until(`every replica of ${topic} is in sync`, isWhole, { limitMs, stepMs: 250 });
+    // A fault does not change the generation, so the conditions alone could still be those from before it.
+    const areReady = async (): Promise<boolean> => (await this.kube.brokerPods(this.cluster)).every(isPodReady);
+    await until("every broker's pod is ready", areReady, { limitMs, stepMs: 250 });
     await this.kube.condition("Cluster", this.cluster, { type: "FullyReplicated", limitMs: 60_000 });
     await this.kube.condition("Cluster", this.cluster, { type: "Ready", limitMs: 60_000 });
   }
@@ -221,7 +231,7 @@ export class Context {
 
   helm(args: readonly string[]): Promise<string> {
     const where = ["--kubeconfig", this.kube.kubeconfigFile, "--namespace", this.operatorNamespace];
-    return run(this.#helm, [...args, ...where], { timeoutMs: 300_000 });
+    return run("helm", [...args, ...where], { timeoutMs: 300_000 });
   }
 
   /** Answers how many records were read. */

@@ -1,4 +1,5 @@
 import { until } from "./cluster/shell.ts";
+import { killContainer } from "./containers.ts";
 import { type Context, figuresOf, PARTITIONS } from "./context.ts";
 import { GROUP, nodeOf, type Place, VERSION } from "./kube.ts";
 import { Load } from "./load.ts";
@@ -43,10 +44,10 @@ export async function withHealingCluster(
 }
 
 /** Kills a broker. Its next pod stays unschedulable, because the node with its local volume is cordoned. */
-export async function killForGood({ kube, faults }: Context, cluster: Place, broker: number): Promise<void> {
+export async function killForGood({ kube }: Context, cluster: Place, broker: number): Promise<void> {
   const pod = await kube.brokerPod(cluster, broker);
   await kube.kubectl(["cordon", nodeOf(pod)]);
-  await faults.killContainer(pod);
+  await killContainer(pod);
   const name = pod.metadata?.name ?? "";
   await kube.core.deleteNamespacedPod({ namespace: cluster.namespace, name, gracePeriodSeconds: 0 });
   await kube.condition("Cluster", cluster, { type: "Degraded" });

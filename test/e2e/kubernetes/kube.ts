@@ -65,13 +65,11 @@ export class Kube {
   readonly apps: AppsV1Api;
   readonly #leases: CoordinationV1Api;
   readonly #custom: CustomObjectsApi;
-  readonly #kubectl: string;
   readonly kubeconfigFile: string;
 
-  constructor({ kubeconfigFile, kubectl }: { kubeconfigFile: string; kubectl: string }) {
+  constructor(kubeconfigFile: string) {
     this.config.loadFromFile(kubeconfigFile);
     this.kubeconfigFile = kubeconfigFile;
-    this.#kubectl = kubectl;
     this.core = this.config.makeApiClient(CoreV1Api);
     this.apps = this.config.makeApiClient(AppsV1Api);
     this.#leases = this.config.makeApiClient(CoordinationV1Api);
@@ -80,7 +78,7 @@ export class Kube {
 
   kubectl(args: readonly string[], input?: string): Promise<string> {
     const options = input === undefined ? {} : { input };
-    return run(this.#kubectl, ["--kubeconfig", this.kubeconfigFile, ...args], options);
+    return run("kubectl", ["--kubeconfig", this.kubeconfigFile, ...args], options);
   }
 
   async apply(...objects: readonly object[]): Promise<void> {

@@ -11,13 +11,13 @@ const STEP_LIMIT_MS = 240_000;
  * @returns the name of the lost node.
  */
 export async function replaceLostDisk(
-  { kube, faults }: Context,
+  { kube, nodes }: Context,
   { cluster, broker }: { cluster: Place; broker: number },
   whileLost: () => Promise<void>,
 ): Promise<string> {
   const before = await kube.brokerPod(cluster, broker);
   const lost = nodeOf(before);
-  await faults.loseNode(lost);
+  await nodes.stop(lost);
   try {
     const unreachable = { type: "Degraded", reason: "BrokerUnreachable" };
     const { status } = await kube.condition("Cluster", cluster, unreachable);
@@ -34,7 +34,7 @@ export async function replaceLostDisk(
     await until(`broker ${broker} is Ready on another node`, isElsewhere, { limitMs: STEP_LIMIT_MS, stepMs: 500 });
     await whileLost();
   } finally {
-    await faults.returnNode(lost);
+    await nodes.start(lost);
     await kube.kubectl(["taint", "node", lost, `${OUT_OF_SERVICE}-`]).catch(() => "it was not tainted yet");
   }
   return lost;

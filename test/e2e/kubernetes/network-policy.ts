@@ -7,9 +7,24 @@ import type {
 } from "@kubernetes/client-node";
 
 /*
- * What NetworkPolicies allow, by the rules of their API: no network plugin that enforces them is to be had here, so
- * the live policies are judged over the live pods instead.
+ * Evaluates the live NetworkPolicies for the live pods by the rules of their API, because only kind's official node
+ * image enforces them.
  */
+
+const SCENARIOS_POLICY = "e2e-scenarios";
+
+/** Admits the scenarios, which come from `addresses`, to the pods whose own policies would reject them. */
+export const scenariosPolicy = (namespace: string, addresses: readonly string[]): object => ({
+  apiVersion: "networking.k8s.io/v1",
+  kind: "NetworkPolicy",
+  metadata: { namespace, name: SCENARIOS_POLICY },
+  spec: {
+    podSelector: {
+      matchExpressions: [{ key: "app.kubernetes.io/component", operator: "In", values: ["broker", "console"] }],
+    },
+    ingress: [{ from: addresses.map((address) => ({ ipBlock: { cidr: `${address}/32` } })) }],
+  },
+});
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -77,6 +92,7 @@ export interface PolicyFlow {
 export function isIngressAllowed(policies: readonly V1NetworkPolicy[], flow: PolicyFlow): boolean {
   const { target } = flow;
   const selecting = policies.filter(({ metadata, spec }) => {
+    if (metadata?.name === SCENARIOS_POLICY) return false;
     const isForIngress = spec?.policyTypes?.includes("Ingress") ?? true;
     const isSelected = selects(spec?.podSelector ?? {}, target.labels);
     return metadata?.namespace === target.namespace && isForIngress && isSelected;

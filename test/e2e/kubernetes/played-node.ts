@@ -7,7 +7,7 @@ import { objectPath } from "../../../operator/adapters/kubernetes/paths.ts";
 import { WatchCache } from "../../../operator/adapters/kubernetes/watch-cache.ts";
 import { type KubernetesObject, objectNameOf } from "../../../operator/ports/kubernetes.ts";
 import { call } from "../../scale/venue.ts";
-import { HOST_ADDRESS } from "./cluster/settings.ts";
+import { ownAddress } from "./scenario-container.ts";
 
 const NAME = "played";
 const KEY = "tidemark.dev/played";
@@ -72,8 +72,8 @@ export class PlayedNode {
     if (conditions.some(({ type, status }) => type === "Ready" && status === "True")) return;
     this.#report(path, {
       phase: "Running",
-      hostIP: HOST_ADDRESS,
-      podIP: HOST_ADDRESS,
+      hostIP: ownAddress(),
+      podIP: ownAddress(),
       conditions: [{ type: "Ready", status: "True", lastTransitionTime: new Date() }],
       containerStatuses: containers.map(({ name, image }) => ({ name, image, ready: true, state: { running: {} } })),
     });

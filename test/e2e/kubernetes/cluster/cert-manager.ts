@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";
 import path from "node:path";
+import type { Kube } from "../kube.ts";
 import { built, goBuild, goFolder } from "./from-go.ts";
-import { cacheFolder, kubeconfigFile } from "./settings.ts";
+import { cacheFolder } from "./settings.ts";
 import { run, startDetached, stopDetached } from "./shell.ts";
 
 const MODULE = "github.com/cert-manager/cert-manager";
@@ -18,16 +19,18 @@ async function program(say: (line: string) => void): Promise<string> {
   return file;
 }
 
-/** Installs cert-manager's definitions, and runs its controllers beside the cluster while `act` runs. */
-export async function withCertManager<T>(
-  kubectl: (args: readonly string[]) => Promise<string>,
-  act: () => Promise<T>,
-): Promise<T> {
-  const file = await program((line) => void process.stdout.write(`        ${line}\n`));
-  const list = ["list", "-m", "-mod=mod", "-f", "{{.Dir}}", MODULE];
-  const module = (await run("go", list, { folder: source })).trim();
-  await kubectl(["apply", "--server-side", "--force-conflicts", `--filename=${path.join(module, "deploy/crds")}`]);
-  startDetached("cert-manager", file, ["--kubeconfig", kubeconfigFile]);
+/** Builds the controllers and downloads the CRDs, once per machine. */
+export async function installCertManager(): Promise<{ file: string; crds: string }> {
+  const file = await program((line) => void process.stdout.write(`${line}\n`));
+  const module = await run("go", ["mod", "download", "-json", MODULE], { folder: source });
+  return { file, crds: path.join((JSON.parse(module) as { Dir: string }).Dir, "deploy/crds") };
+}
+
+/** Applies cert-manager's CRDs, and runs its controllers beside the cluster while `act` runs. */
+export async function withCertManager<T>(kube: Kube, act: () => Promise<T>): Promise<T> {
+  const { file, crds } = await installCertManager();
+  await kube.kubectl(["apply", "--server-side", "--force-conflicts", `--filename=${crds}`]);
+  startDetached("cert-manager", file, ["--kubeconfig", kube.kubeconfigFile]);
   try {
     return await act();
   } finally {

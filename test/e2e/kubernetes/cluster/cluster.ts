@@ -100,7 +100,7 @@ async function create(binaries: Binaries, image: string): Promise<void> {
 
 function startInfrastructure(): void {
   const main = path.join(import.meta.dirname, "../infrastructure/main.ts");
-  const [program = "", ...args] = [...enterPrefix(), process.execPath, main];
+  const [program, ...args] = [...enterPrefix(), process.execPath, main];
   startDetached("infrastructure", program, args, { ...dockerEnvironment(), TIDEMARK_KUBE_STATE: stateFolder });
 }
 

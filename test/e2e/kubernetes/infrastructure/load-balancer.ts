@@ -19,7 +19,7 @@ function freeAddress(taken: ReadonlySet<string>): string | null {
   return null;
 }
 
-/** Gives every Service of type LoadBalancer an address of its own; kube-proxy does the rest, for machine and pods. */
+/** Gives every Service of type LoadBalancer an address of its own; kube-proxy and routes.ts do the rest. */
 export async function balanceServices(api: ClusterApi, services: readonly V1Service[], setting: Switch): Promise<void> {
   if (setting === "off") return;
   const taken = new Set(services.map(addressOf).filter((address) => address !== undefined));

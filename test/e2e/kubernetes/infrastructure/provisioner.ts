@@ -1,37 +1,43 @@
-import { mkdirSync, rmSync } from "node:fs";
-import path from "node:path";
 import type { V1PersistentVolume, V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { type NodePlace, allNodes } from "../cluster/settings.ts";
-import { type ClusterApi, codeOf } from "./api.ts";
+import { inNode } from "../cluster/docker.ts";
+import { type ClusterApi, codeOf, mergePatch } from "./api.ts";
 import { PROVISIONER, STORAGE_CLASS, type Switch } from "./switches.ts";
 
 const SELECTED_NODE = "volume.kubernetes.io/selected-node";
 const PROVISIONED_BY = "pv.kubernetes.io/provisioned-by";
-const FOLDER = "tidemark.dev/folder";
+const DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";
+/** In each node. /var is a Docker volume. */
+const VOLUMES = "/var/lib/tidemark-volumes";
 
 const isOurs = (claim: V1PersistentVolumeClaim): boolean => claim.spec?.storageClassName === STORAGE_CLASS;
 
 /** The class whose volumes are folders of the node on which the scheduler puts the pod. */
 export async function ensureStorageClass(api: ClusterApi): Promise<void> {
   const body = {
-    metadata: { name: STORAGE_CLASS, annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
+    metadata: { name: STORAGE_CLASS, annotations: { [DEFAULT_CLASS]: "true" } },
     provisioner: PROVISIONER,
     reclaimPolicy: "Delete",
     volumeBindingMode: "WaitForFirstConsumer",
     allowVolumeExpansion: true,
   };
+  // kind's own default class cannot expand volumes.
+  for (const { metadata: { name = "", annotations = {} } = {} } of (await api.storage.listStorageClass()).items) {
+    if (name === STORAGE_CLASS || annotations[DEFAULT_CLASS] !== "true") continue;
+    const patch = { metadata: { annotations: { [DEFAULT_CLASS]: "false" } } };
+    await api.storage.patchStorageClass({ name, body: patch }, mergePatch);
+  }
   await api.storage.createStorageClass({ body }).catch((error: unknown) => {
     if (codeOf(error) !== 409) throw error;
   });
 }
 
 /** `local` volumes, not `hostPath`: only on those does the kubelet apply a pod's fsGroup. */
-function volumeFor(claim: V1PersistentVolumeClaim, node: NodePlace): V1PersistentVolume {
+function volumeFor(claim: V1PersistentVolumeClaim, node: string): V1PersistentVolume {
   const { uid = "", name = "", namespace = "", resourceVersion = "" } = claim.metadata ?? {};
-  const folder = path.join(node.folder, "volumes", `${namespace}_${name}_${uid}`);
-  const terms = [{ matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [node.name] }] }];
+  const folder = `${VOLUMES}/${namespace}_${name}_${uid}`;
+  const terms = [{ matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }] }];
   return {
-    metadata: { name: `pvc-${uid}`, annotations: { [PROVISIONED_BY]: PROVISIONER, [FOLDER]: folder } },
+    metadata: { name: `pvc-${uid}`, annotations: { [PROVISIONED_BY]: PROVISIONER } },
     spec: {
       capacity: { storage: claim.spec?.resources?.requests?.["storage"] ?? "1Gi" },
       accessModes: claim.spec?.accessModes ?? ["ReadWriteOnce"],
@@ -45,12 +51,19 @@ function volumeFor(claim: V1PersistentVolumeClaim, node: NodePlace): V1Persisten
   };
 }
 
+export function locationOf({ metadata, spec }: V1PersistentVolume): { node: string; directory: string } {
+  const node = spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0];
+  const directory = spec?.local?.path;
+  if (node === undefined || !directory?.startsWith(`${VOLUMES}/`)) {
+    throw new Error(`volume ${metadata?.name} is not a directory in ${VOLUMES}`);
+  }
+  return { node, directory };
+}
+
 async function provision(api: ClusterApi, claim: V1PersistentVolumeClaim): Promise<void> {
-  const chosen = claim.metadata?.annotations?.[SELECTED_NODE];
-  const node = allNodes.find(({ name }) => name === chosen);
-  if (node === undefined) return;
-  const body = volumeFor(claim, node);
-  mkdirSync(body.spec?.local?.path ?? "", { recursive: true, mode: 0o777 });
+  const body = volumeFor(claim, claim.metadata?.annotations?.[SELECTED_NODE] ?? "");
+  const { node, directory } = locationOf(body);
+  await inNode(node, ["mkdir", "--parents", directory]);
   await api.core.createPersistentVolume({ body }).catch((error: unknown) => {
     if (codeOf(error) !== 409) throw error;
   });
@@ -67,11 +80,10 @@ export async function provisionClaims(
     const isFresh = claim.status?.phase === "Pending" && claim.metadata?.deletionTimestamp === undefined;
     return isOurs(claim) && isFresh && claim.metadata?.annotations?.[SELECTED_NODE] !== undefined;
   });
-  for (const claim of waiting) {
-    if (setting === "on") await provision(api, claim);
-    else
-      await api.report({ ...claim, kind: "PersistentVolumeClaim" }, "ProvisioningFailed", "the scenario wants it so");
-  }
+  const reject = (claim: V1PersistentVolumeClaim): Promise<void> =>
+    api.report({ ...claim, kind: "PersistentVolumeClaim" }, "ProvisioningFailed", "the scenario wants it so");
+  // In parallel, so that a claim on a stopped node delays no other claim.
+  await Promise.all(waiting.map((claim) => (setting === "on" ? provision(api, claim) : reject(claim))));
 }
 
 /** Volumes whose claim is gone: their folders go first, so that no folder is forgotten. */
@@ -81,10 +93,9 @@ export async function reclaimVolumes(api: ClusterApi, volumes: readonly V1Persis
     const isReleased = volume.status?.phase === "Released" || volume.status?.phase === "Failed";
     const isToGo = isReleased && volume.spec?.persistentVolumeReclaimPolicy === "Delete";
     if (annotations[PROVISIONED_BY] !== PROVISIONER || !isToGo) continue;
-    const folder = annotations[FOLDER] ?? "";
-    if (allNodes.some((node) => folder.startsWith(`${node.folder}/volumes/`))) {
-      rmSync(folder, { recursive: true, force: true });
-    }
+    const { node, directory } = locationOf(volume);
+    // A stopped node keeps the directory until the cluster is deleted.
+    await inNode(node, ["rm", "--recursive", "--force", directory]).catch(() => undefined);
     await api.core.deletePersistentVolume({ name: volume.metadata?.name ?? "" }).catch((error: unknown) => {
       if (codeOf(error) !== 404) throw error;
     });

@@ -9,13 +9,13 @@ const GAP_MS_MAX = 6000;
 
 /** A machine is lost without a word, with the leader of partition 0 on it; later it comes back as after a reboot. */
 export async function run(context: Context): Promise<string> {
-  const { kube, faults, cluster, operatorNamespace } = context;
+  const { kube, nodes, cluster, operatorNamespace } = context;
   const outcome = await context.underLoad(async (topic, load) => {
     const leader = await context.leaderOf(topic);
     const lost = nodeOf(await kube.brokerPod(cluster, leader));
     const wasActive = nodeOf(await kube.activeOperator(operatorNamespace)) === lost;
     load.forgetGaps();
-    await faults.loseNode(lost);
+    await nodes.stop(lost);
     try {
       await load.goesOn();
       const gapMs = load.gapMs();
@@ -25,7 +25,7 @@ export async function run(context: Context): Promise<string> {
       await kube.condition("Cluster", cluster, { type: "Degraded" });
       await kube.condition("Cluster", cluster, { type: "Ready" });
     } finally {
-      await faults.returnNode(lost);
+      await nodes.start(lost);
     }
     const isBack = async (): Promise<boolean> => isPodReady(await kube.brokerPod(cluster, leader));
     await until(`broker ${leader} is Ready again`, isBack, { limitMs: 240_000, stepMs: 500 });

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { killContainer } from "../containers.ts";
 import { type Context, figuresOf } from "../context.ts";
 
 export const name = "no API server for two minutes, and a leader killed meanwhile";
@@ -10,18 +11,18 @@ const ELECTION_MS_MAX = 5000;
 
 /** Nobody can be elected while nothing can be written down; as soon as it can, somebody is. */
 export async function run(context: Context): Promise<string> {
-  const { kube, faults, cluster } = context;
+  const { kube, nodes, cluster } = context;
   const outcome = await context.underLoad(async (topic, load) => {
     const leader = await kube.brokerPod(cluster, await context.leaderOf(topic));
-    await faults.stopApiServer();
+    await nodes.stopApiServer();
     let returned: number;
     try {
       await sleep(BEFORE_MS);
       await load.goesOn();
-      await faults.killContainer(leader);
+      await killContainer(leader);
       await sleep(AFTER_MS);
     } finally {
-      await faults.startApiServer();
+      await nodes.startApiServer();
       returned = performance.now();
     }
     await load.goesOn();

@@ -24,6 +24,7 @@ export async function run(context: Context): Promise<string> {
       await setImage(null);
     }
     await kube.condition("Cluster", cluster, { type: "Ready" });
+    await kube.condition("Cluster", cluster, { type: "Reconciled" });
     await kube.condition("Cluster", cluster, { type: "Degraded", status: "False" });
     return "one broker tried it, the others went on";
   });

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { V1Pod } from "@kubernetes/client-node";
 import { writesOf } from "../audit.ts";
+import { memoryOf } from "../containers.ts";
 import type { Context } from "../context.ts";
-import { memoryOf } from "../faults.ts";
 import { OPERATOR_NAME } from "../kube.ts";
 
 export const name = "five idle minutes";
@@ -18,9 +19,10 @@ export async function run({ kube, cluster, operatorNamespace }: Context): Promis
   const writes = await writesOf(`system:serviceaccount:${operatorNamespace}:${OPERATOR_NAME}`, { from });
   const others = [...writes].filter(([what]) => !what.endsWith(" leases"));
   if (others.length > 0) throw new Error(`writes with nothing to do: ${others.join("; ")}`);
-  const inMebibytes = (bytes: number): number => Math.round(bytes / MEBIBYTE);
-  const operators = (await kube.operatorPods(operatorNamespace)).map((pod) => inMebibytes(memoryOf(pod)));
-  const brokers = (await kube.brokerPods(cluster)).map((pod) => inMebibytes(memoryOf(pod)));
+  const inMebibytes = (pods: readonly V1Pod[]): Promise<number[]> =>
+    Promise.all(pods.map(async (pod) => Math.round((await memoryOf(kube, pod)) / MEBIBYTE)));
+  const operators = await inMebibytes(await kube.operatorPods(operatorNamespace));
+  const brokers = await inMebibytes(await kube.brokerPods(cluster));
   const isTooMuch =
     operators.some((size) => size > OPERATOR_MEBIBYTES_MAX) || brokers.some((size) => size > BROKER_MEBIBYTES_MAX);
   const told = `operators ${operators.join(", ")} MiB, brokers ${brokers.join(", ")} MiB`;

@@ -90,5 +90,5 @@ async function judged({ kube, cluster, operatorNamespace }: Context): Promise<nu
 /** Whoever has no token is refused by brokers and operator themselves; enforced policies keep him further off. */
 export async function run(context: Context): Promise<string> {
   const [requests, flows] = [await refused(context), await judged(context)];
-  return `${requests} requests refused; the NetworkPolicy judges ${flows} flows rightly (it is not enforced here)`;
+  return `${requests} requests refused; the NetworkPolicy judges ${flows} flows rightly`;
 }

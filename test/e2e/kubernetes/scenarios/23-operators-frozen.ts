@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../cluster/shell.ts";
+import { freezeContainer, killContainer } from "../containers.ts";
 import { type Context, figuresOf } from "../context.ts";
 
 export const name = "freeze both operators, and kill a leader meanwhile";
@@ -14,15 +15,15 @@ const ELECTION_MS_MAX = 8000;
 
 /** Stopped processes keep their connections and their belief that they hold the Lease: they wake up long after it. */
 export async function run(context: Context): Promise<string> {
-  const { kube, faults, cluster, operatorNamespace } = context;
+  const { kube, cluster, operatorNamespace } = context;
   const outcome = await context.underLoad(async (topic, load) => {
     const before = await context.partitions(topic);
     const leader = await kube.brokerPod(cluster, await context.leaderOf(topic));
     const operators = await kube.operatorPods(operatorNamespace);
-    const wakers: (() => void)[] = [];
+    const wakers: (() => Promise<void>)[] = [];
     let wokenAt: number;
     try {
-      for (const operator of operators) wakers.push(await faults.freezeContainer(operator));
+      for (const operator of operators) wakers.push(await freezeContainer(operator));
       load.forgetGaps();
       await sleep(BEFORE_MS);
       await load.goesOn();
@@ -31,11 +32,11 @@ export async function run(context: Context): Promise<string> {
       const leadersOf = (states: typeof before): string => states.map((state) => state.leader).join();
       const meanwhile = await context.partitions(topic);
       if (leadersOf(meanwhile) !== leadersOf(before)) throw new Error("somebody elected while nobody could");
-      await faults.killContainer(leader);
+      await killContainer(leader);
       await sleep(AFTER_MS);
     } finally {
       wokenAt = performance.now();
-      for (const wake of wakers) wake();
+      await Promise.all(wakers.map((wake) => wake()));
     }
     await load.goesOn();
     const electionMs = Math.round(performance.now() - wokenAt);

@@ -2,12 +2,16 @@ import type { V1Pod } from "@kubernetes/client-node";
 import { readFileSync } from "node:fs";
 import { dashboards, queriesOf } from "../../../../tools/dashboards/all.ts";
 import { evaluateDashboards, evaluateRules } from "../../../../tools/dashboards/evaluate.ts";
+import { prometheusProgram } from "../../../../tools/debian-prometheus.ts";
 import { metricsIn, readRules, ruleFile } from "../../../../tools/rules/rule-file.ts";
 import { until } from "../cluster/shell.ts";
+import { freezeContainer } from "../containers.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { Prometheus, type TargetGroup } from "../prometheus.ts";
 
 export const name = "panels and alerts in a real Prometheus";
+
+export const download = (): unknown => prometheusProgram("prometheus");
 
 const LIMIT_MS = 90_000;
 
@@ -82,22 +86,19 @@ interface Fault {
   readonly told: string;
   readonly alerts: readonly string[];
   /** What this answers puts it right. */
-  begin(context: Context): Promise<() => void | Promise<void>>;
+  begin(context: Context): Promise<() => Promise<void>>;
 }
 
 /** Holds the processes of so many brokers. */
 const frozen =
   (count: number) =>
-  async ({ kube, faults, cluster }: Context) => {
-    const wakers: (() => void)[] = [];
-    const wakeAll = (): void => {
-      for (const wake of wakers) wake();
-    };
+  async ({ kube, cluster }: Context) => {
+    const wakers: (() => Promise<void>)[] = [];
+    const wakeAll = async (): Promise<void> => void (await Promise.all(wakers.map((wake) => wake())));
     try {
-      for (const pod of (await kube.brokerPods(cluster)).slice(0, count))
-        wakers.push(await faults.freezeContainer(pod));
+      for (const pod of (await kube.brokerPods(cluster)).slice(0, count)) wakers.push(await freezeContainer(pod));
     } catch (error) {
-      wakeAll();
+      await wakeAll();
       throw error;
     }
     return wakeAll;

@@ -17,8 +17,6 @@ export const name = "a hundred simulated brokers, and one of them lost";
 
 const NAMESPACE = "hundred-brokers";
 const CLUSTER = "hundred";
-/** Whom the API server's audit log names: this process uses the administrator's certificate. */
-const USER = "admin";
 
 const BROKERS = 100;
 const TOPICS = 100;
@@ -120,10 +118,10 @@ async function lose(hundred: Hundred): Promise<Lost> {
 }
 
 /** Writes of metadata as the API server noted them. */
-async function written({ from, until: end }: Lost): Promise<number> {
+async function written(user: string, { from, until: end }: Lost): Promise<number> {
   let count = 0;
   const isNoted = async (): Promise<boolean> => {
-    const writes = await writesOf(USER, { from, until: end, namespace: NAMESPACE });
+    const writes = await writesOf(user, { from, until: end, namespace: NAMESPACE });
     const before = count;
     count = [...writes].reduce((sum, [what, times]) => (what.endsWith(" metadatashards") ? sum + times : sum), 0);
     return count > 0 && count === before;
@@ -144,7 +142,8 @@ export async function run({ kube }: Context): Promise<string> {
       const partitions = hundred.controller.status().partitions.length;
       if (partitions !== TOPICS * PARTITIONS) throw new Error(`there are ${partitions} partitions`);
       const lost = await lose(hundred);
-      const writes = await written(lost);
+      const user = await kube.kubectl(["auth", "whoami", "--output=jsonpath={.status.userInfo.username}"]);
+      const writes = await written(user, lost);
       const told = `${lost.led} leaders anew: writes ${writes}, ${Math.round(lost.tookMs)} ms`;
       if (lost.tookMs > COMMITTED_MS_MAX || writes > WRITES_MAX) {
         throw new Error(`${told}: more than ${WRITES_MAX} and ${COMMITTED_MS_MAX}`);

@@ -1,5 +1,6 @@
 import path from "node:path";
 import { run as runToEnd, until } from "../cluster/shell.ts";
+import { killContainer } from "../containers.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { roll } from "../roll.ts";
 
@@ -19,7 +20,7 @@ fetch(url, { method: "POST", headers, body: "{}" }).then(({ status }) => console
 
 /** Clients notice nothing when only TLS is left between brokers and operators, and all of them are replaced. */
 export async function run(context: Context): Promise<string> {
-  const { kube, faults, cluster, operatorNamespace } = context;
+  const { kube, cluster, operatorNamespace } = context;
   const where = ["--cluster", `${cluster.namespace}/${cluster.name}`, "--kubeconfig", kube.kubeconfigFile];
   const configs = (...args: string[]): Promise<string> =>
     runToEnd(process.execPath, [command, "configs", ...args, "--broker", "all", ...where]);
@@ -33,7 +34,7 @@ export async function run(context: Context): Promise<string> {
     // Refused while a broker does not speak TLS.
     await configs("set", `${KEY}=SSL`);
     await until("plaintext is refused", async () => (await statusWithoutTls()) === "401", { limitMs: 10_000 });
-    await faults.killContainer(await kube.activeOperator(operatorNamespace));
+    await killContainer(await kube.activeOperator(operatorNamespace));
     await roll(context);
     await context.whole(topic);
     await configs("unset", KEY);

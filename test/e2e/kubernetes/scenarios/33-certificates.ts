@@ -5,6 +5,7 @@ import { OwnAuthority } from "../own-authority.ts";
 import { clientOf, shownBy, writing } from "../secured-client.ts";
 
 export const name = "TLS for a living cluster, and certificates of every source renewed under load";
+export { installCertManager as download } from "../cluster/cert-manager.ts";
 
 const GIVEN = "given-certificate";
 const ISSUER = "corp";
@@ -109,28 +110,25 @@ export async function run(context: Context): Promise<string> {
   try {
     await authority.begin();
     await giveSecret();
-    return await withCertManager(
-      (args) => kube.kubectl(args),
-      async () => {
-        await kube.apply(...issuers(namespace));
-        const outcome = await context.underLoad(async (topic) => {
-          // Clients without TLS go on through the roll that brings the listeners with it.
-          await setListeners([plain, own, given, issued]);
-          await kube.condition("Cluster", cluster, { type: "CertificatesValid", limitMs: 60_000 });
-          await context.whole(topic);
-          const pods = await podsNow();
-          await context.makeTopic(TOPIC);
-          const told = [
-            await renewed(context, own, renewOwn),
-            await renewed(context, given, giveSecret),
-            await renewed(context, issued, () => renewIssued(context)),
-          ];
-          if ((await podsNow()) !== pods) throw new Error("brokers were restarted for a new certificate");
-          return `renewed: ${told.join("; ")}`;
-        });
-        return `${outcome.told}; ${figuresOf(outcome)}`;
-      },
-    );
+    return await withCertManager(kube, async () => {
+      await kube.apply(...issuers(namespace));
+      const outcome = await context.underLoad(async (topic) => {
+        // Clients without TLS go on through the roll that brings the listeners with it.
+        await setListeners([plain, own, given, issued]);
+        await kube.condition("Cluster", cluster, { type: "CertificatesValid", limitMs: 60_000 });
+        await context.whole(topic);
+        const pods = await podsNow();
+        await context.makeTopic(TOPIC);
+        const told = [
+          await renewed(context, own, renewOwn),
+          await renewed(context, given, giveSecret),
+          await renewed(context, issued, () => renewIssued(context)),
+        ];
+        if ((await podsNow()) !== pods) throw new Error("brokers were restarted for a new certificate");
+        return `renewed: ${told.join("; ")}`;
+      });
+      return `${outcome.told}; ${figuresOf(outcome)}`;
+    });
   } finally {
     authority.remove();
     await setListeners([plain]);

@@ -4,12 +4,12 @@ import { BROKEN, breakages } from "../../../scale/breakages.ts";
 import { CROWD_MEBIBYTES, Crowd } from "../../../scale/crowd.ts";
 import { PlayedCluster } from "../../../scale/played-cluster.ts";
 import { type Venue, whenSaid } from "../../../scale/venue.ts";
-import { HOST_ADDRESS } from "../cluster/settings.ts";
 import { until } from "../cluster/shell.ts";
+import { killContainer, memoryOf } from "../containers.ts";
 import { type Context, PARTITIONS } from "../context.ts";
-import { memoryOf } from "../faults.ts";
 import { GROUP, OPERATOR_NAME, type Place, VERSION } from "../kube.ts";
 import { Load } from "../load.ts";
+import { ownAddress } from "../scenario-container.ts";
 import { ON_PLAYED_NODE, PlayedNode } from "../played-node.ts";
 
 export const name = "a hundred Clusters on one operator, and one of them broken";
@@ -39,7 +39,7 @@ async function venueOf({ kube, operatorNamespace: namespace }: Context): Promise
   const { spec } = await kube.core.readNamespacedService({ namespace, name: OPERATOR_NAME });
   return {
     client: new ApiClient(kube.config),
-    host: HOST_ADDRESS,
+    host: ownAddress(),
     service: () => ({ host: spec?.clusterIP ?? "", port: OPERATOR_PORT }),
     async active() {
       const { status } = await kube.activeOperator(namespace);
@@ -58,7 +58,7 @@ async function makeReal({ kube, cluster }: Context): Promise<readonly Place[]> {
 
 /** Kills a broker while producers write, and reads everything back. @returns the longest that a producer waited. */
 async function killReal(context: Context, cluster: Place, broker: number): Promise<number> {
-  const { kube, faults } = context;
+  const { kube } = context;
   await kube.condition("Cluster", cluster, { type: "Reconciled" });
   const topic = `${cluster.name}-without-${broker}`;
   await context.makeTopic(topic, cluster);
@@ -68,7 +68,7 @@ async function killReal(context: Context, cluster: Place, broker: number): Promi
   let gapMs: number;
   try {
     load.forgetGaps();
-    await faults.killContainer(pod);
+    await killContainer(pod);
     await load.goesOn();
     gapMs = load.gapMs();
   } finally {
@@ -99,7 +99,8 @@ async function measure(context: Context, venue: Venue, real: readonly Place[]): 
     await crowd.start(PLAYED - 1, shape);
     for (const one of crowd.clusters)
       await whenSaid(venue, { ...one.shape, kind: "Cluster" }, { type: "Ready", reason: "Serving" });
-    const mebibytes = Math.round(memoryOf(await context.kube.activeOperator(context.operatorNamespace)) / 2 ** 20);
+    const operator = await context.kube.activeOperator(context.operatorNamespace);
+    const mebibytes = Math.round((await memoryOf(context.kube, operator)) / 2 ** 20);
     const rounds = new Map<string, Medians>();
     for (const [state, breakage] of Object.entries(breakages)) {
       await breakage(venue, broken, async () => {

@@ -5,6 +5,7 @@ import { hasJava } from "../java-lanes.ts";
 import { roll } from "../roll.ts";
 
 export const name = "roll all brokers under a Java producer, which caches DNS for 30 s";
+export { hasJava as download } from "../java-lanes.ts";
 
 /** A stale address costs at least the JVM's negative cache or the client's connection timeout: 10 s each. */
 const GAP_MS_MAX = 8000;

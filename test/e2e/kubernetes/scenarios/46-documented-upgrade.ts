@@ -12,6 +12,8 @@ export const name = "the upgrade of docs/how-to/upgrading.md changes the image, 
 
 const root = path.join(import.meta.dirname, "../../../..");
 
+export const download = (): Promise<string> => runProgram("make", ["-C", root, "image"], { timeoutMs: 300_000 });
+
 /** The options after release, chart and namespace in the page's `helm upgrade`. */
 function documentedOptions(): string[] {
   const page = readFileSync(path.join(root, "docs/how-to/upgrading.md"), "utf8");
@@ -25,7 +27,6 @@ export async function run(context: Context): Promise<string> {
   const { release } = context;
   const { chart, tag } = await earlierChart(NEWEST_RELEASE);
   if (tag === VERSION) throw new Error(`${NEWEST_RELEASE} has this version too: make image would overwrite its image`);
-  await runProgram("make", ["-C", root, "image"], { timeoutMs: 300_000 });
   await importEverywhere(path.join(root, ".cache/tidemark-image.tar"));
   const values = ["--reset-values", "--set", "rbac.nodes=true"];
   return changeVersions(context, [

@@ -151,6 +151,7 @@ export async function run(context: Context): Promise<string> {
   const setConsole = (spec: object | null) =>
     context.patch(`tmc/${CLUSTER.name}`, NAMESPACE, { spec: { console: spec } });
   await createCluster(kube);
+  await context.admitScenarios(NAMESPACE);
   const before = await brokerUid();
   const startedMs = performance.now();
   const networkPolicyPeers = [{ podSelector: { matchLabels: { app: "ingress" } } }];

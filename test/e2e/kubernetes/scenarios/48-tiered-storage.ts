@@ -1,16 +1,18 @@
-import { readdirSync, statSync } from "node:fs";
 import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { PLACE_HEADER } from "../../../../examples/demo/lanes.ts";
 import { readTopic } from "../../../../examples/demo/reader.ts";
 import { ACCESS_KEY, BUCKET } from "../../../../bench/systems/s3-server.ts";
 import { startBridgedStore } from "../bridged-store.ts";
+import { inNode } from "../cluster/docker.ts";
 import { run as runToEnd, until } from "../cluster/shell.ts";
 import type { Context } from "../context.ts";
+import { locationOf } from "../infrastructure/provisioner.ts";
 import { GROUP, type Kube, VERSION } from "../kube.ts";
 import { replaceLostDisk } from "../lost-disk.ts";
 
 export const name = "a tiered topic outgrows its volumes, loses a disk, and is read back";
+export { installSeaweedFs as download } from "../../../../bench/systems/seaweedfs.ts";
 
 const command = path.join(import.meta.dirname, "../../../../cli/main.ts");
 const CLUSTER = { namespace: "tiered", name: "tiered" };
@@ -46,11 +48,9 @@ async function processesOf(kube: Kube): Promise<string> {
 async function usedBytes(kube: Kube, broker: number): Promise<number> {
   const claim = { ...CLUSTER, name: `data-${CLUSTER.name}-broker-${broker}` };
   const { spec } = await kube.core.readNamespacedPersistentVolumeClaim(claim);
-  const directory = (await kube.core.readPersistentVolume({ name: spec?.volumeName ?? "" })).spec?.local?.path;
-  if (directory === undefined) throw new Error(`broker ${broker} has no local volume`);
-  const files = readdirSync(directory, { recursive: true, encoding: "utf8" });
-  const sizeOf = (file: string): number => statSync(path.join(directory, file), { throwIfNoEntry: false })?.size ?? 0;
-  return files.reduce((sum, file) => sum + sizeOf(file), 0);
+  const { node, directory } = locationOf(await kube.core.readPersistentVolume({ name: spec?.volumeName ?? "" }));
+  const sizes = await inNode(node, ["find", directory, "-ignore_readdir_race", "-mindepth", "1", "-printf", "%s\\n"]);
+  return sizes.split("\n").reduce((sum, size) => sum + Number(size), 0);
 }
 
 async function fullestVolume(kube: Kube): Promise<number> {

@@ -7,6 +7,7 @@ import type { Context } from "../context.ts";
 import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
 
 export const name = "a namespace is deleted with its volumes, and restored from the bucket by one file";
+export { installSeaweedFs as download } from "../../../../bench/systems/seaweedfs.ts";
 
 const SOURCE: Place = { namespace: "backed-up", name: "shop" };
 const COPY: Place = { namespace: "backed-up-copy", name: "copy" };

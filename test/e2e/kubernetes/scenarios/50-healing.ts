@@ -40,7 +40,9 @@ async function renameTopic({ kube }: Context): Promise<void> {
 
 export function run(context: Context): Promise<string> {
   const { kube } = context;
-  const spread = [{ topologyKey: "kubernetes.io/hostname", maxSkew: 1, whenUnsatisfiable: "DoNotSchedule" }];
+  // By default, the tainted control plane would count as a node without brokers.
+  const overWorkers = { topologyKey: "kubernetes.io/hostname", nodeTaintsPolicy: "Honor" };
+  const spread = [{ ...overWorkers, maxSkew: 1, whenUnsatisfiable: "DoNotSchedule" }];
   const spec = { replicas: BROKERS.length, storage: { size: "1Gi" }, topologySpreadConstraints: spread };
   return withHealingCluster(context, { cluster, spec }, async () => {
     await inSyncOnNodes(context, cluster, 3);

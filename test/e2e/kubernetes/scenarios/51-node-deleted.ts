@@ -11,14 +11,14 @@ const spec = { replicas: 3, storage: { size: "1Gi", replaceLostVolumes: true } }
 
 /** The scenario acts as a cloud does: it deletes the Node of a lost machine, and starts a new one. */
 export async function run(context: Context): Promise<string> {
-  const { kube, faults } = context;
+  const { kube, nodes } = context;
   const blocked = (reason: string) => kube.condition("Cluster", cluster, { type: "Healing", status: "False", reason });
   let lost = "";
   try {
     return await withHealingCluster(context, { cluster, spec }, async () => {
       await inSyncOnNodes(context, cluster, 3);
       lost = nodeOf(await kube.brokerPod(cluster, 0));
-      await faults.loseNode(lost);
+      await nodes.stop(lost);
       await blocked("NoSpareBroker");
       await kube.core.deleteNode({ name: lost });
       const startedMs = performance.now();
@@ -26,7 +26,7 @@ export async function run(context: Context): Promise<string> {
       // With the default delay, Kubernetes has long recreated the pod by the time of the replacement.
       const isPending = async (): Promise<boolean> => nodeOf(await kube.brokerPod(cluster, 0)) === "";
       await until("the new pod of broker 0 is pending", isPending, { limitMs: 180_000, stepMs: 500 });
-      await faults.startSpareNode();
+      await nodes.add(spareNode);
       await inSyncOnNodes(context, cluster, 3);
       const seconds = ((performance.now() - startedMs) / 1000).toFixed(0);
       await kube.condition("Cluster", cluster, { type: "Reconciled" });
@@ -35,9 +35,9 @@ export async function run(context: Context): Promise<string> {
       return `three replicas ${seconds} s after ${lost} was deleted; writes continued without broker 1`;
     });
   } finally {
-    if (lost !== "") await faults.returnNode(lost);
-    await faults.loseNode(spareNode.name);
-    await kube.kubectl(["delete", "node", spareNode.name, "--ignore-not-found"]);
+    // The spare node goes first, because it has taken the lost node's address.
+    await nodes.delete(spareNode.name);
+    if (lost !== "") await nodes.start(lost);
     await kube.condition("Cluster", context.cluster, { type: "Reconciled", limitMs: 240_000 });
   }
 }

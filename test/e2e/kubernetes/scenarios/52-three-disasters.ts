@@ -9,6 +9,7 @@ import type { Context } from "../context.ts";
 import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
 
 export const name = "one unchanged directory of manifests restores every record after each of three disasters";
+export { installSeaweedFs as download } from "../../../../bench/systems/seaweedfs.ts";
 
 const CLUSTER: Place = { namespace: "disasters", name: "shop" };
 const TOPIC: Place = { namespace: "disasters-team", name: "orders" };

@@ -11,6 +11,7 @@ import { gatewayCrdOptions, SniGateway } from "../gateway.ts";
 import { GROUP, VERSION } from "../kube.ts";
 
 export const name = "a client reaches every broker through one SNI proxy, and a rollback exposes nothing";
+export { gatewayCrdOptions as download } from "../gateway.ts";
 
 const example = path.join(import.meta.dirname, "../../../../examples/gateway.yaml");
 const namespace = "gateway";

@@ -1,0 +1,39 @@
+import { type Context, figuresOf } from "../context.ts";
+import { nodeOf } from "../kube.ts";
+import type { Load } from "../load.ts";
+
+export const name = "partition a leader's node from the network, then pause a leader's node";
+
+/** As for a lost node, and twice as long if the active operator's Lease has to expire first. */
+const GAP_MS_MAX = 6000;
+
+/** Returns the longest gap. The broker survives the fault, and afterwards still believes that it is the leader. */
+async function silence(context: Context, load: Load, fault: "partition" | "pause"): Promise<string> {
+  const { kube, nodes, cluster, operatorNamespace } = context;
+  const { topic } = load.target;
+  const node = nodeOf(await kube.brokerPod(cluster, await context.leaderOf(topic)));
+  const hasOperator = nodeOf(await kube.activeOperator(operatorNamespace)) === node;
+  load.forgetGaps();
+  const undo = await nodes[fault](node);
+  let gapMs: number;
+  try {
+    await load.goesOn();
+    gapMs = Math.round(load.gapMs());
+    await kube.condition("Cluster", cluster, { type: "Degraded" });
+    await kube.condition("Cluster", cluster, { type: "Ready" });
+  } finally {
+    await undo();
+  }
+  const result = `${fault} of ${node}${hasOperator ? " with the active operator" : ""}: ${gapMs} ms`;
+  if (gapMs > (hasOperator ? 2 : 1) * GAP_MS_MAX) throw new Error(`a partition was silent for too long; ${result}`);
+  await context.whole(topic);
+  await kube.condition("Cluster", cluster, { type: "Degraded", status: "False" });
+  return result;
+}
+
+export async function run(context: Context): Promise<string> {
+  const outcome = await context.underLoad(
+    async (_topic, load) => `${await silence(context, load, "partition")}, ${await silence(context, load, "pause")}`,
+  );
+  return `${outcome.told}; ${figuresOf(outcome)}`;
+}
