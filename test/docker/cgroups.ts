@@ -3,6 +3,9 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileS
 import path from "node:path";
 import { until } from "#testing/until.ts";
 
+/** The weight of eight processes. By default, a whole cluster would get as much CPU time as one process outside. */
+const CPU_SHARES = 8 * 1024;
+
 const linesOf = (file: string): string[] => readFileSync(file, "utf8").split("\n").filter(Boolean);
 
 /** The directories of this process's child cgroups with this name, one in every mounted hierarchy. */
@@ -21,6 +24,7 @@ export function cgroupsNamed(name: string): string[] {
 export function createCgroups(cgroups: readonly string[]): void {
   for (const cgroup of cgroups) {
     mkdirSync(cgroup, { recursive: true });
+    if (existsSync(path.join(cgroup, "cpu.shares"))) writeFileSync(path.join(cgroup, "cpu.shares"), `${CPU_SHARES}`);
     // A new cpuset of version 1 is empty, and accepts no process.
     if (!existsSync(path.join(cgroup, "cpuset.effective_cpus"))) continue;
     for (const file of ["cpuset.cpus", "cpuset.mems"]) {
