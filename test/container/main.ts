@@ -8,8 +8,9 @@ import { core } from "./core.ts";
 import { dev } from "./dev.ts";
 import * as examples from "./examples.ts";
 import * as features from "./features.ts";
+import { pages } from "./pages.ts";
 
-const scenarios = new Map<string, Scenario>(Object.entries({ core, dev, ...features, ...examples }));
+const scenarios = new Map<string, Scenario>(Object.entries({ core, dev, pages, ...features, ...examples }));
 
 function scenariosOf(name: string): Scenario[] {
   if (name === "features") return Object.values(features);

@@ -1,11 +1,7 @@
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
+/* test/container/pages.ts executes the tutorial's commands for a laptop. */
+import { readFileSync } from "node:fs";
 import path from "node:path";
-import { createInterface } from "node:readline";
-import { promisify } from "node:util";
-import { afterAll, describe, expect, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
 import { steps } from "../../tools/kind.ts";
 import { program } from "../../cli/program.ts";
@@ -18,60 +14,9 @@ const blocksOf = (section: string, language: string): string[] =>
   [...section.matchAll(/^```(\w+)\n([^]*?)^```$/gm)].filter(([, kind]) => kind === language).map((match) => match[2]!);
 const commandsOf = (section: string): string[] => blocksOf(section, "sh").join("").trimEnd().split("\n");
 
-describe("the tutorial on a laptop", () => {
-  const directory = mkdtempSync(path.join(tmpdir(), "tutorial-"));
-  const env = { ...process.env, PATH: `${path.join(root, "node_modules/.bin")}:${process.env["PATH"]}` };
-  let stop = async (): Promise<unknown> => undefined;
-
-  afterAll(async () => {
-    await stop();
-    rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
-  });
-
-  /** Runs the page's `tidemark up` on free ports, and returns its first line of output. */
-  async function start(command: string): Promise<string> {
-    const script = `exec ${command.replace(/^npx /, "")} --port 0 --until-stdin-ends`;
-    const up = spawn("bash", ["-c", script], { cwd: directory, env, stdio: ["pipe", "pipe", "ignore"] });
-    const closed = once(up, "close");
-    stop = () => {
-      up.stdin.end();
-      return closed;
-    };
-    for await (const line of createInterface({ input: up.stdout })) return line;
-    throw new Error(`\`${command}\` exited without output`);
-  }
-
-  test("shows the programs that it runs", () => {
-    const programs = ["producer", "consumer"].map((name) => read(`examples/tutorial/${name}.mjs`));
-    expect(blocksOf(laptop, "js")).toEqual(programs);
-  });
-
-  test("prints what the page shows, from the first record through a failover and healing", async () => {
-    const [setup, up = "", ...commands] = commandsOf(laptop);
-    const [ready = "", ...outputs] = blocksOf(laptop, "text");
-    expect(setup).toBe("make setup");
-    symlinkSync(path.join(root, "examples"), path.join(directory, "examples"));
-    const started = await start(up);
-    const withoutNumbers = (line: string): string => line.trim().replaceAll(/\d+|…/g, "N");
-    expect(withoutNumbers(started)).toBe(withoutNumbers(ready));
-
-    const bootstrapOf = (line: string): string => line.trim().split(" ").at(-1)!;
-    // npx would only look the command up in node_modules/.bin, which is on the PATH.
-    const script = ["set -euo pipefail", 'npx() { "$@"; }', ...commands, 'echo "killed $LEADER"']
-      .join("\n")
-      .replace(bootstrapOf(ready), bootstrapOf(started));
-    const { stdout } = await promisify(execFile)("bash", ["-c", script], { cwd: directory, env });
-    const expected = outputs.map((output) => output.trim());
-    expect(expected).toHaveLength(4);
-    expect(stdout.split("\n").filter((line) => expected.includes(line))).toEqual(expected);
-
-    const [failedOver = [], healed = []] = stdout.matchAll(/^0 +\d +(\S+)/gm).map((match) => match[1]!.split(","));
-    const survivors = ["0", "1", "2", "3"].filter((id) => !stdout.endsWith(`killed ${id}\n`));
-    expect(failedOver.map((id) => survivors.includes(id))).toEqual([true, true]);
-    expect(failedOver).toContain(/^0 +(\d)/m.exec(stdout)?.[1]);
-    expect(stdout).toContain("healing is due in");
-    expect(healed.sort()).toEqual(survivors);
-  }, 180_000);
+test("the tutorial shows the programs that it runs", () => {
+  const programs = ["producer", "consumer"].map((name) => read(`examples/tutorial/${name}.mjs`));
+  expect(blocksOf(laptop, "js")).toEqual(programs);
 });
 
 /** These checks need no cluster: they compare the commands with `make kind`, the CLI and the example. */
