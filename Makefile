@@ -268,19 +268,19 @@ panels-check: setup ## Run the queries of all broker panels against a scraped cl
 ##@ Image and package
 
 .PHONY: test-container
-test-container: setup ## Run the image with Podman (needs root; S=features: security, console, memory, backup and errors)
+test-container: setup ## Run the image with Docker (S=features; S=pages: the commands in the docs; ENGINE=podman)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/container/main.ts $(S)
 
 .PHONY: test-compose
-test-compose: setup ## Run examples/compose (needs root, Podman and podman-compose)
+test-compose: setup ## Run examples/compose (needs Docker with Compose; ENGINE=podman uses podman-compose)
 	@$(NODE) test/container/main.ts compose
 
 .PHONY: test-testcontainers
-test-testcontainers: setup ## Run examples/testcontainers (needs root, Podman, Java and Maven; S=node or S=java selects one)
-	@$(NODE) test/container/main.ts $(or $(S),node java)
+test-testcontainers: setup ## Run examples/testcontainers (needs Docker, Maven and Go; S=node|java|go selects one)
+	@$(NODE) test/container/main.ts $(or $(S),node java go)
 
 .PHONY: test-dockerfile
-test-dockerfile: setup ## Build the Dockerfile and compare it with the daemonless build (needs root, Podman and debootstrap)
+test-dockerfile: setup ## Build the Dockerfile and compare it with the daemonless build (needs root and debootstrap)
 	@$(NODE) test/image/dockerfile.ts
 
 .PHONY: test-image-arm
@@ -358,5 +358,5 @@ bench-console: setup ## Measure the web console in four minutes (ARGS="search id
 	@$(NODE) bench/main.ts console $(ARGS)
 
 .PHONY: bench-container
-bench-container: setup ## Measure the container's startup and idle memory beside Kafka (needs root and Podman; ARGS=--help)
+bench-container: setup ## Measure the container's startup and idle memory beside Kafka (needs root on Debian; ARGS=--help)
 	@$(NODE) bench/main.ts container $(ARGS)
