@@ -94,7 +94,11 @@ async function runOnMachineEngine(steps: Steps, directory: string): Promise<void
   const interrupted = Promise.race([once(process, "SIGINT"), once(process, "SIGTERM")]).then(() => {
     process.exitCode = 130;
   });
-  await Promise.race([runWithLogs(steps, directory), interrupted]).finally(removeAll);
+  try {
+    await Promise.race([runWithLogs(steps, directory), interrupted]);
+  } finally {
+    await removeAll();
+  }
 }
 
 async function runInNamespaces(directory: string): Promise<void> {
