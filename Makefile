@@ -80,7 +80,9 @@ image: setup ## Build the image as a tar file (VARIANT=dev, IMAGE=name:tag, OUT=
 	@$(NODE) tools/image/build.ts $(OUT) $(IMAGE) --variant "$(VARIANT)" $(IMAGE_FLAGS)
 
 .PHONY: kind
-kind: setup ## Install the chart and quickstart on a three-node kind cluster, or on the cluster of KUBECONFIG
+# Its image has another tag, so it must not replace the archive of `make image`.
+kind: OUT := $(if $(filter file,$(origin OUT)),.cache/tidemark-kind-image.tar,$(OUT))
+kind: setup ## Install the chart and quickstart on a three-node kind cluster (NODE_IMAGE=name:tag), or on that of KUBECONFIG
 	@$(NODE) tools/kind.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
 
 .PHONY: ci
