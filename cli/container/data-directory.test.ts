@@ -5,6 +5,7 @@ test.each<[Record<string, string>, string[], string]>([
   [{}, [], "/var/lib/tidemark"],
   [{}, ["/var/lib/kafka/data"], "/var/lib/kafka/data"],
   [{}, ["/var/lib/kafka"], "/var/lib/kafka/data"],
+  [{}, ["/bitnami"], "/bitnami/kafka/data"],
   [{ KAFKA_LOG_DIRS: "/data/a,/data/b" }, ["/data", "/var/lib/kafka/data"], "/data/a"],
   [{ KAFKA_LOG_DIR: "/my logs" }, ["/my\\040logs"], "/my logs"],
   [{ KAFKA_LOG_DIRS: "/database" }, ["/data"], "/var/lib/tidemark"],

@@ -34,7 +34,7 @@ switch (program) {
     process.execve?.(process.execPath, [process.execPath, ...args], process.env);
     break;
   case "shell":
-    warn(`cannot run ${args[0]}: the image has no shell; remove the command, or use one such as \`topics list\``);
+    warn(`cannot run ${args[0]}: the image has no shell; remove the command, or use the image whose tag ends in -dev`);
     process.exitCode = USAGE;
     break;
   case "cli":

@@ -1,4 +1,4 @@
-import { accessSync, constants, existsSync } from "node:fs";
+import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { totalmem } from "node:os";
 import path from "node:path";
 import { addressText, isLoopback } from "#base/address-text.ts";
@@ -84,11 +84,12 @@ export function checkVolume(directory: string): void {
     accessSync(existing, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (cause) {
     const user = process.getuid?.();
+    const owner = statSync(existing).uid === 0 ? " (root owns it, as when Docker creates a bind mount's source)" : "";
     const says =
       (cause as NodeJS.ErrnoException).code === "EROFS"
         ? "is read-only; mount a writable volume there"
-        : `is not writable by user ${user}; mount a new named volume at /var/lib/tidemark, ` +
-          `run \`chown -R ${user}\` on the mounted directory, or run the container as its owner (--user)`;
+        : `is not writable by user ${user}${owner}; mount a new named volume at /var/lib/tidemark, ` +
+          `run \`chown -R ${user}\` on the mounted directory, or run the container as its owner (--user, or user:)`;
     throw new TidemarkError("DISK_FAILED", `the data directory ${directory} ${says}`, { cause });
   }
 }
