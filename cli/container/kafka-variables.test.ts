@@ -61,9 +61,19 @@ test.each([
   ["KAFKA_SECURITY_INTER_BROKER_PROTOCOL", "PLAINTEXT"],
   ["KAFKA_METRIC_REPORTERS", "com.example.Reporter"],
   ["KAFKA_LOG_DIRS", "/not/on/a/volume"],
+  ["KAFKA_REMOTE_LOG_STORAGE_SYSTEM_ENABLE", "false"],
+  ["KAFKA_LISTENER_NAME_APPS_SSL_CLIENT_AUTH", "NONE"],
+  ["KAFKA_SSL_ENABLED_PROTOCOLS", "TLSv1.3,TLSv1.2"],
+  ["KAFKA_ZOOKEEPER_TLS_VERIFY_HOSTNAME", "false"],
+  ["KAFKA_SASL_MECHANISM_CONTROLLER_PROTOCOL", "PLAIN"],
   ["KAFKA_CONSTRUCTOR", "1"],
 ])("%s=%s is listed as without effect", (variable, value) => {
   expect(translate({ [variable]: value })).toEqual({ ...NOTHING, withoutEffect: [variable] });
+});
+
+test("tiered storage may be turned on if the container has an object store", () => {
+  const env = { KAFKA_REMOTE_LOG_STORAGE_SYSTEM_ENABLE: "true", TIDEMARK_STORE: "/store" };
+  expect(translate(env).withoutEffect).toEqual(["KAFKA_REMOTE_LOG_STORAGE_SYSTEM_ENABLE"]);
 });
 
 test("Tidemark's own listener variable takes precedence", () => {
@@ -94,6 +104,8 @@ test.each([
   ["KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:SSL", "listener PLAINTEXT has SSL.*TIDEMARK_SECURE"],
   ["KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "HOST=SSL", "NAME:PROTOCOL"],
   ["KAFKA_NUM_PARTITIONS", "many", "must be an integer"],
+  ["KAFKA_SSL_CLIENT_AUTH", "required", "TIDEMARK_SECURE"],
+  ["KAFKA_REMOTE_LOG_STORAGE_SYSTEM_ENABLE", "true", "TIDEMARK_STORE"],
   ["KAFKA_DELETE_TOPIC_ENABLE", "false", "must be true"],
   ["KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME", "com.example.Policy", "Java plugins"],
 ])("%s=%s is rejected", (variable, value, advice) => {

@@ -7,6 +7,7 @@ import { isKafkaOnlyKey, validateClusterConfig } from "#contract/config-validati
 import { isIgnoredSetting } from "#contract/ignored-keys.ts";
 import { parseListener } from "../up/listener-plan.ts";
 import { KAFKA_PORT_DEFAULT } from "../up/port-plan.ts";
+import { isKafkaDefault } from "./kafka-defaults.ts";
 import { type Environment, type KafkaSetting, kafkaSettingsOf } from "./kafka-settings.ts";
 
 export interface Translation {
@@ -25,6 +26,10 @@ const LISTENER_VARIABLES: ReadonlyMap<string, string> = new Map([
   ["advertised.listeners", "TIDEMARK_ADVERTISED_LISTENERS"],
 ]);
 const SECURITY_KEY = /(^|\.)(ssl|tls|sasl|authorizer)\.|^(super\.users$|principal\.builder\.|delegation\.token\.)/;
+/** These keys secure connections that a single container does not have. */
+const INTERNAL_SECURITY_KEY =
+  /^(zookeeper|listener\.name\.controller)\.|^sasl\.mechanism\.(controller|inter\.broker)\./;
+const TIERING_KEY = "remote.log.storage.system.enable";
 /** A Cluster rejects these keys, but no client depends on them in a single container. */
 const HARMLESS_KEYS: readonly RegExp[] = [
   /^(node\.id|broker\.(id|rack)|process\.roles|(metadata\.)?log\.dirs?)$/,
@@ -42,6 +47,13 @@ function reject({ variable }: KafkaSetting, problem: string): never {
   throw new TidemarkError("BAD_INPUT", `${variable} ${problem}`);
 }
 
+/** Whether the setting asks only for what the container does anyway. No such setting is rejected. */
+const isSatisfied = (key: string, value: string, env: Environment): boolean =>
+  isKafkaDefault(key, value) ||
+  isIgnoredSetting(key, value) ||
+  INTERNAL_SECURITY_KEY.test(key) ||
+  (key === TIERING_KEY && value.toLowerCase() === "true" && Boolean(env["TIDEMARK_STORE"]));
+
 function rejectUnsupported(key: string, setting: KafkaSetting): void {
   const elements = listElements(setting.value.toLowerCase());
   if (/^controller\.quorum\.(voters|bootstrap\.servers)$/.test(key) && elements.length > 1) {
@@ -50,6 +62,7 @@ function rejectUnsupported(key: string, setting: KafkaSetting): void {
   if (key === "process.roles" && !(elements.includes("broker") && elements.includes("controller"))) {
     reject(setting, `must be broker,controller, because ${ONE_CONTAINER}, ${MORE_BROKERS}`);
   }
+  if (key === TIERING_KEY) reject(setting, "must be false, or true with an object store in TIDEMARK_STORE");
   if (SECURITY_KEY.test(key) || (key === "security.inter.broker.protocol" && elements[0] !== "plaintext")) {
     reject(setting, `is not supported; ${SECURITY_ADVICE}`);
   }
@@ -109,10 +122,8 @@ function translateListeners(settings: Settings, env: Environment): Omit<Translat
 }
 
 /** Like Kafka, the image starts with unknown keys, which include the settings of the JVM. */
-const isWithoutEffect = (key: string, value: string): boolean =>
-  HARMLESS_KEYS.some((pattern) => pattern.test(key)) ||
-  isIgnoredSetting(key, value) ||
-  !(brokerConfigKeys.has(key) || isKafkaOnlyKey(key));
+const isWithoutEffect = (key: string): boolean =>
+  HARMLESS_KEYS.some((pattern) => pattern.test(key)) || !(brokerConfigKeys.has(key) || isKafkaOnlyKey(key));
 
 /**
  * @param data  The data directory, which `KAFKA_LOG_DIRS` may have selected.
@@ -124,10 +135,14 @@ export function translateKafkaVariables(env: Environment, data: string): Transla
   // Many Compose files have the same id, and clusters with the same id would share their objects in a store.
   const withoutEffect: string[] = env["CLUSTER_ID"] ? ["CLUSTER_ID"] : [];
   for (const [key, setting] of settings) {
+    if (isSatisfied(key, setting.value, env)) {
+      withoutEffect.push(setting.variable);
+      continue;
+    }
     rejectUnsupported(key, setting);
     const isDataDirectory = /^log\.dirs?$/.test(key) && listElements(setting.value).includes(data);
     if (isDataDirectory || key === PROTOCOL_MAP || LISTENER_VARIABLES.has(key)) continue;
-    if (isWithoutEffect(key, setting.value)) withoutEffect.push(setting.variable);
+    if (isWithoutEffect(key)) withoutEffect.push(setting.variable);
     else config[key] = setting.value;
   }
   const problem = validateClusterConfig(config);
