@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import { lstatSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import path from "node:path";
 import { buildImage } from "../../tools/image/build.ts";
-import { architecturesOf, type Builder } from "../../tools/image/builders.ts";
+import { architecturesOf, type Builder, type Variant, VARIANTS } from "../../tools/image/builders.ts";
 import { print } from "../../tools/image/commands.ts";
 import { unpackImage } from "../../tools/image/unpack.ts";
 import { ENGINE, engine, logLine } from "../docker/client.ts";
@@ -15,7 +15,7 @@ import { writeBaseImage } from "./base-image.ts";
 
 const BASE = "localhost/base:test";
 /** The content of these files depends on the package versions of the base image or of the machine. */
-const FROM_DISTRIBUTION = /\.so\.\d|\/copyright$|^var\/lib\/dpkg\/|^etc\/(?:ssl|os-release)|^app\/sbom/;
+const FROM_DISTRIBUTION = /\.so\.\d|\/copyright$|^var\/lib\/dpkg\/|^etc\/(?:ssl|os-release)|^app\/sbom|^usr\/bin\//;
 
 interface Image {
   readonly reference: string;
@@ -34,19 +34,19 @@ const listingOf = (directory: string): string[] =>
       return stats.isFile() && !FROM_DISTRIBUTION.test(name) ? `${line} ${hash("sha256", readFileSync(file))}` : line;
     });
 
-async function build(builder: Builder, directory: string): Promise<Image> {
-  const into = path.join(directory, builder);
-  const out = `${into}.tar`;
+const referenceOf = (builder: Builder, variant: Variant): string => `localhost/tidemark:${builder}-${variant}`;
+
+async function build(builder: Builder, variant: Variant, directory: string): Promise<void> {
+  const out = path.join(directory, `${builder}-${variant}.tar`);
   const [architecture] = architecturesOf(process.arch);
   const base = builder === "daemonless" ? "" : BASE;
-  const reference = await buildImage({
-    out,
-    reference: `localhost/tidemark:${builder}`,
-    architecture,
-    builder,
-    base,
-    hasIdInTag: true,
-  });
+  await buildImage({ out, reference: referenceOf(builder, variant), variant, architecture, builder, base });
+}
+
+async function load(builder: Builder, variant: Variant, directory: string): Promise<Image> {
+  const into = path.join(directory, `${builder}-${variant}`);
+  const out = `${into}.tar`;
+  const reference = referenceOf(builder, variant);
   await engine("load", "--input", out);
   const [{ Config, Healthcheck }] = JSON.parse(await engine("image", "inspect", reference));
   delete Config.Labels["io.buildah.version"];
@@ -66,16 +66,21 @@ async function exchangeRecord({ reference }: Image, flags: readonly string[]): P
 }
 
 await withEngine({
-  prepare: async (directory) => writeBaseImage(path.join(directory, "base.tar")),
+  async prepare(directory) {
+    writeBaseImage(path.join(directory, "base.tar"));
+    for (const variant of VARIANTS) await build("daemonless", variant, directory);
+  },
   async run(directory) {
     await engine("import", path.join(directory, "base.tar"), BASE);
-    const [actual, expected] = [await build(ENGINE as Builder, directory), await build("daemonless", directory)];
-    assert.deepEqual([actual.files, actual.config], [expected.files, expected.config]);
-    print(
-      `dockerfile: both builds have the same settings, and the same ${actual.files.length} paths, modes and owners`,
-    );
-    await exchangeRecord(actual, []);
-    await exchangeRecord(actual, ["--user", "12345:0"]);
-    print("dockerfile: the image is healthy and returns a record, as its own user and as 12345:0");
+    for (const variant of VARIANTS) {
+      await build(ENGINE as Builder, variant, directory);
+      const actual = await load(ENGINE as Builder, variant, directory);
+      const expected = await load("daemonless", variant, directory);
+      assert.deepEqual([actual.files, actual.config], [expected.files, expected.config]);
+      print(`dockerfile: both ${variant} builds have the same settings, and the same ${actual.files.length} paths`);
+      await exchangeRecord(actual, []);
+      await exchangeRecord(actual, ["--user", "12345:0"]);
+      print(`dockerfile: the ${variant} image is healthy and returns a record, as its own user and as 12345:0`);
+    }
   },
 });
