@@ -22,8 +22,8 @@ interface WaitOptions {
 /** `absent`: no `tidemark up` runs on the directory. */
 async function phaseOf(directory: string, file: ClusterFile | null): Promise<"absent" | "starting" | "started"> {
   if (!(await isDataDirectoryLocked(directory))) return hasUpProcess(directory) ? "starting" : "absent";
-  // The directory was deleted while its cluster runs.
-  if (!existsSync(directory)) return "started";
+  // No cluster file will appear if the directory was deleted, or if this user may not enter it, which `/.` tests.
+  if (!existsSync(`${directory}/.`)) return "started";
   return file === null || (file.isStarting === true && file.isMovingData !== true) ? "starting" : "started";
 }
 
