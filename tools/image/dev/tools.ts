@@ -10,6 +10,8 @@ import { linkEntry, type TarEntry } from "../tar.ts";
 /** BusyBox has `nc` too, but without the `-z` of health checks. */
 export const TOOL_PACKAGES = ["bash", "busybox", "netcat-openbsd", "libbsd0", "libmd0", "libtinfo6"];
 const PROGRAMS = ["bash", "busybox", "nc.openbsd"];
+/** Debian's copyright files refer to these texts instead of including them, and the GPL requires a copy. */
+const LICENCE_TEXTS = ["usr/share/common-licenses/GPL-2", "usr/share/common-licenses/GPL-3"];
 /** The production image has these libraries. */
 const GLIBC = /^(?:libc|libm|libresolv|ld-linux.*)\.so/;
 
@@ -43,6 +45,7 @@ export function toolFiles(architecture: Architecture, directory: string): Debian
     linkEntry("usr/bin/sh", "bash"),
     linkEntry("usr/bin/nc", "nc.openbsd"),
     linkEntry("bin", "usr/bin"),
+    ...LICENCE_TEXTS.map((at): TarEntry => ({ path: at, kind: "file", mode: 0o644, content: readFileSync(`/${at}`) })),
   ];
   return { entries: [...entries, ...described.entries], components: described.components };
 }
