@@ -7,7 +7,7 @@ import path from "node:path";
 import { until } from "#testing/until.ts";
 import { ENGINE } from "../docker/client.ts";
 import { outputOf } from "../docker/command.ts";
-import { reject, removeTestContainers } from "../docker/harness.ts";
+import { addTestImage, reject, removeTestContainers } from "../docker/harness.ts";
 import { READY, ROOT, type Scenario } from "./containers.ts";
 import { blocksToRun, type Command, PAGES } from "./printed-commands.ts";
 
@@ -121,6 +121,7 @@ export const pages: Scenario = {
     if (ENGINE !== "docker") reject("the scenario pages runs the printed `docker` commands: omit ENGINE");
   },
   async run(directory) {
+    addTestImage("local/tidemark:");
     await runPage("readme", directory);
     const tutorial = await runPage("tutorial", directory);
     const variables = path.join(directory, "tutorial.variables");

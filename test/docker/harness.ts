@@ -16,8 +16,8 @@ import { downloadPrograms } from "./programs.ts";
 
 /** Set in the process that runs in the namespaces. */
 const DIRECTORY_VARIABLE = "TIDEMARK_ENGINE_DIRECTORY";
-/** The names of the tests' volumes, networks and Compose projects start with this prefix, so that they can be found. */
-export const PREFIX = "tidemark-test";
+/** The tests name their volumes, networks and Compose projects with this prefix, and delete whatever has it. */
+export const PREFIX = "tidemark-disposable";
 
 interface Steps {
   /** Whether `run` needs the containers' processes in its own /proc, which rules out the machine's Docker. */
@@ -58,11 +58,17 @@ const namesOf = async (...command: string[]): Promise<string[]> =>
 /** The IDs of the containers that existed before the run. They belong to the user. */
 let otherContainers: readonly string[] = [];
 
-/** The names of the containers that this run created from an image of Tidemark. */
+/** The user may start containers during the run, so only those of images with these prefixes belong to the tests. */
+const testImages = ["localhost/tidemark:"];
+
+/** For a scenario that cannot choose the name of its image. */
+export const addTestImage = (prefix: string): void => void testImages.push(prefix);
+
+/** The names of the containers that this run created. */
 async function testContainers(): Promise<string[]> {
   const rows = (await namesOf("ps", "--all", "--format", "{{.ID}} {{.Image}} {{.Names}}")).map((row) => row.split(" "));
   return rows
-    .filter(([id = "", image = ""]) => !otherContainers.includes(id) && image.includes("tidemark"))
+    .filter(([id = "", image = ""]) => !otherContainers.includes(id) && testImages.some((one) => image.startsWith(one)))
     .map(([, , name = ""]) => name);
 }
 
