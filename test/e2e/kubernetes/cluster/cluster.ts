@@ -23,7 +23,7 @@ const OFFICIAL_IMAGE = `kindest/node:v${KUBERNETES_VERSION}`;
 const CREATE_LIMIT_MS = 15 * 60_000;
 const logs = path.join(stateFolder, "logs");
 /** The kubectl, helm and kind that `make kube-up` puts on the PATH. */
-export const wrappersFolder = path.join(stateFolder, "bin");
+export const wrappersFolder = path.join(stateFolder, "kube-up-commands");
 
 const kubectl = (binaries: Binaries, args: readonly string[]): Promise<string> =>
   inNetwork([binaries.at("kubectl"), `--kubeconfig=${kubeconfigFile}`, ...args]);

@@ -67,6 +67,8 @@ export function startDetached(name: string, command: string, args: readonly stri
 export function detachedPid(name: string): number | null {
   if (!existsSync(pidFileOf(name))) return null;
   const [pid = "", lastArgument = ""] = readFileSync(pidFileOf(name), "utf8").split("\n");
+  // A run that was killed may have left the file incomplete.
+  if (lastArgument === "") return null;
   // Another process can have the same PID by now.
   const { stdout, error } = spawnSync("ps", ["-ww", "-o", "args=", "-p", pid], { encoding: "utf8" });
   if (error !== undefined) throw error;
