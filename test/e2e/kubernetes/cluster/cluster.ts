@@ -12,6 +12,7 @@ import {
   CLUSTER_LABEL,
   CLUSTER_NAME,
   CONTROL_PLANE,
+  imageFile,
   kubeconfigFile,
   KUBERNETES_VERSION,
   nodes,
@@ -130,8 +131,10 @@ export async function tearDown(): Promise<void> {
   for (const name of ["infrastructure", "cert-manager"]) stopDetached(name);
   if (!(await usesOwnEngine())) await deleteCluster();
   await stopEngine(stateFolder);
-  const files = ["kind.json", "audit-policy.json"].map((name) => path.join(stateFolder, name));
-  for (const file of [...files, kubeconfigFile, `${kubeconfigFile}.new`, wrappersFolder]) {
+  const files = ["kind.json", "audit-policy.json", "scenarios.kubeconfig", "pods.hosts"].map((name) =>
+    path.join(stateFolder, name),
+  );
+  for (const file of [...files, imageFile, kubeconfigFile, `${kubeconfigFile}.new`, wrappersFolder]) {
     rmSync(file, { recursive: true, force: true });
   }
 }

@@ -7,7 +7,7 @@ export const cacheFolder = process.env["TIDEMARK_CACHE"] ?? path.join(homedir(),
 export const stateFolder = path.resolve(process.env["TIDEMARK_KUBE_STATE"] ?? path.join(tmpdir(), "tm-kube"));
 
 /** The image of the checkout, as the scenarios built it last. */
-export const imageFile = path.join(cacheFolder, "images", "tidemark.tar");
+export const imageFile = path.join(stateFolder, "tidemark.tar");
 export const kubeconfigFile = path.join(stateFolder, "admin.kubeconfig");
 export const auditLogFile = path.join(stateFolder, "logs", "audit.log");
 

@@ -1,3 +1,4 @@
+import { until } from "../cluster/shell.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { nodeOf } from "../kube.ts";
 import type { Load } from "../load.ts";
@@ -7,11 +8,22 @@ export const name = "partition a leader's node from the network, then pause a le
 /** As for a lost node, and twice as long if the active operator's Lease has to expire first. */
 const GAP_MS_MAX = 6000;
 
+/** Replacing a disk leaves two brokers on one node, without which no write could succeed. */
+async function nodeOfLoneLeader(context: Context, topic: string): Promise<string | null> {
+  const { kube, cluster } = context;
+  const used = (await kube.brokerPods(cluster)).map(nodeOf);
+  for (const { leader } of await context.partitions(topic)) {
+    const node = nodeOf(await kube.brokerPod(cluster, leader));
+    if (used.indexOf(node) === used.lastIndexOf(node)) return node;
+  }
+  return null;
+}
+
 /** Returns the longest gap. The broker survives the fault, and afterwards still believes that it is the leader. */
 async function silence(context: Context, load: Load, fault: "partition" | "pause"): Promise<string> {
   const { kube, nodes, cluster, operatorNamespace } = context;
   const { topic } = load.target;
-  const node = nodeOf(await kube.brokerPod(cluster, await context.leaderOf(topic)));
+  const node = await until("a leader is alone on its node", () => nodeOfLoneLeader(context, topic));
   const hasOperator = nodeOf(await kube.activeOperator(operatorNamespace)) === node;
   load.forgetGaps();
   const undo = await nodes[fault](node);
