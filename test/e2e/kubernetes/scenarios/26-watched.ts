@@ -15,9 +15,21 @@ export const download = (): unknown => prometheusProgram("prometheus");
 
 const LIMIT_MS = 90_000;
 
-/** Metrics without a series in this Cluster: it has no ACLs, no OAuth issuer and no stalled resource. */
-const ABSENT = new Set(["tidemark_authorization_denials_total", "tidemark_oauth_keys", "tidemark_stalled_resources"]);
-const readsAbsent = (query: string): boolean => metricsIn(query).some((metric) => ABSENT.has(metric));
+/** Prefixes of the metrics that have no series in this Cluster, by what it lacks. */
+const ABSENT = Object.values({
+  acls: ["authorization_denials_total"],
+  oauthIssuer: ["oauth_keys"],
+  stalledResource: ["stalled_resources"],
+  quotas: ["throttles_total", "throttled_seconds_total"],
+  httpApi: ["http_"],
+  objectStore: ["tiering_", "object_store_"],
+  backup: ["backup_", "cluster_backup_waiting", "cluster_newer_backup_exists"],
+  lostBroker: ["controller_healing_blocked_partitions", "controller_healing_wait_seconds"],
+  controllerThread: ["controller_heap_"],
+  consumerGroup: ["group_lag_records"],
+}).flat();
+const isAbsent = (metric: string): boolean => ABSENT.some((prefix) => metric.startsWith(`tidemark_${prefix}`));
+const readsAbsent = (query: string): boolean => metricsIn(query).some(isAbsent);
 
 /** The chart's rules; only the time for which a fault must last before it is told is a test's. */
 const hurried = (rules: string): string => rules.replaceAll(/^( +)for: .*$/gm, "$1for: 1s");
@@ -64,7 +76,7 @@ async function panelsAnswer(context: Context, prometheus: Prometheus): Promise<s
     const known = await prometheus.metrics();
     const queries = Object.values(dashboards).flatMap((dashboard) => queriesOf(dashboard).map(({ query }) => query));
     const unknown = [...new Set(queries.flatMap(metricsIn))].filter(
-      (metric) => !known.has(metric) && !ABSENT.has(metric),
+      (metric) => !known.has(metric) && !isAbsent(metric),
     );
     if (unknown.length > 0) throw new Error(`unknown metrics: ${unknown.join(", ")}`);
     const [first] = empty;
