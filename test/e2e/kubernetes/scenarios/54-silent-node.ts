@@ -5,8 +5,13 @@ import type { Load } from "../load.ts";
 
 export const name = "partition a leader's node from the network, then pause a leader's node";
 
-/** As for a lost node, and twice as long if the active operator's Lease has to expire first. */
+/** As for a lost node. */
 const GAP_MS_MAX = 6000;
+/**
+ * Added if the active operator is on the node: the standby's delay in docs/reference/operator.md. A paused operator's
+ * port still accepts connections, so the standby waits for the whole Lease.
+ */
+const TAKEOVER_MS_MAX = { partition: 6000, pause: 16_000 };
 
 /** Replacing a disk leaves two brokers on one node, without which no write could succeed. */
 async function nodeOfLoneLeader(context: Context, topic: string): Promise<string | null> {
@@ -37,7 +42,8 @@ async function silence(context: Context, load: Load, fault: "partition" | "pause
     await undo();
   }
   const result = `${fault} of ${node}${hasOperator ? " with the active operator" : ""}: ${gapMs} ms`;
-  if (gapMs > (hasOperator ? 2 : 1) * GAP_MS_MAX) throw new Error(`a partition was silent for too long; ${result}`);
+  const allowedMs = GAP_MS_MAX + (hasOperator ? TAKEOVER_MS_MAX[fault] : 0);
+  if (gapMs > allowedMs) throw new Error(`a partition was silent for too long; ${result}`);
   await context.whole(topic);
   await kube.condition("Cluster", cluster, { type: "Degraded", status: "False" });
   return result;
