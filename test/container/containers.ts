@@ -1,13 +1,15 @@
 /* The steps that the scenarios share. Commands are strings whose words contain no spaces. */
 import assert from "node:assert/strict";
 import path from "node:path";
+import { VERSION } from "#adapters/version.ts";
 import { until } from "#testing/until.ts";
 import { ENGINE, engine, logLine, logsOf } from "../docker/client.ts";
 import { outcomeOf, outputOf, type RunOptions } from "../docker/command.ts";
 import { PREFIX } from "../docker/harness.ts";
 
 export const ROOT = path.resolve(import.meta.dirname, "../..");
-export const IMAGE = "localhost/tidemark:test";
+/** Testcontainers' Kafka modules parse the tag as a version. */
+export const IMAGE: string = `localhost/tidemark:${VERSION}`;
 export const DEV_IMAGE = `${IMAGE}-dev`;
 export const NETWORK = PREFIX;
 export const READY = /^ready in \d+ ms.*/m;
