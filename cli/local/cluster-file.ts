@@ -76,7 +76,7 @@ export interface RememberedRestore {
   readonly isDone?: true;
 }
 
-/** How clients log in, and whose rights count (null: nobody's). */
+/** How clients authenticate, and how they are authorized (null: no authorization). */
 export interface LocalSecurity {
   readonly mechanisms: readonly SaslMechanism[];
   /** Whose tokens are accepted, as brokers read it. */

@@ -319,7 +319,7 @@ export class LocalCluster {
     this.#release();
   }
 
-  /** Ends every process at once, and waits until all are gone: for data that nobody will read. */
+  /** Kills every process, and waits until all have exited. Only for data that will be discarded. */
   async discard(): Promise<void> {
     this.#isStopping = true;
     this.#pollTimer?.cancel();

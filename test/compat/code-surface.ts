@@ -138,7 +138,7 @@ function metricSurface(): Surface {
   return { facts: Object.fromEntries(facts) as Record<string, string>, demands: {} };
 }
 
-/** What a Makefile has for itself, and nobody gives on the command line. */
+/** The Makefile's internal variables, which users do not set on the command line. */
 const OWN_VARIABLES = new Set(["BIN", "NODE", "JEST", "SHELL", "MAKE", "CURDIR", "MAKEFILE_LIST"]);
 
 /** Targets with the variables that they read. */

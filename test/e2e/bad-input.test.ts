@@ -328,7 +328,7 @@ describe("a disk that is full", () => {
     await site.dispose();
   });
 
-  // A small file system of its own takes root; without it this machine cannot fill a disk and harm nobody.
+  // Skipped without root: the test mounts a small file system, so that it can fill a disk safely.
   (canMount ? test : test.skip)("ends its broker with one clear line; the others go on and lose nothing", async () => {
     await site.started("--no-restart");
     await site.produce("t", linesOf(10));

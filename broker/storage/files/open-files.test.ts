@@ -80,7 +80,7 @@ describe("open files", () => {
     await write("a");
   });
 
-  test("that could not be opened are tried anew by the next", async () => {
+  test("are opened again by the next caller after a failed open", async () => {
     const { disk, write } = world(2);
     await disk.makeFolder("t");
     disk.refusedFolder = "t";

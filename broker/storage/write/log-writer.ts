@@ -34,7 +34,7 @@ export class LogWriter {
   readonly #log: WrittenLog;
   #isRunning = false;
   #hasFailed = false;
-  /** Null while nobody waits for the end of the writes. */
+  /** Null unless a caller is waiting for the writes to finish. */
   #ended: PromiseWithResolvers<void> | null = null;
 
   constructor(log: WrittenLog) {

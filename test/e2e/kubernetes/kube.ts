@@ -38,9 +38,9 @@ export interface Place {
 
 export interface AwaitedCondition {
   readonly type: string;
-  /** True when left out. */
+  /** Defaults to "True". */
   readonly status?: string;
-  /** Any when left out. */
+  /** If omitted, any reason matches. */
   readonly reason?: string;
   readonly limitMs?: number;
 }

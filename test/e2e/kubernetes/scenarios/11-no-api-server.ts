@@ -9,7 +9,7 @@ const AFTER_MS = 90_000;
 /** From the API server being ready to acks from every partition: the election itself, and clients learning of it. */
 const ELECTION_MS_MAX = 5000;
 
-/** Nobody can be elected while nothing can be written down; as soon as it can, somebody is. */
+/** The controller cannot elect a leader without the API server, and elects one as soon as it returns. */
 export async function run(context: Context): Promise<string> {
   const { kube, nodes, cluster } = context;
   const outcome = await context.underLoad(async (topic, load) => {

@@ -87,7 +87,7 @@ async function judged({ kube, cluster, operatorNamespace }: Context): Promise<nu
   return flows.length;
 }
 
-/** Whoever has no token is refused by brokers and operator themselves; enforced policies keep him further off. */
+/** Brokers and the operator reject requests without a token. An enforced NetworkPolicy also blocks them. */
 export async function run(context: Context): Promise<string> {
   const [requests, flows] = [await refused(context), await judged(context)];
   return `${requests} requests refused; the NetworkPolicy judges ${flows} flows rightly`;

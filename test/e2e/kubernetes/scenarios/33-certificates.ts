@@ -45,7 +45,7 @@ interface Certificate {
   readonly status?: { readonly conditions?: readonly { readonly type: string }[] };
 }
 
-/** Has cert-manager issue a certificate anew, as `cmctl renew` does. */
+/** Makes cert-manager reissue a certificate, as `cmctl renew` does. */
 async function renewIssued({ kube, cluster }: Context): Promise<void> {
   const where = ["--namespace", cluster.namespace];
   const labels = `--selector=tidemark.dev/cluster=${cluster.name}`;
