@@ -57,9 +57,10 @@ test.each([{}, { isStarting: true, isMovingData: true }])("a command waits until
 });
 
 test("a command waits for a process that has written nothing, and fails as soon as it exits", async () => {
-  writeFileSync(path.join(directory, "tidemark"), "read line");
+  writeFileSync(path.join(directory, "tidemark"), "echo running; read line");
   const up = spawn("sh", ["tidemark", "up", "--data", "new"], { cwd: directory });
-  await once(up, "spawn");
+  // The "spawn" event can come before the kernel has set the process's command line.
+  await once(up.stdout, "data");
   const exit = (): Promise<unknown> => once(up.stdin.end() && up, "exit");
   expect(await pausesOf(path.join(directory, "other"))).toBe(0);
   await expect(pausesOf(path.join(directory, "new"), [exit])).rejects.toThrow(/exited while starting; see the output/);
