@@ -1,4 +1,4 @@
-import { reject } from "./limits.ts";
+import { reject } from "#schemas/limits.ts";
 
 /** Reads the encodings that Avro and Protobuf share. Every method rejects a read past `end`. */
 export class ByteReader {

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { isObject, parseJson } from "#base/shape.ts";
 import type { CompiledSchema, SchemaTexts } from "./compiled-schema.ts";
 import { JsonWriter } from "./json-writer.ts";
-import { checkDepth, reject, VALUES_MAX } from "./limits.ts";
+import { checkDepth, reject, VALUES_MAX } from "#schemas/limits.ts";
 
 const TITLE_LENGTH_MAX = 200;
 

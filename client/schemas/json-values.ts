@@ -1,4 +1,4 @@
-import { reject } from "./limits.ts";
+import { reject } from "#schemas/limits.ts";
 
 /* The JSON text of values that JSON has no type for. Avro and Protobuf records use the same forms. */
 

@@ -1,4 +1,4 @@
-import { RECORD_BYTES_MAX, reject } from "./limits.ts";
+import { RECORD_BYTES_MAX, reject } from "#schemas/limits.ts";
 
 /** Field names and default values take no bytes in a record, so its JSON may be much longer than the record. */
 const LENGTH_BASE = 256 * 1024;

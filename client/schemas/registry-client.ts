@@ -4,7 +4,7 @@ import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { isObject, list, nullable, object, optional, parseJson, text, whole } from "#base/shape.ts";
 import type { SchemaTexts } from "./compiled-schema.ts";
 import type { SchemaFormat } from "./decoding.ts";
-import { MEBIBYTE, SCHEMA_BYTES_MAX } from "./limits.ts";
+import { MEBIBYTE, SCHEMA_BYTES_MAX } from "#schemas/limits.ts";
 import type { RegistrySettings } from "./registry-settings.ts";
 
 /** For a schema together with its references. */

@@ -6,7 +6,7 @@ import type { CompiledSchema, SchemaTexts } from "./compiled-schema.ts";
 import type { Decoding, SchemaFormat } from "./decoding.ts";
 import { FailureBudget } from "./failure-budget.ts";
 import { compileJsonSchema } from "./json-schema.ts";
-import { MEBIBYTE, RECORD_BYTES_MAX, reject, SCHEMA_BYTES_MAX } from "./limits.ts";
+import { MEBIBYTE, RECORD_BYTES_MAX, reject, SCHEMA_BYTES_MAX } from "#schemas/limits.ts";
 import { compileProtobuf } from "./protobuf/protobuf-decoder.ts";
 import { fetchSchema, type RegisteredSchema, type SchemaRequest } from "./registry-client.ts";
 import type { RegistrySettings } from "./registry-settings.ts";

@@ -28,6 +28,7 @@ const common: readonly Layer[] = [
   { path: contract, may: [base], hint: "define messages between components in common/contract itself" },
   { path: "common/planner", may: [base, contract], hint: "the planner is pure: add the value to its model" },
   { path: "common/protocol", may: [base], hint: "the protocol only encodes and decodes: it opens no socket" },
+  { path: "common/schemas", may: [base, contract], hint: "parsers and comparisons are pure: pass them the texts" },
   { path: adapters, may: [base, ports, contract], hint: "an adapter implements a port of common/ports" },
   { path: testing, may: [base, adapters], hint: "a launcher starts a program, and imports none of its code" },
 ];
@@ -348,8 +349,8 @@ const commandHint = "a command selects its cluster with cli/client, and sends re
 const cli: readonly Layer[] = [
   {
     path: "client",
-    may: [base, contract, "common/protocol"],
-    hint: "the Kafka client shares only the protocol's encoding with the broker, and knows no options or terminal",
+    may: [base, contract, "common/protocol", "common/schemas"],
+    hint: "the Kafka client shares only encodings with the broker, and knows no options or terminal",
   },
   { path: "cli/terminal", may: [base], hint: "terminal output does not depend on a cluster" },
   {

@@ -1,7 +1,7 @@
 import { ByteReader } from "../byte-reader.ts";
 import type { CompiledSchema, SchemaTexts } from "../compiled-schema.ts";
 import { JsonWriter } from "../json-writer.ts";
-import { checkDepth, reject } from "../limits.ts";
+import { checkDepth, reject } from "#schemas/limits.ts";
 import { readString } from "./avro-scalars.ts";
 import { type AvroType, parseAvro } from "./avro-schema.ts";
 

@@ -1,7 +1,7 @@
 import { list, text, whole } from "#base/shape.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { bytesJson, dateTimeText, decimalJson, doubleJson, floatJson, uuidText } from "../json-values.ts";
-import { reject } from "../limits.ts";
+import { reject } from "#schemas/limits.ts";
 
 /** Reads one value, and returns its JSON. */
 type Read = (reader: ByteReader) => string;

@@ -2,7 +2,7 @@ import { isObject } from "#base/shape.ts";
 import type { ByteReader } from "../byte-reader.ts";
 import type { SchemaTexts } from "../compiled-schema.ts";
 import { parsedJson } from "../json-schema.ts";
-import { checkDepth, checkedName, reject } from "../limits.ts";
+import { checkDepth, checkedName, reject } from "#schemas/limits.ts";
 import { bytesFormatter, enumReader, fixedReader, primitiveReader } from "./avro-scalars.ts";
 
 interface AvroField {

@@ -1,5 +1,5 @@
 import { JsonWriter } from "../json-writer.ts";
-import { reject } from "../limits.ts";
+import { reject } from "#schemas/limits.ts";
 import { rawType, type ScalarType } from "./proto-scalars.ts";
 import type { Field, MessageType, ProtoTypes } from "./proto-types.ts";
 import { SINGLE_VALUE_JSON, WRAPPERS } from "./well-known-json.ts";

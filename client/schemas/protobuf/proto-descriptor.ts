@@ -1,4 +1,4 @@
-import { checkedName, reject } from "../limits.ts";
+import { checkedName, reject } from "#schemas/limits.ts";
 import type { EnumDefinition, FieldDefinition, MessageDefinition, ProtoFile } from "./proto-file.ts";
 import { type WireFields, WireReader } from "./wire-reader.ts";
 

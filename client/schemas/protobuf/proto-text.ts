@@ -1,4 +1,4 @@
-import { checkDepth } from "../limits.ts";
+import { checkDepth } from "#schemas/limits.ts";
 import type { EnumDefinition, FieldDefinition, MessageDefinition, ProtoFile } from "./proto-file.ts";
 import { Tokens } from "./proto-tokens.ts";
 

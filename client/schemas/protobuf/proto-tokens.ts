@@ -1,4 +1,4 @@
-import { checkedName, reject } from "../limits.ts";
+import { checkedName, reject } from "#schemas/limits.ts";
 
 const WORD = /^\w+$/;
 

@@ -1,4 +1,4 @@
-import { checkedName, reject } from "../limits.ts";
+import { checkedName, reject } from "#schemas/limits.ts";
 import { BUILT_IN_FILES } from "./built-in-types.ts";
 import type { Definitions, FieldDefinition, MessageDefinition, ProtoFile } from "./proto-file.ts";
 import { enumType, NULL_VALUE, SCALAR_TYPES, type ScalarType } from "./proto-scalars.ts";

@@ -1,6 +1,6 @@
 import { ByteReader } from "../byte-reader.ts";
 import type { CompiledSchema, SchemaTexts } from "../compiled-schema.ts";
-import { checkDepth, reject } from "../limits.ts";
+import { checkDepth, reject } from "#schemas/limits.ts";
 import { MessageDecoder } from "./message-decoder.ts";
 import { parseProtoDescriptor } from "./proto-descriptor.ts";
 import type { Definitions, ProtoFile } from "./proto-file.ts";

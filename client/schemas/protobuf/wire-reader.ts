@@ -1,5 +1,5 @@
 import { ByteReader } from "../byte-reader.ts";
-import { checkDepth, reject, VALUES_MAX } from "../limits.ts";
+import { checkDepth, reject, VALUES_MAX } from "#schemas/limits.ts";
 
 export const VARINT = 0;
 export const FIXED_64 = 1;

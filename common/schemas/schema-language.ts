@@ -1,0 +1,45 @@
+/** A schema's text, with the texts that it needs. */
+export interface SchemaSource {
+  readonly text: string;
+  /** Every schema that is referenced, directly or not. Each occurs once, after the schemas that it references. */
+  readonly references: readonly { readonly name: string; readonly text: string }[];
+}
+
+/**
+ * Two schemas are the same if `normalized` is equal, and either `form` differs or `formOnly` is equal too.
+ * Only Protobuf has two forms: a descriptor that was derived from text lacks the custom options.
+ */
+export interface CanonicalSchema {
+  /** The text that the registry stores and returns. */
+  readonly text: string;
+  /** Equal for schemas that differ only in spelling, such as white space or the order of properties. */
+  readonly normalized: string;
+  readonly form: "text" | "serialized";
+  /** The normalized parts that the other form lacks. */
+  readonly formOnly: string;
+}
+
+/** One reason why a reader cannot read a writer's data. */
+export interface Incompatibility {
+  /** The rule's name, such as READER_FIELD_MISSING_DEFAULT_VALUE. */
+  readonly rule: string;
+  /** The field or type, as the schema's author would name it. */
+  readonly path: string;
+  readonly problem: string;
+  /** How to change the new schema so that it is compatible. */
+  readonly remedy: string;
+}
+
+/** The functions of one schema type. All are pure, and throw TidemarkError BAD_INPUT for an invalid schema. */
+export interface SchemaLanguage<Parsed> {
+  parse(source: SchemaSource): Parsed;
+  canonical(schema: Parsed): CanonicalSchema;
+  /** Returns the schema in one of its forms. */
+  print(schema: Parsed, form: CanonicalSchema["form"]): string;
+  /** Empty if `reader` can read all data of `writer`. `changed` says which of them is the new schema. */
+  incompatibilities(pair: {
+    readonly reader: Parsed;
+    readonly writer: Parsed;
+    readonly changed: "reader" | "writer";
+  }): Incompatibility[];
+}
