@@ -1,4 +1,4 @@
-import { TidemarkError } from "#base/errors.ts";
+import { TidemarkError } from "../base/errors.ts";
 
 /* Schemas and records are untrusted. These limits bound the time and the memory that one of them can take. */
 
