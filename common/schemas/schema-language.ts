@@ -25,14 +25,17 @@ export interface Incompatibility {
   readonly rule: string;
   /** The field or type, as the schema's author would name it. */
   readonly path: string;
+  /** A clause in lower case, without a full stop. */
   readonly problem: string;
-  /** How to change the new schema so that it is compatible. */
+  /** How to change the new schema. It continues "To make it compatible, ", without a full stop. */
   readonly remedy: string;
 }
 
 /** The functions of one schema type. All are pure, and throw TidemarkError BAD_INPUT for an invalid schema. */
 export interface SchemaLanguage<Parsed> {
   parse(source: SchemaSource): Parsed;
+  /** The first rule that the schema violates, among those that only new schemas must follow; otherwise null. */
+  violation?(schema: Parsed): string | null;
   canonical(schema: Parsed): CanonicalSchema;
   /** Returns the schema in one of its forms. */
   print(schema: Parsed, form: CanonicalSchema["form"]): string;

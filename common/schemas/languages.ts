@@ -1,0 +1,8 @@
+import type { SchemaType } from "../contract/registry.ts";
+import type { SchemaLanguage } from "./schema-language.ts";
+
+export const languages: Partial<Record<SchemaType, SchemaLanguage<unknown>>> = {
+  // AVRO
+  // JSON
+  // PROTOBUF
+};
