@@ -7,6 +7,8 @@ export interface ClusterOptions {
   readonly file?: string;
   /** Whether brokers also serve the HTTP API. */
   readonly http?: boolean;
+  /** Whether brokers also serve a schema registry. It turns the HTTP API on. */
+  readonly schemas?: boolean;
   /** Turns on TLS, authentication and ACLs, as `security: Secure` in `file` does. */
   readonly secure?: boolean;
   /** Whether the web console is started too. */
@@ -27,6 +29,8 @@ export interface TestCluster extends AsyncDisposable {
   readonly bootstrap: string;
   /** Base URL of each broker's HTTP API; empty unless the HTTP API is enabled. */
   readonly http: readonly string[];
+  /** The URL for `schema.registry.url`; null unless the schema registry is enabled. */
+  readonly schemaRegistry: string | null;
   /** The address that logs one browser in to the web console; null unless the console is enabled. */
   readonly console: string | null;
   /** The CA certificate as PEM; null without TLS. */

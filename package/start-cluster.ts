@@ -17,7 +17,8 @@ function environment(): NodeJS.ProcessEnv {
   return { NODE_COMPILE_CACHE: path.join(tmpdir(), "node-compile-cache"), ...Object.fromEntries(inherited) };
 }
 
-function argumentsOf({ brokers, file, http = false, secure = false, console = false }: ClusterOptions): string[] {
+function argumentsOf(options: ClusterOptions): string[] {
+  const { brokers, file, http = false, schemas = false, secure = false, console = false } = options;
   const count = brokers ?? (file === undefined ? 1 : undefined);
   return [
     ...["up", "--temporary", "--until-stdin-ends"],
@@ -25,6 +26,7 @@ function argumentsOf({ brokers, file, http = false, secure = false, console = fa
     ...(secure ? ["--secure"] : []),
     ...(file === undefined ? [] : ["--file", file]),
     ...(http ? ["--http-port", "0"] : []),
+    ...(schemas ? ["--schemas"] : []),
     ...(console ? ["--console"] : []),
   ];
 }
@@ -89,5 +91,6 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
   };
   const addresses = { brokers, bootstrap: brokers.join(","), http: listIn(said, "http"), console: address };
   const access = accessOf(/ {2}command-config (.+)/.exec(said)?.[1] ?? null);
-  return { ...addresses, ...access, stop, [Symbol.asyncDispose]: stop };
+  const schemaRegistry = listIn(said, "schemas")[0] ?? null;
+  return { ...addresses, schemaRegistry, ...access, stop, [Symbol.asyncDispose]: stop };
 }

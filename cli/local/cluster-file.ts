@@ -11,6 +11,8 @@ export interface ClusterFile {
   /** Kafka addresses, comma-separated, as clients want them. */
   readonly bootstrap: string;
   readonly clusterId: string;
+  /** Base URL of the schema registry on the first broker; absent when it is off. Every `api` serves it too. */
+  readonly schemaRegistry?: string;
   /** The process that started the others. */
   readonly supervisor: { readonly pid: number };
   readonly controller: ProcessEntry & { readonly url: string };

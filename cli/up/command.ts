@@ -15,7 +15,7 @@ export interface ContainerSettings {
 }
 
 /** Outside the image, scripts may already use the variables of these options for other purposes. */
-const CONTAINER_VARIABLES = ["file", "brokers", "secure", "console", "http-port", "store", "backup"];
+const CONTAINER_VARIABLES = ["file", "brokers", "secure", "console", "http-port", "schemas", "store", "backup"];
 
 /** Runs `tidemark up ARGS` as the main process of a container, and exits when the cluster has stopped. */
 export async function runUp(args: readonly string[], container: ContainerSettings): Promise<void> {
@@ -71,6 +71,7 @@ function baseCommand(container: ContainerSettings | null): Command {
         "requires authentication (default: from the file)",
       integerIn(0, 65_535),
     )
+    .option("--schemas", "serve a schema registry on the HTTP API's port (8082 without --http-port or spec.http.port)")
     .option(
       "--recover",
       "rebuild the controller's lost, damaged or outdated metadata from the brokers, also while the cluster runs; " +

@@ -518,6 +518,7 @@ export class LocalCluster {
     this.#kept.write(this.#path(CLUSTER_FILE), {
       bootstrap: this.bootstrap,
       clusterId: this.#clusterId,
+      ...(this.#options.hasSchemaRegistry && { schemaRegistry: api[0]! }),
       supervisor: { pid: process.pid },
       controller: { pid: controller.process.pid, url: controller.url, incarnation: controller.incarnation },
       brokers: this.#brokers.map((broker, id) => ({

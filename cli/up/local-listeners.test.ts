@@ -19,7 +19,7 @@ async function start(given: { file?: number; port?: number; host?: string; isRun
   const { file, port = null, host, isRunning } = given;
   const resources = file === undefined ? null : ({ cluster: { spec: { listeners: [{ port: file }] } } } as Resources);
   const advertisedListeners = host === undefined ? undefined : [{ name: "A", host, port: 40_000 }];
-  const unset = { httpPort: null, consolePort: null, isContainer: false };
+  const unset = { httpPort: null, hasSchemaRegistry: false, consolePort: null, isContainer: false };
   const listeners = new LocalListeners(
     { folder: "data", resources, port, listeners: { bind: "127.0.0.1", advertisedListeners }, ...unset },
     (line) => warnings.push(line),

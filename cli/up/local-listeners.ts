@@ -19,7 +19,7 @@ import { brokerAddresses, heldPorts, KAFKA_PORT_DEFAULT, planPorts } from "./por
 
 type ListenerOptions = Pick<
   LocalOptions,
-  "folder" | "resources" | "port" | "httpPort" | "listeners" | "consolePort" | "isContainer"
+  "folder" | "resources" | "port" | "httpPort" | "hasSchemaRegistry" | "listeners" | "consolePort" | "isContainer"
 >;
 
 /** In lower case, so that no configured listener has this name. */
@@ -64,10 +64,11 @@ export class LocalListeners {
       const says = `is already running on ${loopbackBootstrap(before)}; stop its processes before you change ${what}`;
       throw new TidemarkError("FOLDER_IN_USE", `the cluster in ${folder} ${says}`);
     }
+    const hasHttp = spec?.http !== undefined || this.#options.hasSchemaRegistry;
     const ports = await planPorts({
       brokers,
       first: isMoving ? port : this.#options.port,
-      api: httpPort ?? (spec?.http === undefined ? null : (spec.http.port ?? HTTP_API_PORT)),
+      api: httpPort ?? (hasHttp ? (spec?.http?.port ?? HTTP_API_PORT) : null),
       before,
       held: heldPorts(before, adoptable),
       listenerPorts: await this.#bindablePorts(brokers, adoptable),

@@ -20,6 +20,8 @@ export interface LocalOptions {
   readonly port: number | null;
   /** First port of the HTTP API; 0 = any free ones; null = as the files say, or it is not served. */
   readonly httpPort: number | null;
+  /** From `--schemas` or the files. It turns the HTTP API on. */
+  readonly hasSchemaRegistry: boolean;
   readonly listeners: ListenerFlags;
   /** Null without the console, or if it picks a free port. */
   readonly consolePort: number | null;

@@ -7,6 +7,7 @@ import { nodeClock } from "#adapters/node-clock.ts";
 import { every } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { SecurityLevel } from "../../operator/resources/cluster-security.ts";
+import { httpConfigOf } from "../../operator/resources/http-config.ts";
 import type { AllConfigRules, Resources } from "../../operator/resources/read.ts";
 import { IDENTITY_FILE, type Identity, readIdentity } from "../local/cluster-file.ts";
 import { entriesOf, readText, versionOf } from "../local/files.ts";
@@ -37,6 +38,7 @@ interface UpOptions extends BackupOptions, RestoreOptions, Partial<ListenerFlags
   readonly scaleDown?: boolean;
   readonly port?: number;
   readonly httpPort?: number;
+  readonly schemas?: boolean;
   readonly temporary?: boolean;
   readonly untilStdinEnds?: boolean;
   readonly restart: boolean;
@@ -159,12 +161,20 @@ function addressesOf(options: UpOptions, resources: Resources | null): Addresses
   // The file's ports are for the cluster that lasts: several temporary ones may run beside each other.
   const anyPort = options.temporary === true && !hasListeners(listeners) ? 0 : null;
   const fixedPort = isContainer || options.consoleUrl !== undefined ? CONSOLE_PORT_DEFAULT : null;
+  const hasHttp = options.schemas === true || resources?.cluster?.spec.http !== undefined;
   return {
     listeners,
     port: options.port ?? anyPort,
-    httpPort: options.httpPort ?? (resources?.cluster?.spec.http === undefined ? null : anyPort),
+    httpPort: options.httpPort ?? (hasHttp ? anyPort : null),
     consolePort: hasConsole(options) ? (options.consolePort ?? fixedPort) : null,
   };
+}
+
+type BrokerSettings = Pick<LocalOptions, "config" | "hasSchemaRegistry">;
+
+function configOf(options: UpOptions, resources: Resources | null): BrokerSettings {
+  const http = { ...resources?.cluster?.spec.http, ...(options.schemas === true && { schemaRegistry: {} }) };
+  return { config: { ...options.config, ...httpConfigOf(http) }, hasSchemaRegistry: http.schemaRegistry !== undefined };
 }
 
 function consoleOf(options: UpOptions, data: string, { listeners, consolePort }: Addresses): ConsoleProcess | null {
@@ -227,6 +237,7 @@ export async function up(options: UpOptions): Promise<never> {
   const storage = await storageOf(options, resources);
   const isTemporary = options.temporary === true;
   const addresses = addressesOf(options, resources);
+  const config = configOf(options, resources);
   const folder = isTemporary ? mkdtempSync(path.join(tmpdir(), "tidemark-")) : path.resolve(options.data);
   const isRecovered =
     options.recover === true && !isTemporary && (await recoverRunning(folder, { clock: nodeClock, say }));
@@ -247,7 +258,7 @@ export async function up(options: UpOptions): Promise<never> {
       mayScaleDown: options.scaleDown === true,
       ...addresses,
       isContainer: options.isContainer,
-      config: options.config,
+      ...config,
       restarts: options.restart,
       isTemporary,
       recovers: options.recover === true && !isRecovered,
@@ -271,7 +282,7 @@ export async function up(options: UpOptions): Promise<never> {
     process.stdin.on("error", () => {}).resume();
   }
   try {
-    announce(await cluster.start());
+    announce(await cluster.start(), config);
     webConsole?.start();
     if (options.isContainer) await import("./start-collection.ts");
   } catch (error) {
@@ -282,14 +293,15 @@ export async function up(options: UpOptions): Promise<never> {
   return new Promise(() => {});
 }
 
-function announce({ bootstrap, api, clientConfig, applied }: Ready): void {
+function announce({ bootstrap, api, clientConfig, applied }: Ready, { hasSchemaRegistry }: BrokerSettings): void {
   const readyMs = Math.round(Date.now() - performance.timeOrigin);
   for (const { what, did } of applied) say(`${what}: ${did}`);
   logs?.print();
   flushCompileCache();
   const http = api.length === 0 ? "" : `  http ${api.join(",")}`;
+  const schemas = hasSchemaRegistry ? `  schemas ${api[0]}` : "";
   const config = clientConfig === null ? "" : `  command-config ${clientConfig}`;
-  process.stdout.write(`ready in ${readyMs} ms  bootstrap ${bootstrap}${http}${config}\n`);
+  process.stdout.write(`ready in ${readyMs} ms  bootstrap ${bootstrap}${http}${schemas}${config}\n`);
 }
 
 /** @returns what a signal does, for whatever else is to stop the cluster. */

@@ -3,6 +3,7 @@ import { classicGroupKeys } from "./keys/classic-group-keys.ts";
 import { cleanerKeys } from "./keys/cleaner-keys.ts";
 import { clientKeys } from "./keys/client-keys.ts";
 import { brokerKeysOfGroups, groupKeys } from "./keys/group-keys.ts";
+import { httpKeys } from "./keys/http-keys.ts";
 import { replicationKeys } from "./keys/replication-keys.ts";
 import { scrubKeys } from "./keys/scrub-keys.ts";
 import { securityKeys } from "./keys/security-keys.ts";
@@ -46,6 +47,7 @@ export const brokerConfigKeys: ReadonlyMap<string, ConfigKey> = table({
   ...classicGroupKeys,
   ...cleanerKeys,
   ...clientKeys,
+  ...httpKeys,
   ...replicationKeys,
   ...scrubKeys,
   ...securityKeys,

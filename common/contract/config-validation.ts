@@ -3,6 +3,7 @@ import { brokerConfigKeys, groupConfigKeys, topicConfigKeys } from "./config-key
 import { listElements, numbersOfAddresses, saturated } from "./config-text.ts";
 import type { ConfigMap } from "./config-values.ts";
 import { startedLimitProblem } from "./group-limits.ts";
+import { FIELDS_OF_HTTP_KEYS } from "./keys/http-keys.ts";
 import { isTuningKey, withoutIgnoredKeys } from "./ignored-keys.ts";
 import { unsupportedKeyProblem } from "./moved-keys.ts";
 import { offsetResetOf } from "./offset-reset.ts";
@@ -32,7 +33,9 @@ export const validateStaticConfig = (config: ConfigMap): string | null =>
 
 /** Like `validateStaticConfig`, for a Cluster's `spec.config`, which may also have keys without effect. */
 export const validateClusterConfig = (config: ConfigMap): string | null =>
-  validateStaticConfig(withoutIgnoredKeys(config));
+  firstProblem(config, (name) =>
+    Object.hasOwn(FIELDS_OF_HTTP_KEYS, name) ? `${name} cannot be set here; use ${FIELDS_OF_HTTP_KEYS[name]}` : null,
+  ) ?? validateStaticConfig(withoutIgnoredKeys(config));
 
 /** Whether `validateClusterConfig` accepts or explains a key that brokers lack, so that it is not a typo. */
 export const isKafkaOnlyKey = (name: string): boolean => isTuningKey(name) || unsupportedKeyProblem(name) !== null;

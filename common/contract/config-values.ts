@@ -92,6 +92,8 @@ export interface BrokerConfig {
   readonly groupSessionTimeoutMinMs: number;
   readonly groupShareMaxShareSessions: number;
   readonly groupShareMaxSize: number;
+  /** The HTTP API has the routes that produce and read records. */
+  readonly httpRecordsEnable: boolean;
   readonly leaderReplicationThrottledRate: number;
   readonly logCleanerBackoffMs: number;
   readonly logCleanerDedupeBufferBytes: number;
@@ -132,6 +134,7 @@ export interface BrokerConfig {
   readonly replicaSelector: "leader" | "rackAware";
   /** The processes of the cluster accept TLS only from each other. */
   readonly isPlaintextRefused: boolean;
+  readonly schemaRegistryEnable: boolean;
   readonly sharesTopicMinIsr: number;
   readonly sharesTopicPartitions: number;
   readonly sharesTopicReplicationFactor: number;
@@ -205,6 +208,7 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
   const list = (name: string): string[] => listElements(brokerValue(name, layers));
   return {
     ...tieringValues(number),
+    ...httpValues(boolean),
     auditLogEnable: boolean("audit.log.enable"),
     autoCreateTopicsEnable: boolean("auto.create.topics.enable"),
     autoLeaderRebalanceEnable: boolean("auto.leader.rebalance.enable"),
@@ -269,6 +273,13 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     ...waitLimits(number),
   };
 }
+
+const httpValues = (
+  boolean: (name: string) => boolean,
+): Pick<BrokerConfig, "httpRecordsEnable" | "schemaRegistryEnable"> => ({
+  httpRecordsEnable: boolean("http.records.enable"),
+  schemaRegistryEnable: boolean("schema.registry.enable"),
+});
 
 /** How long elections wait for absent replicas. */
 export type WaitLimits = Pick<

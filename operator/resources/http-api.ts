@@ -42,6 +42,22 @@ export const httpSchema = closed(
           "to the Cluster's security.",
       ),
     ),
+    schemaRegistry: Type.Optional(
+      closed(
+        {},
+        {
+          description:
+            "With {}, the API also serves a schema registry with Confluent's REST API. If omitted, the registry is " +
+            "off, and its stored schemas are kept.",
+        },
+      ),
+    ),
+    records: Type.Optional(
+      Type.Boolean({
+        description:
+          "Whether the API produces and reads records. Set false to serve only the schema registry. Defaults to true.",
+      }),
+    ),
     networkPolicyPeers: peersSchema(
       "Sources that may connect to the API, besides the Cluster's brokers; [] admits no others. If omitted, all.",
     ),

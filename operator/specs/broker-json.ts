@@ -6,6 +6,7 @@ import { controllerConfigOf, sizeDefaults } from "#contract/size-defaults.ts";
 import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import type { ClusterSpec } from "../resources/cluster.ts";
 import { HTTP_API_PORT } from "../resources/http-api.ts";
+import { httpConfigOf } from "../resources/http-config.ts";
 import { advertisedHostOf, TLS_ROUTE_PORT } from "../resources/listener-expose.ts";
 import { BROKER_HTTP_PORT, DEFAULT_LISTENERS } from "../resources/listeners.ts";
 import { namespaceOf, type SpecContext } from "./context.ts";
@@ -128,7 +129,7 @@ const logLevelOf = ({ spec }: ClusterResource): string => spec.logLevel ?? DEFAU
 /** Changes with whatever makes a running broker's settings old. */
 export const configHash = (context: SpecContext): string =>
   hashOf({
-    config: startConfig(context.config),
+    config: { ...startConfig(context.config), ...httpConfigOf(context.cluster.spec.http) },
     // Nothing where there is none of the rest: what brokers were told before it existed has not changed.
     listeners: listenersOf(context.cluster).map((listener) => {
       const { name, port, type, advertisedHost, advertisedPort } = listener;
@@ -158,7 +159,7 @@ export function brokerJson(context: SpecContext): Record<string, unknown> {
     listeners: listenersOf(cluster).map((listener) => listenerJson(listener, context)),
     http: { port: BROKER_HTTP_PORT },
     ...httpApiOf(cluster),
-    config: staticConfig(context.config, cluster.spec.replicas),
+    config: { ...staticConfig(context.config, cluster.spec.replicas), ...httpConfigOf(cluster.spec.http) },
     ...authorizationJson(cluster),
     ...objectStoreJson(cluster),
     logLevel: logLevelOf(cluster),

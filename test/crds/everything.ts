@@ -115,7 +115,7 @@ export const wholeCluster: Value = {
       networkPolicyPeers,
     },
   ],
-  http: { port: 8082, tls, security: "Open", networkPolicyPeers },
+  http: { port: 8082, tls, security: "Open", schemaRegistry: {}, records: false, networkPolicyPeers },
   console: {
     listener: "a",
     anonymous: "ReadOnly",

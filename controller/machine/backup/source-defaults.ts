@@ -2,6 +2,7 @@ import type { BackedUpTopic, BackupMetadata } from "#contract/backup-metadata.ts
 import { brokerConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
 import { validateStaticConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import { type BrokerConfigLayers, brokerValue, type ConfigMap, topicValue } from "#contract/config-values.ts";
+import { FIELDS_OF_HTTP_KEYS } from "#contract/keys/http-keys.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import { INTER_BROKER_PROTOCOL_KEY } from "../plaintext.ts";
 import { type State, topicLayers } from "../state.ts";
@@ -77,7 +78,7 @@ export function inheritedDefaults(state: State, source: Source): { config: Confi
     const isCovered = ofTopics.has(key) && key !== "log.remote.storage.enable";
     // Unless they are set, these follow from the number of brokers and from their TLS.
     const isDerived = /\.(replication\.factor|min\.isr)$/.test(key) || key === INTER_BROKER_PROTOCOL_KEY;
-    if (isCovered || isDerived || key in layers.cluster) return false;
+    if (isCovered || isDerived || key in FIELDS_OF_HTTP_KEYS || key in layers.cluster) return false;
     return !brokerConfigKeys.has(key) || brokerValue(key, layers) !== value;
   });
   const warnings = [

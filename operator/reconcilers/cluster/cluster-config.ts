@@ -1,5 +1,5 @@
 import { parseJson } from "#base/shape.ts";
-import { canonicalBrokerConfig, validateStaticConfig } from "#contract/config-validation.ts";
+import { canonicalBrokerConfig, validateClusterConfig, validateStaticConfig } from "#contract/config-validation.ts";
 import { effectiveBrokerConfig, NO_BROKER_CONFIG } from "#contract/config-values.ts";
 import type { ConfigChange } from "#contract/control.ts";
 import { withoutIgnoredKeys } from "#contract/ignored-keys.ts";
@@ -42,7 +42,7 @@ function acceptedBefore(configMap: KubernetesObject | null): Config {
 
 /** Brokers start with a subset of the keys, which must be valid without the others too. */
 const problemOf = (config: Config): string | null =>
-  validateStaticConfig(config) ?? validateStaticConfig(startConfig(config));
+  validateClusterConfig(config) ?? validateStaticConfig(startConfig(config));
 
 /**
  * The part of a Cluster's config that is applied. A key whose change would make the configuration invalid, alone or

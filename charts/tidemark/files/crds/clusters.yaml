@@ -1232,6 +1232,15 @@ spec:
                       enum:
                         - Secure
                         - Open
+                    schemaRegistry:
+                      type: object
+                      description: With {}, the API also serves a schema registry with Confluent's REST API. If omitted, the registry is off,
+                        and its stored schemas are kept.
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties: {}
+                    records:
+                      type: boolean
+                      description: Whether the API produces and reads records. Set false to serve only the schema registry. Defaults to true.
                     networkPolicyPeers:
                       type: array
                       description: Sources that may connect to the API, besides the Cluster's brokers; [] admits no others. If omitted, all.
@@ -1937,6 +1946,17 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    http.records.enable:
+                      x-kubernetes-preserve-unknown-fields: true
+                      enum:
+                        - true
+                        - false
+                        - "true"
+                        - "false"
+                        - "True"
+                        - "False"
+                        - "TRUE"
+                        - "FALSE"
                     leader.replication.throttled.rate:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
@@ -2221,6 +2241,17 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    schema.registry.enable:
+                      x-kubernetes-preserve-unknown-fields: true
+                      enum:
+                        - true
+                        - false
+                        - "true"
+                        - "false"
+                        - "True"
+                        - "False"
+                        - "TRUE"
+                        - "FALSE"
                     share.coordinator.snapshot.update.records.per.snapshot:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
