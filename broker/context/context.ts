@@ -6,6 +6,7 @@ import { TimeSlices } from "#base/time-slices.ts";
 import type { BrokerConfig, BrokerConfigLayers, TopicConfig } from "#contract/config-values.ts";
 import type { GroupConfig } from "#contract/group-config.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import type { SchemaRegistry } from "#contract/registry.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { BackupService } from "../backup/backup-service.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
@@ -49,6 +50,8 @@ export class BrokerContext {
   readonly ask: AskBroker;
   /** Null without an object store and a restore source. */
   readonly backup: BackupService | null;
+  /** Undefined while the schema registry is off. */
+  readonly registry: SchemaRegistry | undefined = undefined;
   readonly setAside: SetAsideRecords | null;
   /** What clients may do; null: everything. */
   readonly access: AccessControl | null;

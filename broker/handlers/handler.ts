@@ -26,6 +26,8 @@ export interface Call<Response> {
   readonly listener: string;
   /** The client's address, without its port. */
   readonly remoteHost: string;
+  /** The identity that ACLs apply to, for a request that another broker authorizes; null where no ACLs apply. */
+  readonly client?: { readonly principal: string; readonly host: string } | null;
   /** The client's SASL session; null on a listener without SASL authentication. */
   readonly session: SaslSession | null;
   /** The request's charge against the client's quotas, which sets the throttle time; null without quotas. */

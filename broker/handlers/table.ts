@@ -82,6 +82,7 @@ import { releaseSetAsideHandler } from "./cluster/32012-release-set-aside.ts";
 import type { Handler } from "./handler.ts";
 import { describeBalancingHandler } from "./cluster/32030-describe-balancing.ts";
 import { planReassignmentsHandler } from "./cluster/32031-plan-reassignments.ts";
+import { describeSchemasHandler } from "./cluster/32040-describe-schemas.ts";
 
 const withoutVersions: readonly Handler[] = [
   produceHandler,
@@ -163,6 +164,7 @@ const withoutVersions: readonly Handler[] = [
   releaseSetAsideHandler,
   describeBalancingHandler,
   planReassignmentsHandler,
+  describeSchemasHandler,
 ];
 
 /** The handlers of all API keys. ApiVersions lists them. */

@@ -58,7 +58,7 @@ export class InFlightRequest implements Call<unknown> {
   readonly session: SaslSession | null;
   readonly #isBareToken: boolean;
   /** The client's identity when the request started: it may reauthenticate before the response. */
-  readonly #client: Client | null;
+  readonly client: Client | null;
   readonly quotaCharge: RequestQuotaCharge | null;
   /** The throttle time of the response. */
   throttleMs = 0;
@@ -86,7 +86,7 @@ export class InFlightRequest implements Call<unknown> {
     this.listener = owner.listener;
     this.remoteHost = owner.remoteHost;
     this.session = owner.session;
-    this.#client = owner.client;
+    this.client = owner.client;
     this.quotaCharge = owner.quotaChargeOf(request.header);
     this.#isBareToken = request.isBareToken ?? false;
     this.requestBytes = request.requestBytes;
@@ -136,19 +136,19 @@ export class InFlightRequest implements Call<unknown> {
   }
 
   may(operation: Operation, type: ResourceType, name: string): boolean {
-    return this.#client === null || this.#client.may(operation, type, name, this.handler.api.name);
+    return this.client === null || this.client.may(operation, type, name, this.handler.api.name);
   }
 
   mayAny(operation: Operation, type: ResourceType): boolean {
-    return this.#client === null || this.#client.mayAny(operation, type, this.handler.api.name);
+    return this.client === null || this.client.mayAny(operation, type, this.handler.api.name);
   }
 
   holds(operation: Operation, type: ResourceType, name: string): boolean {
-    return this.#client === null || this.#client.rights.allows(operation, type, name);
+    return this.client === null || this.client.rights.allows(operation, type, name);
   }
 
   sees(operation: Operation, type: ResourceType, name: string): boolean {
-    return this.#client === null || this.#client.sees(operation, type, name);
+    return this.client === null || this.client.sees(operation, type, name);
   }
 
   answer(response: unknown): void {

@@ -230,9 +230,11 @@ export type SubjectOperation = "Describe" | "Write" | "AlterConfigs" | "Delete";
 
 /** What one caller may do. */
 export interface RegistryAccess {
-  /** `subject` has its context's prefix, unless it is in the default context. */
+  /** `subject` has its context's prefix, unless it is in the default context. A denial is logged. */
   may(operation: SubjectOperation, subject: string): boolean;
-  /** Required for imports, and for the settings of the registry and of a context. */
+  /** Like Describe, for a subject that the caller has not named. Nothing is logged. */
+  sees(subject: string): boolean;
+  /** Required for imports, and for the settings of the registry and of a context. Reading `false` logs a denial. */
   readonly mayAlterCluster: boolean;
 }
 
