@@ -15,6 +15,11 @@ export class JsonNumber {
     return Number(this.source);
   }
 
+  /** Written without a fraction or an exponent. */
+  get isIntegerLiteral(): boolean {
+    return !/[.e]/i.test(this.source);
+  }
+
   /** Equal for equal numbers, such as 10, 10.0 and 1e1, however many digits they have. */
   get normalized(): string {
     const [, sign, whole, fraction = "", exponent = "0"] = /^(-?)(\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(this.source)!;

@@ -1,8 +1,9 @@
 import type { SchemaType } from "../contract/registry.ts";
+import { avro } from "./avro/language.ts";
 import type { SchemaLanguage } from "./schema-language.ts";
 
 export const languages: Partial<Record<SchemaType, SchemaLanguage<unknown>>> = {
-  // AVRO
+  AVRO: avro,
   // JSON
   // PROTOBUF
 };

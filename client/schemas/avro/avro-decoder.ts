@@ -1,13 +1,17 @@
 import { ByteReader } from "../byte-reader.ts";
 import type { CompiledSchema, SchemaTexts } from "../compiled-schema.ts";
 import { JsonWriter } from "../json-writer.ts";
+import { isNamed } from "#schemas/avro/model.ts";
+import { parseAvro } from "#schemas/avro/parser.ts";
 import { checkDepth, reject } from "#schemas/limits.ts";
 import { readString } from "./avro-scalars.ts";
-import { type AvroType, parseAvro } from "./avro-schema.ts";
+import { type DecodingPlan, planOf } from "./decoding-plan.ts";
 
 /** Decodes Avro's binary encoding. Unlike in Avro's JSON encoding, the value of a union is not wrapped in its type. */
-export function compileAvro(texts: SchemaTexts): CompiledSchema {
-  const { type, name } = parseAvro(texts);
+export function compileAvro([text, ...references]: SchemaTexts): CompiledSchema {
+  const schema = parseAvro(text, references, "keep");
+  const name = isNamed(schema.type) ? schema.type.name : null;
+  const type = planOf(schema);
   return ({ afterId, payload }) => {
     const bytes = payload ?? afterId;
     // Confluent's serializers write a top-level `bytes` value without its length, whatever its logical type.
@@ -25,21 +29,19 @@ class Decoder {
     this.#json = new JsonWriter(bytes.length);
   }
 
-  all(type: AvroType): string {
+  all(type: DecodingPlan): string {
     this.#value(type, 0);
     const leftBytes = this.#reader.end - this.#reader.at;
     if (leftBytes > 0) reject(`${leftBytes === 1 ? "1 byte follows" : `${leftBytes} bytes follow`} its last field`);
     return this.#json.text;
   }
 
-  #value(type: AvroType, depth: number): void {
+  #value(type: DecodingPlan, depth: number): void {
     switch (type.kind) {
       case "scalar":
         return this.#json.write(type.read(this.#reader));
       case "bytes":
         return this.#json.write(type.format(this.#reader.take(this.#reader.zigzag())));
-      case "reference":
-        return this.#value(type.target!, depth);
       case "union": {
         const index = this.#reader.zigzag();
         return this.#value(type.branches[Number(index)] ?? reject(`a union has no branch ${index}`), depth);
@@ -62,7 +64,7 @@ class Decoder {
   }
 
   /** An item may take no bytes. Every item writes JSON, so the writer's limit ends a block with a huge count. */
-  #blocks({ kind, items }: Extract<AvroType, { kind: "array" | "map" }>, depth: number): void {
+  #blocks({ kind, items }: Extract<DecodingPlan, { kind: "array" | "map" }>, depth: number): void {
     let isFirst = true;
     for (let count = Number(this.#reader.zigzag()); count !== 0; count = Number(this.#reader.zigzag())) {
       // A negative count is followed by the size of the block.

@@ -1,11 +1,12 @@
-import { list, text, whole } from "#base/shape.ts";
+import { whole } from "#base/shape.ts";
+import type { EnumType, FixedType, PrimitiveType } from "#schemas/avro/model.ts";
+import { JsonNumber, type JsonObject } from "#schemas/json-text.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { bytesJson, dateTimeText, decimalJson, doubleJson, floatJson, uuidText } from "../json-values.ts";
 import { reject } from "#schemas/limits.ts";
 
 /** Reads one value, and returns its JSON. */
 type Read = (reader: ByteReader) => string;
-type Definition = Readonly<Record<string, unknown>>;
 
 const SECONDS_PER_DAY = 86_400n;
 
@@ -65,39 +66,40 @@ const LOGICAL_TYPES = new Map<string, Read>([
 ]);
 
 /** Null unless the type is a valid decimal. */
-function decimalScale({ logicalType, precision, scale = 0 }: Definition): number | null {
-  const isValid = logicalType === "decimal" && whole(0)(scale) && whole(Math.max(1, Number(scale)))(precision);
+function decimalScale(properties: JsonObject): number | null {
+  const [precision, scale = 0] = [properties.get("precision"), properties.get("scale")].map((value) =>
+    value instanceof JsonNumber ? value.value : value,
+  );
+  const isValid =
+    properties.get("logicalType") === "decimal" && whole(0)(scale) && whole(Math.max(1, Number(scale)))(precision);
   return isValid ? Number(scale) : null;
 }
 
 /** For the type `bytes`: converts a value, without its length, to JSON. */
-export function bytesFormatter(definition: Definition): (bytes: Buffer) => string {
-  const scale = decimalScale(definition);
+export function bytesFormatter({ properties }: PrimitiveType): (bytes: Buffer) => string {
+  const scale = decimalScale(properties);
   if (scale !== null) return (bytes) => decimalJson(bytes, scale);
-  return definition["logicalType"] === "big-decimal" ? bigDecimalJson : bytesJson;
+  return properties.get("logicalType") === "big-decimal" ? bigDecimalJson : bytesJson;
 }
 
-/** Null if `type` is `bytes`, or is not a primitive type. */
-export function primitiveReader(type: string, definition: Definition): Read | null {
-  const { logicalType } = definition;
-  const logical = typeof logicalType === "string" ? LOGICAL_TYPES.get(`${type} ${logicalType}`) : undefined;
-  return logical ?? PRIMITIVES.get(type) ?? null;
+/** For every primitive type except `bytes`. */
+export function primitiveReader({ kind, properties }: PrimitiveType): Read {
+  const logicalType = properties.get("logicalType");
+  const logical = typeof logicalType === "string" ? LOGICAL_TYPES.get(`${kind} ${logicalType}`) : undefined;
+  return logical ?? PRIMITIVES.get(kind)!;
 }
 
-export function enumReader(name: string, { symbols }: Definition): Read {
-  if (!list(text)(symbols)) reject(`the enum ${name} has no list of symbols`);
-  const quoted = (symbols as readonly string[]).map((symbol) => JSON.stringify(symbol));
+export function enumReader({ name, symbols }: EnumType): Read {
+  const quoted = symbols.map((symbol) => JSON.stringify(symbol));
   return (reader) => {
     const index = reader.zigzag();
     return quoted[Number(index)] ?? reject(`the enum ${name} has no symbol ${index}`);
   };
 }
 
-export function fixedReader(name: string, definition: Definition): Read {
-  const { size, logicalType } = definition;
-  if (!whole(0)(size)) reject(`the fixed type ${name} has no size`);
-  const sizeBytes = Number(size);
-  const scale = decimalScale(definition);
+export function fixedReader({ size: sizeBytes, properties }: FixedType): Read {
+  const logicalType = properties.get("logicalType");
+  const scale = decimalScale(properties);
   if (scale !== null) return (reader) => decimalJson(reader.take(sizeBytes), scale);
   if (logicalType === "uuid" && sizeBytes === 16) return (reader) => `"${uuidText(reader.take(16))}"`;
   if (logicalType === "duration" && sizeBytes === 12) return readDuration;
