@@ -1,7 +1,7 @@
 import { LINE_BYTES_MAX } from "../../broker/http/api/produce/lines.ts";
 import { RECORDS_MAX } from "../../broker/http/api/produce/json-records.ts";
 import { BODY_BYTES_MAX } from "../../broker/http/api/produce/request-body.ts";
-import { type Route, routes } from "../../broker/http/api/routes.ts";
+import { type Route, routesOf } from "../../broker/http/api/routes.ts";
 import { type Generated, TOPIC } from "./kafka-requests.ts";
 
 /** The request line and the headers may take 16 KiB together. */
@@ -97,4 +97,4 @@ function requestsOf(route: Route): Generated[] {
 }
 
 /** Requests at the limits of the HTTP API, for every route: long heads, and large, repeated and nested bodies. */
-export const httpRequests = (): Generated[] => routes.flatMap(requestsOf);
+export const httpRequests = (): Generated[] => routesOf({ hasRecords: true }).flatMap(requestsOf);

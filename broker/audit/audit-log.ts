@@ -35,6 +35,11 @@ export class AuditLog {
     };
   }
 
+  /** Logs a change that a client has requested over HTTP. */
+  change(who: Who, change: { api: string; what: string; outcome: string }): void {
+    if (this.#isOn()) this.#logger.info("audit: change", { ...who, ...change });
+  }
+
   /** @param refusal  why the login failed; null: it did not. */
   login(who: Who, { by, refusal }: { by: string; refusal: string | null }): void {
     if (!this.#isOn()) return;

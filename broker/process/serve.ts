@@ -226,8 +226,13 @@ async function apiOf(broker: Broker, { listeners, api }: ServeOptions, logger: L
   if (api?.certificates === undefined && apiHandshakeOf({ listeners }).clientCertificates === "required") {
     logger.warn("the HTTP API rejects every client: client certificates are required, but http.tls is not set");
   }
+  const leader = gateway.broker.registry;
+  const registry =
+    leader &&
+    (await import("../http/api/registry/registry-api.ts")).registryApi(leader, gateway.broker, broker.metrics);
   return new HttpApi({
     ...gateway,
+    registry,
     callers: { authentication, access: gateway.broker.access, mustLogIn, certificateOf: clientCertificateOf },
     metrics: broker.metrics,
     logger,

@@ -6,8 +6,10 @@ import type { ConfigKey } from "#contract/config-key.ts";
 import { brokerConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
 import * as control from "#contract/control.ts";
 import { handlers } from "../../broker/handlers/table.ts";
-import { openApi } from "../../broker/http/api/openapi.ts";
-import { routes } from "../../broker/http/api/routes.ts";
+import { openApiOf } from "../../broker/http/api/openapi.ts";
+import { endpoints } from "../../broker/http/api/registry/endpoints.ts";
+import { registryOpenApi } from "../../broker/http/api/registry/registry-openapi.ts";
+import { routesOf } from "../../broker/http/api/routes.ts";
 import { FrameKind, REPLICATION_VERSION } from "../../broker/replication/transport/frames.ts";
 import { knownMetrics } from "../../tools/generate/registry.ts";
 import { CHANGES_VERSION } from "../../controller/machine/stored-format.ts";
@@ -110,6 +112,8 @@ interface Media {
 
 /** Pages for applications: that they are there by their table, what they take and give by their own description. */
 function httpSurface(): Surface {
+  const routes = [...routesOf({ hasRecords: true }), ...endpoints];
+  const openApi = openApiOf(routes, registryOpenApi);
   const resolve = resolverOf(openApi);
   const paths = openApi["paths"] as unknown as Readonly<Record<string, Readonly<Record<string, Operation>>>>;
   const contentOf = (name: string, media: Media | undefined, by: typeof takenBy): Surface[] =>

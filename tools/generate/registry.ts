@@ -16,6 +16,7 @@ import { addFetchSessionMetrics } from "../../broker/fetch-sessions/fetch-sessio
 import { addShareMetrics, ShareCounts } from "../../broker/groups/share/delivery/share-counts.ts";
 import { handlers } from "../../broker/handlers/table.ts";
 import { ApiMetrics } from "../../broker/http/api/api-metrics.ts";
+import { schemaCacheCounters } from "../../broker/http/api/registry/schema-cache.ts";
 import { addCleanerMetrics } from "../../broker/http/cleaner-metrics.ts";
 import { addDamageMetrics } from "../../broker/http/damage-metrics.ts";
 import { addGroupMetrics } from "../../broker/http/group-metrics.ts";
@@ -75,6 +76,7 @@ function brokerMetrics(): Metrics {
   addScrubMetrics(metrics, { figures: { bytesRead: 0, verifiedAtMs: 0 }, nowMs: () => 0 });
   addStableOffsetMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
   new ApiMetrics(metrics, { readers: () => 1 }).answered("GET", "/topics", 200);
+  schemaCacheCounters(metrics);
   new StateMemory({ clock: nodeClock, logger: silent }, 1).addMetrics(metrics);
   addCleanerMetrics(metrics, new CleanerFigures());
   addGroupMetrics(metrics, () => [{ group: "shop", topic: "orders", records: 1 }]);

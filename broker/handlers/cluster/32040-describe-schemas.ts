@@ -1,5 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type Check, flag, isObject, oneOf, optional, parseJson, text, whole } from "#base/shape.ts";
+import { REGISTRY_OFF } from "#contract/keys/http-keys.ts";
 import type { RegistryOperation, RegistryRequest } from "#contract/registry.ts";
 import {
   type DescribeSchemasRequest,
@@ -13,7 +14,6 @@ import { type Call, type Handler, handler } from "../handler.ts";
 /* DescribeSchemas: 0, at any broker, from the registry's leader, which applies the client's ACLs (ADR 73). */
 
 const REQUEST_LENGTH_MAX = 16 * 1024;
-const OFF = "the schema registry is off; enable it with spec.http.schemaRegistry or `tidemark up --schemas`";
 
 type Fields = Readonly<Record<string, Check>>;
 
@@ -59,7 +59,7 @@ async function describe(
 ): Promise<void> {
   const reject = (errorCode: number, errorMessage: string): void =>
     call.answer({ throttleTimeMs: 0, errorCode, errorMessage, response: new Uint8Array() });
-  if (registry === undefined) return reject(kafkaErrors.UNSUPPORTED_VERSION, OFF);
+  if (registry === undefined) return reject(kafkaErrors.UNSUPPORTED_VERSION, REGISTRY_OFF);
   const request = parseRequest(body.request);
   if (typeof request === "string") return reject(kafkaErrors.INVALID_REQUEST, request);
   const { principal, host } = call.client ?? { principal: ANONYMOUS, host: "" };

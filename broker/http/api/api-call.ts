@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Meter } from "../../quotas/meter.ts";
-import { ERROR_TYPE } from "./media-types.ts";
+import { pathOf } from "#adapters/express-router.ts";
+import { ERROR_TYPE, REGISTRY_TYPE } from "./media-types.ts";
 import type { ApiError } from "./api-error.ts";
 import type { Caller } from "./callers.ts";
 
@@ -21,12 +22,16 @@ export interface ApiCall {
   readonly meter: Meter;
 }
 
+/** Whether a request is for Confluent's Schema Registry API, even if no route matches it. */
+export const isRegistryPath = (request: IncomingMessage): boolean =>
+  /^\/(subjects|schemas|compatibility|config|mode|contexts|associations)(\/|$)/.test(pathOf(request));
+
 /** Answers with a refusal. Node reads what is left of the request's body and throws it away. */
 export function sendApiError(response: ServerResponse, refusal: ApiError): void {
   const text = JSON.stringify(refusal.body);
   response.writeHead(refusal.status, {
     ...refusal.headers,
-    "content-type": ERROR_TYPE,
+    "content-type": isRegistryPath(response.req) ? REGISTRY_TYPE : ERROR_TYPE,
     "content-length": Buffer.byteLength(text),
   });
   response.end(text);

@@ -1,3 +1,5 @@
+import { REGISTRY_OFF } from "#contract/keys/http-keys.ts";
+
 /**
  * An error response in the format of REST Proxy v2: a status, and a body with `error_code` and `message`. A code is the
  * status itself, or five digits that start with it. Source: Confluent REST Proxy API reference, "Errors".
@@ -39,6 +41,9 @@ export const forbidden = (operation: string, resource: string): ApiError =>
 export const permissionRevoked = (): ApiError =>
   new ApiError({ status: 403, errorCode: 40301 }, "not authorized: the permission to read was revoked");
 export const noSuchRoute = (): ApiError => new ApiError({ status: 404 }, "HTTP 404 Not Found");
+export const recordsOff = (): ApiError =>
+  new ApiError({ status: 404 }, "producing and reading over HTTP is off; enable it with spec.http.records");
+export const registryOff = (): ApiError => new ApiError({ status: 404 }, REGISTRY_OFF);
 export const topicNotFound = (): ApiError => new ApiError({ status: 404, errorCode: 40401 }, "Topic not found.");
 export const partitionNotFound = (): ApiError =>
   new ApiError({ status: 404, errorCode: 40402 }, "Partition not found.");

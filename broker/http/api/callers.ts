@@ -26,6 +26,8 @@ const BEARER = /^Bearer +([\w.-]+) *$/i;
 export interface Caller {
   /** The user name, for quotas. */
   readonly user: string;
+  /** For the audit log, and for requests that another broker authorizes. */
+  readonly identity: { readonly principal: string; readonly host: string };
   /** Whether the caller is authorized for the operation. A denial is logged. */
   may(operation: Operation, type: ResourceType, name: string): boolean;
   /** Like `may`, for resources that the caller did not name and for operations in progress. Nothing is logged. */
@@ -33,7 +35,12 @@ export interface Caller {
 }
 
 /** The caller of endpoints that disclose nothing. */
-export const UNPRIVILEGED_CALLER: Caller = { user: "", may: () => false, sees: () => false };
+export const UNPRIVILEGED_CALLER: Caller = {
+  user: "",
+  identity: { principal: ANONYMOUS, host: "" },
+  may: () => false,
+  sees: () => false,
+};
 
 export interface CallerRules {
   /** If null, callers are not authenticated. */
@@ -98,12 +105,14 @@ export class CallerAuthenticator {
   #caller(host: string, proven: Identity | null): Caller {
     const { access, authentication } = this.#rules;
     const principal = proven === null ? ANONYMOUS : principalOf(proven.user);
-    const client = access === null ? null : new Client(access, { principal, host });
+    const identity = { principal, host };
+    const client = access === null ? null : new Client(access, identity);
     // A stream may outlive its user's password.
     const isKnown = (): boolean =>
       proven === null || "isByCertificate" in proven || authentication?.isCurrent(proven) === true;
     return {
       user: principal.slice(principalOf("").length),
+      identity,
       may: (operation, type, name) => isKnown() && (client === null || client.may(operation, type, name, API)),
       sees: (operation, type, name) => isKnown() && (client === null || client.sees(operation, type, name)),
     };

@@ -9,16 +9,24 @@ import type { BrokerContext } from "../../context/context.ts";
 import type { Peers } from "../../peers/peers.ts";
 import { afterPause } from "../../security/login-pause.ts";
 import { Meter } from "../../quotas/meter.ts";
-import { type ApiCall, sendApiError } from "./api-call.ts";
+import { type ApiCall, isRegistryPath, sendApiError } from "./api-call.ts";
 import type { ApiContext } from "./api-context.ts";
 import { ApiMetrics } from "./api-metrics.ts";
-import { answerType } from "./media-types.ts";
+import { answerType, registryAnswerType } from "./media-types.ts";
 import { HttpMemory, OVER_BUDGET } from "./http-memory.ts";
 import { Producer } from "./produce/producer.ts";
 import { namesProblem } from "./query.ts";
 import { Readers } from "./read/readers.ts";
-import { isApiError, methodNotAllowed, noSuchRoute, overQuota, ApiError, serviceUnavailable } from "./api-error.ts";
-import { type Route, routes } from "./routes.ts";
+import {
+  isApiError,
+  methodNotAllowed,
+  noSuchRoute,
+  overQuota,
+  ApiError,
+  registryOff,
+  serviceUnavailable,
+} from "./api-error.ts";
+import { type ApiExtension, type Route, routesOf } from "./routes.ts";
 import { UNPRIVILEGED_CALLER, type CallerRules, CallerAuthenticator } from "./callers.ts";
 
 /** The kernel takes a smaller response at once, so it holds no memory here. */
@@ -34,6 +42,8 @@ export interface ApiParts {
   readonly metrics: Metrics;
   readonly logger: Logger;
   readonly callers: CallerRules;
+  /** Undefined while the schema registry is off. */
+  readonly registry?: ApiExtension | undefined;
   /** Whether this broker serves clients. */
   isServing(): boolean;
   /** Called when a page threw, after its request was refused. */
@@ -50,6 +60,8 @@ interface Routed {
 
 /** The HTTP API of one broker (docs/reference/http.md). */
 export class HttpApi {
+  /** Answers one request. Never throws. */
+  readonly handle: RequestListener;
   readonly #api: ApiContext;
   readonly #parts: ApiParts;
   /** Limits the lines that clients can cause. */
@@ -67,6 +79,9 @@ export class HttpApi {
     const memory = new HttpMemory(broker.memory.http, parts.clock);
     this.#logger = new LimitedLogger(parts);
     this.#api = { broker, peers, random, logger: this.#logger, producer, readers, memory, metrics };
+    this.handle = this.#listenerOf(
+      routesOf({ hasRecords: broker.config().httpRecordsEnable, registry: parts.registry }),
+    );
   }
 
   /** To be called when there is a controller: takes what later requests need from it. */
@@ -74,21 +89,26 @@ export class HttpApi {
     return this.#api.producer.prepare();
   }
 
-  /** Answers one request. Never throws. */
-  readonly handle: RequestListener = routedListener({
-    addRoutes: (router) => {
-      for (const [path, ofPath] of Map.groupBy(routes, (route) => route.path)) {
-        const wrongMethod = methodNotAllowed(ofPath.map(({ method }) => method));
-        // With `router.get`, a HEAD request would open a stream.
-        router.all(path.replaceAll(/\{(\w+)\}/g, ":$1"), (request, response) => {
-          const route = ofPath.find(({ method }) => method === request.method) ?? wrongMethod;
-          this.#accept(request, response, { path, route, params: request.params });
-        });
-      }
-    },
-    fallback: (request, response) =>
-      this.#accept(request, response, { path: NO_ROUTE, route: noSuchRoute(), params: {} }),
-  });
+  #listenerOf(routes: readonly Route[]): RequestListener {
+    return routedListener({
+      addRoutes: (router) => {
+        for (const [path, ofPath] of Map.groupBy(routes, (route) => route.path)) {
+          const wrongMethod = methodNotAllowed(ofPath.map(({ method }) => method));
+          const exact = path.replaceAll(/\{(\w+)\}/g, ":$1");
+          const pattern = ofPath[0]!.isRegistry === true ? `{/contexts/:context}${exact}{/}` : exact;
+          // With `router.get`, a HEAD request would open a stream.
+          router.all(pattern, (request, response) => {
+            const route = ofPath.find(({ method }) => method === request.method) ?? wrongMethod;
+            this.#accept(request, response, { path, route, params: request.params });
+          });
+        }
+      },
+      fallback: (request, response) => {
+        const route = this.#parts.registry === undefined && isRegistryPath(request) ? registryOff() : noSuchRoute();
+        this.#accept(request, response, { path: NO_ROUTE, route, params: {} });
+      },
+    });
+  }
 
   #accept(request: IncomingMessage, response: ServerResponse, routed: Routed): void {
     // Clients can send any word as a method, and must not create labels.
@@ -114,10 +134,11 @@ export class HttpApi {
     const forbidden = whyForbidden(request);
     if (forbidden !== null) return sendApiError(response, new ApiError({ status: 403 }, forbidden));
     if (isApiError(route)) return sendApiError(response, route);
-    const type = route.isStream === true ? "" : answerType(request.headers.accept);
+    const typeOf = route.isRegistry === true ? registryAnswerType : answerType;
+    const type = route.isStream === true ? "" : typeOf(request.headers.accept);
     if (isApiError(type)) return sendApiError(response, type);
     const query = new URLSearchParams(request.url?.slice(pathOf(request).length + 1));
-    const problem = route.isStream === true ? null : namesProblem(query, []);
+    const problem = route.isStream === true || route.isRegistry === true ? null : namesProblem(query, []);
     if (problem !== null) return sendApiError(response, problem);
     const caller = route.isForAll === true ? UNPRIVILEGED_CALLER : await this.#callers.callerOf(request);
     if (isApiError(caller)) return this.#rejectCaller(request, response, caller);

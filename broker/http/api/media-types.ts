@@ -19,6 +19,10 @@ const NDJSON_TYPES: ReadonlySet<string> = new Set(["application/x-ndjson", "appl
 /** Types of answers, the preferred one first. */
 const ANSWER_TYPES = [V2, "application/vnd.kafka+json", "application/json"] as const;
 
+export const REGISTRY_TYPE = "application/vnd.schemaregistry.v1+json";
+/** Types of the schema registry's responses, the preferred one first. */
+const REGISTRY_TYPES = [REGISTRY_TYPE, "application/vnd.schemaregistry+json", "application/json"];
+
 /** The headers of a request that describe its body. */
 export interface BodyHeaders {
   readonly contentType: string | undefined;
@@ -44,6 +48,14 @@ export function ndjsonProblem(headers: BodyHeaders): ApiError | null {
   const type = plainType(headers);
   if (typeof type !== "string") return type;
   return NDJSON_TYPES.has(type) ? null : unsupportedMediaType("use application/x-ndjson");
+}
+
+/** Null when the schema registry accepts the body. A body without a type is read as JSON. */
+export function registryBodyProblem(headers: BodyHeaders): ApiError | null {
+  const type = plainType(headers);
+  if (typeof type !== "string") return type;
+  const isAccepted = type === "" || type === "application/octet-stream" || REGISTRY_TYPES.includes(type);
+  return isAccepted ? null : unsupportedMediaType(`use ${REGISTRY_TYPE} or application/json`);
 }
 
 /** The type without its parameters, in lower case. Refuses charsets and encodings that cannot be read. */
@@ -82,6 +94,7 @@ function takes(range: string, type: string): boolean {
 
 /** The type of an answer that is no stream. */
 export const answerType = (accept: string | undefined): string | ApiError => acceptedOf(accept, ANSWER_TYPES);
+export const registryAnswerType = (accept: string | undefined): string | ApiError => acceptedOf(accept, REGISTRY_TYPES);
 /** The type of errors, whatever the client accepts. */
 export const ERROR_TYPE = V2;
 export const NDJSON_TYPE = "application/x-ndjson";

@@ -1,11 +1,15 @@
-import { ok, type Reply } from "./api-call.ts";
-
 /*
  * The description of the API for programs: OpenAPI 3.1, with schemas in JSON Schema 2020-12. Tests compare its paths
  * with the routes, and check that its schemas accept the same bodies as the pages.
  */
 
-type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json };
+export type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json };
+
+/** Operations by path and lower-case method, and the schemas that they refer to. */
+export interface OpenApiPart {
+  readonly paths: Readonly<Record<string, Readonly<Record<string, Json>>>>;
+  readonly schemas: Readonly<Record<string, Json>>;
+}
 
 const V2 = "application/vnd.kafka.v2+json";
 const NDJSON = "application/x-ndjson";
@@ -17,19 +21,24 @@ const object = (properties: { readonly [name: string]: Json }, required = Object
   additionalProperties: false,
 });
 
-const ref = (name: string): Json => ({ $ref: `#/components/schemas/${name}` });
-const content = (type: string, schema: Json): Json => ({ [type]: { schema } });
+export const ref = (name: string): Json => ({ $ref: `#/components/schemas/${name}` });
+export const content = (type: string, schema: Json): Json => ({ [type]: { schema } });
 const answer = (description: string, schema: Json): Json => ({ description, content: content(V2, schema) });
 const refused: Json = { description: "The request failed.", content: content(V2, ref("Error")) };
 
-const inPath = (name: string, schema: Json, description: string): Json => ({
+export const inPath = (name: string, schema: Json, description: string): Json => ({
   name,
   in: "path",
   required: true,
   schema,
   description,
 });
-const inQuery = (name: string, schema: Json, description: string): Json => ({ name, in: "query", schema, description });
+export const inQuery = (name: string, schema: Json, description: string): Json => ({
+  name,
+  in: "query",
+  schema,
+  description,
+});
 
 const topic = inPath("topic", { type: "string" }, "Name of the topic.");
 const partition = inPath("partition", { type: "integer", minimum: 0 }, "Partition number.");
@@ -74,7 +83,7 @@ const get = (summary: string, parameters: readonly Json[], success: Json): Json 
   responses: { "200": success, default: refused },
 });
 
-const paths: Json = {
+const paths: OpenApiPart["paths"] = {
   "/": { get: get("Check that the broker is serving requests.", [], answer("Nothing.", object({}))) },
   "/topics": { get: get("List topic names.", [], answer("Sorted.", { type: "array", items: { type: "string" } })) },
   "/topics/{topic}": {
@@ -215,7 +224,7 @@ const lineSchema = object(
   [],
 );
 
-const schemas: Json = {
+const schemas: OpenApiPart["schemas"] = {
   ...produceSchemas,
   Line: lineSchema,
   Batch: object({ partition: integer, offset: integer, count: integer, error_code: integer, error: text }, []),
@@ -243,16 +252,25 @@ const schemas: Json = {
   Error: object({ error_code: integer, message: { type: "string" } }),
 };
 
-/** The document. It names no server, because a client gets it from the server that it wants to ask. */
-export const openApi: { readonly [name: string]: Json } = {
-  openapi: "3.1.1",
-  info: {
-    title: "Tidemark HTTP API",
-    version: "2",
-    description: "Produce records as with REST Proxy v2; read records as server-sent events or lines of JSON.",
-  },
-  paths,
-  components: { schemas },
-};
-
-export const openApiPage = (): Reply => ok(openApi);
+/** The document of the `served` routes. It names no server, because a client gets it from the server that it uses. */
+export function openApiOf(
+  served: readonly { readonly method: string; readonly path: string }[],
+  extension?: OpenApiPart,
+): { readonly [name: string]: Json } {
+  const known = { ...paths, ...extension?.paths };
+  const described: Record<string, Record<string, Json>> = {};
+  for (const { method, path } of served) {
+    const name = method.toLowerCase();
+    (described[path] ??= {})[name] = known[path]?.[name] ?? null;
+  }
+  return {
+    openapi: "3.1.1",
+    info: {
+      title: "Tidemark HTTP API",
+      version: "2",
+      description: "Produce records as with REST Proxy v2; read records as server-sent events or lines of JSON.",
+    },
+    paths: described,
+    components: { schemas: { ...schemas, ...extension?.schemas } },
+  };
+}

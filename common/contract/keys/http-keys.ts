@@ -3,6 +3,9 @@ import type { ConfigKeyDrafts } from "../config-key.ts";
 export const SCHEMA_REGISTRY_KEY = "schema.registry.enable";
 export const HTTP_RECORDS_KEY = "http.records.enable";
 
+export const REGISTRY_OFF =
+  "the schema registry is off; enable it with spec.http.schemaRegistry or `tidemark up --schemas`";
+
 /** The broker keys that select the routes of the HTTP API. They follow the Cluster's `spec.http`. */
 export const httpKeys: ConfigKeyDrafts = {
   [HTTP_RECORDS_KEY]: {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { Compile } from "typebox/compile";
 import { acceptedOf, answerType, type Format, formatOf, ndjsonProblem } from "../media-types.ts";
-import { openApi } from "../openapi.ts";
+import { openApiOf } from "../openapi.ts";
 import { isApiError } from "../api-error.ts";
 import { runAtOnce } from "#base/time-slices.ts";
 import { parseExact } from "./exact-json.ts";
@@ -87,7 +87,7 @@ const bodies: readonly [string, readonly Format[]][] = [
 ];
 
 const componentsOf = (format: Format): string => `${format[0]!.toUpperCase()}${format.slice(1)}Records`;
-const schemas = (openApi["components"] as { schemas: Record<string, object> }).schemas;
+const schemas = (openApiOf([])["components"] as { schemas: Record<string, object> }).schemas;
 
 describe.each(["json", "binary", "text"] as const)("the body of a produce request in format %s", (format) => {
   const schema = Compile(schemas[componentsOf(format)]!);
