@@ -219,6 +219,17 @@ const http = [
       },
     ],
   }),
+  graph({
+    title: "Schema lookups",
+    description: "Lookups by id or GUID. Stale: the cache served them because the registry's leader did not respond.",
+    unit: "reqps",
+    lines: [
+      {
+        query: `sum by (result) (rate(tidemark_schema_cache_lookups_total${b}[$__rate_interval]))`,
+        legend: "{{result}}",
+      },
+    ],
+  }),
 ];
 
 const resources = [
