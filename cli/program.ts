@@ -105,8 +105,8 @@ function consumeCommand(): Command {
         "%o offset, %T timestamp, \\n, \\t",
       "value",
     )
-    .addOption(encodingOption("--key-encoding <how>", "encoding of printed keys"))
-    .addOption(encodingOption("--value-encoding <how>", "encoding of printed values"))
+    .addOption(encodingOption("--key-encoding <how>", "print keys in this encoding, without decoding by schema"))
+    .addOption(encodingOption("--value-encoding <how>", "print values in this encoding, without decoding by schema"))
     .action(async (topic: string, options) => (await import("./consume/consume.ts")).consume(topic, options));
   for (const option of registryOptions()) command.addOption(option);
   return command;

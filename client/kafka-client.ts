@@ -24,6 +24,8 @@ export interface Broker extends Address {
   readonly nodeId: number;
 }
 
+type ApiName = Pick<Api, "key" | "name" | "versions">;
+
 export type ClusterMetadata = Infer<typeof metadata.response>;
 
 const CONNECT_TIMEOUT_MS = 3000;
@@ -35,6 +37,7 @@ const KEY_TYPES = { group: 0, transaction: 1 } as const;
  * otherwise with the reason why a connection failed.
  */
 export class KafkaClient {
+  readonly #access: Pick<BrokerAccess, "brokers" | "dial" | "security">;
   readonly #bootstrap: readonly Address[];
   readonly #dial: Dial;
   readonly #options: KafkaClientOptions;
@@ -51,6 +54,7 @@ export class KafkaClient {
   /** Connects on first use. */
   constructor(access: Pick<BrokerAccess, "brokers" | "dial" | "security">, options: KafkaClientOptions) {
     const { security } = access;
+    this.#access = access;
     this.#bootstrap = access.brokers.map(addressOf);
     this.#dial = access.dial;
     this.#options = options;
@@ -62,8 +66,21 @@ export class KafkaClient {
     };
   }
 
+  /** A client with its own connections, which starts with the brokers that this client knows. */
+  withOptions(options: Partial<KafkaClientOptions>): KafkaClient {
+    const client = new KafkaClient(this.#access, { ...this.#options, ...options });
+    client.#discovered = this.#discovered;
+    client.#preferred = this.#preferred;
+    return client;
+  }
+
   get isConnected(): boolean {
     return this.#connections.values().some(({ isOpen }) => isOpen);
+  }
+
+  /** Whether a broker advertised the API on its latest connection. */
+  isAdvertised(api: ApiName): boolean {
+    return this.#connections.values().some((connection) => connection.supports(api));
   }
 
   /**
@@ -99,10 +116,14 @@ export class KafkaClient {
     if (this.#failure !== null) throw this.#failure;
   }
 
-  /** A connection to the first broker that accepts one. If none does, rejects with a permanent error or the last. */
-  async anyConnection(): Promise<Connection> {
+  /**
+   * A connection to the first broker that accepts one. If none does, rejects with a permanent error or the last.
+   * @param wanted  A broker that lacks this API is chosen only if no other broker has it.
+   */
+  async anyConnection(wanted?: ApiName): Promise<Connection> {
     const [brokers, first] = [[...this.#bootstrap, ...this.#discovered], this.#preferred];
     const errors = new Map<string, unknown>();
+    let lacking: Connection | null = null;
     for (let step = 0; step < brokers.length; step++) {
       const index = (first + step) % brokers.length;
       const broker = brokers[index]!;
@@ -111,13 +132,15 @@ export class KafkaClient {
       try {
         const connection = await this.connection(broker);
         this.#preferred = index;
-        return connection;
+        if (wanted === undefined || connection.supports(wanted)) return connection;
+        lacking = connection;
       } catch (error) {
         // An expired certificate or a wrong port may affect this broker only; rejected credentials affect all.
         this.#throwIfFailed();
         errors.set(name, error);
       }
     }
+    if (lacking !== null) return lacking;
     for (const error of errors.values()) throwIfPermanent(error);
     throw [...errors.values()].at(-1);
   }

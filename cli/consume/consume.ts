@@ -8,7 +8,7 @@ import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { GroupReader } from "../../client/consumer/group-reader.ts";
 import type { ReadRecord } from "../../client/consumer/read-record.ts";
 import type { Encoding } from "../../client/consumer/json-line.ts";
-import { type Decodings, RecordDecoder } from "./record-decoding.ts";
+import { type DecodingOptions, type Decodings, RecordDecoder } from "./record-decoding.ts";
 import { type Formatter, formatter, isPrinted } from "./record-format.ts";
 import { offsetStart, timeStart } from "./start-offset.ts";
 import type { Start } from "../../client/consumer/start-position.ts";
@@ -57,22 +57,19 @@ function checkGroup(options: ConsumeOptions, start: Start): void {
   );
 }
 
-/** Null without a registry. An explicit encoding asks for the bytes, so it turns decoding off for its part. */
-async function decoderOf(options: ConsumeOptions): Promise<RecordDecoder | null> {
-  const settings = registrySettings(options);
-  if (settings === null) return null;
+/** An explicit encoding asks for the bytes, so it turns decoding off for its part. */
+function decodingOf(options: ConsumeOptions): DecodingOptions {
   const format = options.output ?? options.format;
   const parts = (["key", "value"] as const).filter(
     (part) => isPrinted(part, format) && options[`${part}Encoding`] === undefined,
   );
-  const { SchemaDecoder } = await import("../../client/schemas/schema-decoder.ts");
-  return new RecordDecoder(new SchemaDecoder(settings), { parts, printsErrors: format === "json" });
+  return { external: registrySettings(options), parts, printsErrors: format === "json" };
 }
 
 /** Prints records as they come, no faster than the reader of our output takes them. */
 class Printer {
   readonly #format: Formatter;
-  readonly #decoder: RecordDecoder | null;
+  readonly #decoder: RecordDecoder;
   readonly #recordsMax: number;
   readonly #startedAtMs = performance.now();
   readonly #line = new StatusLine();
@@ -83,7 +80,7 @@ class Printer {
   /** Why the next record cannot be decoded. It is reported after a group has committed the printed records. */
   failure: TidemarkError | null = null;
 
-  constructor(format: Formatter, decoder: RecordDecoder | null, recordsMax: number) {
+  constructor(format: Formatter, decoder: RecordDecoder, recordsMax: number) {
     this.#format = format;
     this.#decoder = decoder;
     this.#recordsMax = recordsMax;
@@ -97,19 +94,19 @@ class Printer {
   async print(records: readonly ReadRecord[]): Promise<number> {
     const wanted = records.slice(0, this.#recordsMax - this.records);
     if (wanted.length === 0 || this.failure !== null) return 0;
-    if (this.#decoder !== null) return this.#printDecoded(wanted, this.#decoder);
+    if (this.#decoder.mayDecode(wanted)) return this.#printDecoded(wanted);
     await this.#write(wanted.map((record) => this.#formatted(record)));
     return wanted.length;
   }
 
   /** Decoded records can be far larger than their batch, so they are written in pieces. */
-  async #printDecoded(records: readonly ReadRecord[], decoder: RecordDecoder): Promise<number> {
+  async #printDecoded(records: readonly ReadRecord[]): Promise<number> {
     const recordsBefore = this.records;
     const lines: Buffer[] = [];
     let sizeBytes = 0;
     try {
       for (const record of records) {
-        const line = this.#formatted(record, await decoder.decode(record));
+        const line = this.#formatted(record, await this.#decoder.decode(record));
         lines.push(line);
         sizeBytes += line.length;
         if (sizeBytes < DECODED_PIECE_BYTES) continue;
@@ -166,12 +163,13 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   const encodings = { key: options.keyEncoding ?? "utf8", value: options.valueEncoding ?? "utf8" } as const;
   const format = formatter(options.output ?? options.format, encodings, { isTerminal: process.stdout.isTTY === true });
   const recordsMax = options.max ?? options.count ?? Number.POSITIVE_INFINITY;
-  const printer = new Printer(format, await decoderOf(options), recordsMax);
+  const decoding = decodingOf(options);
   const access = await brokerAccess(options);
   const client = new KafkaClient(access, {
     clientId: "tidemark-consume",
     requestTimeoutMs: options.group === undefined ? RESPONSE_TIMEOUT_MS : GROUP_RESPONSE_TIMEOUT_MS,
   });
+  const printer = new Printer(format, new RecordDecoder(client, decoding), recordsMax);
   const stop = { isRequested: false };
   onSignals(stop);
   const reading = new Reading(client, { topic, from: access.name, start, printer, stop }, options);

@@ -10,8 +10,8 @@ export interface SchemaFacts {
 
 /** The result of decoding a key or a value. Plain data, so that it can be sent between threads. */
 export type Decoding =
-  /** The key or value is null, or has no schema id. */
-  | { readonly kind: "plain" }
+  /** The key or value is null, or has no schema id. `reason` says why an apparent id is not used. */
+  | { readonly kind: "plain"; readonly reason?: string }
   /** `json` is compact JSON. Integers are written with all their digits, so `JSON.parse` may round them. */
   | { readonly kind: "decoded"; readonly json: string; readonly schema: SchemaFacts }
   /** `error` is one line. It may quote the schema or the registry, so it is untrusted text. */

@@ -13,21 +13,21 @@ const DEBT_MS_MAX = 5000;
  * Limits the time that is spent on schemas that cannot be loaded. Without it, a registry that hangs or binary records
  * that look like a million different ids would stall a search.
  */
-export class FailureBudget {
+export class FailureBudget<Failure> {
   readonly #limiter: RateLimiter;
-  #lastError = "";
+  #lastFailure: Failure | null = null;
 
   constructor(clock: Pick<Clock, "monotonic">) {
     this.#limiter = new RateLimiter(clock, 1000 * REFILL_SHARE);
   }
 
   /** The last failure while the budget is exhausted; otherwise null. */
-  get exhaustedBy(): string | null {
-    return this.#limiter.debt < BUDGET_MS ? null : this.#lastError;
+  get exhaustedBy(): Failure | null {
+    return this.#limiter.debt < BUDGET_MS ? null : this.#lastFailure;
   }
 
-  spend(elapsedMs: number, error: string): void {
+  spend(elapsedMs: number, failure: Failure): void {
     this.#limiter.charge(Math.min(Math.max(COST_MIN_MS, elapsedMs), BUDGET_MS + DEBT_MS_MAX - this.#limiter.debt));
-    this.#lastError = error;
+    this.#lastFailure = failure;
   }
 }

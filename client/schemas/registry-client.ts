@@ -2,34 +2,18 @@ import type { Agent, IncomingMessage } from "node:http";
 import type { Clock } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { isObject, list, nullable, object, optional, parseJson, text, whole } from "#base/shape.ts";
-import type { SchemaTexts } from "./compiled-schema.ts";
-import type { SchemaFormat } from "./decoding.ts";
 import { MEBIBYTE, SCHEMA_BYTES_MAX } from "#schemas/limits.ts";
+import {
+  type Reference,
+  type RegisteredSchema,
+  type SchemaRequest,
+  type SchemaResponse,
+  withReferences,
+} from "./registered-schema.ts";
 import type { RegistrySettings } from "./registry-settings.ts";
 
 /** For a schema together with its references. */
 const TIMEOUT_MS = 5000;
-const REFERENCES_MAX = 500;
-const CONNECTIONS_MAX = 4;
-
-const FORMATS = new Map<string, SchemaFormat>([
-  ["AVRO", "Avro"],
-  ["PROTOBUF", "Protobuf"],
-  ["JSON", "JSON Schema"],
-]);
-
-interface Reference {
-  readonly name?: string | null;
-  readonly subject: string;
-  readonly version: number;
-}
-
-interface SchemaResponse {
-  readonly schema: string;
-  readonly subject?: string | null;
-  readonly schemaType?: string | null;
-  readonly references?: readonly Reference[] | null;
-}
 
 const isSchemaResponse = object({
   schema: text,
@@ -37,19 +21,6 @@ const isSchemaResponse = object({
   schemaType: optional(nullable(text)),
   references: optional(nullable(list(object({ name: optional(nullable(text)), subject: text, version: whole(-1) })))),
 });
-
-export interface RegisteredSchema {
-  readonly format: SchemaFormat;
-  readonly texts: SchemaTexts;
-  /** The name under which each text is imported. */
-  readonly names: readonly string[];
-}
-
-/** Each context of a registry has its own ids. The registry finds the context by the subject. */
-export interface SchemaRequest {
-  readonly id: number | string;
-  readonly subject: string;
-}
 
 /**
  * Requests a schema by its id or GUID, and its references. Connects only to the registry's own address: it uses no
@@ -102,34 +73,8 @@ class Download {
     this.#agent.destroy();
   }
 
-  /** Requests each version of a subject once, so a cycle of references ends. */
   async withReferences(request: SchemaRequest): Promise<RegisteredSchema> {
-    const root = await this.#root(request);
-    const format = FORMATS.get(root.schemaType ?? "AVRO");
-    if (format === undefined) throw malformed(`its type ${root.schemaType} is not supported`);
-    const texts: [string, ...string[]] = [root.schema];
-    const names = [""];
-    const seen = new Set<string>();
-    const queue: Reference[] = [];
-    const enqueue = ({ references, subject: parent }: SchemaResponse): void => {
-      for (const listed of references ?? []) {
-        const reference = { ...listed, subject: inContextOf(parent ?? "", listed.subject) };
-        const key = `${reference.version} ${reference.subject}`;
-        if (!seen.has(key)) queue.push(reference);
-        if (seen.add(key).size > REFERENCES_MAX) throw malformed(`it has more than ${REFERENCES_MAX} references`);
-      }
-    };
-    // A JSON record can be read without the schemas that describe its parts.
-    if (format !== "JSON Schema") enqueue(root);
-    while (queue.length > 0) {
-      const references = queue.splice(0, CONNECTIONS_MAX);
-      names.push(...references.map(({ name }) => name ?? ""));
-      for (const response of await Promise.all(references.map((one) => this.#version(one)))) {
-        texts.push(response.schema);
-        enqueue(response);
-      }
-    }
-    return { format, texts, names };
+    return await withReferences(await this.#root(request), (reference) => this.#version(reference));
   }
 
   async #root({ id, subject }: SchemaRequest): Promise<SchemaResponse> {
@@ -195,12 +140,6 @@ class Download {
     return Buffer.concat(chunks).toString();
   }
 }
-
-const CONTEXT = /^:\.[^:]*:/;
-
-/** A referenced subject without a context is in the context of the schema that references it. */
-const inContextOf = (parent: string, subject: string): string =>
-  CONTEXT.test(subject) ? subject : (CONTEXT.exec(parent)?.[0] ?? "") + subject;
 
 /** The body is not quoted: a proxy's error page may repeat the request's headers. */
 function statusError(status: number, what: string): TidemarkError {

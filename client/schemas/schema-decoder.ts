@@ -8,7 +8,8 @@ import { FailureBudget } from "./failure-budget.ts";
 import { compileJsonSchema } from "./json-schema.ts";
 import { MEBIBYTE, RECORD_BYTES_MAX, reject, SCHEMA_BYTES_MAX } from "#schemas/limits.ts";
 import { compileProtobuf } from "./protobuf/protobuf-decoder.ts";
-import { fetchSchema, type RegisteredSchema, type SchemaRequest } from "./registry-client.ts";
+import type { RegisteredSchema, SchemaRequest } from "./registered-schema.ts";
+import { fetchSchema } from "./registry-client.ts";
 import type { RegistrySettings } from "./registry-settings.ts";
 import { type Framed, framingOf, type RecordBytes, type RecordPart } from "./wire-format.ts";
 
@@ -17,6 +18,8 @@ const CACHE_WEIGHT_MAX = 2 * SCHEMA_BYTES_MAX + MEBIBYTE;
 const ENTRY_WEIGHT_MIN = 2048;
 const RETRY_AFTER_MS = 10_000;
 const ERROR_LENGTH_MAX = 400;
+const PREFIX_BYTES = 5;
+const LONG_BYTES = 8;
 const PLAIN: Decoding = { kind: "plain" };
 
 const COMPILERS: Readonly<Record<SchemaFormat, (texts: SchemaTexts, names: readonly string[]) => CompiledSchema>> = {
@@ -35,29 +38,52 @@ const systemClock: TimeSource = {
 
 type TimeSource = Pick<Clock, "monotonic" | "after">;
 type SchemaId = Framed["id"];
-type Entry = { readonly weight: number } & (
-  | { readonly format: SchemaFormat; readonly decode: CompiledSchema }
-  | { readonly error: string; readonly retryAtMs: number }
-);
+interface Failure {
+  readonly error: string;
+  /** The bytes are shown as if they had no schema id. */
+  readonly isPlain: boolean;
+}
+interface Usable {
+  readonly format: SchemaFormat;
+  readonly decode: CompiledSchema;
+  readonly isForeign: boolean;
+}
+type Entry = { readonly weight: number } & (Usable | (Failure & { readonly retryAtMs: number }));
+
+/**
+ * The cluster's own registry. No user has asked for decoding, and any binary data can look like a schema id. Bytes that
+ * this registry cannot decode are therefore plain; decoding fails only while the registry cannot decide.
+ */
+export interface BuiltInSource {
+  /** @throws TidemarkError, which is retriable unless the registry has decided. */
+  load(request: SchemaRequest): Promise<RegisteredSchema>;
+  /** Requests every id, however many have been unknown, so that the result does not depend on timing. */
+  readonly isExhaustive: boolean;
+}
 
 /**
  * Decodes keys and values by their schemas in a registry. Neither method throws for bad input. In a loop, write
  * `decoder.decodeCached(record, part) ?? (await decoder.decode(record, part))`, which waits only for a new schema.
  */
 export class SchemaDecoder {
-  readonly #settings: RegistrySettings;
+  readonly #source: RegistrySettings | BuiltInSource;
   readonly #clock: TimeSource;
   /** The oldest entry is evicted first. */
   readonly #cache = new Map<string, Entry>();
   #cacheWeight = 0;
   readonly #loading = new Map<string, Promise<Entry>>();
   /** Separate, because binary keys often look like schema ids, and must not keep values from being decoded. */
-  readonly #budgets: Readonly<Record<RecordPart, FailureBudget>>;
+  readonly #budgets: Readonly<Record<RecordPart, FailureBudget<Failure>>>;
 
-  constructor(settings: RegistrySettings, clock: TimeSource = systemClock) {
-    this.#settings = settings;
+  constructor(source: RegistrySettings | BuiltInSource, clock: TimeSource = systemClock) {
+    this.#source = source;
     this.#clock = clock;
     this.#budgets = { key: new FailureBudget(clock), value: new FailureBudget(clock) };
+  }
+
+  /** About the length of the cached schemas' texts. */
+  get cacheWeight(): number {
+    return this.#cacheWeight;
   }
 
   /** Null if the schema has to be loaded first. */
@@ -66,15 +92,16 @@ export class SchemaDecoder {
     if (framed === null) return PLAIN;
     const entry = this.#cache.get(keyOf(requestOf(record, part, framed)));
     if (entry !== undefined && ("decode" in entry || this.#clock.monotonic() < entry.retryAtMs)) {
-      return decodeWith(entry, framed);
+      return this.#decodeWith(entry, framed);
     }
-    const lastError = this.#budgets[part].exhaustedBy;
-    if (lastError === null) return null;
-    if (entry !== undefined) return decodeWith(entry, framed);
-    return failed(framed, `schema ${framed.id} was not requested after repeated failures; the last one: ${lastError}`);
+    const last = this.#budgets[part].exhaustedBy;
+    if (last === null) return null;
+    if (entry !== undefined) return this.#decodeWith(entry, framed);
+    const error = `schema ${framed.id} was not requested after repeated failures; the last one: ${last.error}`;
+    return failed(framed, { ...last, error });
   }
 
-  /** Loads the schema if necessary, which takes 5 s at most. */
+  /** Loads the schema if necessary, which takes an external registry 5 s at most. */
   async decode(record: RecordBytes, part: RecordPart): Promise<Decoding> {
     const cached = this.decodeCached(record, part);
     if (cached !== null) return cached;
@@ -83,24 +110,38 @@ export class SchemaDecoder {
     const key = keyOf(request);
     const loading = this.#loading.get(key) ?? this.#load(request, part).finally(() => this.#loading.delete(key));
     this.#loading.set(key, loading);
-    return decodeWith(await loading, framed);
+    return this.#decodeWith(await loading, framed);
   }
 
   async #load(request: SchemaRequest, part: RecordPart): Promise<Entry> {
     const startedAtMs = this.#clock.monotonic();
+    const source = this.#source;
     let entry: Entry;
     try {
-      entry = compiled(request.id, await fetchSchema(request, { settings: this.#settings, clock: this.#clock }));
+      const loading =
+        "load" in source ? source.load(request) : fetchSchema(request, { settings: source, clock: this.#clock });
+      entry = compiled(request.id, await loading);
     } catch (cause) {
-      const [error, nowMs] = [oneLine(messageOf(cause)), this.#clock.monotonic()];
-      this.#budgets[part].spend(nowMs - startedAtMs, error);
-      entry = { error, retryAtMs: nowMs + RETRY_AFTER_MS, weight: ENTRY_WEIGHT_MIN };
+      const isPlain = "load" in source && isTidemarkError(cause) && !cause.isRetriable;
+      const [failure, nowMs] = [{ error: oneLine(messageOf(cause)), isPlain }, this.#clock.monotonic()];
+      if (!isPlain || !source.isExhaustive) this.#budgets[part].spend(nowMs - startedAtMs, failure);
+      entry = { ...failure, retryAtMs: nowMs + RETRY_AFTER_MS, weight: ENTRY_WEIGHT_MIN };
     }
     this.#evict(keyOf(request));
     this.#cache.set(keyOf(request), entry);
     this.#cacheWeight += entry.weight;
     while (this.#cacheWeight > CACHE_WEIGHT_MAX) this.#evict(this.#cache.keys().next().value!);
     return entry;
+  }
+
+  #decodeWith(entry: Entry, framed: Framed): Decoding {
+    if ("error" in entry) return failed(framed, entry);
+    try {
+      return decoded(entry, framed);
+    } catch (cause) {
+      const error = oneLine(`cannot decode with schema ${framed.id} (${entry.format}): ${messageOf(cause)}`);
+      return failed(framed, { error, isPlain: "load" in this.#source });
+    }
   }
 
   #evict(key: string): void {
@@ -116,28 +157,29 @@ const requestOf = ({ topic }: RecordBytes, part: RecordPart, { id }: Framed): Sc
 
 const keyOf = ({ id, subject }: SchemaRequest): string => `${id} ${subject}`;
 
-function compiled(id: SchemaId, { format, texts, names }: RegisteredSchema): Entry {
+function compiled(id: SchemaId, { format, texts, names, isForeign = false }: RegisteredSchema): Entry {
   const weight = texts.reduce((sum, text) => sum + text.length, ENTRY_WEIGHT_MIN);
   try {
-    return { format, decode: COMPILERS[format](texts, names), weight };
+    return { format, decode: COMPILERS[format](texts, names), isForeign, weight };
   } catch (cause) {
     return reject(`cannot use schema ${id} (${format}): ${messageOf(cause)}`);
   }
 }
 
-function decodeWith(entry: Entry, framed: Framed): Decoding {
-  if ("error" in entry) return failed(framed, entry.error);
-  try {
-    const { length } = framed.payload ?? framed.afterId;
-    if (length > RECORD_BYTES_MAX) reject(`it is larger than ${RECORD_BYTES_MAX / MEBIBYTE} MiB`);
-    const { json, name } = entry.decode(framed);
-    return { kind: "decoded", json, schema: { id: String(framed.id), format: entry.format, name } };
-  } catch (cause) {
-    return failed(framed, oneLine(`cannot decode with schema ${framed.id} (${entry.format}): ${messageOf(cause)}`));
+/** @throws TidemarkError BAD_INPUT */
+function decoded({ format, decode, isForeign }: Usable, framed: Framed): Decoding {
+  const { length } = framed.payload ?? framed.afterId;
+  if (length > RECORD_BYTES_MAX) reject(`it is larger than ${RECORD_BYTES_MAX / MEBIBYTE} MiB`);
+  // A long of 2^24 or more starts like a small id, and its last three bytes can match that schema by chance.
+  if (isForeign && framed.payload === null && PREFIX_BYTES + length === LONG_BYTES) {
+    reject("the schema belongs to other subjects, and eight bytes are more likely a long");
   }
+  const { json, name } = decode(framed);
+  return { kind: "decoded", json, schema: { id: String(framed.id), format, name } };
 }
 
-const failed = ({ id }: Framed, error: string): Decoding => ({ kind: "failed", error, schemaId: String(id) });
+const failed = ({ id }: Framed, { error, isPlain }: Failure): Decoding =>
+  isPlain ? { kind: "plain", reason: error } : { kind: "failed", error, schemaId: String(id) };
 
 /** Rethrows any error that is a bug. */
 function messageOf(error: unknown): string {

@@ -27,6 +27,9 @@ export function framingOf(record: RecordBytes, part: RecordPart): Framed | null 
   return (header === null ? null : framed(header, bytes)) ?? (bytes[0] === 0 ? framed(bytes, null) : null);
 }
 
+export const mayNameSchema = (record: RecordBytes): boolean =>
+  framingOf(record, "value") !== null || framingOf(record, "key") !== null;
+
 function framed(bytes: Buffer, payload: Buffer | null): Framed | null {
   if (bytes[0] === 0 && bytes.length >= 5) {
     const id = bytes.readInt32BE(1);
