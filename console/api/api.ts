@@ -10,10 +10,11 @@ import type { GroupsApi } from "./groups.ts";
 import type { LiveApi } from "./live.ts";
 import type { Problem } from "./problem.ts";
 import type { RecordsApi } from "./records.ts";
+import type { SchemasApi } from "./schemas.ts";
 import type { SessionApi } from "./session.ts";
 import type { TopicsApi } from "./topics.ts";
 
-type Api = SessionApi & LiveApi & BrokersApi & TopicsApi & RecordsApi & GroupsApi & AccessApi & BackupApi;
+type Api = SessionApi & LiveApi & BrokersApi & TopicsApi & RecordsApi & GroupsApi & AccessApi & BackupApi & SchemasApi;
 
 export type CallName = { [N in keyof Api]: Api[N] extends { output: unknown } ? N : never }[keyof Api];
 export type StreamName = { [N in keyof Api]: Api[N] extends { event: unknown } ? N : never }[keyof Api];

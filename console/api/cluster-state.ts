@@ -122,4 +122,6 @@ export interface ClusterState {
   readonly timeline: readonly TimelineEntry[];
   /** False with Apache Kafka and with older brokers. */
   readonly hasCauses: boolean;
+  /** Whether the built-in schema registry is on. */
+  readonly hasSchemas: boolean;
 }

@@ -35,6 +35,7 @@ export const EMPTY_CLUSTER: ClusterState = {
   history: [],
   timeline: [],
   hasCauses: false,
+  hasSchemas: false,
 };
 
 interface ListOrder<Item> {

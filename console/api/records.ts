@@ -65,6 +65,8 @@ export interface FieldDetail extends FieldView {
   readonly hex: string;
   /** The schema id that the bytes seem to name, if the console has no registry to decode them with. */
   readonly unusedSchemaId: string | null;
+  /** Why the built-in registry does not decode bytes that seem to name a schema. */
+  readonly plainReason: string | null;
 }
 
 export interface RecordDetail extends RecordPosition {

@@ -5,6 +5,7 @@ import { groupsRoutes } from "./groups/routes.ts";
 import { liveRoutes } from "./live/routes.ts";
 import { recordsRoutes } from "./records/routes.ts";
 import type { Route } from "./route.ts";
+import { schemasRoutes } from "./schemas/routes.ts";
 import { topicsRoutes } from "./topics/routes.ts";
 
 /** Every route that needs a session. */
@@ -16,4 +17,5 @@ export const routes: readonly Route[] = [
   ...groupsRoutes,
   ...accessRoutes,
   ...backupRoutes,
+  ...schemasRoutes,
 ];

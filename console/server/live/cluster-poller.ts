@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
 import { describeCluster } from "#protocol/apis/60-describe-cluster.ts";
+import { describeSchemas } from "#protocol/apis/32040-describe-schemas.ts";
 import { topicDetails } from "../../../client/admin/cluster-events.ts";
 import type { BrokerAccess } from "../../../client/access.ts";
 import { throwIfPermanent } from "../../../client/errors.ts";
@@ -50,6 +51,7 @@ export class ClusterPoller {
   #brokers: readonly ListedBroker[] = [];
   #operations: ClusterState["operations"] = null;
   #unreachable: ReadonlySet<number> = new Set();
+  #hasSchemas = false;
   #hasDamage = false;
   /** The client opens no further connections, although those that it has may still work. */
   #isRefused = false;
@@ -76,6 +78,10 @@ export class ClusterPoller {
 
   get operations(): ClusterState["operations"] {
     return this.#operations;
+  }
+
+  get hasSchemas(): boolean {
+    return this.#hasSchemas;
   }
 
   /** By name. */
@@ -110,9 +116,10 @@ export class ClusterPoller {
         })),
         connection.supports(describeCluster) ? described(connection) : null,
         also(connection),
+        connection.supports(describeSchemas),
       ]);
     });
-    const [found, description, result] = await asked.catch((error: unknown) => {
+    const [found, description, result, hasSchemas] = await asked.catch((error: unknown) => {
       // A client remembers that its credentials were rejected, and would never try again.
       if (this.#kafka === kafka) this.disconnect();
       throw error;
@@ -122,6 +129,7 @@ export class ClusterPoller {
     this.#selector.discover(live);
     this.#brokers = [...fenced.map((broker) => ({ ...broker, isAlive: false })), ...live];
     this.#operations = description?.operations ?? null;
+    this.#hasSchemas = hasSchemas;
     this.#applyTopics(found.topics);
     return result;
   }

@@ -172,6 +172,7 @@ export class LiveCluster {
       operations: this.#poller.operations,
       timeline: this.#timeline.entries,
       hasCauses: page !== null,
+      hasSchemas: this.#poller.hasSchemas,
       history: isOutdated ? before.history.filter(({ atMs }) => atMs > nowMs - HISTORY_MS) : before.history,
     });
   }

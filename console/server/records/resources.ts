@@ -1,11 +1,12 @@
 import { nodeClock } from "#adapters/node-clock.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { KafkaClient } from "../../../client/kafka-client.ts";
+import { BuiltInRegistry, hasBuiltInRegistry } from "../../../client/schemas/built-in-registry.ts";
 import { ProblemError } from "../../api/problem.ts";
 import type { ConsoleScope, RequestContext, Viewer } from "../route.ts";
 import { FetchPacer } from "./fetch-pacer.ts";
 import type { Job, ResultOf } from "./worker/jobs.ts";
-import { WorkerPool } from "./worker-pool.ts";
+import { type ViewerSchemas, WorkerPool } from "./worker-pool.ts";
 
 const FETCH_BYTES_PER_SECOND = 50_000_000;
 const REQUEST_TIMEOUT_MS = 15_000;
@@ -21,7 +22,7 @@ const noRequests = (): Record<Budget, number> => ({ reads: 0, tails: 0 });
 export function consoleResources({ options }: ConsoleScope) {
   const workers = new WorkerPool(options.registry);
   const pacer = new FetchPacer(nodeClock, options.fetchBytesPerSecond ?? FETCH_BYTES_PER_SECOND);
-  return { workers, pacer, requests: noRequests(), close: () => workers.close() };
+  return { workers, pacer, lastViewerId: 0, requests: noRequests(), close: () => workers.close() };
 }
 
 /** The Kafka client with which a viewer reads and writes records. */
@@ -36,8 +37,19 @@ export function viewerResources({ access }: Viewer) {
   return { kafka, gateOf, requests: noRequests(), close: () => kafka.close() };
 }
 
-export const runJob = <J extends Job>({ viewer, signal }: RequestContext, job: J): Promise<ResultOf<J>> =>
-  viewer.console.instance(consoleResources).workers.run(job, { owner: viewer, signal });
+/** The built-in schema registry, as the viewer's ACLs show it. */
+export function viewerRegistry(viewer: Viewer) {
+  const registry = new BuiltInRegistry(viewer.instance(viewerResources).kafka);
+  const viewerId = ++viewer.console.instance(consoleResources).lastViewerId;
+  const schemas: ViewerSchemas = { viewerId, load: (request) => registry.load(request) };
+  return { registry, schemas, close: () => registry.close() };
+}
+
+export function runJob<J extends Job>({ viewer, signal }: RequestContext, job: J): Promise<ResultOf<J>> {
+  const isOn = hasBuiltInRegistry(viewer.instance(viewerResources).kafka);
+  const schemas = isOn ? viewer.instance(viewerRegistry).schemas : null;
+  return viewer.console.instance(consoleResources).workers.run(job, { owner: viewer, signal, schemas });
+}
 
 /** Wraps the handler of a request that reads records, to limit how many of them run at the same time. */
 export const limited =

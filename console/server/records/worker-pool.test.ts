@@ -1,17 +1,22 @@
 import { afterAll, expect, test } from "@jest/globals";
+import { TidemarkError } from "#base/errors.ts";
 import { FakeRegistry, withSchemaId } from "../../../client/schemas/testing/fake-registry.ts";
-import type { RecordFilter } from "../../api/records.ts";
+import type { RecordFilter, RecordRow } from "../../api/records.ts";
 import { storedBatch } from "./testing/stored-log.ts";
-import { WorkerPool } from "./worker-pool.ts";
+import { type ViewerSchemas, WorkerPool } from "./worker-pool.ts";
 
 const pool = new WorkerPool(null);
 afterAll(() => pool.close());
 
-function scan(owner: object, filter: RecordFilter | null, { workers = pool, value = "a" as string | Buffer } = {}) {
+function scan(
+  owner: object,
+  filter: RecordFilter | null,
+  { workers = pool, value = "a" as string | Buffer, schemas = null as ViewerSchemas | null } = {},
+) {
   const pieces = [{ partition: 2, batches: storedBatch(40, [value]), aborted: [] }];
   const windows = [{ partition: 2, from: 40, to: 41, pieces, matchesMax: 10 }];
   const settings = { topic: "t", filter, isBackward: false, output: { columns: [] }, countsSurplus: false };
-  return workers.run({ kind: "scan", ...settings, windows }, { owner, signal: new AbortController().signal });
+  return workers.run({ kind: "scan", ...settings, windows }, { owner, schemas, signal: new AbortController().signal });
 }
 
 test("endless filters of one owner leave a worker for other owners, and end with the pool", async () => {
@@ -44,4 +49,20 @@ test("a job uses the registry's rotated credentials", async () => {
   await decodeWithNewSchema();
   workers.close();
   expect(registry.requests.map(({ authorization }) => authorization)).toEqual(["Bearer old", "Bearer new"]);
+});
+
+test("a worker serves a schema of the built-in registry only to the viewer that loaded it", async () => {
+  const workers = new WorkerPool(null);
+  const value = withSchemaId(1, [84]);
+  const shownTo = async (schemas: ViewerSchemas | null): Promise<string> => {
+    for (;;) {
+      const match = (await scan({}, null, { workers, value, schemas })).scanned[0]?.steps[0]?.match ?? null;
+      if (match !== null) return (match as RecordRow).value.text;
+    }
+  };
+  const reader: ViewerSchemas = { viewerId: 1, load: async () => ({ format: "Avro", texts: ['"int"'], names: [""] }) };
+  const stranger: ViewerSchemas = { viewerId: 2, load: () => Promise.reject(new TidemarkError("REFUSED", "denied")) };
+  const shown = [await shownTo(reader), await shownTo(stranger), await shownTo(null), await shownTo(reader)];
+  workers.close();
+  expect(shown).toEqual(["42", value.toString("hex"), value.toString("hex"), "42"]);
 });

@@ -1,8 +1,20 @@
 import { isDeepStrictEqual } from "node:util";
 import { Worker } from "node:worker_threads";
+import { isTidemarkError } from "#base/errors.ts";
+import type { RegisteredSchema, SchemaRequest } from "../../../client/schemas/registered-schema.ts";
 import type { RegistrySettings } from "../../../client/schemas/registry-settings.ts";
 import { ProblemError } from "../../api/problem.ts";
-import { type Job, LOADING, type Reply, type ResultOf, transferredWith, type WorkerSetup } from "./worker/jobs.ts";
+import {
+  type Job,
+  type JobMessage,
+  LOADING,
+  type Reply,
+  type ResultOf,
+  type SchemaCall,
+  type SchemaReply,
+  transferredWith,
+  type WorkerSetup,
+} from "./worker/jobs.ts";
 
 /** Two workers evaluate CEL about as fast as the console fetches. The third is left for other owners. */
 const WORKERS_MAX = { all: 3, owner: 2 };
@@ -14,10 +26,21 @@ const JOB_CPU_MS_MAX = 3000;
 const JOB_MS_MAX = 60_000;
 const WATCH_MS = 250;
 
-interface Task {
-  readonly job: Job;
+/** One viewer's access to the built-in registry. Workers cache schemas by `viewerId`, so it must never be reused. */
+export interface ViewerSchemas {
+  readonly viewerId: number;
+  load(request: SchemaRequest): Promise<RegisteredSchema>;
+}
+
+interface JobOptions {
   readonly owner: object;
   readonly signal: AbortSignal;
+  /** Null while the built-in registry is off. */
+  readonly schemas?: ViewerSchemas | null;
+}
+
+interface Task extends JobOptions {
+  readonly job: Job;
   readonly done: PromiseWithResolvers<unknown>;
 }
 
@@ -41,7 +64,9 @@ class Thread {
       workerData: { registry, position: this.#position } satisfies WorkerSetup,
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MB_MAX },
     });
-    this.#worker.on("message", (reply: Reply) => this.#conclude(reply));
+    this.#worker.on("message", (message: Reply | SchemaCall) =>
+      "callId" in message ? this.#loadSchema(message) : this.#conclude(message),
+    );
     this.#worker.on("error", (error: NodeJS.ErrnoException) =>
       this.end(error.code === "ERR_WORKER_OUT_OF_MEMORY" ? this.#overrun(`${HEAP_MB_MAX} MB of memory`) : error),
     );
@@ -56,7 +81,8 @@ class Thread {
 
   start(task: Task): void {
     this.#task = task;
-    this.#worker.postMessage(task.job, task.job.kind === "scan" ? transferredWith(task.job.windows) : []);
+    const message: JobMessage = { job: task.job, viewerId: task.schemas?.viewerId ?? null };
+    this.#worker.postMessage(message, task.job.kind === "scan" ? transferredWith(task.job.windows) : []);
     const startedAtMs = performance.now();
     let firstCpuMs: number | null = null;
     const checkCpu = ({ user, system }: NodeJS.CpuUsage): void => {
@@ -89,6 +115,17 @@ class Thread {
     this.#task?.done.reject(error);
     void this.#worker.terminate();
     this.#onFree();
+  }
+
+  /** The schema may arrive after its job has ended. */
+  #loadSchema({ callId, request }: SchemaCall): void {
+    if (this.hasEnded) return;
+    const send = (reply: SchemaReply): void => this.#worker.postMessage(reply);
+    this.#task!.schemas!.load(request).then(
+      (schema) => send({ callId, schema }),
+      (error: Error) =>
+        isTidemarkError(error) ? send({ callId, code: error.code, message: error.message }) : this.end(error),
+    );
   }
 
   #conclude(reply: Reply): void {
@@ -128,11 +165,11 @@ export class WorkerPool {
   }
 
   /** A job that has started runs to its end even if `signal` is aborted. @throws ProblemError */
-  run<J extends Job>(job: J, { owner, signal }: { owner: object; signal: AbortSignal }): Promise<ResultOf<J>> {
+  run<J extends Job>(job: J, options: JobOptions): Promise<ResultOf<J>> {
     const registry = this.#currentRegistry();
     for (const thread of this.#threads) thread.retireUnless(registry);
     const done = Promise.withResolvers<unknown>();
-    this.#waiting.set(owner, [...(this.#waiting.get(owner) ?? []), { job, owner, signal, done }]);
+    this.#waiting.set(options.owner, [...(this.#waiting.get(options.owner) ?? []), { ...options, job, done }]);
     this.#dispatch();
     return done.promise as Promise<ResultOf<J>>;
   }

@@ -18,6 +18,11 @@ export const cluster: ReadonlySignal<ClusterState | null> = state;
 /** The connection to the console's server. Whether brokers respond is in `cluster.value.failure`. */
 export const connection: ReadonlySignal<Connection> = status;
 
+/** Whether the built-in schema registry is on; null until brokers have responded. */
+export const hasSchemas: ReadonlySignal<boolean | null> = computed(() =>
+  state.value === null || state.value.updatedAtMs === 0 ? null : state.value.hasSchemas,
+);
+
 const topics = computed(() => state.value?.topics);
 const topicsByName = computed(() => new Map(topics.value?.map((topic) => [topic.name, topic])));
 

@@ -14,6 +14,12 @@ export const paths = {
     tab === undefined ? at("topics", name) : at("topics", name, tab),
   record: (record: { topic: string; partition: number; offset: number | string }): string =>
     `${at("topics", record.topic)}?record=${record.partition}:${record.offset}`,
+  schemas: at("schemas"),
+  subject: (name: string, version?: number): string =>
+    version === undefined ? at("schemas", name) : `${at("schemas", name)}?version=${version}`,
+  /** `subject` selects the context of the id. */
+  schema: ({ id, subject }: { id: string; subject: string }): string =>
+    `${at("schema-ids", id)}?${new URLSearchParams({ subject })}`,
   groups: at("groups"),
   group: (id: string): string => at("groups", id),
   transactions: at("transactions"),

@@ -8,7 +8,7 @@ import { navigate } from "../lib/location.ts";
 import { paths } from "../lib/paths.ts";
 import { useModal } from "../ui/dialog.tsx";
 import { Name } from "../ui/values.tsx";
-import { SECTIONS } from "./sections.ts";
+import { sections } from "./sections.ts";
 
 interface Match {
   readonly kind: string;
@@ -24,7 +24,7 @@ function matches(text: string, state: ClusterState | null): Match[] {
   const words = wanted.split(/\s+/);
   const { topics = [], groups = [], brokers = [] } = state ?? {};
   const all: Match[] = [
-    ...SECTIONS.map(({ label, href }) => ({ kind: "Page", name: label, href: () => href })),
+    ...sections().map(({ label, href }) => ({ kind: "Page", name: label, href: () => href })),
     { kind: "Page", name: "Open transactions", href: () => paths.transactions },
     ...topics
       .toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal))

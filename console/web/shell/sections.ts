@@ -1,4 +1,5 @@
-import { Gauge, KeyRound, Layers, type LucideIcon, Server, Users } from "lucide-preact";
+import { Braces, Gauge, KeyRound, Layers, type LucideIcon, Server, Users } from "lucide-preact";
+import { hasSchemas } from "../lib/cluster.ts";
 import { paths } from "../lib/paths.ts";
 
 interface NavigationSection {
@@ -9,10 +10,15 @@ interface NavigationSection {
   readonly segments: readonly (string | undefined)[];
 }
 
-export const SECTIONS: readonly NavigationSection[] = [
+const SECTIONS: readonly NavigationSection[] = [
   { label: "Overview", href: paths.overview, icon: Gauge, segments: [undefined] },
   { label: "Topics", href: paths.topics, icon: Layers, segments: ["topics"] },
+  { label: "Schemas", href: paths.schemas, icon: Braces, segments: ["schemas", "schema-ids"] },
   { label: "Groups", href: paths.groups, icon: Users, segments: ["groups", "transactions"] },
   { label: "Brokers", href: paths.brokers, icon: Server, segments: ["brokers"] },
   { label: "Access", href: paths.access, icon: KeyRound, segments: ["access"] },
 ];
+
+/** The sections that this cluster has. */
+export const sections = (): readonly NavigationSection[] =>
+  SECTIONS.filter(({ href }) => href !== paths.schemas || hasSchemas.value === true);

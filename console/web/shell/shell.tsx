@@ -15,7 +15,7 @@ import { Ago } from "../ui/values.tsx";
 import { CurrentPage } from "./current-page.tsx";
 import { Logo } from "./logo.tsx";
 import { NameSearch } from "./name-search.tsx";
-import { SECTIONS } from "./sections.ts";
+import { sections } from "./sections.ts";
 import { TopBar, UserMenu } from "./top-bar.tsx";
 
 const TOAST_MS = 5000;
@@ -72,7 +72,7 @@ function Navigation({ section, onLeave }: { section: string | undefined; onLeave
   return (
     <nav class="rail" aria-label="Console">
       <Logo />
-      {SECTIONS.map(({ label, href, icon: Icon, segments }) => (
+      {sections().map(({ label, href, icon: Icon, segments }) => (
         <a key={label} href={href} onClick={onLeave} aria-current={segments.includes(section) ? "page" : undefined}>
           <Icon size={16} aria-hidden="true" />
           {label}

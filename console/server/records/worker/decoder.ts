@@ -1,8 +1,8 @@
 import type { ReadRecord } from "../../../../client/consumer/read-record.ts";
 import type { Decoding } from "../../../../client/schemas/decoding.ts";
 import type { RegistrySettings } from "../../../../client/schemas/registry-settings.ts";
-import { SchemaDecoder } from "../../../../client/schemas/schema-decoder.ts";
-import { framingOf } from "../../../../client/schemas/wire-format.ts";
+import { type BuiltInSource, SchemaDecoder } from "../../../../client/schemas/schema-decoder.ts";
+import { mayNameSchema } from "../../../../client/schemas/wire-format.ts";
 
 export interface Decoded {
   readonly key: Decoding;
@@ -11,36 +11,57 @@ export interface Decoded {
 
 export const PLAIN: Decoded = { key: { kind: "plain" }, value: { kind: "plain" } };
 const WAIT_MS = 100;
-const TOPICS_MAX = 8;
+const DECODERS_MAX = 256;
+/** In all decoders, before another schema is loaded. */
+const CACHE_WEIGHT_MAX = 64 * 1024 * 1024;
 
 /** Decodes records without waiting for the registry, so that a slow registry does not occupy the worker. */
 export class Decoder {
   readonly #registry: RegistrySettings | null;
-  /** By topic, so that the failures of one topic neither suspend requests for another nor appear in its errors. */
+  readonly #builtIn: BuiltInSource;
+  /**
+   * By topic, so that the failures of one topic neither suspend requests for another nor appear in its errors. With the
+   * built-in registry also by viewer, because a viewer's ACLs decide which schemas it may read.
+   */
   readonly #decoders = new Map<string, SchemaDecoder>();
   #loading: Promise<unknown> | null = null;
+  /** Of the current job. */
+  viewerId: number | null = null;
 
-  constructor(registry: RegistrySettings | null) {
+  /** @param registry  Takes precedence over the built-in registry. */
+  constructor(registry: RegistrySettings | null, loadBuiltIn: BuiltInSource["load"]) {
     this.#registry = registry;
+    this.#builtIn = { load: loadBuiltIn, isExhaustive: false };
   }
 
   get hasRegistry(): boolean {
-    return this.#registry !== null;
+    return this.#registry !== null || this.viewerId !== null;
   }
 
   /** Null while a schema is being loaded: the job then ends, and the main thread sends the rest of it again. */
   decode(record: ReadRecord): Decoded | null {
-    if (this.#registry === null || !mayNameSchema(record)) return PLAIN;
-    const schemas = this.#decoders.get(record.topic) ?? this.#add(record.topic, new SchemaDecoder(this.#registry));
+    if (!this.hasRegistry || !mayNameSchema(record)) return PLAIN;
+    const scope = this.#registry === null ? `${this.viewerId} ${record.topic}` : record.topic;
+    const schemas = this.#decoders.get(scope) ?? this.#add(scope);
     const [key, value] = [schemas.decodeCached(record, "key"), schemas.decodeCached(record, "value")];
     if (key !== null && value !== null) return { key, value };
+    this.#evictOthers(schemas);
     this.#loading = schemas.decode(record, key === null ? "key" : "value");
     return null;
   }
 
-  #add(topic: string, decoder: SchemaDecoder): SchemaDecoder {
-    if (this.#decoders.size === TOPICS_MAX) this.#decoders.delete(this.#decoders.keys().next().value!);
-    this.#decoders.set(topic, decoder);
+  /** Evicts the oldest decoders until the rest are within the limits. */
+  #evictOthers(kept: SchemaDecoder): void {
+    let weight = this.#decoders.values().reduce((sum, { cacheWeight }) => sum + cacheWeight, 0);
+    for (const [scope, decoder] of this.#decoders) {
+      if (this.#decoders.size <= DECODERS_MAX && weight <= CACHE_WEIGHT_MAX) return;
+      if (decoder !== kept && this.#decoders.delete(scope)) weight -= decoder.cacheWeight;
+    }
+  }
+
+  #add(scope: string): SchemaDecoder {
+    const decoder = new SchemaDecoder(this.#registry ?? this.#builtIn);
+    this.#decoders.set(scope, decoder);
     return decoder;
   }
 
@@ -55,6 +76,3 @@ export class Decoder {
     clearTimeout(timer);
   }
 }
-
-const mayNameSchema = (record: ReadRecord): boolean =>
-  framingOf(record, "value") !== null || framingOf(record, "key") !== null;

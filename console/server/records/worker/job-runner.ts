@@ -1,3 +1,4 @@
+import type { BuiltInSource } from "../../../../client/schemas/schema-decoder.ts";
 import type { RecordFilter } from "../../../api/records.ts";
 import { Decoder } from "./decoder.ts";
 import type { Filter } from "./filter.ts";
@@ -14,13 +15,14 @@ export class JobRunner {
   readonly #position: Float64Array;
   readonly #filters = new Map<string, Filter>();
 
-  constructor({ registry, position }: WorkerSetup) {
-    this.#decoder = new Decoder(registry);
+  constructor({ registry, position }: WorkerSetup, loadBuiltIn: BuiltInSource["load"]) {
+    this.#decoder = new Decoder(registry, loadBuiltIn);
     this.#position = position;
   }
 
   /** @throws ProblemError for an invalid filter, and for a record that does not exist or cannot be read. */
-  async run<J extends Job>(job: J): Promise<ResultOf<J>> {
+  async run<J extends Job>(job: J, viewerId: number | null = null): Promise<ResultOf<J>> {
+    this.#decoder.viewerId = viewerId;
     const result = await this.#resultOf(job);
     await this.#decoder.awaitBriefly();
     return result as ResultOf<J>;

@@ -1,5 +1,7 @@
 /* The messages between the main thread and a worker thread. */
+import type { ErrorCode } from "#base/errors.ts";
 import type { FetchedPartition } from "../../../../client/consumer/fetch-request.ts";
+import type { RegisteredSchema, SchemaRequest } from "../../../../client/schemas/registered-schema.ts";
 import type { RegistrySettings } from "../../../../client/schemas/registry-settings.ts";
 import type { Problem } from "../../../api/problem.ts";
 import type { FieldPath, OffsetRange, RecordDetail, RecordFilter, RecordRow, Tally } from "../../../api/records.ts";
@@ -72,6 +74,23 @@ export interface Jobs {
 export type Job = Jobs[keyof Jobs]["job"];
 export type ResultOf<J extends Job> = Jobs[J["kind"]]["result"];
 export type Reply = { readonly result: unknown } | { readonly problem: Problem };
+
+export interface JobMessage {
+  readonly job: Job;
+  /** Identifies the viewer whose schemas of the built-in registry the job uses; null if that registry is off. */
+  readonly viewerId: number | null;
+}
+
+/** A worker has no Kafka connection. It sends this before the job's reply, and the job's viewer loads the schema. */
+export interface SchemaCall {
+  readonly callId: number;
+  readonly request: SchemaRequest;
+}
+
+export type SchemaReply = { readonly callId: number } & (
+  | { readonly schema: RegisteredSchema }
+  | { readonly code: ErrorCode; readonly message: string }
+);
 
 /** A smaller response may share its memory with other responses of its connection. */
 const TRANSFERRED_BYTES_MIN = 128 * 1024;

@@ -63,6 +63,7 @@ export function detailOf({ record, batch, isAborted }: Stored, decoder: Decoder)
     ...fieldView(record[part], decoded[part], { bytesMax: TEXT_BYTES_MAX }),
     hex: record[part]?.toString("hex", 0, HEX_BYTES_MAX) ?? "",
     unusedSchemaId: decoder.hasRegistry ? null : (framingOf(record, part)?.id.toString() ?? null),
+    plainReason: decoded[part].kind === "plain" ? (decoded[part].reason ?? null) : null,
   });
   return {
     partition: record.partition,

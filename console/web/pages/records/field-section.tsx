@@ -6,7 +6,9 @@ import type { InputOf } from "../../../api/api.ts";
 import { bytesText, capitalized } from "../../../api/format.ts";
 import { jsonTree } from "../../../api/json-tree.ts";
 import type { FieldDetail } from "../../../api/records.ts";
+import { paths } from "../../lib/paths.ts";
 import { follow } from "../../lib/server.ts";
+import { currentSession } from "../../lib/session.ts";
 import { useAction } from "../../lib/use-call.ts";
 import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/code.tsx";
@@ -60,14 +62,26 @@ function useDownload(part: Part) {
   return { start, isBusy, problem: startedFor === positionText(part) ? problem : null };
 }
 
-function FieldNotes({ field }: { field: FieldDetail }): VNode {
-  const { schema, error, unusedSchemaId } = field;
+function SchemaNote({ schema, part }: { schema: NonNullable<FieldDetail["schema"]>; part: Part }): VNode {
+  const text = printable(`${schema.format}, schema ${schema.id}${schema.name ? `: ${schema.name}` : ""}`);
+  // The Schemas page shows only the built-in registry, in which an external registry's id names another schema.
+  if (currentSession().hasRegistry) return <p class="muted">{text}</p>;
+  return (
+    <p>
+      <a href={paths.schema({ id: schema.id, subject: `${part.topic}-${part.part}` })}>{text}</a>
+    </p>
+  );
+}
+
+function FieldNotes({ field, part }: { field: FieldDetail; part: Part }): VNode {
+  const { schema, error, unusedSchemaId, plainReason } = field;
   return (
     <>
-      {schema !== undefined && (
-        <p class="muted">
-          {printable(`${schema.format}, schema ${schema.id}${schema.name ? `: ${schema.name}` : ""}`)}
-        </p>
+      {schema !== undefined && <SchemaNote schema={schema} part={part} />}
+      {plainReason !== null && (
+        <Notice>
+          {printable(`These bytes look like they have a schema id, but are shown as stored: ${plainReason}`)}
+        </Notice>
       )}
       {error !== undefined && <Notice tone="warning">{printable(capitalized(error))}</Notice>}
       {unusedSchemaId !== null && (
@@ -133,7 +147,7 @@ export function FieldSection(props: { field: FieldDetail; part: Part; actions: F
         </div>
       </div>
       {saving.problem !== null && <ProblemNotice problem={saving.problem} />}
-      <FieldNotes field={field} />
+      <FieldNotes field={field} part={part} />
       {(isCut || !isWhole) && <Notice>{`Only the start is shown. Download all ${bytesText(sizeBytes)}.`}</Notice>}
       <div class="record-content" role="group" aria-label={name} tabIndex={0}>
         {form === "tree" && tree !== null ? (

@@ -8,9 +8,10 @@ import type { ClusterState, TopicState } from "../../../api/cluster-state.ts";
 import { exact } from "../../../api/format.ts";
 import { missingAcl } from "../../../api/missing-acl.ts";
 import { replicationFactorOf } from "../../../api/topic-yaml.ts";
-import { cluster, topicNamed } from "../../lib/cluster.ts";
+import { cluster, hasSchemas, topicNamed } from "../../lib/cluster.ts";
 import { paths } from "../../lib/paths.ts";
 import { currentSession, whyBlocked } from "../../lib/session.ts";
+import { useCall } from "../../lib/use-call.ts";
 import { Button } from "../../ui/button.tsx";
 import { CodeBlock } from "../../ui/code.tsx";
 import { FaultToleranceNotice } from "../../ui/fault-tolerance-notice.tsx";
@@ -18,6 +19,7 @@ import { Facts, Page, Tabs } from "../../ui/page.tsx";
 import { Empty, Loading, Notice } from "../../ui/states.tsx";
 import { Badge, Bytes, Count, HealthBadge, Name } from "../../ui/values.tsx";
 import { RecordsTab } from "../records/records-tab.tsx";
+import { REFRESH_MS } from "../schemas/parts.tsx";
 import { GroupsTab } from "./groups-tab.tsx";
 import { PartitionsTab } from "./partitions-tab.tsx";
 import { SettingsTab } from "./settings-tab.tsx";
@@ -40,7 +42,17 @@ function MissingTopic({ name }: { name: string }): VNode {
   );
 }
 
+/** Links to the subjects with the default names. The Schemas page reports a registry that is unavailable. */
+function useSchemaFacts(topic: string): (readonly [string, VNode])[] {
+  const input = hasSchemas.value === true ? { prefix: `${topic}-` } : null;
+  const { data } = useCall("schemas.subjects", input, { refreshMs: REFRESH_MS });
+  return Object.entries({ "Key schema": `${topic}-key`, "Value schema": `${topic}-value` })
+    .filter(([, subject]) => data?.includes(subject))
+    .map(([label, subject]) => [label, <Name key={label} text={subject} href={paths.subject(subject)} />]);
+}
+
 function TopicFacts({ topic }: { topic: TopicState }): VNode {
+  const schemaFacts = useSchemaFacts(topic.name);
   const factor = replicationFactorOf(topic);
   const minIsr = topic.minIsr !== null && <span class="unit"> (min ISR {topic.minIsr})</span>;
   const replicas = (
@@ -60,6 +72,7 @@ function TopicFacts({ topic }: { topic: TopicState }): VNode {
         ["Partitions", exact(topic.partitions.length)],
         ["Replicas", replicas],
         ...(topic.owner === null ? [] : [["Topic resource", <Name key="owner" text={topic.owner} />] as const]),
+        ...schemaFacts,
       ]}
     />
   );
