@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { afterAll, beforeAll, test } from "@jest/globals";
+import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { expectText, inspect, TestBrowser } from "./browser.ts";
 import { ConsoleSite } from "./harness.ts";
 
@@ -30,4 +30,10 @@ test("the overview has the backup's window and age, and says how to resume reten
   await expectText(section, "None");
   await expectText(section, "Retention is paused for 1 restored topic");
   await inspect(page, "backup");
+});
+
+test("without the built-in registry, the console has no Schemas page", async () => {
+  const page = await browser.open(await site.console(), { path: "schemas" });
+  await expectText(page, "The console has no page at this address");
+  expect(await page.getByRole("link", { name: "Schemas" }).count()).toBe(0);
 });
