@@ -136,6 +136,8 @@ class JsonParser {
 
   /** The first character of the next token. */
   #peek(): string | undefined {
+    const next = this.#text[this.#at];
+    if (next !== undefined && next > " " && next !== "/") return next;
     do this.#match(SPACE);
     while (this.#options.allowsComments && this.#text[this.#at] === "/" && this.#match(COMMENT) !== null);
     return this.#text[this.#at];

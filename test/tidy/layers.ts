@@ -29,7 +29,11 @@ const common: readonly Layer[] = [
   { path: "common/planner", may: [base, contract], hint: "the planner is pure: add the value to its model" },
   { path: "common/protocol", may: [base], hint: "the protocol only encodes and decodes: it opens no socket" },
   { path: "common/schemas", may: [base, contract], hint: "parsers and comparisons are pure: pass them the texts" },
-  { path: adapters, may: [base, ports, contract], hint: "an adapter implements a port of common/ports" },
+  {
+    path: adapters,
+    may: [base, ports, contract, "common/schemas/job-types", "common/schemas/limits"],
+    hint: "an adapter implements a port of common/ports",
+  },
   { path: testing, may: [base, adapters], hint: "a launcher starts a program, and imports none of its code" },
 ];
 

@@ -185,8 +185,13 @@ function textOf(json: JsonObject, key: string): string | null {
 }
 
 function propertiesOf(json: JsonObject, reserved: readonly string[]): JsonObject {
-  const entries = [...json].filter(([key]) => !reserved.includes(key));
-  return entries.length === 0 ? NO_PROPERTIES : new Map(entries);
+  let properties: Map<string, JsonValue> | undefined;
+  for (const key of json.keys()) {
+    if (reserved.includes(key)) continue;
+    properties ??= new Map();
+    properties.set(key, json.get(key)!);
+  }
+  return properties ?? NO_PROPERTIES;
 }
 
 function fullAliasOf(alias: string, scope: Scope): string {
