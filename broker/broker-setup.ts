@@ -10,6 +10,8 @@ import type { FileRoom } from "#ports/file-room.ts";
 import type { HostIdentity } from "#ports/host-identity.ts";
 import type { Address, Network } from "#ports/network.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
+import type { SchemaWorker } from "#schemas/job-types.ts";
+import type { RegistryService } from "./registry/registry-service.ts";
 import type { RemoteServices, RemoteServicesHost } from "./remote-services.ts";
 import type { RestoreSource } from "./remote/remote-host.ts";
 import type { AuthorizationRules } from "./security/access-control.ts";
@@ -41,6 +43,10 @@ export interface BrokerPorts {
   readonly restore?: RestoreSource;
   /** If omitted, a broker with `objectStore` or `restore` imports the services at startup. */
   readonly newRemoteServices?: (host: RemoteServicesHost) => RemoteServices;
+  /** If omitted, the schema registry parses schemas in the broker's own thread. */
+  readonly schemaWorker?: SchemaWorker;
+  /** If omitted, a broker with `schema.registry.enable` imports the class at startup. */
+  readonly RegistryService?: typeof RegistryService;
 }
 
 export interface BrokerSetup {

@@ -31,8 +31,9 @@ async function flood(scene: CoordinatorScene, create: Create) {
 
 const groupsOf = ({ broker }: CoordinatorScene) => broker.context.groups.partitions[0]!;
 
-test("the limits of all kinds, with room for a failover, are half of the heap", () => {
-  const percents = Object.values(STATE_KINDS).map(({ percent, isCoordinated }) => percent * (isCoordinated ? 2 : 1));
+test("the limits of all kinds except schemas, with room for a failover, are half of the heap", () => {
+  const { schemas: _, ...kinds } = STATE_KINDS;
+  const percents = Object.values(kinds).map(({ percent, isCoordinated }) => percent * (isCoordinated ? 2 : 1));
   expect(percents.reduce((sum, percent) => sum + percent)).toBe(100 * STATE_HEAP_SHARE);
 });
 

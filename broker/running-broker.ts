@@ -19,6 +19,7 @@ import type { ControlSession } from "./control/control-session.ts";
 import type { MetadataFile } from "./control/metadata-file.ts";
 import type { MetadataImage } from "./control/metadata-image.ts";
 import { GroupLagWatch } from "./lag/group-lag-watch.ts";
+import type { BrokerParts, HostedRegistry } from "./context/broker-parts.ts";
 import { BrokerContext } from "./context/context.ts";
 import { coordinatorService } from "./context/coordinator-service.ts";
 import { EffectiveConfig } from "./context/effective-config.ts";
@@ -69,6 +70,17 @@ export interface BrokerBase {
 interface Recovered {
   readonly earlierRows: MetadataRows | null;
   readonly newRemote: BrokerPorts["newRemoteServices"];
+  readonly newRegistry: NewRegistry | undefined;
+}
+
+type NewRegistry = (broker: BrokerContext, memory: StateMemory) => HostedRegistry;
+
+/** Undefined while the schema registry is off: none of its code is loaded then. */
+async function loadRegistry({ ports, setup, onBug }: BrokerBase): Promise<NewRegistry | undefined> {
+  if (!effectiveBrokerConfig({ broker: {}, cluster: {}, static: setup.config }).schemaRegistryEnable) return undefined;
+  const Service = ports.RegistryService ?? (await import("./registry/registry-service.ts")).RegistryService;
+  const worker = ports.schemaWorker ?? (await import("#schemas/jobs.ts")).inlineSchemaWorker;
+  return (broker, { pools }) => new Service({ broker, worker, memory: pools.schemas, onBug });
 }
 
 /** The components of a broker that exist from the recovery of its data directory until shutdown. */
@@ -119,7 +131,7 @@ export class RunningBroker {
       ? (base.ports.newRemoteServices ?? (await import("./remote-services.ts")).newRemoteServices)
       : undefined;
     const earlierRows = earlier && { ...earlier, partitions };
-    const broker = new RunningBroker(base, folder, { earlierRows, newRemote });
+    const broker = new RunningBroker(base, folder, { earlierRows, newRemote, newRegistry: await loadRegistry(base) });
     await broker.setAside.load();
     const damaged = await undisturbed(disk, () => broker.replicas.recover());
     folder.noteIncomplete([...damaged, ...broker.#missingPartitions()]);
@@ -131,7 +143,7 @@ export class RunningBroker {
     return broker;
   }
 
-  private constructor(base: BrokerBase, folder: DataFolder, { earlierRows, newRemote }: Recovered) {
+  private constructor(base: BrokerBase, folder: DataFolder, { earlierRows, newRemote, newRegistry }: Recovered) {
     const { ports, setup, image, session, metrics, onBug } = base;
     const { clock, random, logger } = ports;
     this.#base = base;
@@ -161,7 +173,7 @@ export class RunningBroker {
     addDamageMetrics(metrics, replicas, this.repair.figures);
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
     addStableOffsetMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
-    this.context = new BrokerContext({
+    const parts: BrokerParts = {
       brokerId: setup.brokerId,
       clusterId: () => session.clusterId,
       clock,
@@ -185,7 +197,8 @@ export class RunningBroker {
       heapLimitBytes: setup.heapLimitBytes,
       relieveMemory: ports.relieveMemory,
       slabs: ports.slabs,
-    });
+    };
+    this.context = new BrokerContext(parts, newRegistry && ((broker) => newRegistry(broker, this.#memory)));
     for (const part of [this.context.quotas, this.context.space, this.context.memory]) part.addMetrics(metrics);
     addFetchSessionMetrics(metrics, this.context.fetchSessions);
     addShareMetrics(metrics, this.context.shareSessions);
@@ -252,6 +265,7 @@ export class RunningBroker {
       // Free space is monitored only if the disk reports it.
       disk.space === undefined ? null : { start: () => void context.space.start(), stop: () => context.space.stop() },
       coordinatorService(context, this.#tasks),
+      context.registry ?? null,
       this.remote,
       this.tiering,
       this.backup,

@@ -1,7 +1,7 @@
 /**
  * The kinds of state that clients create in a broker, each with its share of the heap in percent (docs/adr/0039). State
  * of a coordinator moves to other brokers in a failover, so its share is set aside twice. Together that is half of the
- * heap.
+ * heap. The share of schemas is in addition: only the schema registry's leader has them (docs/adr/0072).
  */
 export const STATE_KINDS = {
   groups: { percent: 11, isCoordinated: true },
@@ -12,6 +12,7 @@ export const STATE_KINDS = {
   share_sessions: { percent: 2.5, isCoordinated: false },
   quota_usage: { percent: 0.5, isCoordinated: false },
   metadata: { percent: 2, isCoordinated: false },
+  schemas: { percent: 20, isCoordinated: true },
 } as const;
 
 export type StateKind = keyof typeof STATE_KINDS;

@@ -32,7 +32,9 @@ export class StateMemory {
   #freeBytes(): number {
     let bytes = this.#totalBytes;
     for (const { kind, usedBytes, limitBytes } of this.#all) {
-      bytes -= STATE_KINDS[kind].isCoordinated ? usedBytes : Math.min(usedBytes, limitBytes);
+      // Schemas within their limit must not take the memory that the other coordinators need in a failover.
+      if (kind === "schemas") bytes -= Math.max(0, usedBytes - limitBytes);
+      else bytes -= STATE_KINDS[kind].isCoordinated ? usedBytes : Math.min(usedBytes, limitBytes);
     }
     return bytes;
   }

@@ -3,6 +3,8 @@ import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
+import type { SchemaRegistry } from "#contract/registry.ts";
+import type { Service } from "../tasks/services.ts";
 import type { BackupService } from "../backup/backup-service.ts";
 import type { StateMemory } from "../client-state/state-memory.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
@@ -15,6 +17,12 @@ import type { ShareStateStore } from "../groups/share/delivery/share-state-store
 import type { AskBroker } from "#protocol/question.ts";
 import type { Replicas } from "../replication/hosted-replica.ts";
 import type { SetAsideRecords } from "../set-aside/set-aside-records.ts";
+
+/** This broker's part of the schema registry. */
+export interface HostedRegistry extends SchemaRegistry, Service {
+  /** Executes a request that another broker has forwarded. */
+  respond(message: Uint8Array): Promise<Uint8Array>;
+}
 
 /** What a broker's context is made of: the broker hands it in when it starts. */
 export interface BrokerParts {

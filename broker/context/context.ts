@@ -6,7 +6,6 @@ import { TimeSlices } from "#base/time-slices.ts";
 import type { BrokerConfig, BrokerConfigLayers, TopicConfig } from "#contract/config-values.ts";
 import type { GroupConfig } from "#contract/group-config.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
-import type { SchemaRegistry } from "#contract/registry.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { BackupService } from "../backup/backup-service.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
@@ -24,7 +23,7 @@ import type { ShareSessions } from "../groups/share/delivery/share-sessions.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import { AuditLog } from "../audit/audit-log.ts";
 import { AutoCreator } from "./auto-create.ts";
-import type { BrokerParts } from "./broker-parts.ts";
+import type { BrokerParts, HostedRegistry } from "./broker-parts.ts";
 import { composeCoordinator } from "./compose-coordinator.ts";
 import { composeShareSessions, composeShareStates, composeShareStore } from "./compose-shares.ts";
 import { composeTransactions } from "./compose-transactions.ts";
@@ -51,7 +50,7 @@ export class BrokerContext {
   /** Null without an object store and a restore source. */
   readonly backup: BackupService | null;
   /** Undefined while the schema registry is off. */
-  readonly registry: SchemaRegistry | undefined = undefined;
+  readonly registry: HostedRegistry | undefined;
   readonly setAside: SetAsideRecords | null;
   /** What clients may do; null: everything. */
   readonly access: AccessControl | null;
@@ -79,7 +78,8 @@ export class BrokerContext {
   readonly #clusterId: () => string;
   readonly #config: EffectiveConfig;
 
-  constructor(parts: BrokerParts) {
+  /** @param newRegistry  omitted while the schema registry is off */
+  constructor(parts: BrokerParts, newRegistry?: (broker: BrokerContext) => HostedRegistry) {
     this.brokerId = parts.brokerId;
     this.clock = parts.clock;
     this.logger = parts.logger;
@@ -132,6 +132,7 @@ export class BrokerContext {
       memory: parts.stateMemory.pools.fetch_sessions,
       slots: () => this.config().fetchSessionSlots,
     });
+    this.registry = newRegistry?.(this);
   }
 
   /** "" until the broker was registered for the first time. */

@@ -73,6 +73,7 @@ import { describeTopicDetailsHandler } from "./cluster/32003-describe-topic-deta
 import { skipStoreCheckHandler } from "./cluster/32004-skip-store-check.ts";
 import { syncTxnPartitionsHandler } from "./transactions/32020-sync-txn-partitions.ts";
 import { findTxnOutcomesHandler } from "./transactions/32021-find-txn-outcomes.ts";
+import { forwardSchemaRequestHandler } from "./cluster/32041-forward-schema-request.ts";
 import { backupRoundHandler } from "./cluster/32005-backup-round.ts";
 import { describeBackupHandler } from "./cluster/32006-describe-backup.ts";
 import { alterBackupHandler } from "./cluster/32007-alter-backup.ts";
@@ -175,6 +176,7 @@ export const interBrokerHandlers: readonly Handler[] = [
   backupRoundHandler,
   syncTxnPartitionsHandler,
   findTxnOutcomesHandler,
+  forwardSchemaRequestHandler,
 ];
 
 /** The answer, in version 0, to an ApiVersions request of a version that is not served. */

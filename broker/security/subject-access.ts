@@ -25,7 +25,8 @@ export function subjectAccessOf(access: AccessControl | null, caller: RegistryCa
   const client = new Client(access, caller);
   return {
     may: (operation, subject) => client.may(topicOperations[operation], "TOPIC", topicOfSubject(subject), API),
-    sees: (subject) => client.sees("DESCRIBE", "TOPIC", topicOfSubject(subject)),
+    sees: (subject, operation = "Describe") =>
+      client.sees(topicOperations[operation], "TOPIC", topicOfSubject(subject)),
     get mayAlterCluster(): boolean {
       return client.may("ALTER", "CLUSTER", CLUSTER_NAME, API);
     },

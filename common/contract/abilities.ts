@@ -22,6 +22,9 @@ export const THROTTLES_MOVES = "throttles-moves";
 /** A broker serves SyncTxnPartitions and FindTxnOutcomes (docs/adr/0052). */
 export const SYNCED_TRANSACTIONS = "synced-transactions";
 
+/** A broker treats `__tidemark_schemas` as an internal topic, whether or not its schema registry is on. */
+export const SCHEMA_REGISTRY = "schema-registry";
+
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
 export const TIERED_STORAGE = "tiered-storage";
 
@@ -47,6 +50,7 @@ export const ABILITIES: readonly string[] = [
   COMPARES_LOGS,
   SYNCS_REASSIGNMENTS,
   THROTTLES_MOVES,
+  SCHEMA_REGISTRY,
 ];
 
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */

@@ -13,7 +13,7 @@ import {
 import type { BrokerConfigLayers, ConfigMap } from "./config-values.ts";
 import type { ConfigChange, ConfigResource } from "./control.ts";
 import { groupLimitProblem } from "./group-limits.ts";
-import { fixedConfigOf, withFixedConfig } from "./internal-topics.ts";
+import { fixedConfigOf } from "./internal-topics.ts";
 
 /** The new configuration, or one line that says what is wrong with the changes. */
 export type ConfigOutcome =
@@ -34,7 +34,7 @@ const keysOf: Readonly<Record<ConfigResource["kind"], ReadonlyMap<string, Config
 export function changeConfig(
   current: ConfigMap,
   changes: readonly ConfigChange[],
-  resource: { readonly kind: "topic" | "broker"; readonly name: string },
+  resource: { readonly kind: "topic" | "broker"; readonly name: string; readonly isUserTopic?: boolean },
 ): ConfigOutcome {
   const isTopic = resource.kind === "topic";
   const applied = withChanges(current, changes, resource.kind);
@@ -45,7 +45,7 @@ export function changeConfig(
     : validateDynamicBrokerConfig(changed, resource.name);
   if (problem !== null) return refused(problem);
   Object.assign(next, isTopic ? canonicalTopicConfig(changed) : canonicalBrokerConfig(changed));
-  if (!isTopic) return { kind: "changed", config: next };
+  if (!isTopic || resource.isUserTopic === true) return { kind: "changed", config: next };
   const fixed = fixedConfigOf(resource.name);
   const other = Object.keys(fixed).find((name) => changed[name] !== undefined && next[name] !== fixed[name]);
   if (other !== undefined) {
@@ -53,7 +53,7 @@ export function changeConfig(
       `${other} of ${resource.name} must remain ${fixed[other]}: the coordinators delete outdated records themselves`,
     );
   }
-  return { kind: "changed", config: withFixedConfig(resource.name, next) };
+  return { kind: "changed", config: { ...next, ...fixed } };
 }
 
 /** The same for a group, whose settings keep to the limits of the brokers. */

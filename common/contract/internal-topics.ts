@@ -10,7 +10,12 @@ export const TRANSACTIONS_TOPIC = "__transaction_state";
 /** The topic in which coordinators store what share groups have done with records. */
 export const SHARES_TOPIC = "__share_group_state";
 
-const internalTopics: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARES_TOPIC]);
+/** The topic in which the schema registry stores schemas and settings (docs/adr/0072). */
+export const SCHEMAS_TOPIC = "__tidemark_schemas";
+
+const SCHEMAS_SEGMENT_BYTES_MAX = 16 * 1024 * 1024;
+
+const internalTopics: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARES_TOPIC, SCHEMAS_TOPIC]);
 
 /** Only brokers write to internal topics. Clients may read them. */
 export const isInternalTopic = (name: string): boolean => internalTopics.has(name);
@@ -30,7 +35,19 @@ const fixedConfigs: ReadonlyMap<string, ConfigMap> = new Map([
   [TRANSACTIONS_TOPIC, { ...keptConfig, "unclean.leader.election.enable": "false" }],
   // Records that were acknowledged would come again.
   [SHARES_TOPIC, { ...keptConfig, "unclean.leader.election.enable": "false" }],
+  // A schema's id must survive a power loss on all replicas.
+  [SCHEMAS_TOPIC, { ...keptConfig, "unclean.leader.election.enable": "false", "flush.messages": "1" }],
 ]);
+
+const hasFixedConfig = (topic: string, config: ConfigMap): boolean =>
+  Object.entries(fixedConfigOf(topic)).every(([key, value]) => config[key] === value);
+
+/**
+ * Whether an application created a topic with the registry's name, which releases before 0.4.0 allowed. The topic keeps
+ * its settings and clients, and can be deleted. The registry never loads it.
+ */
+export const isUserTopic = (topic: { readonly name: string; readonly config: ConfigMap } | null | undefined): boolean =>
+  topic?.name === SCHEMAS_TOPIC && !hasFixedConfig(topic.name, topic.config);
 
 /** Coordinators keep their state in this topic. Brokers have it made when it is first needed; nobody deletes it. */
 export const isCoordinatorTopic = (name: string): boolean => fixedConfigs.has(name);
@@ -40,6 +57,7 @@ const told: ReadonlyMap<string, { readonly first: string; readonly lost: string 
   [OFFSETS_TOPIC, { first: "the first group", lost: "every group would lose its committed offsets" }],
   [TRANSACTIONS_TOPIC, { first: "the first transaction", lost: "open transactions would never complete" }],
   [SHARES_TOPIC, { first: "the first share group", lost: "share groups would lose their delivery state" }],
+  [SCHEMAS_TOPIC, { first: "the schema registry", lost: "records that name its schemas could not be decoded" }],
 ]);
 
 /** The error message for creating a topic with a reserved name. */
@@ -61,9 +79,8 @@ export const fixedConfigOf = (topic: string): ConfigMap => fixedConfigs.get(topi
 
 /** A topic's settings, with the fixed ones in place. Returns `config` itself when nothing differs. */
 export function withFixedConfig(topic: string, config: ConfigMap): ConfigMap {
-  const fixed = fixedConfigOf(topic);
-  const isAsFixed = Object.keys(fixed).every((key) => config[key] === fixed[key]);
-  return isAsFixed ? config : { ...config, ...fixed };
+  const isKept = hasFixedConfig(topic, config) || isUserTopic({ name: topic, config });
+  return isKept ? config : { ...config, ...fixedConfigOf(topic) };
 }
 
 /** The request that creates a coordinators' topic. */
@@ -82,6 +99,13 @@ export function newCoordinatorTopic(name: string, config: BrokerConfig): NewTopi
         replicationFactor: config.sharesTopicReplicationFactor,
         minIsr: config.sharesTopicMinIsr,
         segmentBytes: config.sharesTopicSegmentBytes,
+      });
+    case SCHEMAS_TOPIC:
+      return newStateTopic(name, {
+        partitionCount: 1,
+        replicationFactor: config.offsetsTopicReplicationFactor,
+        minIsr: 2,
+        segmentBytes: Math.min(config.offsetsTopicSegmentBytes, SCHEMAS_SEGMENT_BYTES_MAX),
       });
     default:
       return newOffsetsTopic(config);

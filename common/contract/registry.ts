@@ -232,8 +232,8 @@ export type SubjectOperation = "Describe" | "Write" | "AlterConfigs" | "Delete";
 export interface RegistryAccess {
   /** `subject` has its context's prefix, unless it is in the default context. A denial is logged. */
   may(operation: SubjectOperation, subject: string): boolean;
-  /** Like Describe, for a subject that the caller has not named. Nothing is logged. */
-  sees(subject: string): boolean;
+  /** Like `may`, for what the caller has not asked for. Nothing is logged. The default operation is Describe. */
+  sees(subject: string, operation?: SubjectOperation): boolean;
   /** Required for imports, and for the settings of the registry and of a context. Reading `false` logs a denial. */
   readonly mayAlterCluster: boolean;
 }

@@ -208,6 +208,23 @@ const broker: readonly Layer[] = [
     hint: "share partitions read through broker/replication, and keep their state through share-state-store.ts",
   },
   {
+    path: "broker/registry",
+    may: [
+      base,
+      contract,
+      clientState,
+      "common/protocol",
+      "common/schemas/job-types",
+      "common/schemas/limits",
+      "broker/context",
+      "broker/coordination",
+      "broker/peers",
+      "broker/replication",
+      "broker/security",
+    ],
+    hint: "the registry parses schemas only through its worker, and appends and reads through broker/coordination",
+  },
+  {
     path: "broker/security",
     may: [base, contract],
     hint: "security evaluates its arguments (rows, SASL messages, names) and does not depend on its callers",

@@ -42,7 +42,7 @@ export interface Steps {
   readonly offsets: { readonly request: InAttempt; readonly response: object };
   /** Takes the end offsets of all topics that are not internal. */
   readonly records: { readonly request: InAttempt; readonly response: object };
-  /** Takes the end offsets of `__transaction_state`, and resumes its appends. */
+  /** Takes the end offsets of `__transaction_state`, whose appends it resumes, and of `__tidemark_schemas`. */
   readonly resume: {
     readonly request: InAttempt;
     readonly response: {

@@ -1,5 +1,11 @@
 import { within } from "#base/clock.ts";
-import { isInternalTopic, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import {
+  isInternalTopic,
+  OFFSETS_TOPIC,
+  SCHEMAS_TOPIC,
+  SHARES_TOPIC,
+  TRANSACTIONS_TOPIC,
+} from "#contract/internal-topics.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
@@ -30,7 +36,7 @@ interface Attempt {
 /** `records`: something that a restore shows. `manifests`: only the objects that have the records. */
 type Change = "none" | "manifests" | "records";
 
-const hasGroupOffsets = ({ topic }: Replica): boolean => isInternalTopic(topic) && topic !== TRANSACTIONS_TOPIC;
+const hasGroupOffsets = ({ topic }: Replica): boolean => topic === OFFSETS_TOPIC || topic === SHARES_TOPIC;
 
 /** One broker's side of the rounds that the backup coordinator runs (docs/adr/0049). */
 export class RoundParticipant {
@@ -147,6 +153,11 @@ export class RoundParticipant {
     const wasPaused = attempt.pause.isIntact;
     this.#takeEnds(attempt, attempt.pause.replicas);
     attempt.pause.end();
+    // After the records' end offsets, so that the restore point has the schema of every record.
+    this.#takeEnds(
+      attempt,
+      this.#led().filter(({ topic }) => topic === SCHEMAS_TOPIC),
+    );
     return { wasPaused, partitionCount: attempt.ends.size, version: this.#host.cluster.version };
   }
 

@@ -12,7 +12,7 @@ import {
 import { outsideSlabs } from "#base/slab-pool.ts";
 import { RECORD_BYTES_MAX } from "#contract/keys/constants.ts";
 import type { TopicConfig } from "#contract/config-values.ts";
-import { isInternalTopic } from "#contract/internal-topics.ts";
+import { isInternalTopic, isUserTopic } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { VerificationGuard } from "../../replication/replica-answers.ts";
 import { type ProduceRequest, type ProduceResponse, produce } from "#protocol/apis/00-produce.ts";
@@ -531,10 +531,10 @@ const OF_ALL: ReadonlySet<number> = new Set([
 ]);
 
 /** The error of a topic, before its partitions are looked up; 0 when there is none. */
-function problemOf(name: string, { errorCode }: TargetTopic, general: number): number {
+function problemOf(name: string, { errorCode, topic }: TargetTopic, general: number): number {
   if (OF_ALL.has(general)) return general;
   if (errorCode === kafkaErrors.TOPIC_AUTHORIZATION_FAILED) return errorCode;
-  return isInternalTopic(name) ? kafkaErrors.INVALID_TOPIC_EXCEPTION : general;
+  return isInternalTopic(name) && !isUserTopic(topic) ? kafkaErrors.INVALID_TOPIC_EXCEPTION : general;
 }
 
 export const produceHandler = handler(

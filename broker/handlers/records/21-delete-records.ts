@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { NO_EPOCH, NO_OFFSET } from "#base/ids.ts";
-import { isInternalTopic } from "#contract/internal-topics.ts";
+import { isInternalTopic, isUserTopic } from "#contract/internal-topics.ts";
 import {
   type DeleteRecordsRequest,
   type DeleteRecordsResponse,
@@ -51,7 +51,8 @@ function removeOne(
     const done = (errorCode: number, lowWatermark = NO_OFFSET): void =>
       resolve({ partitionIndex, lowWatermark, errorCode });
     const isDenied = target.errorCode === kafkaErrors.TOPIC_AUTHORIZATION_FAILED;
-    if (isInternalTopic(name) && !isDenied) return done(kafkaErrors.INVALID_TOPIC_EXCEPTION);
+    if (isInternalTopic(name) && !isUserTopic(target.topic) && !isDenied)
+      return done(kafkaErrors.INVALID_TOPIC_EXCEPTION);
     const at = { partition: partitionIndex, leaderEpoch: NO_EPOCH };
     const found = findLeader(broker, target, at);
     if (found.kind === "refused") return done(found.errorCode);

@@ -1,5 +1,5 @@
 import { can, COMPARES_LOGS } from "#contract/abilities.ts";
-import { isCoordinatorTopic, withFixedConfig } from "#contract/internal-topics.ts";
+import { isCoordinatorTopic, isUserTopic, withFixedConfig } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
@@ -30,7 +30,7 @@ export function decideCircumstancesChanged(state: State): Decision {
       changes.push({ kind: "rowsSwept", topicId });
       continue;
     }
-    const repaired = isCoordinatorTopic(topic.name) ? repairedTopic(topic) : topic;
+    const repaired = isCoordinatorTopic(topic.name) && !isUserTopic(topic) ? repairedTopic(topic) : topic;
     if (repaired !== topic) changes.push({ kind: "topic", row: repaired });
     const setting = minIsrSettingOf(state, topic);
     const mayBeSynced = rows.some(({ synced }) => synced) && topicConfigOf(state, topic).flushMessages === 1;

@@ -7,6 +7,7 @@ import type { GroupConfigRow } from "#contract/group-settings.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { applyAll, draftOf } from "../apply.ts";
+import { isUserTopic } from "#contract/internal-topics.ts";
 import type { Change } from "../changes.ts";
 import type { Decision } from "../decision.ts";
 import type { Event } from "../events.ts";
@@ -65,7 +66,8 @@ export function decideConfigsAlterRequested(
 
 function alter(state: State, asked: Asked): Change | Problem {
   const changed = (kind: "topic" | "broker", current: ConfigMap): ConfigMap | Problem => {
-    const outcome = changeConfig(asked.replaces === true ? {} : current, asked.changes, { kind, name: asked.name });
+    const resource = { kind, name: asked.name, isUserTopic: isUserTopic({ name: asked.name, config: current }) };
+    const outcome = changeConfig(asked.replaces === true ? {} : current, asked.changes, resource);
     if (outcome.kind === "changed") return outcome.config;
     return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: outcome.reason };
   };

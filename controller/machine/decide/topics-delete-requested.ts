@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import type { AdminResponse } from "#contract/control.ts";
-import { isCoordinatorTopic, keptTopicProblem } from "#contract/internal-topics.ts";
+import { isCoordinatorTopic, isUserTopic, keptTopicProblem } from "#contract/internal-topics.ts";
 import type { DeletionRow, TopicRow } from "#contract/rows.ts";
 import { releasedPins } from "../backup/restore-end.ts";
 import type { Change } from "../changes.ts";
@@ -22,7 +22,7 @@ export function decideTopicsDeleteRequested(
   const topics = event.request.topics.map((asked): Answered => {
     const topic = topicOf(state, asked);
     if (typeof topic === "number") return { ...answer(asked), errorCode: topic, errorMessage: messages.get(topic)! };
-    if (isCoordinatorTopic(topic.name)) {
+    if (isCoordinatorTopic(topic.name) && !isUserTopic(topic)) {
       const errorMessage = keptTopicProblem(topic.name, "deleted");
       return { ...answer(topic), errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage };
     }

@@ -1,0 +1,48 @@
+import { createHash } from "node:crypto";
+import type { SchemaJob, SchemaJobResult, SchemaWorker } from "#schemas/job-types.ts";
+
+const CHARACTERS_MAX = 2 * 1024 * 1024;
+const ENTRY_CHARACTERS = 256;
+
+/** Remembers recent results by a hash of their input: every starting producer registers its schema again. */
+export class CachedWorker {
+  readonly #worker: SchemaWorker;
+  /** The least recently used result is the first. */
+  readonly #results = new Map<string, { readonly result: SchemaJobResult; readonly characters: number }>();
+  #characters = 0;
+
+  constructor(worker: SchemaWorker) {
+    this.#worker = worker;
+  }
+
+  async run<Job extends SchemaJob>(job: Job): Promise<SchemaJobResult<Job>> {
+    if (job.kind === "compare") return this.#worker.run(job);
+    const key = keyOf(job);
+    const result: SchemaJobResult = this.#results.get(key)?.result ?? (await this.#worker.run(job));
+    if (result.kind === "done") this.#remember(key, result);
+    return result as SchemaJobResult<Job>;
+  }
+
+  #remember(key: string, result: SchemaJobResult & { kind: "done" }): void {
+    const { value } = result;
+    const text = typeof value === "string" ? value : "text" in value ? value.text : "";
+    const characters = ENTRY_CHARACTERS + text.length;
+    if (!this.#results.delete(key)) this.#characters += characters;
+    this.#results.set(key, { result, characters });
+    for (const [oldest, entry] of this.#results) {
+      if (this.#characters <= CHARACTERS_MAX) return;
+      this.#results.delete(oldest);
+      this.#characters -= entry.characters;
+    }
+  }
+}
+
+function keyOf(job: SchemaJob): string {
+  const { type, text, references } = job.schema;
+  const hash = createHash("sha256").update(`${job.kind === "print" ? job.form : job.kind} ${type}`);
+  for (const part of [text, ...references.flatMap((reference) => [reference.name, reference.text])]) {
+    // UTF-8 would encode all lone surrogates alike.
+    hash.update(` ${part.length} `).update(part, "utf16le");
+  }
+  return hash.digest("base64");
+}

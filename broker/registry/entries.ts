@@ -1,0 +1,157 @@
+import {
+  flag,
+  isObject,
+  list,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  parseJsonAs,
+  tagged,
+  text,
+  whole,
+} from "#base/shape.ts";
+import {
+  type CompatibilityLevel,
+  compatibilityLevels,
+  type JsonObject,
+  type RegistryMode,
+  registryModes,
+  type SchemaReference,
+  type SchemaType,
+  schemaTypes,
+} from "#contract/registry.ts";
+import type { StoredRecord } from "../coordination/coordinator-log.ts";
+
+/*
+ * The records of `__tidemark_schemas` (docs/adr/0072). A key is `KEY_PREFIX` and a name; a value is an entry as JSON,
+ * with the field `format`. The last record of a key applies, and the order of different keys does not matter.
+ */
+
+const FORMAT = 1;
+const KEY_PREFIX = "tidemark.schemas ";
+
+/** A schema, with everything that finding and returning it needs: loading parses no schema. */
+export interface Schema {
+  readonly kind: "schema";
+  readonly context: string;
+  readonly id: number;
+  readonly guid: string;
+  readonly type: SchemaType;
+  readonly text: string;
+  /** As submitted, except that no version is -1. A subject without a context is in the schema's context. */
+  readonly references: readonly SchemaReference[];
+  readonly metadata?: JsonObject | undefined;
+  readonly ruleSet?: JsonObject | undefined;
+  /** These three are as in `FingerprintedSchema`. */
+  readonly fingerprint: string;
+  readonly form: "text" | "serialized";
+  readonly formFingerprint: string;
+}
+
+/** Replaces a permanently deleted schema, so that no import gives its id to another schema. */
+export interface RetiredId {
+  readonly kind: "retired";
+  readonly context: string;
+  readonly id: number;
+  readonly fingerprint: string;
+}
+
+export interface Version {
+  readonly kind: "version";
+  readonly subject: string;
+  readonly version: number;
+  readonly id: number;
+  readonly isDeleted: boolean;
+}
+
+/** The lowest new id of every context, and the events that it accounts for. */
+export interface IdFloor {
+  readonly kind: "floor";
+  readonly floor: number;
+  readonly clusterId: string;
+  /** The latest leader epoch whose election may have lost records; -1 if there was none. */
+  readonly lossyEpoch: number;
+  /** The earliest leader epoch that may lack acknowledged schemas; null if none does. */
+  readonly lostSince: number | null;
+}
+
+export type Entry =
+  | Schema
+  | RetiredId
+  | Version
+  | IdFloor
+  /** Begins the log and every rewrite. A log without it has lost its first records. */
+  | { readonly kind: "start" }
+  | { readonly kind: "nextId"; readonly context: string; readonly nextId: number }
+  /** A scope is a subject, a context's prefix, or "" for the registry. */
+  | { readonly kind: "level"; readonly scope: string; readonly level: CompatibilityLevel }
+  | { readonly kind: "mode"; readonly scope: string; readonly mode: RegistryMode };
+
+/** Stores an entry under its key, or removes the key if `entry` is null. */
+export interface Change {
+  readonly key: string;
+  readonly entry: Entry | null;
+}
+
+export const keyOfId = (context: string, id: number): string => `id ${id} ${context}`;
+
+export function keyOf(entry: Entry): string {
+  switch (entry.kind) {
+    case "schema":
+    case "retired":
+      return keyOfId(entry.context, entry.id);
+    case "version":
+      return `version ${entry.version} ${entry.subject}`;
+    case "nextId":
+      return `nextId ${entry.context}`;
+    case "level":
+    case "mode":
+      return `${entry.kind} ${entry.scope}`;
+    default:
+      return entry.kind;
+  }
+}
+
+export const put = (entry: Entry): Change => ({ key: keyOf(entry), entry });
+export const remove = (entry: Entry): Change => ({ key: keyOf(entry), entry: null });
+
+export const recordOf = ({ key, entry }: Change): StoredRecord => ({
+  key: Buffer.from(KEY_PREFIX + key),
+  value: entry && Buffer.from(JSON.stringify({ ...entry, format: FORMAT })),
+});
+
+const format = (value: unknown): boolean => value === FORMAT;
+const ofId = { format, context: text, id: whole(1), fingerprint: text };
+const entryShape = tagged("kind", {
+  schema: object({
+    ...ofId,
+    guid: text,
+    type: oneOf(...schemaTypes),
+    text,
+    references: list(object({ name: text, subject: text, version: whole(1) })),
+    metadata: optional(isObject),
+    ruleSet: optional(isObject),
+    form: oneOf("text", "serialized"),
+    formFingerprint: text,
+  }),
+  retired: object(ofId),
+  version: object({ format, subject: text, version: whole(1), id: whole(1), isDeleted: flag }),
+  floor: object({ format, floor: whole(1), clusterId: text, lossyEpoch: whole(-1), lostSince: nullable(whole(0)) }),
+  start: object({ format }),
+  nextId: object({ format, context: text, nextId: whole(1) }),
+  level: object({ format, scope: text, level: oneOf(...compatibilityLevels) }),
+  mode: object({ format, scope: text, mode: oneOf(...registryModes) }),
+});
+
+const decoder = new TextDecoder();
+
+/** "foreign": no registry wrote the record. "newer": a registry wrote it in a format that this version cannot read. */
+export function readRecord({ key: keyBytes, value }: StoredRecord): Change | "foreign" | "newer" {
+  const prefixed = decoder.decode(keyBytes);
+  if (!prefixed.startsWith(KEY_PREFIX)) return "foreign";
+  const key = prefixed.slice(KEY_PREFIX.length);
+  if (value === null) return { key, entry: null };
+  const entry = parseJsonAs<Entry>(decoder.decode(value), entryShape);
+  return entry !== null && keyOf(entry) === key ? { key, entry } : "newer";
+}

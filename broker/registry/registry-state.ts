@@ -1,0 +1,170 @@
+import type { CompatibilityLevel, RegistryMode, SchemaReference } from "#contract/registry.ts";
+import { stringBytes } from "../client-state/state-kinds.ts";
+import {
+  type Change,
+  type Entry,
+  type IdFloor,
+  keyOfId,
+  type RetiredId,
+  type Schema,
+  type Version,
+} from "./entries.ts";
+import { contextOf, prefixOf, referencedSubject } from "./subjects.ts";
+
+const DEFAULT_LEVEL: CompatibilityLevel = "BACKWARD";
+const NONE: readonly never[] = [];
+
+/** Lists by key. A list is replaced when an item is removed, and a key without items is removed. */
+class Index<Item> {
+  readonly lists = new Map<string, Item[]>();
+
+  get(key: string): readonly Item[] {
+    return this.lists.get(key) ?? NONE;
+  }
+
+  update(key: string, item: Item, isPresent: boolean): void {
+    const items = this.lists.get(key);
+    if (items === undefined) {
+      if (isPresent) this.lists.set(key, [item]);
+    } else if (isPresent) items.push(item);
+    else {
+      const others = items.filter((other) => other !== item);
+      if (others.length === 0) this.lists.delete(key);
+      else this.lists.set(key, others);
+    }
+  }
+}
+
+/** The registry's committed entries, and the indexes that find them. */
+export class RegistryState {
+  readonly entries = new Map<string, Entry>();
+  memoryBytes = 0;
+  readonly #versionsBySubject = new Index<Version>();
+  readonly #versionsById = new Index<Version>();
+  readonly #schemasByFingerprint = new Index<Schema>();
+  readonly #schemasByGuid = new Index<Schema>();
+  readonly #referrers = new Index<Schema>();
+
+  apply({ key, entry }: Change): void {
+    const before = this.entries.get(key);
+    if (before !== undefined) this.#index(before, false);
+    if (entry === null) return void this.entries.delete(key);
+    this.entries.set(key, entry);
+    this.#index(entry, true);
+  }
+
+  #index(entry: Entry, isPresent: boolean): void {
+    this.memoryBytes += (isPresent ? 1 : -1) * entryBytes(entry);
+    if (entry.kind === "version") {
+      this.#versionsBySubject.update(entry.subject, entry, isPresent);
+      this.#versionsById.update(keyOfId(contextOf(entry.subject), entry.id), entry, isPresent);
+    } else if (entry.kind === "schema") {
+      this.#schemasByFingerprint.update(entry.fingerprint, entry, isPresent);
+      this.#schemasByGuid.update(entry.guid, entry, isPresent);
+      for (const reference of entry.references) {
+        this.#referrers.update(`${reference.version} ${referencedSubject(entry.context, reference)}`, entry, isPresent);
+      }
+    }
+  }
+
+  /** Includes the subjects whose versions are all soft-deleted. */
+  subjects(): MapIterator<string> {
+    return this.#versionsBySubject.lists.keys();
+  }
+
+  /** In ascending order. */
+  versions(subject: string, { deleted = false }: { deleted?: boolean | undefined } = {}): Version[] {
+    const versions = this.#versionsBySubject.get(subject).filter(({ isDeleted }) => deleted || !isDeleted);
+    return versions.sort((one, other) => one.version - other.version);
+  }
+
+  version(subject: string, version: number): Version | undefined {
+    return this.#entry(`version ${version} ${subject}`);
+  }
+
+  referenced(context: string, reference: SchemaReference): Version | undefined {
+    return this.version(referencedSubject(context, reference), reference.version);
+  }
+
+  /** Includes soft-deleted versions. */
+  versionsOf({ context, id }: Schema): readonly Version[] {
+    return this.#versionsById.get(keyOfId(context, id));
+  }
+
+  byId(context: string, id: number): Schema | RetiredId | undefined {
+    return this.#entry(keyOfId(context, id));
+  }
+
+  byGuid(guid: string): readonly Schema[] {
+    return this.#schemasByGuid.get(guid);
+  }
+
+  /** The schemas of all contexts. */
+  byFingerprint(fingerprint: string): readonly Schema[] {
+    return this.#schemasByFingerprint.get(fingerprint);
+  }
+
+  referrersOf({ subject, version }: Version): readonly Schema[] {
+    return this.#referrers.get(`${version} ${subject}`);
+  }
+
+  get floor(): IdFloor | undefined {
+    return this.#entry("floor");
+  }
+
+  /** No id from this one on was issued in the context, but an import may have taken some. */
+  nextId(context: string): number {
+    return Math.max(this.#entry<"nextId">(`nextId ${context}`)?.nextId ?? 1, this.floor?.floor ?? 1);
+  }
+
+  ownLevel(scope: string): (Entry & { kind: "level" }) | undefined {
+    return this.#entry(`level ${scope}`);
+  }
+
+  ownMode(scope: string): (Entry & { kind: "mode" }) | undefined {
+    return this.#entry(`mode ${scope}`);
+  }
+
+  /** The level in effect. */
+  level(scope: string): CompatibilityLevel {
+    return (
+      enclosing(scope)
+        .map((one) => this.ownLevel(one)?.level)
+        .find(Boolean) ?? DEFAULT_LEVEL
+    );
+  }
+
+  /** The mode in effect. */
+  mode(scope: string): RegistryMode {
+    const modes = enclosing(scope).map((one) => this.ownMode(one)?.mode);
+    return modes.includes("READONLY_OVERRIDE") ? "READONLY_OVERRIDE" : (modes.find(Boolean) ?? "READWRITE");
+  }
+
+  /** A key determines the kind of its entry. */
+  #entry<Kind extends Entry["kind"]>(key: string): (Entry & { kind: Kind }) | undefined {
+    return this.entries.get(key) as (Entry & { kind: Kind }) | undefined;
+  }
+}
+
+/** A scope, its context, and the registry. */
+const enclosing = (scope: string): string[] => [scope, prefixOf(contextOf(scope)), ""];
+
+/** The measured memory of an entry with its keys and index lists, without the strings of variable length. */
+const ENTRY_BYTES = 400;
+const SCHEMA_BYTES = 700;
+/** Parsed JSON takes up to this many bytes for each character. */
+const JSON_FACTOR = 24;
+
+export function entryBytes(entry: Entry): number {
+  if (entry.kind === "version") return ENTRY_BYTES + 3 * stringBytes(entry.subject);
+  if ("scope" in entry) return ENTRY_BYTES + 2 * stringBytes(entry.scope);
+  if (!("context" in entry)) return ENTRY_BYTES;
+  const contextBytes = stringBytes(entry.context);
+  if (entry.kind !== "schema") return ENTRY_BYTES + 2 * contextBytes;
+  let bytes = SCHEMA_BYTES + 2 * contextBytes + stringBytes(entry.text);
+  for (const { name, subject } of entry.references) {
+    bytes += ENTRY_BYTES / 2 + contextBytes + stringBytes(name) + 2 * stringBytes(subject);
+  }
+  for (const json of [entry.metadata, entry.ruleSet]) if (json) bytes += JSON_FACTOR * JSON.stringify(json).length;
+  return bytes;
+}
