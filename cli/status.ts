@@ -48,6 +48,7 @@ export async function status(options: StatusOptions): Promise<void> {
   const fragileTopics = fragileTopicsOf(answer);
   const json = {
     ...answer,
+    ...(running.schemaRegistry !== undefined && { schemaRegistry: running.schemaRegistry }),
     ...(damaged.length > 0 && { damaged }),
     ...(fragileTopics.length > 0 && { fragileTopics }),
   };
@@ -93,8 +94,9 @@ export function statusReport(
   answer: ControllerStatus,
   { data, damaged }: { data: string; damaged: readonly DamagedPartition[] },
 ): string {
+  const schemas = running.schemaRegistry === undefined ? "" : `  schemas ${running.schemaRegistry}`;
   const lines = [
-    `cluster ${answer.clusterId}  bootstrap ${running.bootstrap}  controller ${running.controller.url}`,
+    `cluster ${answer.clusterId}  bootstrap ${running.bootstrap}${schemas}  controller ${running.controller.url}`,
     ...(answer.condition === "active"
       ? []
       : [`the controller is ${answer.condition}: ${answer.reason ?? reasons[answer.condition] ?? "no reason given"}`]),

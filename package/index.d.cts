@@ -7,7 +7,7 @@ export interface ClusterOptions {
   readonly file?: string;
   /** Whether brokers also serve the HTTP API. */
   readonly http?: boolean;
-  /** Whether brokers also serve a schema registry. It turns the HTTP API on. */
+  /** Whether brokers also serve a schema registry. */
   readonly schemas?: boolean;
   /** Turns on TLS, authentication and ACLs, as `security: Secure` in `file` does. */
   readonly secure?: boolean;
@@ -27,7 +27,7 @@ export interface TestCluster extends AsyncDisposable {
   readonly brokers: readonly string[];
   /** The broker addresses as one comma-separated string, for `bootstrap.servers`. */
   readonly bootstrap: string;
-  /** Base URL of each broker's HTTP API; empty unless the HTTP API is enabled. */
+  /** Base URL of each broker's HTTP API; empty unless the HTTP API or the schema registry is enabled. */
   readonly http: readonly string[];
   /** The URL for `schema.registry.url`; null unless the schema registry is enabled. */
   readonly schemaRegistry: string | null;

@@ -71,7 +71,10 @@ function baseCommand(container: ContainerSettings | null): Command {
         "requires authentication (default: from the file)",
       integerIn(0, 65_535),
     )
-    .option("--schemas", "serve a schema registry on the HTTP API's port (8082 without --http-port or spec.http.port)")
+    .option(
+      "--schemas",
+      "serve a schema registry on the HTTP API's port; without --http-port or spec.http, on port 8082, without records",
+    )
     .option(
       "--recover",
       "rebuild the controller's lost, damaged or outdated metadata from the brokers, also while the cluster runs; " +

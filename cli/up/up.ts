@@ -173,7 +173,10 @@ function addressesOf(options: UpOptions, resources: Resources | null): Addresses
 type BrokerSettings = Pick<LocalOptions, "config" | "hasSchemaRegistry">;
 
 function configOf(options: UpOptions, resources: Resources | null): BrokerSettings {
-  const http = { ...resources?.cluster?.spec.http, ...(options.schemas === true && { schemaRegistry: {} }) };
+  // `--schemas` alone must not expose the records to every program that can send an HTTP request.
+  const isOnlyRegistry = options.schemas === true && options.httpPort === undefined;
+  const requested = resources?.cluster?.spec.http ?? (isOnlyRegistry ? { records: false } : {});
+  const http = { ...requested, ...(options.schemas === true && { schemaRegistry: {} }) };
   return { config: { ...options.config, ...httpConfigOf(http) }, hasSchemaRegistry: http.schemaRegistry !== undefined };
 }
 

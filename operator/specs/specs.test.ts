@@ -350,6 +350,19 @@ describe("the HTTP API for applications", () => {
     expect(configHash(contextWith({}))).toBe("6343535a5e6203d0");
   });
 
+  test("rolls the brokers for the schema registry and for `records: false`, but not for their defaults", () => {
+    const config = (spec: Partial<ClusterSpec>) => brokerJson(contextWith(spec))["config"];
+    const hash = (spec: Partial<ClusterSpec>) => configHash(contextWith(spec));
+    expect(config({ http: { records: true } })).toEqual(config({}));
+    expect([hash({ http: {} }), hash({ http: { records: true } })]).toEqual(["2cd64d49e94a219f", "2cd64d49e94a219f"]);
+    expect(config({ http: { schemaRegistry: {}, records: false } })).toMatchObject({
+      "schema.registry.enable": "true",
+      "http.records.enable": "false",
+    });
+    expect(hash({ http: { schemaRegistry: {} } })).not.toBe(hash({ http: {} }));
+    expect(hash({ http: { records: false } })).not.toBe(hash({ http: {} }));
+  });
+
   test("has a port of every broker, a Service of those that are ready, and is open to all", () => {
     expect(json({ http: { port: 8090 } })).toEqual({ port: 8090 });
     expect(json({ http: {} })).toEqual({ port: 8082 });

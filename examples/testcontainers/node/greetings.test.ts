@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KafkaContainer } from "@testcontainers/kafka";
 import { Kafka } from "kafkajs";
-import { bootstrapServerOf, TidemarkContainer } from "./tidemark-container.ts";
+import { bootstrapServerOf, schemaRegistryUrlOf, TidemarkContainer } from "./tidemark-container.ts";
 
 const IMAGE = process.env["TIDEMARK_IMAGE"] ?? "docker.io/local/tidemark:0.4.0";
 
@@ -37,4 +37,6 @@ void test("a greeting arrives", { timeout: 120_000 }, async (context) => {
   const container = await new TidemarkContainer(IMAGE).start();
   context.after(() => container.stop());
   await exchangeGreeting(bootstrapServerOf(container));
+  const subjects = await fetch(`${schemaRegistryUrlOf(container)}/subjects`);
+  assert.deepEqual(await subjects.json(), []);
 });

@@ -1,17 +1,21 @@
 import { GenericContainer, type StartedTestContainer, Wait } from "testcontainers";
 
 const PORT = 9092;
+const REGISTRY_PORT = 8082;
 const ADVERTISED_FILE = "/tmp/advertised-listeners";
 
 export const bootstrapServerOf = (container: StartedTestContainer): string =>
   `${container.getHost()}:${container.getMappedPort(PORT)}`;
 
-/** A one-broker cluster on a random host port. */
+export const schemaRegistryUrlOf = (container: StartedTestContainer): string =>
+  `http://${container.getHost()}:${container.getMappedPort(REGISTRY_PORT)}`;
+
+/** A one-broker cluster with a schema registry, on random host ports. */
 export class TidemarkContainer extends GenericContainer {
   constructor(image: string) {
     super(image);
-    this.withExposedPorts(PORT)
-      .withEnvironment({ TIDEMARK_ADVERTISED_LISTENERS_FILE: ADVERTISED_FILE })
+    this.withExposedPorts(PORT, REGISTRY_PORT)
+      .withEnvironment({ TIDEMARK_ADVERTISED_LISTENERS_FILE: ADVERTISED_FILE, TIDEMARK_SCHEMAS: "true" })
       .withWaitStrategy(Wait.forLogMessage("waiting for the advertised listeners"));
   }
 
