@@ -3,6 +3,7 @@ import { aclsCommand, quotasCommand, usersCommand } from "./access/command.ts";
 import { backupCommand } from "./backup/command.ts";
 import { reassignCommand } from "./reassign/command.ts";
 import { collect, adminCommand as command, partitionOption, integerIn } from "./terminal/command-options.ts";
+import { schemasCommand } from "./schemas/command.ts";
 import { setAsideCommand } from "./set-aside/command.ts";
 import { transactionsCommand } from "./transactions/command.ts";
 
@@ -140,5 +141,6 @@ export const adminCommands = (): Command[] => [
   usersCommand(),
   aclsCommand(),
   quotasCommand(),
+  schemasCommand(),
   backupCommand(),
 ];

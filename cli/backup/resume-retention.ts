@@ -1,4 +1,3 @@
-import { createInterface } from "node:readline";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { changeBackup } from "../../client/admin/backup-requests.ts";
@@ -9,6 +8,7 @@ import {
 } from "../../client/admin/retention-preview.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { withAdmin } from "../client/with-admin.ts";
+import { isConfirmed } from "../terminal/confirmation.ts";
 import { warn } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
 
@@ -60,11 +60,7 @@ export async function resumeRetention(topic: string | undefined, options: Resume
   const losses = [...effects].filter(([, effect]) => effect !== null);
   for (const [name, effect] of losses) warn(`warning: ${name}: ${effect}`);
   for (const [name, effect] of INTERNAL_EFFECTS) if (paused.some((one) => one === name)) warn(`${name}: ${effect}`);
-  // A script that reads the output still inherits its terminal as standard input.
-  const isInteractive =
-    options.output !== "json" && process.stdin.isTTY && process.stdout.isTTY && process.stderr.isTTY;
-  const asks = losses.length > 0 && options.yes !== true && isInteractive;
-  if (asks && !(await isConfirmed())) {
+  if (losses.length > 0 && !(await isConfirmed("Resume retention?", options))) {
     throw new TidemarkError(
       "REFUSED",
       "retention stays paused; to keep the records, raise the topics' retention first",
@@ -72,12 +68,4 @@ export async function resumeRetention(topic: string | undefined, options: Resume
   }
   const { topics } = await withAdmin(options, (client) => changeBackup(client, request));
   show(topics, () => "resumed retention");
-}
-
-async function isConfirmed(): Promise<boolean> {
-  process.stderr.write("Resume retention? [y/N] ");
-  const lines = createInterface({ input: process.stdin });
-  const { value = "" } = await lines[Symbol.asyncIterator]().next();
-  lines.close();
-  return /^y(es)?$/i.test(value.trim());
 }

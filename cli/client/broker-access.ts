@@ -88,14 +88,14 @@ async function targetOf(options: ClientOptions): Promise<{ config: ClientConfig 
   };
 }
 
-function configIn(file: string): ClientConfig {
+export function configIn(file: string): ClientConfig {
   const config = clientConfigIn(file);
   const unused = [...new Set(config.unused)];
   if (unused.length > 0) warn(`warning: ${file}: no effect on this command: ${unused.join(", ")}`);
   return config;
 }
 
-function rejectKubernetesOptions({ kubeconfig, context }: ClientOptions): void {
+export function rejectKubernetesOptions({ kubeconfig, context }: ClientOptions): void {
   const alone = kubeconfig === undefined ? "--context" : "--kubeconfig";
   if ((kubeconfig ?? context) !== undefined) throw new TidemarkError("BAD_INPUT", `${alone} requires --cluster`);
 }

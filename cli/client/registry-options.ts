@@ -3,6 +3,7 @@ import { TidemarkError } from "#base/errors.ts";
 import type { RegistrySettings } from "../../client/schemas/registry-settings.ts";
 import { readText } from "../local/files.ts";
 import { certificatesIn } from "./config/pem.ts";
+import { basic } from "./registry-endpoints.ts";
 
 export interface RegistryOptions {
   readonly schemaRegistry?: string;
@@ -23,14 +24,32 @@ function reject(message: string): never {
 
 /** Null without `--schema-registry`. @throws TidemarkError BAD_INPUT, which quotes no credentials. */
 export function registrySettings(options: RegistryOptions): RegistrySettings | null {
-  const { schemaRegistry, schemaRegistryAuthFile: authFile, schemaRegistryCaFile: caFile } = options;
-  if (schemaRegistry === undefined) {
-    if (authFile !== undefined) reject("--schema-registry-auth-file requires --schema-registry");
-    if (caFile !== undefined) reject("--schema-registry-ca-file requires --schema-registry");
+  const { schemaRegistry: url, schemaRegistryAuthFile: authFile, schemaRegistryCaFile: caFile } = options;
+  return registrySettingsOf(
+    { url, authFile, caFile },
+    { url: "--schema-registry", authFile: "--schema-registry-auth-file", caFile: "--schema-registry-ca-file" },
+  );
+}
+
+/** The values of the three options that name a registry. */
+export interface RegistryChoice {
+  readonly url?: string | undefined;
+  readonly authFile?: string | undefined;
+  readonly caFile?: string | undefined;
+}
+
+type Flags = Readonly<Record<keyof RegistryChoice, string>>;
+
+/** Like `registrySettings`, for options with the names `flags`. */
+export function registrySettingsOf(choice: RegistryChoice, flags: Flags): RegistrySettings | null {
+  const { authFile, caFile } = choice;
+  if (choice.url === undefined) {
+    if (authFile !== undefined) reject(`${flags.authFile} requires ${flags.url}`);
+    if (caFile !== undefined) reject(`${flags.caFile} requires ${flags.url}`);
     return null;
   }
-  const url = urlOf(schemaRegistry);
-  if (caFile !== undefined && !url.startsWith("https:")) reject("--schema-registry-ca-file requires an https URL");
+  const url = urlOf(choice.url, flags);
+  if (caFile !== undefined && !url.startsWith("https:")) reject(`${flags.caFile} requires an https URL`);
   return {
     url,
     authorization: authFile === undefined ? null : authorizationIn(authFile),
@@ -38,16 +57,16 @@ export function registrySettings(options: RegistryOptions): RegistrySettings | n
   };
 }
 
-function urlOf(text: string): string {
-  if (/,\s*https?:/i.test(text)) reject("--schema-registry must be a single URL");
+function urlOf(text: string, flags: Flags): string {
+  if (/,\s*https?:/i.test(text)) reject(`${flags.url} must be a single URL`);
   const url = URL.parse(text);
   if (url === null || !["http:", "https:"].includes(url.protocol)) {
-    return reject("--schema-registry must be an http or https URL, such as http://localhost:8081");
+    return reject(`${flags.url} must be an http or https URL, such as http://localhost:8081`);
   }
   if (url.username !== "" || url.password !== "") {
-    reject("--schema-registry must not contain credentials; use --schema-registry-auth-file");
+    reject(`${flags.url} must not contain credentials; use ${flags.authFile}`);
   }
-  if (url.search !== "" || url.hash !== "") reject("--schema-registry must not have a query or a fragment");
+  if (url.search !== "" || url.hash !== "") reject(`${flags.url} must not have a query or a fragment`);
   return `${url.origin}${url.pathname.replace(/\/+$/, "")}`;
 }
 
@@ -59,7 +78,7 @@ function authorizationIn(file: string): string {
   if (token !== undefined) return `Bearer ${token}`;
   if (line.includes("\ufffd") || line.includes("\0")) reject(`${file}: is not valid UTF-8; save the file as UTF-8`);
   if (!/^[^:]+:/.test(line)) reject(`${file}: the first line must be USER:PASSWORD or Bearer TOKEN`);
-  return `Basic ${Buffer.from(line).toString("base64")}`;
+  return basic(line);
 }
 
 const caIn = (file: string): string =>

@@ -5,6 +5,8 @@ import { withoutControls } from "#base/printable.ts";
 export const FAILED = 1;
 /** The command was called wrongly. */
 export const USAGE = 2;
+/** `tidemark schemas` has found an incompatible schema. */
+export const INCOMPATIBLE = 3;
 /** Broken off by ctrl-C. */
 export const INTERRUPTED = 130;
 /** A bug of ours. */

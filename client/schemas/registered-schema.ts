@@ -82,9 +82,12 @@ export async function withReferences(
 
 const CONTEXT = /^:\.[^:]*:/;
 
+/** The prefix `:.name:` of a subject; empty in the default context. */
+export const contextOf = (subject: string): string => CONTEXT.exec(subject)?.[0].replace(/^:\.:$/, "") ?? "";
+
 /** A referenced subject without a context is in the context of the schema that references it. */
 export const inContextOf = (parent: string, subject: string): string =>
-  CONTEXT.test(subject) ? subject : (CONTEXT.exec(parent)?.[0] ?? "") + subject;
+  CONTEXT.test(subject) ? subject.replace(/^:\.:/, "") : contextOf(parent) + subject;
 
 /** The topic of a subject with a default name, `TOPIC-key` or `TOPIC-value`; otherwise null. */
 export const topicOfSubject = (subject: string): string | null =>

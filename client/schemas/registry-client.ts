@@ -1,7 +1,6 @@
-import type { Agent, IncomingMessage } from "node:http";
 import type { Clock } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { isObject, list, nullable, object, optional, parseJson, text, whole } from "#base/shape.ts";
+import { list, nullable, object, optional, parseJson, text, whole } from "#base/shape.ts";
 import { MEBIBYTE, SCHEMA_BYTES_MAX } from "#schemas/limits.ts";
 import {
   type Reference,
@@ -10,6 +9,7 @@ import {
   type SchemaResponse,
   withReferences,
 } from "./registered-schema.ts";
+import { RegistryHttp, statusProblem } from "./registry/registry-http.ts";
 import type { RegistrySettings } from "./registry-settings.ts";
 
 /** For a schema together with its references. */
@@ -51,26 +51,17 @@ const malformed = (problem: string): TidemarkError => new TidemarkError("PEER_MA
 
 /** The requests for one schema. They share their connections and the limit on size. */
 class Download {
-  readonly #settings: RegistrySettings;
-  readonly #url: URL;
-  /** Loaded here, because an import would cost memory in every process that has no registry. */
-  readonly #http: typeof import("node:http") | typeof import("node:https");
-  readonly #agent: Agent;
+  readonly #http: RegistryHttp;
   readonly #abort = new AbortController();
   #receivedBytes = 0;
 
   constructor(settings: RegistrySettings) {
-    this.#settings = settings;
-    this.#url = new URL(settings.url);
-    const isHttps = this.#url.protocol === "https:";
-    this.#http = isHttps ? process.getBuiltinModule("node:https") : process.getBuiltinModule("node:http");
-    const trust = settings.ca === null ? {} : { ca: settings.ca };
-    this.#agent = new this.#http.Agent({ keepAlive: true, ...trust });
+    this.#http = new RegistryHttp(settings);
   }
 
   close(): void {
     this.#abort.abort();
-    this.#agent.destroy();
+    this.#http.close();
   }
 
   async withReferences(request: SchemaRequest): Promise<RegisteredSchema> {
@@ -95,58 +86,22 @@ class Download {
    * @param fallback  Is requested if `path` is not found.
    */
   async #get(path: string, what: string, fallback?: string): Promise<SchemaResponse> {
-    let body: unknown;
-    try {
-      const response = await this.#request(path);
-      if (response.statusCode === 404 && fallback !== undefined) return await this.#get(fallback, what);
-      if (response.statusCode !== 200) throw statusError(response.statusCode ?? 0, what);
-      body = parseJson(await this.#body(response));
-    } catch (cause) {
-      if (isTidemarkError(cause)) throw cause;
-      const code = isObject(cause) && typeof cause["code"] === "string" ? cause["code"] : "connection failed";
-      const problem = /CERT|SIGNATURE|TLS|SSL|EPROTO/.test(code)
-        ? "TLS to the registry failed"
-        : "the registry is unreachable";
-      throw new TidemarkError("PEER_UNREACHABLE", `${problem} (${code})`, { cause });
+    const onBytes = (sizeBytes: number): void => this.#count(sizeBytes);
+    const response = await this.#http.send({ method: "GET", path, onBytes, signal: this.#abort.signal });
+    const { status } = response;
+    if (status === 404 && fallback !== undefined) return await this.#get(fallback, what);
+    if (status !== 200) {
+      const problem = status === 404 ? `the registry does not have ${what}` : statusProblem(status);
+      throw new TidemarkError("REFUSED", `${problem} (HTTP ${status})`);
     }
+    const body = parseJson(response.text);
     if (!isSchemaResponse(body)) throw malformed("the registry's response is not a schema; check the registry's URL");
     return body as SchemaResponse;
   }
 
-  #request(path: string): Promise<IncomingMessage> {
-    const { authorization } = this.#settings;
-    const options = {
-      path: `${this.#url.pathname.replace(/\/$/, "")}${path}`,
-      agent: this.#agent,
-      signal: this.#abort.signal,
-      headers: {
-        accept: "application/vnd.schemaregistry.v1+json, application/json",
-        "user-agent": "tidemark",
-        ...(authorization === null ? {} : { authorization }),
-      },
-    };
-    return new Promise((resolve, reject) => void this.#http.get(this.#url, options, resolve).on("error", reject));
+  #count(sizeBytes: number): void {
+    this.#receivedBytes += sizeBytes;
+    if (this.#receivedBytes <= SCHEMA_BYTES_MAX) return;
+    throw malformed(`it is larger than ${SCHEMA_BYTES_MAX / MEBIBYTE} MiB, including its references`);
   }
-
-  async #body(response: IncomingMessage): Promise<string> {
-    const chunks: Buffer[] = [];
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      this.#receivedBytes += chunk.length;
-      if (this.#receivedBytes > SCHEMA_BYTES_MAX) {
-        throw malformed(`it is larger than ${SCHEMA_BYTES_MAX / MEBIBYTE} MiB, including its references`);
-      }
-      chunks.push(chunk);
-    }
-    return Buffer.concat(chunks).toString();
-  }
-}
-
-/** The body is not quoted: a proxy's error page may repeat the request's headers. */
-function statusError(status: number, what: string): TidemarkError {
-  let problem = "the registry responded with an error";
-  if (status === 404) problem = `the registry does not have ${what}`;
-  else if (status === 401) problem = "the registry requires valid credentials";
-  else if (status === 403) problem = "the registry denied access";
-  else if (status >= 300 && status < 400) problem = "the registry responded with a redirect, which is not followed";
-  return new TidemarkError("REFUSED", `${problem} (HTTP ${status})`);
 }

@@ -444,6 +444,7 @@ const cli: readonly Layer[] = [
     hint: "without a cluster, an object store is read by the code that reads it in a broker",
   },
   { path: "cli/groups", may: commands, hint: commandHint },
+  { path: "cli/schemas", may: commands, hint: commandHint },
   { path: "cli/set-aside", may: commands, hint: commandHint },
   { path: "cli/transactions", may: commands, hint: commandHint },
   { path: "cli/access", may: commands, hint: commandHint },

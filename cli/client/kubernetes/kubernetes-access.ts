@@ -19,7 +19,7 @@ import { ForwardedBrokers } from "./forwarded-brokers.ts";
 import { forwarded, trustAt } from "./listener-trust.ts";
 import { type Kubeconfig, type KubeconfigOptions, readKubeconfig } from "./kubeconfig.ts";
 
-interface AccessOptions extends KubeconfigOptions {
+export interface AccessOptions extends KubeconfigOptions {
   /** How clients connect; null: as the Cluster demands it. */
   readonly security: ClientSecurity | null;
 }
@@ -33,14 +33,8 @@ const REACHED_MS_MAX = 2000;
  * @param cluster  NAMESPACE/NAME; a NAME alone is in the context's namespace.
  * @throws TidemarkError BAD_INPUT, REFUSED, PEER_UNREACHABLE, each with what is missing.
  */
-export async function kubernetesAccess(cluster: string, options: AccessOptions): Promise<BrokerAccess> {
-  const kubeconfig = readKubeconfig(options, process.env);
-  const place = placeOf(cluster, kubeconfig.namespace);
-  const client = await clientOf(kubeconfig.config, kubeconfig.context);
-  const ask = (path: string): Promise<ApiAnswer> =>
-    client.request({ method: "GET", path, timeoutMs: RESPONSE_TIMEOUT_MS });
-  try {
-    const resource = securedCluster(await clusterAt(kubeconfig, place, ask));
+export function kubernetesAccess(cluster: string, options: AccessOptions): Promise<BrokerAccess> {
+  return withCluster(cluster, options, async ({ kubeconfig, place, resource, ask }) => {
     const outside = await reachedFromHere(resource);
     const listener = outside?.listener ?? insideListener(resource);
     const security = options.security ?? {
@@ -52,6 +46,31 @@ export async function kubernetesAccess(cluster: string, options: AccessOptions):
     }
     const { brokers } = outside;
     return { brokers, name: brokers.join(","), dial: directDial, security, close: () => {} };
+  });
+}
+
+interface FoundCluster {
+  readonly kubeconfig: Kubeconfig;
+  readonly place: ObjectName;
+  /** With the defaults of its security level. */
+  readonly resource: ClusterResource;
+  /** Reads a path of the API server. */
+  readonly ask: (path: string) => Promise<ApiAnswer>;
+}
+
+/** Reads the Cluster, and keeps the connection to the API server open while `use` runs. */
+export async function withCluster<T>(
+  cluster: string,
+  options: KubeconfigOptions,
+  use: (found: FoundCluster) => Promise<T>,
+): Promise<T> {
+  const kubeconfig = readKubeconfig(options, process.env);
+  const place = placeOf(cluster, kubeconfig.namespace);
+  const client = await clientOf(kubeconfig.config, kubeconfig.context);
+  const ask = (path: string): Promise<ApiAnswer> =>
+    client.request({ method: "GET", path, timeoutMs: RESPONSE_TIMEOUT_MS });
+  try {
+    return await use({ kubeconfig, place, resource: securedCluster(await clusterAt(kubeconfig, place, ask)), ask });
   } finally {
     client.close();
   }

@@ -14,7 +14,7 @@ import type { ClientSecurity } from "../../../client/security.ts";
  * @throws TidemarkError REFUSED
  */
 export async function trustAt(
-  { tls }: Listener,
+  { tls }: Partial<Pick<Listener, "tls" | "port">>,
   { namespace, name }: ObjectName,
   ask: (path: string) => Promise<ApiAnswer>,
 ): Promise<Pick<ClientSecurity, "tls">> {

@@ -1,0 +1,25 @@
+import type { RegistryEndpoint } from "../../client/schemas/registry/registry-http.ts";
+import type { RegistryLocation } from "../../client/schemas/registry/registry-session.ts";
+import type { ClientSecurity } from "../../client/security.ts";
+
+export interface RegistryAccess extends RegistryLocation {
+  /** Why the registry was unreachable, if more is known than the socket's error. */
+  fault(): string | null;
+  close(): void;
+}
+
+export const directAccess = (location: RegistryLocation): RegistryAccess => ({
+  ...location,
+  fault: () => null,
+  close() {},
+});
+
+/** The built-in registry accepts the credentials and the certificates of Kafka clients. */
+export function endpointOf(url: string, { sasl, tls }: ClientSecurity = {}): RegistryEndpoint {
+  if (sasl === undefined) return { url, authorization: null, ca: null, tls };
+  const authorization =
+    sasl.mechanism === "OAUTHBEARER" ? `Bearer ${sasl.token()}` : basic(`${sasl.username}:${sasl.password}`);
+  return { url, authorization, ca: null, tls };
+}
+
+export const basic = (credentials: string): string => `Basic ${Buffer.from(credentials).toString("base64")}`;
