@@ -1,5 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
-import { type Check, isObject, list, nullable, object, optional, text, whole } from "#base/shape.ts";
+import { type Check, flag, isObject, list, nullable, object, optional, text, whole } from "#base/shape.ts";
 import { type JsonObject, RegistryErrorCode, type SchemaReference, type VersionSelector } from "#contract/registry.ts";
 import type { HttpRequest } from "./registry-http.ts";
 import { isRejection, type RegistrySession } from "./registry-session.ts";
@@ -31,6 +31,11 @@ export interface Verdict {
   readonly messages: readonly string[];
 }
 
+interface VerdictBody {
+  readonly is_compatible: boolean;
+  readonly messages?: readonly string[] | null;
+}
+
 const anything: Check = () => true;
 const maybe = (check: Check): Check => optional(nullable(check));
 const schemaFields = {
@@ -41,7 +46,7 @@ const schemaFields = {
 };
 const isSchema = object(schemaFields);
 const isVersion = object({ ...schemaFields, id: whole(0), version: whole(0) });
-const isVerdict = object({ is_compatible: (value) => typeof value === "boolean", messages: maybe(list(text)) });
+const isVerdict = object({ is_compatible: flag, messages: maybe(list(text)) });
 
 /** Registries omit the fields that have their default, or send null. */
 function schemaOf({ schema, schemaType, references, guid, metadata, ruleSet }: Schema): Schema {
@@ -163,14 +168,14 @@ export class RegistryApi {
 
   /** Compares with the versions that the subject's level selects. Every schema is compatible with a new subject. */
   async check(subject: string, body: Schema): Promise<Verdict> {
-    const path = `/compatibility${subjectPath(subject)}/versions?verbose=true`;
-    type Body = { is_compatible: boolean; messages?: string[] | null };
-    const verdict = await unless(
-      [subjectNotFound],
-      this.#session.request<Body>({ method: "POST", path, body }, isVerdict),
-    );
-    const messages = (verdict?.messages ?? []).map((message) => this.#session.quoted(message));
-    return { isCompatible: verdict?.is_compatible ?? true, messages };
+    const ask = (verbose: boolean): Promise<VerdictBody | null> => {
+      const path = `/compatibility${subjectPath(subject)}/versions?verbose=${verbose}`;
+      return unless([subjectNotFound], this.#session.request({ method: "POST", path, body }, isVerdict));
+    };
+    // With `verbose`, a registry reports an invalid schema as incompatible instead of rejecting it.
+    if ((await ask(false))?.is_compatible !== false) return { isCompatible: true, messages: [] };
+    const messages = (await ask(true))?.messages ?? [];
+    return { isCompatible: false, messages: messages.map((message) => this.#session.quoted(message)) };
   }
 
   /** A `version` of null deletes the subject. There is no "latest": a retry would delete a second version. */

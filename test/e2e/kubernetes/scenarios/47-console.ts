@@ -12,7 +12,7 @@ import type { Context } from "../context.ts";
 import { GROUP, type Kube, VERSION } from "../kube.ts";
 import { isIngressAllowed } from "../network-policy.ts";
 
-export const name = "a console is added to a secured Cluster, applies each user's ACLs, and is removed";
+export const name = "a secured Cluster serves schemas; a console is added, applies each user's ACLs, and is removed";
 
 const NAMESPACE = "with-console";
 const CLUSTER = { namespace: NAMESPACE, name: "shop" };
@@ -30,10 +30,19 @@ const resource = (kind: string, name: string, spec: object): object => ({
 
 const kubectl = (kube: Kube, ...args: string[]): Promise<string> => kube.kubectl(["--namespace", NAMESPACE, ...args]);
 
-function usersOf({ kubeconfigFile }: Kube): Promise<string> {
+function tidemark({ kubeconfigFile }: Kube, ...args: string[]): Promise<string> {
   const command = path.join(import.meta.dirname, "../../../../cli/main.ts");
   const cluster = ["--cluster", `${NAMESPACE}/${CLUSTER.name}`, "--kubeconfig", kubeconfigFile];
-  return runToEnd(process.execPath, [command, "users", "list", ...cluster]);
+  return runToEnd(process.execPath, [command, ...args, ...cluster]);
+}
+
+const usersOf = (kube: Kube): Promise<string> => tidemark(kube, "users", "list");
+
+/** The command finds the registry's port, its CA and the admin user's password by itself. */
+async function checkSchemaRegistry(kube: Kube): Promise<void> {
+  const file = path.join(import.meta.dirname, "../../../../examples/order.avsc");
+  assert.match(await tidemark(kube, "schemas", "register", "orders-value", file), /orders-value version 1, id 1/);
+  assert.match(await tidemark(kube, "schemas", "list"), /^orders-value\s+1\s+1\s+AVRO$/m);
 }
 
 async function secretText(kube: Kube, secret: string, key: string): Promise<string> {
@@ -88,8 +97,9 @@ class Browser {
 async function createCluster(kube: Kube): Promise<void> {
   await kube.makeNamespace(NAMESPACE);
   const clusterRef = { name: CLUSTER.name };
+  const http = { schemaRegistry: {}, records: false };
   await kube.apply(
-    resource("Cluster", CLUSTER.name, { replicas: 1, storage: { ephemeral: true }, security: "Secure" }),
+    resource("Cluster", CLUSTER.name, { replicas: 1, storage: { ephemeral: true }, security: "Secure", http }),
     resource("Topic", "orders", { clusterRef }),
     resource("Topic", "salaries", { clusterRef }),
     resource("User", "alice", { clusterRef, access: [{ topics: ["orders"], allow: ["Read"] }] }),
@@ -162,6 +172,7 @@ export async function run(context: Context): Promise<string> {
   await kube.condition("Cluster", CLUSTER, { type: "Secured" });
   await checkSessions(kube);
   await checkPod(kube);
+  await checkSchemaRegistry(kube);
   assert.match(await usersOf(kube), /system:console/);
   await setConsole(null);
   const isGone = async (): Promise<boolean> => {
