@@ -44,12 +44,22 @@ export class LinearPattern {
     return this.#compiled.matcher(text).matches();
   }
 
+  /** Whether a part of the text matches. */
+  occursIn(text: string): boolean {
+    return this.#compiled.matcher(text).find();
+  }
+
+  /** The most work that one comparison with this text takes, in steps times characters. */
+  workFor(text: string): number {
+    return this.#compiled.programSize() * text.length;
+  }
+
   /** The texts that match, while the process does other work in between. Null when one is too long for this pattern. */
   async among(texts: readonly string[], clock: Clock): Promise<string[] | null> {
     const found: string[] = [];
     let sliceWork = SLICE_WORK;
     for (const text of texts) {
-      const work = this.#compiled.programSize() * text.length;
+      const work = this.workFor(text);
       if (work > COMPARISON_WORK_MAX) return null;
       sliceWork += work;
       if (sliceWork > SLICE_WORK) {

@@ -1,0 +1,26 @@
+import { type JsonValue, normalizedJson, parseJsonText, printJson } from "../json-text.ts";
+import type { SchemaLanguage } from "../schema-language.ts";
+import { Comparison } from "./comparison.ts";
+import { Documents } from "./documents.ts";
+import { link } from "./linker.ts";
+import { incompatibilityOf } from "./rule-context.ts";
+import type { Subschema } from "./subschema.ts";
+
+export interface JsonSchema {
+  readonly json: JsonValue;
+  readonly root: Subschema;
+}
+
+/** JSON Schema, drafts 4 to 2020-12. */
+export const jsonSchema: SchemaLanguage<JsonSchema> = {
+  parse({ text, references }) {
+    const documents = new Documents();
+    const root = documents.add("", parseJsonText(text));
+    for (const reference of references) documents.add(reference.name, parseJsonText(reference.text));
+    return { json: root.json, root: link(documents, root) };
+  },
+  canonical: ({ json }) => ({ text: printJson(json), normalized: normalizedJson(json), form: "text", formOnly: "" }),
+  print: ({ json }) => printJson(json),
+  incompatibilities: ({ reader, writer, changed }) =>
+    new Comparison().compare(reader.root, [writer.root]).map((finding) => incompatibilityOf(finding, changed)),
+};
