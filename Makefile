@@ -355,6 +355,10 @@ bench-tiering: setup ## Measure tiered storage in half an hour (ARGS="cold memor
 bench-backup: setup ## Measure backup and restore in 20 minutes (ARGS="loss commit" selects parts; --help lists sizes)
 	@$(NODE) bench/main.ts backup $(ARGS)
 
+.PHONY: bench-schemas
+bench-schemas: setup ## Measure the schema registry in ten minutes, beside Apicurio (ARGS="off lookups failover" selects parts)
+	@$(NODE) bench/main.ts schemas $(ARGS)
+
 .PHONY: bench-console
 bench-console: setup ## Measure the web console in four minutes (ARGS="search idle" selects parts; --smoke tests the run)
 	@$(NODE) bench/main.ts console $(ARGS)

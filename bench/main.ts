@@ -60,6 +60,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   },
   tiering: { program: "bench/tiering/main.ts", summary: "Measure tiered storage" },
   backup: { program: "bench/backup/main.ts", summary: "Measure backup and restore" },
+  schemas: { program: "bench/schemas/main.ts", summary: "Measure the schema registry" },
   console: {
     program: "bench/console/main.ts",
     summary: "Measure the web console",

@@ -8,7 +8,7 @@ import { STORE_ENV } from "../systems/s3-server.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { DIRECTORY } from "./bench.ts";
 
-/* The command line of the benchmarks that use an object store. */
+/* The command line of the benchmarks that consist of parts. */
 
 export type Parts<Sizes> = Record<string, (sizes: Sizes) => Promise<void>>;
 
