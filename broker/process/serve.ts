@@ -21,6 +21,7 @@ import type { Certificates } from "#adapters/tls/credentials.ts";
 import { type ClientCertificates, clientCertificateOf, type HandshakeOptions } from "#adapters/tls/handshakes.ts";
 import { ProcessTls } from "#adapters/tls/process-tls.ts";
 import { ThreadCompactor } from "#adapters/thread-compactor.ts";
+import { ThreadSchemaWorker } from "#adapters/thread-schema-worker.ts";
 import { assert } from "#base/assert.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
@@ -43,6 +44,7 @@ import type { CommonOptions } from "./options.ts";
 const API_GRACE_MS = 5000;
 
 const COMPACTION_THREAD = new URL("../compaction-thread.ts", import.meta.url);
+const SCHEMA_THREAD = new URL("../schema-thread.ts", import.meta.url);
 
 export const die: Die = dieAs("broker");
 
@@ -80,15 +82,18 @@ export interface ServePorts {
   readonly certificates: Certificates | null;
 }
 
-/** The dependencies of the broker's background work: compaction, garbage collection, tiering and restore. */
+/** The dependencies of the broker's background work: compaction, schemas, garbage collection, tiering and restore. */
 const backgroundPorts = async (
   options: ServeOptions,
-): Promise<Pick<BrokerPorts, "newCompactor" | "relieveMemory" | "eventLoopBusyMs" | "objectStore" | "restore">> => ({
+): Promise<
+  Pick<BrokerPorts, "newCompactor" | "schemaWorker" | "relieveMemory" | "eventLoopBusyMs" | "objectStore" | "restore">
+> => ({
   ...(options.objectStore === null ? {} : { objectStore: await openObjectStore(options.objectStore) }),
   ...(options.restore === null
     ? {}
     : { restore: { store: await openObjectStore(options.restore.source), target: options.restore.target } }),
   newCompactor: () => new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
+  schemaWorker: new ThreadSchemaWorker(SCHEMA_THREAD),
   relieveMemory: collectUnderPressure(),
   eventLoopBusyMs,
 });

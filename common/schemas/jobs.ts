@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { isTidemarkError } from "../base/errors.ts";
 import type { FingerprintedSchema, SchemaJob, SchemaJobResult, SchemaWorker, TypedSource } from "./job-types.ts";
 import { languages } from "./languages.ts";
-import { checkSize, reject } from "./limits.ts";
+import { checkSize } from "./limits.ts";
 import type { Incompatibility, SchemaLanguage } from "./schema-language.ts";
 
 const MESSAGES_MAX = 20;
@@ -27,7 +27,7 @@ const invalid = ({ type }: TypedSource, problem: string): string => `Invalid ${t
 
 function valueOf(job: SchemaJob): FingerprintedSchema | string | string[] {
   const { type } = job.schema;
-  const language = languages[type] ?? reject("this type is not supported");
+  const language = languages[type];
   checkSize(job.schema);
   const parsed = language.parse(job.schema);
   if (job.kind === "print") return language.print(parsed, job.form);

@@ -4,7 +4,7 @@ import { jsonSchema } from "./json/language.ts";
 import { protobuf } from "./protobuf/language.ts";
 import type { SchemaLanguage } from "./schema-language.ts";
 
-export const languages: Partial<Record<SchemaType, SchemaLanguage<unknown>>> = {
+export const languages: Readonly<Record<SchemaType, SchemaLanguage<unknown>>> = {
   AVRO: avro,
   JSON: jsonSchema,
   PROTOBUF: protobuf,
