@@ -221,6 +221,10 @@ conformance-backup: setup ## Destroy and restore a cluster under an exactly-once
 client-config-check: setup ## Check our properties files against Kafka's own classes (needs Java and Maven)
 	@$(NODE) test/conformance/client-config/main.ts
 
+.PHONY: avro-check
+avro-check: setup ## Compare Avro texts and verdicts with Apache Avro's library (PAIRS=10000; needs Java and Maven)
+	@$(NODE) test/avro-java/main.ts $(GIVEN_SEED) $(if $(PAIRS),--pairs $(PAIRS))
+
 .PHONY: dump-check
 dump-check: setup ## Run Apache Kafka's DumpLogSegments on files that our brokers wrote (needs Java and Maven)
 	@$(NODE) test/dump-log-segments.ts

@@ -24,7 +24,8 @@ describe("printing", () => {
     ];
     const { text, normalized } = canonical(lines.join("\r\n"));
     expect(text).toBe(
-      '{"type":"record","name":"R","namespace":"a","fields":[{"name":"n","type":"long","default":9223372036854775807},' +
+      '{"type":"record","name":"R","namespace":"a","fields":[' +
+        '{"name":"n","type":"long","default":9223372036854775807},' +
         '{"name":"d","type":"double","default":1.0E-4},{"name":"r","type":["null","R"]}],"x":1000.0,"aliases":["Old"]}',
     );
     expect(canonical(text)).toMatchObject({ text, normalized });
@@ -60,6 +61,7 @@ describe("validation", () => {
     [withField("R", { default: {} }), "is not a value of its type R"],
     [withField("int", { aliases: "g" }), "the aliases of R.f must be a list of strings"],
     [withField("int", { order: "up" }), "the order of R.f must be"],
+    [withField(record("a.Inner", field("outer", "R"))), "the type R needs a namespace"],
     [{ type: { type: "int" } }, "must be a string"],
   ])("%j can be parsed, but is not valid", (schema, message) => {
     expect(avro.violation!(parsed(schema))).toContain(message);

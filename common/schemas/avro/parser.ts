@@ -5,7 +5,6 @@ import {
   type AvroSchema,
   type AvroType,
   type CollectionType,
-  excerpt,
   fullNameOf,
   isNamed,
   isPrimitiveName,
@@ -27,6 +26,14 @@ interface Scope {
   readonly depth: number;
 }
 
+/** The use of a name. */
+interface Use {
+  readonly name: string;
+  readonly namespace: string;
+  /** Apache Avro finds a type without a namespace from inside a namespace only after the type's definition. */
+  readonly mustMatchNamespace: boolean;
+}
+
 /**
  * Accepts every schema whose binary encoding is clear; validation.ts has Avro's other rules.
  * @param duplicates  If a name is defined twice, `merge` uses the first definition everywhere, counting from the
@@ -34,31 +41,28 @@ interface Scope {
  */
 export function parseAvro(text: string, references: readonly string[], duplicates: "merge" | "keep"): AvroSchema {
   const parser = new Parser();
-  const early = duplicates === "keep" ? parser.own(text) : null;
+  const early = duplicates === "keep" ? parser.document(text, "own") : null;
   const start = parser.definitions.length;
-  for (const reference of references) parser.document(reference);
+  for (const reference of references) parser.document(reference, "referenced");
   const referenced = new Set(parser.definitions.slice(start).map(({ name }) => name));
-  const { type, flaw } = early ?? parser.own(text);
-  const { named, definitions } = parser;
-  return { type: parser.link(type, duplicates), named, definitions, referenced, flaw };
+  const type = parser.link(early ?? parser.document(text, "own"), duplicates);
+  const { named, definitions, flaw } = parser;
+  return { type, named, definitions, referenced, flaw };
 }
 
 class Parser {
   readonly named = new Map<string, NamedType>();
   readonly definitions: NamedType[] = [];
   /** Each use of a name is a placeholder until `link`, so that the order of definitions does not matter. */
-  readonly #placeholders = new Map<AvroType, { readonly name: string; readonly namespace: string }>();
+  readonly #placeholders = new Map<AvroType, Use>();
   readonly #parents: (AvroField | CollectionType | UnionType)[] = [];
-  #flaw: string | null = null;
+  #isOwnText = false;
+  flaw: string | null = null;
 
-  document(text: string): AvroType {
+  document(text: string, role: "own" | "referenced"): AvroType {
+    this.#isOwnText = role === "own";
     const json = parseJsonText(text, { allowsComments: true, levelsPerDepth: JSON_LEVELS_PER_DEPTH });
     return this.#type(json, { namespace: "", depth: 0 });
-  }
-
-  own(text: string): Pick<AvroSchema, "type" | "flaw"> {
-    this.#flaw = null;
-    return { type: this.document(text), flaw: this.#flaw };
   }
 
   link(root: AvroType, duplicates: "merge" | "keep"): AvroType {
@@ -66,7 +70,10 @@ class Parser {
       const use = this.#placeholders.get(type);
       if (use === undefined) return duplicates === "merge" && isNamed(type) ? this.named.get(type.name)! : type;
       const name = checkedName(fullNameOf(use.name, use));
-      return this.named.get(name) ?? this.named.get(use.name) ?? reject(`the type ${name} is not defined`);
+      const target = this.named.get(name) ?? this.named.get(use.name) ?? reject(`the type ${name} is not defined`);
+      if (use.mustMatchNamespace && target.name !== name)
+        this.flaw ??= `the type ${target.name} needs a namespace, because it is used inside one`;
+      return target;
     };
     for (const parent of this.#parents) {
       if ("branches" in parent) parent.branches = parent.branches.map(linked);
@@ -74,6 +81,10 @@ class Parser {
       else parent.type = linked(parent.type);
     }
     return linked(root);
+  }
+
+  #tolerate(flaw: string): void {
+    if (this.#isOwnText) this.flaw ??= flaw;
   }
 
   #type(json: JsonValue | undefined, { namespace, depth }: Scope): AvroType {
@@ -88,7 +99,7 @@ class Parser {
     if (!isJsonObject(json)) return reject("a type is missing");
     const kind = json.get("type");
     if (typeof kind !== "string") {
-      this.#flaw ??= 'the "type" of a schema object must be a string; remove the enclosing object';
+      this.#tolerate('the "type" of a schema object must be a string; remove the enclosing object');
       return this.#type(kind, inner);
     }
     if (kind === "array" || kind === "map") {
@@ -105,7 +116,9 @@ class Parser {
   #use(name: string, json: JsonObject, { namespace }: Scope): AvroType {
     if (isPrimitiveName(name)) return { kind: name, properties: propertiesOf(json, TYPE_KEYS) };
     const placeholder: AvroType = { kind: "null", properties: NO_PROPERTIES };
-    this.#placeholders.set(placeholder, { name, namespace });
+    if (name.startsWith(".")) this.#tolerate(`the type name ${checkedName(name)} must not start with a dot`);
+    const mustMatchNamespace = this.#isOwnText && !this.named.has(name);
+    this.#placeholders.set(placeholder, { name, namespace, mustMatchNamespace });
     return placeholder;
   }
 
@@ -145,7 +158,7 @@ class Parser {
   #size(size: JsonValue | undefined, name: string): number {
     if (!(size instanceof JsonNumber && Number.isSafeInteger(size.value) && size.value >= 0))
       reject(`the fixed type ${name} has no size`);
-    if (!size.isIntegerLiteral) this.#flaw ??= `the size of ${name} must be written as an integer`;
+    if (!size.isIntegerLiteral) this.#tolerate(`the size of ${name} must be written as an integer`);
     return size.value;
   }
 
@@ -171,7 +184,7 @@ class Parser {
   #aliases(json: JsonObject, owner: string, expand: (alias: string) => string): ReadonlySet<string> {
     const aliases = json.get("aliases");
     if (isTextList(aliases)) return new Set(aliases.map(expand));
-    if (aliases !== undefined) this.#flaw ??= `the aliases of ${excerpt(owner)} must be a list of strings`;
+    if (aliases !== undefined) this.#tolerate(`the aliases of ${owner} must be a list of strings`);
     return NO_ALIASES;
   }
 }
