@@ -13,17 +13,23 @@ import {
 
 /** A broker looks for the registry's leader for 10 s before it responds. */
 const CLIENT_OPTIONS = { requestTimeoutMs: 15_000, retries: 3, retryDelayMs: 100 };
+const CONTEXT_CACHE_MS = 10_000;
 
 /** Brokers advertise the API only while the registry is on. The client must have connected. */
 export const hasBuiltInRegistry = (kafka: KafkaClient): boolean => kafka.isAdvertised(describeSchemas);
 
+/** The registry's messages are sentences. */
+const asClause = (message: string): string => message.charAt(0).toLowerCase() + message.slice(1).replace(/\.$/, "");
+
 /** The error is retriable if the registry could not decide. */
-export const registryError = ({ status, message }: RegistryFailure): TidemarkError =>
-  new TidemarkError(status >= 500 ? "PEER_UNREACHABLE" : "REFUSED", message);
+const registryError = ({ status, message }: RegistryFailure): TidemarkError =>
+  new TidemarkError(status >= 500 ? "PEER_UNREACHABLE" : "REFUSED", asClause(message));
 
 /** Reads the cluster's own schema registry with the credentials, and therefore the ACLs, of a Kafka client. */
 export class BuiltInRegistry {
   readonly #kafka: KafkaClient;
+  /** The results of `withContext`. Listing takes the leader longer than an id, and binary data can have many ids. */
+  #contexts = { subjects: new Map<string, string>(), untilMs: 0 };
 
   /** Opens its own connections, so that a request that waits for the registry's leader delays no fetch. */
   constructor(kafka: KafkaClient) {
@@ -58,8 +64,9 @@ export class BuiltInRegistry {
   }
 
   /** @throws TidemarkError, which is retriable unless the registry has decided. */
-  async load({ id, subject }: SchemaRequest): Promise<RegisteredSchema> {
+  async load({ id, subject: name }: SchemaRequest): Promise<RegisteredSchema> {
     try {
+      const subject = typeof id === "string" ? name : await this.withContext(name);
       const root = await this.#body<SchemaBody>(
         typeof id === "string" ? { operation: "getByGuid", guid: id } : { operation: "getById", id, subject },
       );
@@ -70,12 +77,29 @@ export class BuiltInRegistry {
       const schema = await withReferences({ ...root, subject: subjects[0] ?? null }, (reference) =>
         this.#body({ operation: "getVersion", subject: reference.subject, version: reference.version, deleted: true }),
       );
-      const isOfAnother = (one: string): boolean => topicOfSubject(one) !== null && withoutContext(one) !== subject;
+      const isOfAnother = (one: string): boolean => topicOfSubject(one) !== null && withoutContext(one) !== name;
       return { ...schema, isForeign: subjects.length > 0 && subjects.every(isOfAnother) };
     } catch (cause) {
       if (!isTidemarkError(cause)) throw cause;
       throw new TidemarkError(cause.code, `cannot load schema ${id}: ${cause.message}`, { cause });
     }
+  }
+
+  /** A record does not name the context of its id. If only one context has the subject, the id is taken from there. */
+  async withContext(subject: string): Promise<string> {
+    const nowMs = performance.now();
+    if (nowMs > this.#contexts.untilMs) this.#contexts = { subjects: new Map(), untilMs: nowMs + CONTEXT_CACHE_MS };
+    const { subjects } = this.#contexts;
+    const cached = subjects.get(subject);
+    if (cached !== undefined) return cached;
+    const listed = await this.#body<string[]>({
+      operation: "listSubjects",
+      subjectPrefix: `:*:${subject}`,
+      deleted: true,
+    });
+    const found = listed.filter((one) => withoutContext(one) === subject);
+    subjects.set(subject, found.length === 1 ? found[0]! : subject);
+    return subjects.get(subject)!;
   }
 
   async #body<Body>(request: RegistryRequest): Promise<Body> {

@@ -85,10 +85,11 @@ async function find(input: InputOf<"schemas.find">, context: RequestContext): Pr
   if (GUID.test(input.id)) {
     return { ...viewOf(await ask(context, { operation: "getByGuid", guid: input.id }), ""), versions: [] };
   }
-  const [id, subject] = [Number(input.id), input.subject || undefined];
+  const id = Number(input.id);
   if (!/^[1-9]\d*$/.test(input.id) || id > maxSchemaId) {
     throw new ProblemError({ kind: "invalid", message: "a schema id must be a positive 32-bit number or a GUID" });
   }
+  const subject = await context.viewer.instance(viewerRegistry).registry.withContext(input.subject);
   const body = await ask<SchemaBody>(context, { operation: "getById", id, subject });
   const versions = await ask<SubjectVersion[]>(context, { operation: "listVersionsOfId", id, subject, deleted: true });
   return { ...viewOf(body, versions[0]?.subject ?? ""), versions };
