@@ -18,7 +18,8 @@ const LINE_FORMS = {
 const comparedText = ({ text, references }: VersionView): string =>
   [
     ...references.map(({ name, subject, version }) => `Reference ${name}: ${subject}, version ${version}`),
-    prettySchema(text),
+    // A field that is appended would also change the comma of the line before it.
+    prettySchema(text).replace(/,$/gm, ""),
   ].join("\n");
 
 function Line({ line: { kind, text } }: { line: DiffLine }): VNode {

@@ -56,12 +56,35 @@ function ChangesSection({ subject, shown }: { subject: Subject; shown: VersionVi
   );
 }
 
+/** @param props.subject  Null if the viewer may not read the other versions. */
+function Version({ name, version, subject }: { name: string; version: number; subject: Subject | null }): VNode {
+  return (
+    <Loaded from={useCall("schemas.version", { subject: name, version })}>
+      {(shown) => (
+        <>
+          <Facts
+            facts={[
+              ...(subject === null ? [["Version", version] as const] : []),
+              ["Schema id", shown.id],
+              ["Type", shown.format],
+              ["References", <VersionLinks key="references" versions={shown.references} />],
+            ]}
+          />
+          {subject !== null && <ChangesSection subject={subject} shown={shown} />}
+          <Section title="Schema">
+            <SchemaText schema={shown} />
+          </Section>
+        </>
+      )}
+    </Loaded>
+  );
+}
+
 function Versions({ name, subject }: { name: string; subject: Subject }): VNode {
   const { versions, deletedVersions, level, topic } = subject;
   const deleted = new Set(deletedVersions);
   const live = versions.filter((one) => !deleted.has(one));
   const version = versionIn("version") ?? live.at(-1) ?? versions.at(-1) ?? 1;
-  const shown = useCall("schemas.version", { subject: name, version });
   const topicFacts =
     topic === null || topicNamed(topic) === undefined
       ? []
@@ -77,32 +100,22 @@ function Versions({ name, subject }: { name: string; subject: Subject }): VNode 
           onChange={(to) => setParameters({ version: to, from: null }, { isStep: true })}
         />
       </div>
-      <Loaded from={shown}>
-        {(data) => (
-          <>
-            <Facts
-              facts={[
-                ["Schema id", data.id],
-                ["Type", data.format],
-                ["References", <VersionLinks key="references" versions={data.references} />],
-              ]}
-            />
-            <ChangesSection subject={subject} shown={data} />
-            <Section title="Schema">
-              <SchemaText schema={data} />
-            </Section>
-          </>
-        )}
-      </Loaded>
+      <Version name={name} version={version} subject={subject} />
     </>
   );
 }
 
 export function SubjectPage({ name }: { name: string }): VNode {
   const subject = useCall("schemas.subject", { subject: name }, { refreshMs: REFRESH_MS });
+  // A reference grants access to one version, but not to its subject.
+  const referenced = subject.problem?.kind === "denied" ? versionIn("version") : null;
   return (
     <Page title={name} parent={PARENT}>
-      <Loaded from={subject}>{(data) => <Versions name={name} subject={data} />}</Loaded>
+      {referenced === null ? (
+        <Loaded from={subject}>{(data) => <Versions name={name} subject={data} />}</Loaded>
+      ) : (
+        <Version name={name} version={referenced} subject={null} />
+      )}
     </Page>
   );
 }
