@@ -1,0 +1,142 @@
+import { afterAll, afterEach, beforeAll, expect, test } from "@jest/globals";
+import type { Page } from "playwright-core";
+import { FakeRegistry, withSchemaId } from "../../client/schemas/testing/fake-registry.ts";
+import type { RunningConsole } from "../../console/server/console-server.ts";
+import { expectText, inspect, TestBrowser } from "./browser.ts";
+import { ConsoleSite } from "./harness.ts";
+
+const MARKUP = `<img src=x onerror="alert('x')">`;
+const MONEY = { type: "record", name: "Money", fields: [{ name: "cents", type: "long" }] };
+const FIELDS = [
+  { name: "id", type: "int", doc: MARKUP },
+  { name: "total", type: "Money" },
+];
+const orderSchema = (...fields: object[]) => ({
+  schema: JSON.stringify({ type: "record", name: "Order", fields }),
+  references: [{ name: "Money", subject: "types/money", version: 1 }],
+});
+const ORDER_JSON = '{"id":7,"total":{"cents":21}}';
+/** The big-endian long 2^40, which starts like the schema id 65536. */
+const LONG_KEY = Buffer.from("0000010000000000", "hex");
+
+let site: ConsoleSite;
+let browser: TestBrowser;
+let running: RunningConsole;
+let order: Buffer;
+let orderId: number;
+
+async function register(subject: string, body: object): Promise<number> {
+  const { username, password } = site.credentials("admin");
+  const response = await fetch(
+    `${site.clusterFile().schemaRegistry}/subjects/${encodeURIComponent(subject)}/versions`,
+    {
+      method: "POST",
+      headers: { "content-type": "application/json", authorization: `Basic ${btoa(`${username}:${password}`)}` },
+      body: JSON.stringify(body),
+    },
+  );
+  const text = await response.text();
+  if (!response.ok) throw new Error(text);
+  return (JSON.parse(text) as { id: number }).id;
+}
+
+beforeAll(async () => {
+  const topics = Object.fromEntries(["orders", "other", "copy"].map((name) => [name, { partitions: 1 }]));
+  const reading = (topic: string) => ({ access: [{ topics: [topic], groups: [topic], roles: ["Consumer"] }] });
+  const users = { shop: reading("orders"), stranger: reading("other") };
+  [site, browser] = await Promise.all([
+    ConsoleSite.start({ brokers: 1, topics, users, args: ["--schemas", "--http-port", "0"] }),
+    TestBrowser.launch(),
+  ]);
+  running = await site.loginConsole();
+  await register("types/money", { schema: JSON.stringify(MONEY) });
+  orderId = await register("orders-value", orderSchema(...FIELDS));
+  await register("orders-value", orderSchema(...FIELDS, { name: "note", type: ["null", "string"], default: null }));
+  await Promise.all(Array.from({ length: 50 }, (_, n) => register(`topic-${n}-key`, { schema: '"string"' })));
+  order = withSchemaId(orderId, [14, 42]);
+  for (const topic of ["orders", "other"]) await site.write(topic, [{ key: LONG_KEY, value: order }]);
+});
+afterEach(() => browser.closePages());
+afterAll(() => Promise.all([browser.close(), site.dispose()]));
+
+const open = (user: string, path: string): Promise<Page> =>
+  browser.open(running, { path, user: site.credentials(user) });
+
+test("consume decodes without settings, and its JSON is written back byte for byte", async () => {
+  const { out } = await site.told("consume", "orders", "--json");
+  expect(JSON.parse(out)).toEqual({
+    ...{ topic: "orders", partition: 0, offset: 0, timestampMs: expect.any(Number), headers: {} },
+    key: LONG_KEY.toString(),
+    value: JSON.parse(ORDER_JSON),
+    valueBase64: order.toString("base64"),
+    valueSchema: { id: String(orderId), format: "Avro", name: "Order" },
+  });
+  expect(await site.run(["produce", "copy", "--format", "json", "--data", site.folder], out).exit()).toBe(0);
+  const [text, raw] = await Promise.all([
+    site.told("consume", "orders", "--format", "key-value"),
+    site.told("consume", "copy", "--format", "key-value", "--value-encoding", "utf8"),
+  ]);
+  expect(text).toEqual({ code: 0, out: `${LONG_KEY}\t${ORDER_JSON}\n`, err: "" });
+  expect(raw).toEqual({ code: 0, out: `${LONG_KEY}\t${order}\n`, err: "" });
+});
+
+test("every format is decoded, with ids from the only context that has the topic's subject", async () => {
+  const proto = { schemaType: "PROTOBUF", schema: 'syntax = "proto3"; message Count { int32 n = 1; }' };
+  const subject = ":.staging:staged-value";
+  const records = [
+    { value: withSchemaId(await register(subject, { schema: '"string"' }), "\u0002a") },
+    { value: withSchemaId(await register(":.staging:count", proto), [0, 8, 5]) },
+    { value: withSchemaId(await register(":.staging:any", { schemaType: "JSON", schema: "{}" }), "[ 1 ]") },
+  ];
+  await site.write("staged", records);
+  expect((await site.told("consume", "staged")).out).toBe('"a"\n{"n":5}\n[1]\n');
+});
+
+test("subjects are paged and searched", async () => {
+  const page = await open("admin", "");
+  await page.getByRole("link", { name: "Schemas" }).click();
+  await expectText(page, /^5\d subjects/);
+  await expectText(page.getByRole("row", { name: "orders-value" }), "BACKWARD");
+  await inspect(page, "subjects");
+  await page.getByRole("button", { name: "Next page" }).click();
+  await expectText(page, "types/money");
+  await page.getByLabel("Filter subjects").fill("ORDERS");
+  await page.getByRole("row", { name: "orders-value Avro BACKWARD 2" }).waitFor();
+});
+
+test("a record leads to its schema, and a topic to its subject with the changes between versions", async () => {
+  const page = await open("shop", "topics/orders?record=0:0");
+  await expectText(page, "shown as stored");
+  await page.getByRole("link", { name: `Avro, schema ${orderId}: Order` }).click();
+  await page.getByRole("link", { name: "orders-value, version 1" }).click();
+  await expectText(page, JSON.stringify(MARKUP));
+  await page.getByRole("link", { name: "orders", exact: true }).click();
+  await page.getByRole("link", { name: "orders-value" }).click();
+  await expectText(page, "1 line added, 0 removed");
+  expect(await page.locator("ins").innerText()).toContain('{"name": "note", "type": ["null", "string"]');
+  expect(await page.locator("main img").count()).toBe(0);
+  await inspect(page, "subject");
+  await page.getByRole("link", { name: "types/money, version 1" }).click();
+  await expectText(page, '"cents"');
+});
+
+test("a viewer gets no schema that its ACLs hide, although another viewer has loaded it", async () => {
+  await expectText(await open("admin", "topics/other"), "cents");
+  const page = await open("stranger", "topics/other?record=0:0");
+  await expectText(page, `cannot load schema ${orderId}`);
+  expect(await page.locator("main").innerText()).not.toContain("cents");
+  await page.getByRole("link", { name: "Schemas" }).click();
+  await expectText(page, "No subjects yet");
+  await page.goto(`${running.url}schemas/orders-value`);
+  await expectText(page, "tidemark acls");
+});
+
+test("an external registry takes precedence, and its ids are not linked", async () => {
+  await using registry = await FakeRegistry.start();
+  const schema = JSON.stringify({ type: "fixed", name: "External", size: 2 });
+  registry.route(`/schemas/ids/${orderId}`, (response) => void response.end(JSON.stringify({ schema })));
+  const external = await site.console({ registry: registry.settings });
+  const page = await browser.open(external, { path: "topics/orders?record=0:0" });
+  await expectText(page, `Avro, schema ${orderId}: External`);
+  expect(await page.getByRole("link", { name: "External" }).count()).toBe(0);
+});
