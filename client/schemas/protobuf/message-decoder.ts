@@ -35,7 +35,7 @@ export class MessageDecoder {
     if (single !== null) return this.#json.write(single);
     if (WRAPPERS.has(type.name)) return this.#field(type.fields.get(1)!, fields.get(1) ?? ABSENT, depth);
     if (type.name === VALUE) {
-      const chosen = chosenMembers(type, fields)?.get("kind");
+      const chosen = chosenMembers(type, fields)?.get(0);
       return chosen === undefined ? this.#json.write("null") : this.#field(chosen, fields.get(chosen.number)!, depth);
     }
     this.#json.write("{");
@@ -139,9 +139,9 @@ const hasOwnJsonForm = ({ name }: MessageType): boolean =>
   name === ANY || name === VALUE || WRAPPERS.has(name) || SINGLE_VALUE_JSON.has(name);
 
 /** For each oneof that is set, the member that was encoded last. Null if none is set. */
-function chosenMembers(type: MessageType, fields: WireFields): ReadonlyMap<string, Field> | null {
+function chosenMembers(type: MessageType, fields: WireFields): ReadonlyMap<number, Field> | null {
   const positionOf = (field: Field): number => fields.get(field.number)!.at(-1)!.start;
-  let chosen: Map<string, Field> | null = null;
+  let chosen: Map<number, Field> | null = null;
   for (const number of fields.keys()) {
     const field = type.fields.get(number);
     if (field === undefined || field.oneof === null) continue;

@@ -1,6 +1,6 @@
+import type { EnumDescriptorProto } from "@bufbuild/protobuf/wkt";
 import type { ByteReader } from "../byte-reader.ts";
 import { bytesJson, doubleJson, floatJson } from "../json-values.ts";
-import type { EnumDefinition } from "./proto-file.ts";
 import { FIXED_32, FIXED_64, LENGTH_DELIMITED, VARINT } from "./wire-reader.ts";
 
 export interface ScalarType {
@@ -54,10 +54,10 @@ function readNull(reader: ByteReader): string {
 }
 
 /** A value is written as its first name, or as a number if it has no name. */
-export function enumType({ values }: EnumDefinition): ScalarType {
-  const names = new Map(values.toReversed().map(([number, name]) => [number, JSON.stringify(name)]));
+export function enumType({ value: values }: EnumDescriptorProto): ScalarType {
+  const names = new Map(values.toReversed().map(({ number, name }) => [number, JSON.stringify(name)]));
   const jsonOf = (number: number): string => names.get(number) ?? String(number);
-  return scalar(VARINT, (reader) => jsonOf(int32Of(reader.varint())), jsonOf(values[0]?.[0] ?? 0));
+  return scalar(VARINT, (reader) => jsonOf(int32Of(reader.varint())), jsonOf(values[0]?.number ?? 0));
 }
 
 /** The type for a field that the schema does not describe: an unsigned integer, or bytes. */

@@ -1,18 +1,26 @@
+import * as wkt from "@bufbuild/protobuf/wkt";
 import { checkedName, reject } from "#schemas/limits.ts";
-import { BUILT_IN_FILES } from "./built-in-types.ts";
-import type { Definitions, FieldDefinition, MessageDefinition, ProtoFile } from "./proto-file.ts";
+import { builtInFile, builtInNames } from "#schemas/protobuf/built-in-files.ts";
+import { has, scalarName } from "#schemas/protobuf/descriptors.ts";
 import { enumType, NULL_VALUE, SCALAR_TYPES, type ScalarType } from "./proto-scalars.ts";
-import { parseProtoText } from "./proto-text.ts";
 
 /** Resolving a name takes one lookup for each enclosing scope. These two limits bound the total. */
 const NAME_PARTS_MAX = 32;
 const DEFINITIONS_MAX = 50_000;
+/** These built-in files describe schemas, not data, and change between releases of Protobuf. */
+const META_FILES = /\/(?:api|descriptor|meta|plugin|type|\w+_features)\.proto$/;
 
-export interface Field extends Omit<FieldDefinition, "type"> {
+export interface Field {
+  readonly name: string;
+  readonly number: number;
   /** The quoted name and a colon. */
   readonly key: string;
   /** Null if none of the files defines the type. */
   readonly type: ScalarType | MessageType | null;
+  /** `implicit` is a field without presence: if it is absent, it has its type's default value. */
+  readonly label: "implicit" | "optional" | "repeated";
+  /** The index of the field's oneof in its message. */
+  readonly oneof: number | null;
 }
 
 export interface MessageType {
@@ -29,42 +37,60 @@ export const fullName = (scope: string, { name }: { readonly name: string }): st
 
 let builtIn: ProtoTypes | undefined;
 
-/** The messages and enums of some files, by their full names. */
+/** A message whose fields are linked once all types are known. */
+interface Declared {
+  readonly message: MessageType;
+  readonly fields: readonly wkt.FieldDescriptorProto[];
+  readonly file: wkt.FileDescriptorProto;
+}
+
+/**
+ * The messages and enums of some files, by their full names. Other registries accept files that protoc rejects, so
+ * the files are not validated, and each may use the types of all others.
+ */
 export class ProtoTypes {
   readonly #parent: ProtoTypes | null;
   readonly #types = new Map<string, ScalarType | MessageType>();
   #definitionCount = 0;
 
   /** A file cannot redefine a built-in type, so the decoder can rely on the fields of those. */
-  static of(files: readonly ProtoFile[]): ProtoTypes {
-    builtIn ??= new ProtoTypes(BUILT_IN_FILES.map(parseProtoText), null);
+  static of(files: readonly wkt.FileDescriptorProto[]): ProtoTypes {
+    builtIn ??= new ProtoTypes(
+      builtInNames().flatMap((name) => (META_FILES.test(name) ? [] : builtInFile(name)!.proto)),
+      null,
+    );
     return new ProtoTypes(files, builtIn);
   }
 
-  private constructor(files: readonly ProtoFile[], parent: ProtoTypes | null) {
+  private constructor(files: readonly wkt.FileDescriptorProto[], parent: ProtoTypes | null) {
     this.#parent = parent;
     if (parent === null) this.#types.set("google.protobuf.NullValue", NULL_VALUE);
-    const declared = new Map<MessageType, MessageDefinition>();
-    for (const file of files) this.#declare(file, file.packageName, declared);
-    for (const [message, { fields }] of declared) this.#link(message, fields);
+    const declared = files.flatMap((file) => [...this.#declare(file, { scope: file.package, file })]);
+    for (const message of declared) this.#link(message);
   }
 
   get(name: string): ScalarType | MessageType | undefined {
     return this.#parent?.get(name) ?? this.#types.get(name);
   }
 
-  #declare({ messages, enums }: Definitions, scope: string, declared: Map<MessageType, MessageDefinition>): void {
-    for (const definition of enums) {
-      const name = this.#checked(fullName(scope, definition), 1);
-      if (this.get(name) === undefined) this.#types.set(name, enumType(definition));
+  *#declare(
+    parent: wkt.FileDescriptorProto | wkt.DescriptorProto,
+    { scope, file }: { scope: string; file: wkt.FileDescriptorProto },
+  ): Generator<Declared> {
+    for (const proto of parent.enumType) {
+      if (proto.name === "") reject("an enum has no name");
+      const name = this.#checked(fullName(scope, proto), 1);
+      if (this.get(name) === undefined) this.#types.set(name, enumType(proto));
     }
-    for (const definition of messages) {
-      const name = this.#checked(fullName(scope, definition), 1 + definition.fields.length);
+    for (const proto of "nestedType" in parent ? parent.nestedType : parent.messageType) {
+      if (proto.name === "") reject("a message has no name");
+      const name = this.#checked(fullName(scope, proto), 1 + proto.field.length);
       if (this.get(name) !== undefined) continue;
-      const message: MessageType = { kind: "message", name, isMapEntry: definition.isMapEntry, fields: new Map() };
+      const isMapEntry = proto.options?.mapEntry === true;
+      const message: MessageType = { kind: "message", name, isMapEntry, fields: new Map() };
       this.#types.set(name, message);
-      declared.set(message, definition);
-      this.#declare(definition, name, declared);
+      yield { message, fields: proto.field, file };
+      yield* this.#declare(proto, { scope: name, file });
     }
   }
 
@@ -75,15 +101,25 @@ export class ProtoTypes {
     return name;
   }
 
-  #link(message: MessageType, definitions: readonly FieldDefinition[]): void {
+  #link({ message, fields, file }: Declared): void {
     const names = new Set<string>();
-    for (const definition of definitions) {
-      const { name, number } = definition;
-      if (names.has(name) || message.fields.has(number))
+    for (const field of fields) {
+      const { name, number, typeName } = field;
+      if (names.has(checkedName(name)) || message.fields.has(number))
         reject(`${message.name} repeats the field ${name} = ${number}`);
       names.add(name);
-      const type = SCALAR_TYPES.get(definition.type) ?? this.#resolve(definition.type, message);
-      message.fields.set(number, { ...definition, key: `${JSON.stringify(name)}:`, type });
+      const scalar = has(field, "type") ? SCALAR_TYPES.get(scalarName(field.type)) : undefined;
+      const type =
+        typeName === "" ? (scalar ?? reject("a field has no type")) : this.#resolve(checkedName(typeName), message);
+      const oneof = has(field, "oneofIndex") ? field.oneofIndex : null;
+      message.fields.set(number, {
+        name,
+        number,
+        key: `${JSON.stringify(name)}:`,
+        type,
+        label: labelOf(field, file),
+        oneof,
+      });
     }
     if (message.isMapEntry && (message.fields.get(1)?.type?.kind !== "scalar" || !message.fields.has(2))) {
       reject(`the map entry ${message.name} needs a scalar key and a value`);
@@ -98,4 +134,12 @@ export class ProtoTypes {
       if (type !== undefined || scope === "") return type ?? null;
     }
   }
+}
+
+function labelOf(field: wkt.FieldDescriptorProto, file: wkt.FileDescriptorProto): Field["label"] {
+  if (field.label === wkt.FieldDescriptorProto_Label.REPEATED) return "repeated";
+  if (field.label === wkt.FieldDescriptorProto_Label.REQUIRED || has(field, "oneofIndex")) return "optional";
+  const presence = field.options?.features?.fieldPresence || file.options?.features?.fieldPresence;
+  const isImplicit = presence ? presence === wkt.FeatureSet_FieldPresence.IMPLICIT : file.syntax === "proto3";
+  return isImplicit ? "implicit" : "optional";
 }

@@ -2,6 +2,7 @@ import { create, type DescMessage, fromJson, type JsonValue, toBinary, toJson } 
 import * as wkt from "@bufbuild/protobuf/wkt";
 import { describe, expect, test } from "@jest/globals";
 import { isTidemarkError } from "#base/errors.ts";
+import { protobuf } from "#schemas/protobuf/language.ts";
 import { decoded, varint, zigzag } from "../testing/decoded.ts";
 import { compileProtobuf } from "./protobuf-decoder.ts";
 
@@ -116,6 +117,14 @@ describe("Protobuf records", () => {
     expect(schema({ id: 1, afterId: indexes, payload })).toEqual(expected);
   });
 
+  test.each([0, 1])("the index %i finds the only nested message after a map, in both forms", (index) => {
+    const text = 'syntax = "proto3"; message M { map<int32, int32> m = 1; message C {} }';
+    const afterId = Buffer.from([2, 0, index].flatMap(zigzag));
+    for (const form of [text, protobuf.print(protobuf.parse({ text, references: [] }), "serialized")]) {
+      expect(compileProtobuf([form])({ id: 1, afterId, payload: null }).name).toBe("M.C");
+    }
+  });
+
   const deep = Array.from({ length: 300 }).reduce<number[]>((inner) => nested(2, inner), []);
   test.each([
     ["missing indexes", [], "it ends in the middle of a value"],
@@ -167,6 +176,20 @@ describe("Protobuf schemas", () => {
     );
   });
 
+  test("errors in statements that decoding does not need are ignored", () => {
+    const schema = compileProtobuf([
+      `package p syntax = "proto4"; import x; option deprecated = maybe; option (a) = { b: "\\q" }
+      service S { rpc ? { } } extend ? { }
+      message M {
+        reserved a to b; extensions ?;
+        int32 a = 1 [default = , (b) = [1, {}], packed = 1 2, features.field_presence = IMPLICIT];
+        oneof o { optional E e = 19000;; }
+        enum E { A = 1 B = 1 }
+      }`,
+    ]);
+    expect(decoded(schema, FIRST_MESSAGE, integer(19000, 1))).toBe('{"a":0,"e":"A"}');
+  });
+
   test("a descriptor decodes a large message as another library does", () => {
     const file = wkt.file_google_protobuf_descriptor.proto;
     const index = file.messageType.findIndex(({ name }) => name === "FileDescriptorProto");
@@ -193,7 +216,7 @@ describe("Protobuf schemas", () => {
   });
 
   test.each([
-    ["message M {\n int32 a 1; }", "line 2: expected ="],
+    ["message M {\n int32 a 1; }", 'line 2, column 10: expected "="'],
     ["message M { int32 a = 1;", "expected a name"],
     ["message M { /* ", "a string or a comment does not end"],
     ["<html>", "expected a message or an enum"],

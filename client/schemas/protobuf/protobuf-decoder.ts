@@ -1,29 +1,26 @@
+import type { DescriptorProto } from "@bufbuild/protobuf/wkt";
+import { checkDepth, reject } from "#schemas/limits.ts";
+import { parseSourceFile, type SourceFile } from "#schemas/protobuf/source-file.ts";
 import { ByteReader } from "../byte-reader.ts";
 import type { CompiledSchema, SchemaTexts } from "../compiled-schema.ts";
-import { checkDepth, reject } from "#schemas/limits.ts";
 import { MessageDecoder } from "./message-decoder.ts";
-import { parseProtoDescriptor } from "./proto-descriptor.ts";
-import type { Definitions, ProtoFile } from "./proto-file.ts";
-import { parseProtoText } from "./proto-text.ts";
 import { fullName, ProtoTypes } from "./proto-types.ts";
 
-/** Apicurio returns a schema in the form in which it was registered: as .proto text, or as a descriptor in base64. */
-const parseFile = (text: string): ProtoFile =>
-  /[^A-Za-z0-9+/=]/.test(text.trim()) ? parseProtoText(text) : parseProtoDescriptor(Buffer.from(text, "base64"));
-
 /** The file that message indexes refer to. A file without messages stands for its only public import. */
-function indexedFile(files: readonly ProtoFile[], names: readonly string[]): ProtoFile {
+function indexedFile(files: readonly SourceFile[], names: readonly string[]): SourceFile {
   let file = files[0]!;
-  for (let left = files.length; left > 0 && file.messages.length === 0 && file.publicImports.length === 1; left--) {
-    file = files[names.indexOf(file.publicImports[0]!)] ?? file;
+  for (let left = files.length; left > 0; left--) {
+    const { messageType, dependency, publicDependency } = file.proto;
+    if (messageType.length > 0 || publicDependency.length !== 1) break;
+    file = files[names.indexOf(dependency[publicDependency[0]!]!)] ?? file;
   }
   return file;
 }
 
 /** @param names  The name under which each text is imported. */
 export function compileProtobuf(texts: SchemaTexts, names: readonly string[] = []): CompiledSchema {
-  const files = texts.map(parseFile);
-  const types = ProtoTypes.of(files);
+  const files = texts.map((text) => parseSourceFile(text, { isLenient: true }));
+  const types = ProtoTypes.of(files.map(({ proto }) => proto));
   const root = indexedFile(files, names);
   return ({ afterId, payload }) => {
     const reader = new ByteReader(afterId);
@@ -42,13 +39,22 @@ function readIndexes(reader: ByteReader): number[] {
   return count === 0 ? [0] : Array.from({ length: count }, () => Number(reader.zigzag()));
 }
 
-function messageName(file: ProtoFile, indexes: readonly number[]): string {
-  let scope: Definitions = file;
-  let name = file.packageName;
-  for (const index of indexes) {
-    const message = scope.messages[index] ?? reject(`the schema has no message at the indexes ${indexes.join(", ")}`);
-    scope = message;
-    name = fullName(name, message);
+function messageName(file: SourceFile, indexes: readonly number[]): string {
+  let [name, messages] = [file.proto.package, file.proto.messageType];
+  for (const [depth, index] of indexes.entries()) {
+    const message = depth === 0 ? messages[index] : nestedMessage(file, messages, index);
+    if (message === undefined) reject(`the schema has no message at the indexes ${indexes.join(", ")}`);
+    [name, messages] = [fullName(name, message), message.nestedType];
   }
   return name;
+}
+
+/**
+ * Serializers disagree on whether map entries count. Those that register text count only what the text declares, and
+ * Python's, which registers descriptors, counts all. A record is never a map entry, which reveals some other cases.
+ */
+function nestedMessage(file: SourceFile, all: readonly DescriptorProto[], index: number): DescriptorProto | undefined {
+  const isEntry = (message?: DescriptorProto): boolean => message?.options?.mapEntry === true;
+  const message = all.filter((each) => !file.impliedEntries.has(each))[index] ?? all[index];
+  return (isEntry(message) ? all.filter((each) => !isEntry(each))[index] : undefined) ?? message;
 }

@@ -1,6 +1,6 @@
 import { clone, type DescFile } from "@bufbuild/protobuf";
 import * as wkt from "@bufbuild/protobuf/wkt";
-import { parseSourceFile, type SourceFile } from "./source-file.ts";
+import { descriptorFile, parseSourceFile, type SourceFile } from "./source-file.ts";
 
 /* Schemas import these files without a reference, because every registry and serializer has them built in. */
 
@@ -87,7 +87,5 @@ export function builtInFile(name: string): SourceFile | null {
     return parseSourceFile(`syntax = "proto3"; package ${packageName}; ${text}`, { isLenient: false });
   }
   const file = DESCRIPTORS.find(({ proto }) => proto.name === name);
-  if (file === undefined) return null;
-  const proto = clone(wkt.FileDescriptorProtoSchema, file.proto);
-  return { form: "serialized", text: "", proto, offsets: new Map(), customOptions: new Map() };
+  return file === undefined ? null : descriptorFile(clone(wkt.FileDescriptorProtoSchema, file.proto), "");
 }

@@ -78,6 +78,11 @@ describe("descriptors", () => {
     [Buffer.alloc(500_000, "2200", "hex").toString("base64"), "more than 200000 definitions"],
     [descriptor({ syntax: "editions" }), "must have the edition"],
     [descriptor({ publicDependency: [0] }), "invalid index"],
+    [
+      descriptor({ syntax: "editions", edition: 1000, messageType: [{ name: "M", reservedName: ["a;"] }] }),
+      "reserves a name",
+    ],
+    [Buffer.from("220712054203980163", "hex").toString("base64"), "OptionTargetType has an unknown value"],
     [message({ name: "M {} message N" }), "is not a valid message name"],
     [message({ field: [field, { ...field, name: "b" }] }), "uses the number 1 for both"],
     [message({ field: [{ name: "a", number: 1 }] }), "either a scalar type or a type name"],

@@ -78,8 +78,8 @@ export class Linker {
     if (element.kind === "extension range" || element.name === "") return;
     const parts = element.kind === "file" ? element.proto.package.split(".") : [element.proto.name];
     if (!parts.every((part) => IDENTIFIER.test(part))) {
-      const problem = `${JSON.stringify(parts.join("."))} is not a valid ${element.kind === "file" ? "package" : element.kind} name`;
-      reject(located(this.#file, element.proto, problem));
+      const kind = element.kind === "file" ? "package" : element.kind;
+      reject(located(this.#file, element.proto, `${JSON.stringify(parts.join("."))} is not a valid ${kind} name`));
     }
     for (const name of element.kind === "file" ? scopesOf(element.name) : [element.name]) {
       const other = this.#symbols.get(name);

@@ -14,6 +14,8 @@ export interface CustomOption {
   readonly extendee: string;
   /** The rest of the option's name and its value, without optional punctuation. */
   readonly assignment: string;
+  /** Confluent's registry accepts a list as the value, but protoc does not. */
+  readonly isList: boolean;
   readonly offset: number;
 }
 
@@ -54,7 +56,7 @@ function parseStandardValue(tokens: Tokens, field: DescField): unknown {
     return values.get(tokens.take());
   }
   const { offset } = tokens;
-  const text = parseAggregate(tokens).slice(1, -1).join(" ");
+  const text = parseAggregate(tokens, "{}").slice(1, -1).join(" ");
   const { file_google_protobuf_cpp_features: cpp, file_google_protobuf_go_features: go } = wkt;
   try {
     return fromText(field.message, text, { registry: createRegistry(cpp, go, wkt.file_google_protobuf_java_features) });
@@ -75,9 +77,10 @@ function parseCustomOption(tokens: Tokens, start: Pick<CustomOption, "extendee" 
   while (tokens.accept(".")) parts.push(part());
   tokens.expect("=");
   parts.push("=");
-  const value = tokens.next === "{" ? parseAggregate(tokens).filter((token) => !",;:".includes(token)) : [];
-  if (value.length === 0) value.push(parseScalar(tokens));
-  return { ...start, name, assignment: parts.concat(value).join(" ") };
+  const isList = tokens.next === "[";
+  const value = isList || tokens.next === "{" ? parseAggregate(tokens, isList ? "[]" : "{}") : [parseScalar(tokens)];
+  const assignment = parts.concat(value.filter((token) => !",;:".includes(token))).join(" ");
+  return { ...start, name, assignment, isList };
 }
 
 /** A string in a normalized spelling, or a name or a number with its sign. */
@@ -88,13 +91,14 @@ export function parseScalar(tokens: Tokens): string {
   return sign + tokens.take();
 }
 
-/** The tokens of a message in text format, with its braces. */
-function parseAggregate(tokens: Tokens): string[] {
-  tokens.expect("{");
-  const parts = ["{"];
+/** The tokens of a message or a list in text format, with its brackets. */
+function parseAggregate(tokens: Tokens, brackets: "{}" | "[]"): string[] {
+  const [open, close] = [brackets.charAt(0), brackets.charAt(1)];
+  tokens.expect(open);
+  const parts = [open];
   for (let depth = 1; depth > 0; checkDepth(depth)) {
-    if (tokens.next === "{") depth++;
-    else if (tokens.next === "}") depth--;
+    if (tokens.next === open) depth++;
+    else if (tokens.next === close) depth--;
     parts.push(tokens.isAtString ? parseScalar(tokens) : tokens.take());
   }
   return parts;

@@ -39,6 +39,8 @@ export interface ParsedText {
   /** The position in the text of each descriptor, and of each import by its name. */
   readonly offsets: ReadonlyMap<object | string, number>;
   readonly customOptions: ReadonlyMap<Proto, readonly CustomOption[]>;
+  /** The messages that were derived from `map<key, value>`. */
+  readonly impliedEntries: ReadonlySet<wkt.DescriptorProto>;
 }
 
 /** The file or message that receives definitions. */
@@ -55,6 +57,7 @@ export class Parser implements ParsedText {
   readonly proto = create(wkt.FileDescriptorProtoSchema);
   readonly offsets = new Map<object | string, number>();
   readonly customOptions = new Map<Proto, CustomOption[]>();
+  readonly impliedEntries = new Set<wkt.DescriptorProto>();
   readonly #tokens: Tokens;
 
   constructor(text: string, options: { isLenient: boolean }) {
@@ -95,7 +98,7 @@ export class Parser implements ParsedText {
       this.proto.edition = EDITIONS.get(value) ?? tokens.fail('the edition must be "2023" or "2024"', offset);
     } else if (value === "proto3") this.proto.syntax = value;
     else if (value !== "proto2") tokens.fail('the syntax must be "proto2" or "proto3"', offset);
-    tokens.expect(";");
+    tokens.endStatement();
   }
 
   #package(): void {
@@ -104,7 +107,7 @@ export class Parser implements ParsedText {
     tokens.take();
     this.offsets.set(this.proto, tokens.offset);
     this.proto.package = tokens.dottedName();
-    if (!tokens.accept(";")) tokens.complain('expected ";" after the package');
+    tokens.endStatement();
   }
 
   #import(): void {
@@ -125,6 +128,7 @@ export class Parser implements ParsedText {
   /** Parses an empty statement or an option, if one is next. */
   #commonStatement(kind: Kind, proto: Proto): boolean {
     const tokens = this.#tokens;
+    if (kind === "oneof" && tokens.next === ";") tokens.complain("a oneof must not have an empty statement");
     if (!tokens.accept("option")) return tokens.accept(";");
     tokens.skippable(() => {
       this.#option(kind, proto);
@@ -280,6 +284,7 @@ export class Parser implements ParsedText {
     field.label = Label.REPEATED;
     field.typeName = entry.name = mapEntryName(field.name);
     scope.messages.push(entry);
+    this.impliedEntries.add(entry);
     return field;
   }
 
@@ -331,7 +336,7 @@ export class Parser implements ParsedText {
       tokens.expect("=");
       value.number = tokens.int32();
       this.#optionList(() => this.#option("enum value", value));
-      if (!tokens.accept(";")) tokens.complain('expected ";" after the enum value');
+      tokens.endStatement();
     });
     return type;
   }

@@ -1,4 +1,4 @@
-import { type DescField, type DescMessage, fromBinary, ScalarType } from "@bufbuild/protobuf";
+import { type DescEnum, type DescField, type DescMessage, fromBinary, ScalarType } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { isTidemarkError } from "../../base/errors.ts";
@@ -17,13 +17,20 @@ export interface SourceFile extends ParsedText {
 export function parseSourceFile(submitted: string, options: { isLenient: boolean }): SourceFile {
   const text = submitted.replace(/^\uFEFF/, "").replace(/\r\n?/g, "\n");
   if (/[^A-Za-z0-9+/=\n]/.test(text.trim())) {
-    const { proto, offsets, customOptions } = new Parser(text, options);
-    return { form: "text", text, proto, offsets, customOptions };
+    return { ...new Parser(text, options), form: "text", text };
   }
   const bytes = Buffer.from(text, "base64");
-  const proto = decodeDescriptor(bytes);
-  return { form: "serialized", text: bytes.toString("base64"), proto, offsets: new Map(), customOptions: new Map() };
+  return descriptorFile(decodeDescriptor(bytes), bytes.toString("base64"));
 }
+
+export const descriptorFile = (proto: FileDescriptorProto, text: string): SourceFile => ({
+  form: "serialized",
+  text,
+  proto,
+  offsets: new Map(),
+  customOptions: new Map(),
+  impliedEntries: new Set(),
+});
 
 function decodeDescriptor(bytes: Buffer): FileDescriptorProto {
   try {
@@ -46,10 +53,19 @@ function checkEncoding(type: DescMessage, bytes: Uint8Array, counts: { depth: nu
     if (field !== undefined && wireType !== wireTypeOf(field) && !isPacked) {
       throw new RangeError(`${field.name} has the wire type ${wireType}`);
     }
-    if (field?.message === undefined) reader.skip(wireType, number);
-    else checkEncoding(field.message, reader.bytes(), counts);
+    if (field?.message !== undefined) checkEncoding(field.message, reader.bytes(), counts);
+    else if (field?.fieldKind === "list" && field.enum !== undefined) {
+      checkEnumValues(field.enum, isPacked ? reader.bytes() : reader.skip(wireType));
+    } else reader.skip(wireType, number);
   }
   counts.depth--;
+}
+
+/** The library reads unknown values into a list, but cannot copy them. */
+function checkEnumValues(type: DescEnum, bytes: Uint8Array): void {
+  for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+    if (type.value[reader.int32()] === undefined) throw new RangeError(`${type.name} has an unknown value`);
+  }
 }
 
 function wireTypeOf({ message, scalar }: DescField): WireType {

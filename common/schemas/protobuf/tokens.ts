@@ -8,7 +8,7 @@ const NUMBER = /\.?\d(?:[eE][+-]\d|[\w.])*/;
 const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"|'[^'\\]*(?:\\.[^'\\]*)*'/;
 const TOKEN = `${SPACE.source}|(${NUMBER.source}|\\w+|${STRING.source}|(?!/\\*)[^"'])`;
 /** Each skipped statement is read twice, and costs an exception. */
-const SKIPPED_MAX = 100;
+const SKIPPED_MAX = 10_000;
 
 export function positionIn(text: string, offset: number): string {
   let [line, lineStart] = [1, 0];
@@ -29,6 +29,7 @@ export class Tokens {
   readonly #isLenient: boolean;
   readonly #pattern = new RegExp(TOKEN, "y");
   #skipped = 0;
+  #isSkippable = false;
 
   constructor(text: string, { isLenient }: { isLenient: boolean }) {
     this.#text = text;
@@ -67,6 +68,11 @@ export class Tokens {
     if (!this.accept(token)) this.failExpecting(`"${token}"`);
   }
 
+  /** A lenient parser accepts a missing semicolon. */
+  endStatement(): void {
+    if (!this.accept(";") && !this.#isLenient) this.failExpecting('";"');
+  }
+
   word(): string {
     if (!IDENTIFIER.test(this.next) && !(this.#isLenient && /^\w+$/.test(this.next))) this.failExpecting("a name");
     return checkedName(this.take());
@@ -99,7 +105,8 @@ export class Tokens {
   }
 
   fail(problem: string, offset = this.offset): never {
-    return reject(`${positionIn(this.#text, offset)}: ${problem}`);
+    // Counting lines for each skipped statement would take quadratic time.
+    return reject(this.#isSkippable ? problem : `${positionIn(this.#text, offset)}: ${problem}`);
   }
 
   failExpecting(expected: string): never {
@@ -114,11 +121,13 @@ export class Tokens {
 
   /** Runs `parse`. If that fails, a lenient parser skips the statement, or everything up to one of `ends`. */
   skippable(parse: () => void, ends?: readonly string[]): void {
-    const { offset } = this;
+    if (!this.#isLenient) return parse();
+    const [offset, wasSkippable] = [this.offset, this.#isSkippable];
+    this.#isSkippable = true;
     try {
       parse();
     } catch (error) {
-      if (!this.#isLenient || !isTidemarkError(error) || ++this.#skipped > SKIPPED_MAX) throw error;
+      if (!isTidemarkError(error) || ++this.#skipped > SKIPPED_MAX) throw error;
       this.#readFrom(offset);
       for (let depth = 0; depth > 0 || ends?.includes(this.next) !== true; ) {
         const token = this.take();
@@ -126,6 +135,8 @@ export class Tokens {
         else if (token === "}" || token === "]") depth--;
         if (ends === undefined && depth <= 0 && (token === ";" || token === "}")) return;
       }
+    } finally {
+      this.#isSkippable = wasSkippable;
     }
   }
 

@@ -41,6 +41,9 @@ export function validate(file: LinkedFile, symbols: Symbols): void {
     else if (element.kind === "message") yield* messageProblems(element);
     else if (element.kind === "field") yield* fieldProblems(element, symbols);
     else if (element.kind === "enum" && element.proto.value.length === 0) yield "must have at least one value";
+    const reservedNames =
+      file.proto.syntax === "editions" && "reservedName" in element.proto ? element.proto.reservedName : [];
+    if (!reservedNames.every((name) => IDENTIFIER.test(name))) yield "reserves a name that is not valid";
   });
   if (problem !== null) reject(problem);
 }
@@ -50,6 +53,7 @@ export function violationOf(file: LinkedFile, symbols: Symbols): string | null {
   const extensions = new Map<string, Element>();
   return firstProblem(file, function* (element) {
     for (const option of file.customOptions.get(element.proto) ?? []) {
+      if (option.isList) yield { at: option.offset, problem: `must repeat ${option.name} instead of giving it a list` };
       if (file.optionNames.get(option) !== null) continue;
       const problem = `sets ${option.name}, which is neither a standard ${element.kind} option nor an imported one`;
       yield { at: option.offset, problem };
@@ -144,14 +148,11 @@ function* numberProblems(uses: Numbers[], { min, max }: { min: number; max: numb
 }
 
 function* reservedNameProblems(
-  { proto, file }: Element<"message" | "enum">,
+  { proto }: Element<"message" | "enum">,
   members: readonly { readonly name: string }[],
 ): Problems {
   const reserved = new Set(proto.reservedName);
   if (reserved.size < proto.reservedName.length) yield "reserves a name twice";
-  if (file.syntax === "editions" && !proto.reservedName.every((name) => IDENTIFIER.test(name))) {
-    yield "reserves a name that is not valid";
-  }
   for (const at of members) if (reserved.has(at.name)) yield { at, problem: `uses the reserved name ${at.name}` };
 }
 

@@ -126,6 +126,8 @@ export const INVALID: readonly (readonly [text: string, error: string])[] = [
   [proto3("int32 a = 1 [default = 1];"), "cannot have a default"],
   [proto3("extensions 1;"), "must not have extensions in proto3"],
   [proto3("int32 a_b = 1; int32 aB = 2;"), "the same JSON name"],
+  [`${PROTO3} import "tags.proto"; message M { int32 a = 1 [(tag) = ["a"]]; }`, "instead of giving it a list"],
+  [proto3("oneof o { int32 a = 1;; }"), "an empty statement"],
   [proto3("oneof o {}"), "at least one field"],
   [proto3("oneof o { repeated int32 a = 1; }"), "must not have a label"],
   [proto3("map<float, int32> a = 1;"), "as its key"],
