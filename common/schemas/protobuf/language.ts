@@ -2,6 +2,7 @@ import { toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import type { SchemaLanguage } from "../schema-language.ts";
 import { canonicalForm } from "./canonical.ts";
+import { protobufIncompatibilities } from "./compatibility.ts";
 import { printFile } from "./printer.ts";
 import { type LinkedSchema, parseProtobuf } from "./schema.ts";
 import { violationOf } from "./validation.ts";
@@ -16,7 +17,5 @@ export const protobuf: SchemaLanguage<LinkedSchema> = {
       ? printFile(file)
       : Buffer.from(toBinary(FileDescriptorProtoSchema, file)).toString("base64");
   },
-  incompatibilities: () => [
-    { rule: "NOT_COMPARED", path: "", problem: "Protobuf schemas are not compared", remedy: "use the level NONE" },
-  ],
+  incompatibilities: protobufIncompatibilities,
 };
