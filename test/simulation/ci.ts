@@ -21,6 +21,9 @@ const SHARES = [
   ["healing+outages", 0.03],
   ["healing+damage", 0.03],
   ["tiering+outages", 0.03],
+  ["schemas", 0.02],
+  ["schemas+outages", 0.02],
+  ["schemas+backup", 0.01],
 ] as const;
 
 async function main(): Promise<void> {

@@ -6,11 +6,12 @@ import type { RunResult } from "./run.ts";
 
 /*
  * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--plant NAME] [--trace]
- *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages|healing]
+ *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages|healing|schemas]
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and
  * `--with tiering` with an object store, and `--with backup` with backup and restores. `--with outages` takes all
- * brokers down repeatedly, and `--with healing` loses some for good. Repeat the option to combine modes.
+ * brokers down repeatedly, and `--with healing` loses some for good. `--with schemas` adds the schema registry.
+ * Repeat the option to combine modes.
  * `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
 
@@ -26,6 +27,9 @@ const { values } = parseArgs({
     "keep-going": { type: "boolean", default: false },
   },
 });
+
+/** The values of `--with` that change the form of every seed. The others select seeds. */
+const MODES = ["damage", "tiering", "backup", "outages", "healing", "schemas", "delayed-acks", "stale-coordinators"];
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -57,7 +61,8 @@ async function main(): Promise<void> {
   const isTiered = isBackedUp || needs.includes("tiering");
   const hasOutages = needs.includes("outages");
   const hasHealing = needs.includes("healing");
-  const isOrdinary = injected === null && !isTiered && !hasOutages && !hasHealing;
+  const hasSchemas = needs.includes("schemas");
+  const isOrdinary = injected === null && !isTiered && !hasOutages && !hasHealing && !hasSchemas;
   const damage = needs.includes("damage") ? "dense" : isOrdinary ? "some" : "none";
   const form = {
     damage,
@@ -65,13 +70,11 @@ async function main(): Promise<void> {
     isBackedUp,
     hasOutages,
     hasHealing,
+    hasSchemas,
     hasDelayedAcks: needs.includes("delayed-acks"),
     hasStaleCoordinators: needs.includes("stale-coordinators"),
   } as const;
-  const wanted = needs.filter(
-    (kind) =>
-      !["damage", "tiering", "backup", "outages", "healing", "delayed-acks", "stale-coordinators"].includes(kind),
-  );
+  const wanted = needs.filter((kind) => !MODES.includes(kind));
   const { traitsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
   const seeds = values.seed

@@ -16,6 +16,7 @@ import { checkHistoryRead } from "./oracle/tiering-at-end.ts";
 import { Outages } from "./outages.ts";
 import { planOf, type RunForm, type RunPlan } from "./plan.ts";
 import { Reassignments } from "./reassignments.ts";
+import { SimulatedSchemas } from "./schemas/simulated-schemas.ts";
 import { SimulatedSharers } from "./sharers.ts";
 import { SimulatedTiering } from "./tiering/simulated-tiering.ts";
 import { TopicChanges } from "./topic-changes.ts";
@@ -33,7 +34,7 @@ const FAULTS_UNTIL_MS_MAX = 90_000;
 const ORDINARY = { runMs: 60_000, faultsUntilMs: 44_000, faults: 10, acked: 2_000 };
 /** A dense run is short, and has a disk fault about every second, or an outage every few seconds. */
 const DENSE = { runMs: 0, faultsUntilMs: 16_000, faults: 0, acked: 0 };
-/** A tiered run is short too: records move to the store within seconds. */
+/** A tiered run is short too, because records move to the store within seconds. So is a run with schemas. */
 const TIERED = { runMs: 0, faultsUntilMs: 22_000, faults: 0, acked: 0 };
 /** Producers continue for this long after the last fault. */
 const PRODUCE_AFTER_MS = 2_000;
@@ -87,6 +88,8 @@ export class Run {
   readonly #outages: Outages | null;
   /** Null: every broker returns before healing would start. */
   readonly #healing: SimulatedHealing | null;
+  /** Null: the schema registry is off. */
+  readonly #schemas: SimulatedSchemas | null;
   /** False in half of the runs with outages or healing, which then have only their own faults. */
   readonly #hasFaults: boolean;
   readonly #plan: RunPlan;
@@ -98,7 +101,8 @@ export class Run {
     const random = new SeededRandom(seed, "run");
     this.#plan = planOf(random.split("plan"), options);
     const hasOwnFaults = options.hasOutages === true || options.hasHealing === true;
-    this.#least = options.damage === "dense" || hasOwnFaults ? DENSE : options.isTiered ? TIERED : ORDINARY;
+    const isShort = options.isTiered || options.hasSchemas === true;
+    this.#least = options.damage === "dense" || hasOwnFaults ? DENSE : isShort ? TIERED : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
     this.#scheduler = scheduler;
     this.#facts = new Facts(() => Math.round(scheduler.nowUs / 1000), this.#plan.cluster.config);
@@ -145,7 +149,10 @@ export class Run {
     const sessionTimeoutMs = Number(cluster.config["broker.session.timeout.ms"]);
     const ofTiering = tiering && { ...setting, plan: tiering, sessionTimeoutMs };
     this.#tiering = ofTiering && new SimulatedTiering(this.#cluster, ofTiering, random.split("tiering"));
-    const ofBackup = { client: this.#client, tiering: this.#tiering, plan: this.#plan };
+    this.#schemas = options.hasSchemas
+      ? new SimulatedSchemas(this.#cluster, this.#client, random.split("schemas"))
+      : null;
+    const ofBackup = { client: this.#client, tiering: this.#tiering, plan: this.#plan, schemaIds: this.#schemas?.ids };
     this.#backup = this.#plan.backup && new SimulatedBackup(this.#cluster, ofBackup, random.split("backup"));
   }
 
@@ -170,6 +177,7 @@ export class Run {
     this.#copiers.start();
     this.#sharers?.start();
     this.#backup?.start();
+    this.#schemas?.start();
     this.#scheduler.after(FAULTS_FROM_MS * 1000, null, () => {
       if (this.#hasFaults) this.#faults.start();
       this.#outages?.start();
@@ -239,18 +247,21 @@ export class Run {
     this.#groups.stopCommits();
     this.#copiers.stop();
     this.#sharers?.stop();
+    this.#schemas?.stop();
     this.#auditors = this.#plan.workload.topics.flatMap((topic) => this.#client.addConsumers(topic, "auditor"));
     const ofGroups = this.#groups.addAuditors();
     if (ofGroups.length === 0) ofGroups.push(...(this.#backup?.addAuditors() ?? []));
     ofGroups.push(...(this.#sharers?.addAuditors(ofGroups.length > 0) ?? []));
     this.#auditors.push(...ofGroups, ...this.#copiers.addAuditors(ofGroups.length > 0));
+    this.#auditors.push(...(this.#schemas?.addAuditors() ?? []));
     let checkedMs = 0;
     let why: string | null = "nothing was looked at";
     const isWhole = (): boolean => {
       if (this.#nowMs < checkedMs + 250) return false;
       checkedMs = this.#nowMs;
       const clients = { unacked: this.#client.unacked, auditors: this.#auditors };
-      why = notHealed(this.#facts, clients) ?? this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
+      why = this.#schemas?.notWhole() ?? notHealed(this.#facts, clients);
+      why ??= this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
       why ??= this.#tiering?.notWhole(this.#backup?.namedKeys) ?? this.#backup?.notWhole() ?? null;
       return why === null && this.#nowMs >= this.#least.runMs;
     };

@@ -88,6 +88,15 @@ const leastOfForms = {
   "healing+outages": { healingMoves: 300, outages: 2000 },
   "healing+damage": { healingMoves: 300, diskFaults: 5000 },
   "tiering+outages": { remoteSegments: 20_000, outages: 2000 },
+  schemas: {
+    schemaIds: 60_000,
+    schemaLookups: 200_000,
+    deletedSchemas: 8000,
+    importedSchemas: 400,
+    rewrittenRegistries: 250,
+  },
+  "schemas+outages": { schemaIds: 30_000, outages: 2000 },
+  "schemas+backup": { restoredSchemas: 100_000, repeatedRestores: 1000 },
 };
 type Form = keyof typeof leastOfForms;
 /** What each ordinary seed must have by itself. */

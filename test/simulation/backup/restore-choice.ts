@@ -1,5 +1,5 @@
 import type { RestoreTarget } from "#contract/backup.ts";
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { PartitionBackup } from "../../../broker/backup/format/restore-point.ts";
 import type { SeededRandom } from "../world/random.ts";
 import type { BucketHistory, StoredPoint } from "./bucket-history.ts";
@@ -71,8 +71,8 @@ export class RestoreChoices {
   }
 
   /**
-   * The point has a record that was committed after one that it lacks, in an order that may tear a transaction or put
-   * an offset ahead of its data. Only the restore shows whether it does.
+   * The point has a record that was committed after one that it lacks, in an order that may tear a transaction, put
+   * an offset ahead of its data, or a record ahead of its schema. Only the restore shows whether it does.
    */
   #isOutOfOrder({ point }: StoredPoint): boolean {
     const { oracle, logs, input } = this.#source;
@@ -88,6 +88,7 @@ export class RestoreChoices {
     const offsets = ofTopics((name) => name === OFFSETS_TOPIC);
     const outputs = ofTopics((name) => name === "copies");
     return (
+      lastInMs(ofTopics((name) => name === input)) > firstOutMs(ofTopics((name) => name === SCHEMAS_TOPIC)) ||
       lastInMs(offsets) > firstOutMs(ofTopics((name) => name === input)) ||
       lastInMs(transactions) > firstOutMs([...offsets, ...outputs]) ||
       lastInMs([...offsets, ...outputs]) > firstOutMs(transactions)

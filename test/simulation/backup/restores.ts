@@ -5,6 +5,8 @@ import {
   type RestoredLog,
   RestoredTransactions,
 } from "../oracle/invariant-24-restored-transactions.ts";
+import type { SchemaIds } from "../oracle/invariant-34-schema-ids.ts";
+import { type Ancestor, checkSchemas, lastRecordMsOf } from "../schemas/restored-schemas.ts";
 import type { Bucket } from "../world/object-store.ts";
 import { SKEW_MS_MAX } from "../world/process.ts";
 import type { SeededRandom } from "../world/random.ts";
@@ -21,11 +23,15 @@ import { RESTORED_RECORDS, readAndCompare } from "./restored-reads.ts";
 /** No clock of the new cluster is behind any clock of the source. */
 const DOWNTIME_MS = 2 * SKEW_MS_MAX + 200;
 const FOLLOWER_READS = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+/** Of the restores with a schema registry: their point is restored a second time. */
+const REPEATED_SHARE = 0.3;
 const OWN_BACKUP = { windowMs: 60_000, intervalMs: 300 };
 
 export interface RestoreWorld {
   readonly source: SourceHistory;
   readonly config: Readonly<Record<string, string>>;
+  /** Undefined: the schema registry is off. */
+  readonly schemaIds?: SchemaIds | undefined;
   readonly trace: ((text: string) => void) | null;
 }
 
@@ -43,10 +49,12 @@ export class Restores {
 
   /** Throws RestoreViolation. */
   restore({ disasterMs, target, stored }: RestoreChoice, bucket: Bucket, random: SeededRandom): void {
-    const { source } = this.#world;
+    const { source, schemaIds } = this.#world;
     const counters = this.#counters;
     const expectation = expectationOf(source, stored);
-    const from = { bucket, startMs: disasterMs + DOWNTIME_MS, target };
+    // New ids follow from the time, so a clock of the source that had jumped ahead prolongs the downtime.
+    const jumpMs = schemaIds === undefined ? 0 : source.oracle.facts.clocks.aheadMs(disasterMs) - SKEW_MS_MAX;
+    const from = { bucket: new Map(bucket), startMs: disasterMs + DOWNTIME_MS + jumpMs, target };
     const { restored, faults } = this.#start(from, random);
     const logs = readAndCompare(restored, expectation.logs, "leaders");
     if (restored.point?.pointId !== stored.point.id) {
@@ -57,19 +65,38 @@ export class Restores {
     if (problem !== null) throw new RestoreViolation(RESTORED_TRANSACTIONS, problem);
     counters.restoredOffsets += checkOffsets({ restored, source, expectation }, transactions);
     const producerId = checkProducerId(restored, source.logs.producerIdMax);
+    const ancestor = schemaIds && {
+      ids: schemaIds,
+      restoredBeforeMs: lastRecordMsOf(source, stored),
+      untilMs: disasterMs,
+    };
+    const ids = ancestor && this.#checkSchemas(restored, [ancestor], random);
     this.#finish({ restored, faults }, expectation.logs, random);
     counters.restores++;
     counters.restoredRecords += logs.reduce((sum, { read }) => sum + read.records.size, 0);
     if (expectation.isConsistent) counters.restoredTransactions += transactions.count;
     if (stored.point.outdated.length > 0) counters.partialRestores++;
     if (stored.pin !== null) counters.pinnedRestores++;
-    if (restored.setting.backup !== null) this.#restoreAgain(restored, { logs, producerId }, random.split("again"));
+    const had = { logs, producerId, ids };
+    if (restored.setting.backup !== null) this.#restoreAgain(restored, had, random.split("again"));
+    const repeating = random.split("repeated");
+    if (ancestor === undefined || ids === undefined || !repeating.chance(REPEATED_SHARE)) return;
+    // The first restored cluster is lost in turn, with the ids that it has issued.
+    const second = this.#start({ bucket, startMs: restored.nowMs + DOWNTIME_MS, target }, repeating).restored;
+    this.#checkSchemas(second, [ancestor, { ids, restoredBeforeMs: 0, untilMs: Infinity }], repeating);
+    counters.repeatedRestores++;
+  }
+
+  #checkSchemas(restored: RestoredCluster, ancestors: readonly Ancestor[], random: SeededRandom): SchemaIds {
+    const ids = checkSchemas(restored, ancestors, random.split("schemas"));
+    this.#counters.restoredSchemas += ids.required.length;
+    return ids;
   }
 
   /** A restored cluster takes new records, and its own backup has those and all that it was restored with. */
   #restoreAgain(
     first: RestoredCluster,
-    had: { logs: readonly RestoredLog[]; producerId: number },
+    had: { logs: readonly RestoredLog[]; producerId: number; ids: SchemaIds | undefined },
     random: SeededRandom,
   ): void {
     const logs = appendRecords(first, had.logs);
@@ -77,6 +104,8 @@ export class Restores {
     const { restored, faults } = this.#start({ bucket, startMs: first.nowMs + DOWNTIME_MS, target: {} }, random);
     readAndCompare(restored, logs, "leaders");
     checkProducerId(restored, had.producerId);
+    if (had.ids)
+      this.#checkSchemas(restored, [{ ids: had.ids, restoredBeforeMs: Infinity, untilMs: Infinity }], random);
     this.#finish({ restored, faults }, logs, random);
     this.#counters.chainedRestores++;
   }

@@ -7,6 +7,7 @@ import type { SimulatedConsumer } from "../clients/consumer.ts";
 import { INTACT_POINTS, pointProblem } from "../oracle/invariant-28-intact-points.ts";
 import { keysNamedBy, NAMED_OBJECTS } from "../oracle/invariant-32-named-objects.ts";
 import { VERIFIED_POINTS, withUnnoticedLosses } from "../oracle/invariant-33-verified-points.ts";
+import type { SchemaIds } from "../oracle/invariant-34-schema-ids.ts";
 import { SourceLogs } from "../oracle/source-logs.ts";
 import type { RunPlan } from "../plan.ts";
 import type { SimulatedTiering } from "../tiering/simulated-tiering.ts";
@@ -37,6 +38,8 @@ export interface BackupSetting {
   readonly client: SimulatedClient;
   readonly tiering: SimulatedTiering | null;
   readonly plan: RunPlan;
+  /** Undefined: the schema registry is off. */
+  readonly schemaIds: SchemaIds | undefined;
 }
 
 /** Watches the backup of a run, and restores some of its points afterwards. */
@@ -65,7 +68,7 @@ export class SimulatedBackup {
     const { name: input } = setting.plan.workload.topics[0] as TopicPlan;
     this.#source = { oracle, logs, commits: this.#commits, input };
     const { config } = setting.plan.cluster;
-    this.#restores = new Restores({ source: this.#source, config, trace });
+    this.#restores = new Restores({ source: this.#source, config, trace, schemaIds: setting.schemaIds });
   }
 
   /** Of the restore that runs now; null before the first one. */

@@ -1,4 +1,4 @@
-import { OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { HostedReplica } from "../../../broker/replication/hosted-replica.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
 import { commit } from "./committed-records.ts";
@@ -6,7 +6,7 @@ import type { Facts, PartitionFacts } from "./facts.ts";
 import { GONE } from "./record-names.ts";
 
 /** Each has one partition in a simulated cluster. */
-const TOPICS: readonly string[] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARES_TOPIC];
+const TOPICS: readonly string[] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARES_TOPIC, SCHEMAS_TOPIC];
 
 /**
  * Tells the oracle which records of the internal topics are committed. No response names their offsets, and no consumer

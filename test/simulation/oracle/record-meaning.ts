@@ -1,4 +1,4 @@
-import { OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { readOffset, subjectOf } from "../../../broker/groups/group-records.ts";
 import { readShareRecord } from "../../../broker/groups/share/coordinator/share-records.ts";
 import { readTransactionRecord } from "../../../broker/transactions/transaction-records.ts";
@@ -23,7 +23,7 @@ export interface ShareWrite {
 
 /** Who is affected if a record is lost. In `__transaction_state`, the session is the one that the state names. */
 export interface RecordMeaning extends ProducerSession {
-  /** In a coordinator's log: the group or transactional id that the key names. Otherwise null. */
+  /** In a coordinator's log: the group or transactional id that the key names, or a schema's key. Otherwise null. */
   readonly owner: string | null;
   /**
    * - `ongoing`: output or an Ongoing state, which is written while the client is in the transaction.
@@ -57,6 +57,7 @@ export function meaningOfCoordinatorRecord(
 ): RecordMeaning {
   const ofBatch: RecordMeaning = { ...meaningOfBatch(batch), phase: batch.isTransactional ? "trailing" : null };
   if (key === null || key.length < 4) return ofBatch;
+  if (topic === SCHEMAS_TOPIC) return { ...ofBatch, owner: Buffer.from(key).toString() };
   // A key starts with an int16 version and a string.
   const bytes = Buffer.from(key);
   const meaning = { ...ofBatch, owner: bytes.toString("utf8", 4, 4 + bytes.readInt16BE(2)) };

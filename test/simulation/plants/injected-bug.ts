@@ -1,7 +1,16 @@
 import type { traitsOf } from "../plan.ts";
 
 type Trait = ReturnType<typeof traitsOf>[number];
-type Need = Trait | "damage" | "tiering" | "backup" | "outages" | "healing" | "delayed-acks" | "stale-coordinators";
+type Need =
+  | Trait
+  | "damage"
+  | "tiering"
+  | "backup"
+  | "outages"
+  | "healing"
+  | "schemas"
+  | "delayed-acks"
+  | "stale-coordinators";
 
 export interface InjectedBug {
   /** Also the name of the file beside this one. */

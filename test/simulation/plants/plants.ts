@@ -1,6 +1,7 @@
 import { excuseBugs } from "./excuse-plants.ts";
 import { healingBugs } from "./healing-plants.ts";
 import type { InjectedBug } from "./injected-bug.ts";
+import { schemaBugs } from "./schema-plants.ts";
 
 const inStore = (file: string) => ({ replaces: `operator/adapters/kubernetes/${file}`, program: "./store/main.ts" });
 
@@ -485,4 +486,5 @@ export const injectedBugs: readonly InjectedBug[] = [
   },
   ...excuseBugs,
   ...healingBugs,
+  ...schemaBugs,
 ];
