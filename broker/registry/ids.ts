@@ -39,12 +39,13 @@ export function floorChanges(state: RegistryState, history: LogHistory, nowMs: n
   const { clusterId, lossyEpoch, hasGaps } = history;
   const stored = state.floor;
   const isOwn = stored?.clusterId === clusterId;
-  let next: IdFloor = isOwn ? stored : { kind: "floor", floor: 1, clusterId, lossyEpoch: -1, lostSince: null };
+  // No election is lossy in epoch 0, so none disproves a loss that is dated to it: a gap, or the source's loss.
+  const lostSince = (stored?.lostSince ?? null) === null ? null : 0;
+  let next: IdFloor = isOwn ? stored : { kind: "floor", floor: 1, clusterId, lossyEpoch: -1, lostSince };
   const isRestored = !isOwn && (stored !== undefined || history.isRestored);
   const isLossy = lossyEpoch > next.lossyEpoch;
   if (isRestored || isLossy || hasGaps) next = { ...next, floor: floorAbove(state, nowMs) };
   if (isLossy) next = { ...next, lossyEpoch, lostSince: next.lostSince ?? lossyEpoch };
-  // No election disproves a gap, and none is lossy in epoch 0.
   if (hasGaps) next = { ...next, lostSince: 0 };
   else if (history.isLossDisproved && next.lostSince === lossyEpoch) next = { ...next, lostSince: null };
   return next === stored ? [] : [put({ kind: "start" }), put(next)];

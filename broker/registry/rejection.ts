@@ -20,4 +20,4 @@ export const rejectVersion = (version: number | string): never =>
   reject("versionNotFound", `Version ${version} not found.`);
 
 export const rejectLost = (what: string): never =>
-  reject("unavailable", `${what} may have been lost with records of the registry's topic; import it again.`);
+  reject("possiblyLost", `${what} not found, but the registry's topic may have lost records; import it if it existed.`);

@@ -57,10 +57,8 @@ export function getMode(execution: Execution, request: RequestOf<"getMode">): Ou
   if (scope !== "" && request.defaultToGlobal !== true && state.ownMode(scope) === undefined) {
     reject("modeNotConfigured", `Subject '${scope}' does not have subject-level mode configured`);
   }
-  return { body: { mode: request.defaultToGlobal === true ? state.mode(scope) : ownMode(execution, scope) } };
+  return { body: { mode: state.mode(scope) } };
 }
-
-const ownMode = ({ state }: Execution, scope: string): RegistryMode => state.ownMode(scope)?.mode ?? "READWRITE";
 
 export function setMode(execution: Execution, { subject, mode, force }: RequestOf<"setMode">): Outcome {
   const { state } = execution;
@@ -86,7 +84,7 @@ export function deleteMode(execution: Execution, request: RequestOf<"deleteMode"
 /** Only an administrator starts or ends an import. Other subjects issue ids meanwhile, so both raise the floor. */
 function importBoundary(execution: Execution, scope: string, mode: RegistryMode): Change[] {
   const { state, nowMs } = execution;
-  if (![mode, state.mode(scope), ownMode(execution, scope)].includes("IMPORT")) return [];
+  if (![mode, state.mode(scope), state.ownMode(scope)?.mode].includes("IMPORT")) return [];
   authorizeCluster(execution, "start or end an import");
   return beforeImports(state, nowMs);
 }

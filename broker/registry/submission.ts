@@ -121,7 +121,7 @@ export function findVersion(
 ): Version | undefined {
   const matches = state.versions(subject, { deleted }).flatMap((version) => {
     const schema = state.byId(content.context, version.id);
-    if (schema?.kind !== "schema") return [];
+    if (schema?.kind !== "schema" || schema.fingerprint !== content.fingerprint) return [];
     const { metadata = schema.metadata, ruleSet = schema.ruleSet } = content;
     const references = content.references.length > 0 ? content.references : schema.references;
     if (!isSameSchema({ ...content, metadata, ruleSet, references }, schema)) return [];

@@ -193,6 +193,8 @@ export const RegistryErrorCode = {
   invalidRuleSet: 42210,
   internal: 50001,
   unavailable: 50301,
+  /** Not one of Confluent's: the schema may have been lost with records of the registry's topic. */
+  possiblyLost: 50302,
 } as const;
 
 export interface RegistryFailure {

@@ -1,0 +1,68 @@
+import { expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { SCHEMA_REGISTRY } from "#contract/abilities.ts";
+import { fixedConfigOf, SCHEMAS_TOPIC } from "#contract/internal-topics.ts";
+import type { RegistryRequest, RegistryResponse } from "#contract/registry.ts";
+import { forwardSchemaRequest } from "#protocol/apis/32041-forward-schema-request.ts";
+import type { AskBroker } from "#protocol/question.ts";
+import { inlineSchemaWorker } from "#schemas/jobs.ts";
+import { brokerRow, TestBroker } from "../testing/test-broker.ts";
+import { RegistryService } from "./registry-service.ts";
+import { avro } from "./testing/registry-scene.ts";
+
+const TOPIC = { name: SCHEMAS_TOPIC, id: 1, config: fixedConfigOf(SCHEMAS_TOPIC) };
+
+function start(): { broker: TestBroker; ask(request: RegistryRequest): Promise<RegistryResponse> } {
+  const broker = new TestBroker();
+  broker.apply({ brokers: [1, 2, 3].map((id) => brokerRow(id, { abilities: [SCHEMA_REGISTRY] })) });
+  const parts = { broker: broker.context, worker: inlineSchemaWorker, memory: broker.memory.pools.schemas };
+  const service = new RegistryService({ ...parts, onBug: (error) => broker.bugs.push(error) });
+  const ask = async (request: RegistryRequest): Promise<RegistryResponse> => {
+    service.onRows();
+    const response = service.ask(request, { principal: "User:alice", host: "10.0.0.1" });
+    await broker.clock.advance(10_000);
+    return response;
+  };
+  return { broker, ask };
+}
+
+const unavailable = (text: string): object => ({ ok: false, status: 503, message: expect.stringContaining(text) });
+
+test("the topic is not created while a broker runs an older version", async () => {
+  const { broker, ask } = start();
+  broker.apply({ brokers: [brokerRow(3)] });
+  expect(await ask({ operation: "listSubjects" })).toMatchObject(unavailable("broker 3 runs an older version"));
+  expect(broker.asked).toEqual([]);
+});
+
+test("an application's topic with the registry's name is reported, and neither loaded nor written", async () => {
+  const { broker, ask } = start();
+  const [replica] = broker.addTopic({ ...TOPIC, config: { "retention.ms": "1000" } });
+  expect(await ask({ operation: "setConfig", level: "FULL" })).toMatchObject(unavailable("delete the topic if"));
+  expect([replica!.logEnd, broker.lines.filter(({ level }) => level === "error").length]).toEqual([0, 1]);
+  expect(broker.context.topicConfig(broker.image.topicByName(SCHEMAS_TOPIC)!).retentionMs).toBe(1000);
+});
+
+test("after a lost response a registration is sent again, and a deletion is not", async () => {
+  const { broker, ask } = start();
+  broker.addTopic({ ...TOPIC, leader: 2 });
+  let sent = 0;
+  const body = { errorCode: 0, message: Buffer.from('{"ok":true,"body":1}') };
+  broker.ask = (async () => (sent++ % 2 === 0 ? { kind: "lost" } : { kind: "answered", body })) as AskBroker;
+  expect(await ask({ operation: "register", subject: "a", schema: avro('"int"') })).toEqual({ ok: true, body: 1 });
+  const response = await ask({ operation: "deleteVersion", subject: "a", version: "latest" });
+  expect([response, sent]).toMatchObject([unavailable("check whether it took effect"), 3]);
+});
+
+test("a schema or metadata beyond a limit is rejected without the leader", async () => {
+  const { ask } = start();
+  const deep = JSON.parse(`${'{"a":'.repeat(100_000)}1${"}".repeat(100_000)}`) as Record<string, unknown>;
+  for (const schema of [avro(" ".repeat(2 ** 20 + 1)), avro('"int"', { metadata: deep })]) {
+    expect(await ask({ operation: "register", subject: "a", schema })).toMatchObject({ code: 42201 });
+  }
+});
+
+test("ForwardSchemaRequest is denied to clients, also on a cluster without ACLs", async () => {
+  const response = await new TestBroker().connect().request(forwardSchemaRequest, 0, { message: Buffer.from("{}") });
+  expect(response.errorCode).toBe(kafkaErrors.CLUSTER_AUTHORIZATION_FAILED);
+});
