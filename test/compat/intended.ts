@@ -45,6 +45,11 @@ export interface Corrected {
 
 export const corrected: readonly Corrected[] = [
   {
+    title: "The topic name `__tidemark_schemas` is reserved for the schema registry",
+    reason: "The registry stores its schemas in that topic.",
+    test: "controller/machine/internal-topics.test.ts",
+  },
+  {
     title: "`unclean.recovery.timeout.ms` also limits the wait for an absent broker after a reboot of all machines",
     reason: "Partitions stayed offline whatever the setting was.",
     test: "controller/recovery/log-comparison.test.ts",
