@@ -48,10 +48,11 @@ async function writeAndRead(brokers: readonly string[]): Promise<string> {
 }
 
 test("a record goes through, and the end leaves neither processes nor data", async () => {
-  const cluster = await startCluster({ http: true });
+  const cluster = await startCluster({ http: true, schemas: true });
   expect(await writeAndRead(cluster.brokers)).toBe("hello");
   const topics = await fetch(`${cluster.http[0]}/topics`);
   expect(await topics.json()).toContain("greetings");
+  expect(await (await fetch(`${cluster.schemaRegistry}/schemas/types`)).json()).toContain("AVRO");
   const started = processes();
   expect(started.map(isAlive)).toEqual([true, true, true]);
   await cluster.stop();
@@ -82,6 +83,13 @@ test("a file decides the number of brokers, and a secure cluster returns credent
   expect(cluster.brokers).toHaveLength(2);
   expect([await topicsSeenBy(cluster.admin!), await topicsSeenBy(cluster.users["billing"]!)]).toEqual([["orders"], []]);
   expect(readFileSync(cluster.commandConfig!, "utf8")).toContain("SASL_SSL");
+  await cluster.stop();
+});
+
+test("`schemas` alone serves the schema registry, but no records over HTTP", async () => {
+  const cluster = await startCluster({ schemas: true });
+  const statusOf = async (route: string): Promise<number> => (await fetch(`${cluster.schemaRegistry}${route}`)).status;
+  expect([await statusOf("/subjects"), await statusOf("/topics")]).toEqual([200, 404]);
   await cluster.stop();
 });
 

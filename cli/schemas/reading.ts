@@ -1,14 +1,9 @@
 import { TidemarkError } from "#base/errors.ts";
 import { printableLines } from "#base/printable.ts";
 import type { VersionSelector } from "#contract/registry.ts";
-import {
-  NOT_FOUND,
-  type RegistryApi,
-  type Schema,
-  type SchemaVersion,
-  unless,
-} from "../../client/schemas/registry/registry-api.ts";
+import { NOT_FOUND, type RegistryApi, type Schema, unless } from "../../client/schemas/registry/registry-api.ts";
 import { readEach } from "../../client/schemas/registry/read-each.ts";
+import { readSnapshot } from "../../client/schemas/registry/snapshot.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { print } from "../terminal/table.ts";
 import { type SchemasOptions, withRegistry } from "./with-registry.ts";
@@ -22,15 +17,17 @@ interface ReadOptions extends SchemasOptions {
 /** `tidemark schemas list`. */
 export async function listSubjects(options: ReadOptions): Promise<void> {
   endWithReader();
-  const found = await withRegistry(options, async (registry) =>
-    readEach(await registry.subjects({ deleted: options.deleted === true }), async (subject) => {
-      const live = await unless(NOT_FOUND, registry.version(subject, "latest"));
-      const last = live ?? (options.deleted === true ? await lastDeleted(registry, subject) : null);
-      if (last === null) return [];
-      return [{ subject, version: last.version, id: last.id, schemaType: last.schemaType, deleted: live === null }];
-    }),
-  );
-  const json = found.flat();
+  const { deleted: includesDeleted = false } = options;
+  const json = await withRegistry(options, async (registry) => {
+    const subjects = await registry.subjects({ deleted: includesDeleted });
+    const live = await readEach(subjects, (subject) => unless(NOT_FOUND, registry.version(subject, "latest")));
+    const others = await readSnapshot(registry, includesDeleted ? subjects.filter((_, index) => !live[index]) : []);
+    return subjects.flatMap((subject, index) => {
+      const last = live[index] ?? others.get(subject)?.at(-1);
+      if (last === undefined) return [];
+      return [{ subject, version: last.version, id: last.id, schemaType: last.schemaType, deleted: !live[index] }];
+    });
+  });
   const rows = json.map(({ subject, version, id, schemaType, deleted }) => [
     subject,
     `${version}${deleted ? " (deleted)" : ""}`,
@@ -38,11 +35,6 @@ export async function listSubjects(options: ReadOptions): Promise<void> {
     schemaType,
   ]);
   print(options.output, { json, rows: [["SUBJECT", "VERSION", "ID", "TYPE"], ...rows] });
-}
-
-async function lastDeleted(registry: RegistryApi, subject: string): Promise<SchemaVersion | null> {
-  const last = (await registry.versions(subject, { deleted: true })).at(-1);
-  return last === undefined ? null : unless(NOT_FOUND, registry.version(subject, last, { deleted: true }));
 }
 
 interface Shown {

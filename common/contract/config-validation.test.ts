@@ -1,6 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import {
   canonicalTopicConfig,
+  validateClusterConfig,
   validateDynamicBrokerConfig,
   validateStaticConfig,
   validateTopicConfig,
@@ -63,4 +64,8 @@ test("a key of Kafka's that is a field here is refused with the field's name", (
   expect(saidOf("listener.name.out.ssl.client.auth")).toContain(`${field}.certificates.mode`);
   expect(saidOf("super.users")).toContain("spec.authorization.superUsers");
   expect(saidOf("no.such.key")).toBe("unknown broker config no.such.key");
+});
+
+test("spec.config names the Cluster field that sets a key of the HTTP API", () => {
+  expect(validateClusterConfig({ "schema.registry.enable": "true" })).toContain("use spec.http.schemaRegistry");
 });

@@ -56,7 +56,7 @@ function fileWith(name: string, content: string | Buffer): string {
 }
 
 async function contentOf(registry: RegistryApi): Promise<object> {
-  return Object.fromEntries(await readSnapshot(registry, await registry.subjects({ deleted: true }), undefined));
+  return Object.fromEntries(await readSnapshot(registry, await registry.subjects({ deleted: true })));
 }
 
 describe("the commands", () => {

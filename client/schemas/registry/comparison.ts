@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { NOT_FOUND, type RegistryApi, type Schema, type SchemaVersion, unless } from "./registry-api.ts";
 import { isRejection } from "./registry-session.ts";
-import type { Snapshot, StoredVersion } from "./snapshot.ts";
+import { keyOf, type Snapshot, type StoredVersion } from "./snapshot.ts";
 import { contextOf, inContextOf } from "../registered-schema.ts";
 
 /** Compares the versions of a source with a snapshot of the target. */
@@ -11,12 +11,12 @@ export class Comparison {
 
   constructor(target: RegistryApi, snapshot: Snapshot) {
     this.#target = target;
-    for (const copy of [...snapshot.values()].flat()) this.#versions.set(`${copy.version} ${copy.subject}`, copy);
+    for (const copy of [...snapshot.values()].flat()) this.#versions.set(keyOf(copy), copy);
   }
 
   /** The target's version of the same subject and number. */
-  copyOf({ subject, version }: SchemaVersion): StoredVersion | undefined {
-    return this.#versions.get(`${version} ${subject}`);
+  copyOf(original: SchemaVersion): StoredVersion | undefined {
+    return this.#versions.get(keyOf(original));
   }
 
   /** Why the target can never have this version with this id; null if it has it, or can import it. */

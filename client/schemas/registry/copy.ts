@@ -5,6 +5,7 @@ import { isRejection } from "./registry-session.ts";
 import { type SettingsPlan, planSettings } from "./settings-plan.ts";
 import {
   inImportOrder,
+  keyOf,
   readSettings,
   readSnapshot,
   readWithReferences,
@@ -88,8 +89,8 @@ export async function copySchemas(options: CopyOptions): Promise<CopyReport> {
 
   const { comparison, conflicts } = imports.length + deletions.length === 0 ? before : await compare();
   const problems = [...conflicts, ...differencesOf(wanted, comparison, rejections)];
-  const failed = new Set(problems.map(({ subject, version }) => `${version} ${subject}`));
-  const verified = wanted.filter(({ subject, version }) => !failed.has(`${version} ${subject}`));
+  const failed = new Set(problems.map(keyOf));
+  const verified = wanted.filter((version) => !failed.has(keyOf(version)));
   return {
     ...report,
     importedCount: imports.filter((version) => comparison.copyOf(version) !== undefined).length,
@@ -151,6 +152,10 @@ async function inImportMode<T>(target: RegistryApi, { modes }: SettingsPlan, wor
         if (isRejection(error) && error.status < 500) current.set(scope, before);
         throw isRejection(error) ? failure(`${target.name}: cannot enter IMPORT mode: ${error.reason}`, error) : error;
       });
+      // Apicurio accepts the request without effect, and would then issue ids of its own.
+      if ((await target.mode(scope)) === during) continue;
+      current.set(scope, before);
+      throw new TidemarkError("REFUSED", `${target.name}: the registry does not support IMPORT mode`);
     }
     result = await work();
   } catch (error) {

@@ -185,8 +185,12 @@ export class RegistryApi {
   }
 
   /** The subject's own configuration; null if it has none. */
-  config(subject: string | null): Promise<JsonObject | null> {
-    return unless([subjectNotFound, levelNotConfigured], this.#get(settingPath("/config", subject), isObject));
+  async config(subject: string | null): Promise<JsonObject | null> {
+    const request = this.#get<JsonObject>(settingPath("/config", subject), isObject);
+    const config = await unless([subjectNotFound, levelNotConfigured], request);
+    // Apicurio reports NONE for a subject that inherits its level.
+    const mayInherit = subject !== null && config?.["compatibilityLevel"] === "NONE";
+    return mayInherit && (await this.effectiveLevel(subject)) !== "NONE" ? null : config;
   }
 
   /** The level in effect, which may be inherited. */
@@ -206,7 +210,8 @@ export class RegistryApi {
   /** The subject's own mode; null if it has none, or if the registry has no modes. */
   async mode(subject: string | null): Promise<string | null> {
     try {
-      return (await this.#get<{ mode: string }>(settingPath("/mode", subject), object({ mode: text }))).mode;
+      const isMode = optional(object({ mode: text }));
+      return (await this.#get<{ mode: string } | undefined>(settingPath("/mode", subject), isMode))?.mode ?? null;
     } catch (error) {
       if (isRejection(error) && [404, 405, 501].includes(error.status)) return null;
       throw error;

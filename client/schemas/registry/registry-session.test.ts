@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 import { afterEach, expect, test } from "@jest/globals";
 import { RegistryApi } from "./registry-api.ts";
 import { RegistrySession } from "./registry-session.ts";
+import { readSettings, readSnapshot } from "./snapshot.ts";
 
 const AUTHORIZATION = `Basic ${btoa("alice:secret")}`;
 const closers: (() => void)[] = [];
@@ -57,4 +58,22 @@ test("subjects are listed page by page, and a truncated list is an error", async
   expect(await paged.subjects()).toHaveLength(2000);
   const truncating = await registryOf(responds(200, names.slice(0, 1000)));
   await expect(truncating.subjects()).rejects.toThrow("lists only 1000 subjects");
+});
+
+test("a registry that responds like Apicurio 3.0 yields its soft-deleted versions and inherited levels", async () => {
+  const bodies: Record<string, unknown> = {
+    "/subjects/old/versions?deleted=true": [1],
+    "/schemas/ids/70/versions?deleted=true": [{ subject: "old", version: 1 }],
+    "/schemas/ids/70": { schema: '"int"' },
+    "/config/old": { compatibilityLevel: "NONE" },
+    "/config/old?defaultToGlobal=true": { compatibilityLevel: "FULL" },
+  };
+  const registry = await registryOf((request, response) => {
+    const body = bodies[request.url ?? ""];
+    if (request.url === "/mode/old") response.writeHead(204).end();
+    else responds(body === undefined ? 404 : 200, body ?? { error_code: 40401 })(request, response);
+  });
+  const snapshot = await readSnapshot(registry, ["old"]);
+  expect(snapshot.get("old")).toMatchObject([{ version: 1, id: 70, schema: '"int"', isDeleted: true }]);
+  expect((await readSettings(registry, ["old"], undefined)).get("old")).toEqual({ config: null, mode: null });
 });

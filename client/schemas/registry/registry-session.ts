@@ -64,7 +64,8 @@ export class RegistrySession {
     const body = parseJson(text);
     if (status < 200 || status >= 300) throw this.#rejection(status, body);
     if (isExpected(body)) return body as Body;
-    throw new TidemarkError("PEER_MALFORMED", `${this.name}: the response is not a schema registry's; check the URL`);
+    const says = `the response to ${request.method} ${request.path} is not a schema registry's; check the URL`;
+    throw new TidemarkError("PEER_MALFORMED", `${this.name}: ${says}`);
   }
 
   async #sendWithRetries(request: Request): Promise<{ status: number; text: string }> {

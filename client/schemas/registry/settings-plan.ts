@@ -33,12 +33,19 @@ function levelOf(settings: Settings | undefined): string | null {
   return typeof level === "string" ? level : null;
 }
 
+/** Apicurio reports NONE for a subject that inherits it. Its copy would override a later global level. */
+function ownLevelOf(scope: Scope, source: Observed["source"]): string | null {
+  const level = levelOf(source.get(scope));
+  const mayInherit = scope !== null && contextOf(scope) === "" && levelOf(source.get(null)) === "NONE";
+  return mayInherit && level === "NONE" ? null : level;
+}
+
 /** The modes that a copy sets in the target, and the compatibility levels that it changes. */
 export function planSettings(observed: Observed): SettingsPlan {
   const { contexts, subjects, source, target, keepsImportMode } = observed;
   const scopes = [...contexts, ...subjects];
   const levels = scopes
-    .map((scope) => ({ scope, level: levelOf(source.get(scope)) }))
+    .map((scope) => ({ scope, level: ownLevelOf(scope, source) }))
     .filter(({ scope, level }) => {
       const isAtRisk = scope !== null && level !== null && observed.changed.has(scope);
       return isAtRisk || level !== levelOf(target.get(scope));

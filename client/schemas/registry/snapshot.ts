@@ -1,6 +1,6 @@
 import { TidemarkError } from "#base/errors.ts";
 import type { JsonObject } from "#contract/registry.ts";
-import { NOT_FOUND, type RegistryApi, type SchemaVersion, unless } from "./registry-api.ts";
+import { NOT_FOUND, type RegistryApi, type SchemaVersion, unless, type VersionName } from "./registry-api.ts";
 import { inContextOf } from "../registered-schema.ts";
 import { readEach } from "./read-each.ts";
 
@@ -16,36 +16,73 @@ export interface Settings {
 /** Each subject's versions in ascending order, including the soft-deleted ones. */
 export type Snapshot = ReadonlyMap<string, readonly StoredVersion[]>;
 
+export const keyOf = ({ subject, version }: VersionName): string => `${version} ${subject}`;
+
 export function throwIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true)
     throw new TidemarkError("REFUSED", "the copy was interrupted; run it again to continue");
 }
 
-async function readVersions(registry: RegistryApi, subject: string): Promise<StoredVersion[]> {
+/** The search for an id ends after this many unused ids in a row. */
+const UNUSED_IDS_MAX = 1000;
+const SEARCH_STEP = 50;
+
+async function readVersions(
+  registry: RegistryApi,
+  subject: string,
+): Promise<{ found: StoredVersion[]; hidden: VersionName[] }> {
   // In this order, a version that is registered between the two requests is not taken for a deleted one.
   const all = await registry.versions(subject, { deleted: true });
   const live = new Set(all.length === 0 ? [] : await registry.versions(subject));
-  const versions: StoredVersion[] = [];
-  for (const number of all) {
-    const version = await unless(NOT_FOUND, registry.version(subject, number, { deleted: true }));
-    if (version !== null) versions.push({ ...version, isDeleted: !live.has(number) });
-    else if ((await registry.versions(subject, { deleted: true })).includes(number)) {
-      throw new TidemarkError("REFUSED", `${registry.name}: ${subject} version ${number} is listed, but not found`);
+  const [found, hidden]: [StoredVersion[], VersionName[]] = [[], []];
+  for (const version of all) {
+    const read = await unless(NOT_FOUND, registry.version(subject, version, { deleted: true }));
+    if (read !== null) found.push({ ...read, isDeleted: !live.has(version) });
+    else if ((await registry.versions(subject, { deleted: true })).includes(version)) hidden.push({ subject, version });
+  }
+  return { found, hidden };
+}
+
+/** Apicurio lists soft-deleted versions, but returns their schemas only by id. Its ids count from 1. */
+async function searchIds(
+  registry: RegistryApi,
+  hidden: readonly VersionName[],
+  signal: AbortSignal | undefined,
+): Promise<StoredVersion[]> {
+  const missing = new Map(hidden.map((name) => [keyOf(name), name]));
+  const found: StoredVersion[] = [];
+  for (let first = 1, lastUsed = 0; missing.size > 0 && first <= lastUsed + UNUSED_IDS_MAX; first += SEARCH_STEP) {
+    throwIfAborted(signal);
+    const ids = Array.from({ length: SEARCH_STEP }, (_, index) => first + index);
+    const users = await readEach(ids, (id) => registry.versionsOfId(id, null));
+    for (const [index, id] of ids.entries()) {
+      for (const { subject, version } of users[index]!) {
+        lastUsed = id;
+        if (!missing.delete(keyOf({ subject, version }))) continue;
+        found.push({ subject, version, id, ...(await registry.schemaById(id, null)), isDeleted: true });
+      }
     }
   }
-  return versions;
+  const [lost] = missing.values();
+  if (lost === undefined) return found;
+  const problem = `${lost.subject} version ${lost.version} is listed, but cannot be read`;
+  throw new TidemarkError("REFUSED", `${registry.name}: ${problem}; if it is not needed, delete it permanently`);
 }
 
 export async function readSnapshot(
   registry: RegistryApi,
   subjects: readonly string[],
-  signal: AbortSignal | undefined,
+  signal?: AbortSignal,
 ): Promise<Snapshot> {
-  const entries = await readEach(subjects, async (subject) => {
+  const read = await readEach(subjects, (subject) => {
     throwIfAborted(signal);
-    return [subject, await readVersions(registry, subject)] as const;
+    return readVersions(registry, subject);
   });
-  return new Map(entries);
+  const snapshot = new Map(subjects.map((subject, index) => [subject, read[index]!.found]));
+  const hidden = read.flatMap((one) => one.hidden);
+  for (const version of await searchIds(registry, hidden, signal)) snapshot.get(version.subject)!.push(version);
+  for (const versions of snapshot.values()) versions.sort((a, b) => a.version - b.version);
+  return snapshot;
 }
 
 /** Also reads the subjects that these subjects reference, directly or not. */
