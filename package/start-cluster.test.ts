@@ -88,8 +88,9 @@ test("a file decides the number of brokers, and a secure cluster returns credent
 
 test("`schemas` alone serves the schema registry, but no records over HTTP", async () => {
   const cluster = await startCluster({ schemas: true });
-  const statusOf = async (route: string): Promise<number> => (await fetch(`${cluster.schemaRegistry}${route}`)).status;
-  expect([await statusOf("/subjects"), await statusOf("/topics")]).toEqual([200, 404]);
+  const bodyOf = async (route: string): Promise<string> => (await fetch(`${cluster.schemaRegistry}${route}`)).text();
+  expect(JSON.parse(await bodyOf("/subjects"))).toEqual([]);
+  expect(await bodyOf("/topics/a/records")).toContain("http.records");
   await cluster.stop();
 });
 

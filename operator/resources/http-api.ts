@@ -55,7 +55,8 @@ export const httpSchema = closed(
     records: Type.Optional(
       Type.Boolean({
         description:
-          "Whether the API produces and reads records. Set false to serve only the schema registry. Defaults to true.",
+          "Whether the API produces and reads records. With false, it serves only metadata and the schema " +
+          "registry. Defaults to true.",
       }),
     ),
     networkPolicyPeers: peersSchema(

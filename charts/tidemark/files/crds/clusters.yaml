@@ -1240,7 +1240,8 @@ spec:
                       properties: {}
                     records:
                       type: boolean
-                      description: Whether the API produces and reads records. Set false to serve only the schema registry. Defaults to true.
+                      description: Whether the API produces and reads records. With false, it serves only metadata and the schema registry.
+                        Defaults to true.
                     networkPolicyPeers:
                       type: array
                       description: Sources that may connect to the API, besides the Cluster's brokers; [] admits no others. If omitted, all.
