@@ -45,6 +45,7 @@ test("an id is served from the cache for a minute, separately for each context a
   await lookUp("alice");
   leaderResponse = NOT_FOUND;
   expect([await lookUp("alice"), askedCount]).toEqual(["first", 1]);
+  expect([await lookUp("alice", { subject: "another-value" }), askedCount]).toEqual(["first", 1]);
   expect([await lookUp("alice", { subject: ":.x:" }), await lookUp("alice", { format: "serialized" })]).toEqual([
     404, 404,
   ]);

@@ -131,11 +131,11 @@ export class SchemaCache implements SchemaRegistry {
   }
 }
 
-/** Null if the response is not cached. */
+/** Null if the response is not cached. A request's subject only selects the context. */
 function keyOf(request: RegistryRequest): string | null {
   if (request.operation !== "getById" && request.operation !== "getByGuid") return null;
   const form = request.format === "serialized" ? "serialized" : "text";
   return request.operation === "getById"
-    ? `${form} id ${request.id} ${request.subject ?? ""}`
+    ? `${form} id ${request.id} ${/^:\.[^:]*/.exec(request.subject ?? "")?.[0] ?? ":."}`
     : `${form} guid ${request.guid}`;
 }
