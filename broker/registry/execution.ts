@@ -1,6 +1,6 @@
 import type { RegistryAccess, SchemaBody, SubjectOperation, VersionBody, VersionSelector } from "#contract/registry.ts";
 import type { SchemaJob, SchemaJobValues, SchemaWorker, TypedSource } from "#schemas/job-types.ts";
-import { REFERENCES_MAX } from "#schemas/limits.ts";
+import { MEBIBYTE, REFERENCES_MAX, SCHEMA_BYTES_MAX } from "#schemas/limits.ts";
 import type { Change, Schema, Version } from "./entries.ts";
 import type { RegistryState } from "./registry-state.ts";
 import { reject, rejectLost, rejectSubject, rejectVersion } from "./rejection.ts";
@@ -75,6 +75,7 @@ export function sourceOf(
 ): TypedSource {
   const names = new Set<string>();
   const references: { name: string; text: string }[] = [];
+  let characters = root.text.length;
   const addReferencesOf = (referrer: typeof root): void => {
     for (const reference of referrer.references) {
       if (names.has(reference.name)) continue;
@@ -83,6 +84,11 @@ export function sourceOf(
       }
       const version = state.referenced(referrer.context, reference) ?? rejectLost(`Reference '${reference.name}'`);
       const schema = schemaOf(state, version);
+      // The thread checks the size too, but by then the main thread has hashed and copied all texts.
+      characters += schema.text.length;
+      if (characters > SCHEMA_BYTES_MAX) {
+        reject("invalidSchema", `Invalid schema: with its references, it exceeds ${SCHEMA_BYTES_MAX / MEBIBYTE} MiB.`);
+      }
       addReferencesOf(schema);
       references.push({ name: reference.name, text: schema.text });
     }

@@ -139,11 +139,17 @@ export async function listSchemas(execution: Execution, request: RequestOf<"list
     state.versions(subject, request).slice(request.latestOnly === true ? -1 : 0),
   );
   const listed = page(versions, request).map((version) => ({ version, schema: schemaOf(state, version) }));
-  if (listed.reduce((sum, { schema }) => sum + schema.text.length, 0) > LISTED_CHARACTERS_MAX) {
-    reject("notPermitted", "The list has more than 16 MiB of schemas; request parts of it with offset and limit.");
-  }
   const body: VersionBody[] = [];
-  for (const { version, schema } of listed) body.push(versionBody(version, await schemaBody(execution, schema)));
+  let characters = 0;
+  for (const { version, schema } of listed) {
+    const item = versionBody(version, await schemaBody(execution, schema));
+    // A schema is stored once, but its references and metadata are listed with each of its versions.
+    characters += JSON.stringify(item).length;
+    if (characters > LISTED_CHARACTERS_MAX) {
+      reject("notPermitted", "The list has more than 16 MiB of schemas; request parts of it with offset and limit.");
+    }
+    body.push(item);
+  }
   return { body };
 }
 
