@@ -119,7 +119,9 @@ function existingVersion(state: RegistryState, submission: Submission, request: 
 }
 
 function nextVersion(state: RegistryState, subject: string): number {
-  const last = state.versions(subject, { deleted: true }).at(-1)?.version ?? 0;
+  let last = state.versions(subject, { deleted: true }).at(-1)?.version ?? 0;
+  // A lost version may still be referenced. Another schema with its number would change what the referrer's id names.
+  while (state.referrersOf({ subject, version: last + 1 }).length > 0) last++;
   return last < maxSchemaId ? last + 1 : reject("invalidVersion", `Subject ${subject} has used all version numbers.`);
 }
 

@@ -104,7 +104,7 @@ export class RegistryState {
     return this.#schemasByFingerprint.get(fingerprint);
   }
 
-  referrersOf({ subject, version }: Version): readonly Schema[] {
+  referrersOf({ subject, version }: Pick<Version, "subject" | "version">): readonly Schema[] {
     return this.#referrers.get(`${version} ${subject}`);
   }
 
