@@ -41,6 +41,10 @@ export const unavailable = (problem: string, retry?: LeaderResponse["retry"]): L
 });
 
 const MOVED = unavailable("its leader is changing; retry", "unchanged");
+const NOT_LOADED = unavailable(
+  `its leader has not loaded ${SCHEMAS_TOPIC}; retry, and run tidemark status if this persists`,
+  "unchanged",
+);
 const UNCOMMITTED = `too few replicas of ${SCHEMAS_TOPIC} are in sync; retry when the brokers are back`;
 
 /**
@@ -66,7 +70,7 @@ export class RegistryPartition extends KeyedPartition<RegistryPorts, StoredRegis
   }
 
   async respond(request: RegistryRequest, access: RegistryAccess): Promise<LeaderResponse> {
-    if (!this.isLoaded) return unavailable("its leader is loading the schemas; retry", "unchanged");
+    if (!this.isLoaded) return NOT_LOADED;
     if (this.#problem !== null) return unavailable(this.#problem);
     const execution = this.#execution(access);
     if (!changesRegistry(request)) {
