@@ -200,6 +200,8 @@ test("a pattern that RE2 does not support may match any name", () => {
   const patterns = { patternProperties: { "^(?=(a+)+$)": text } };
   expect(rules(closed({ b: number }, patterns), closed({ b: number }, patterns))).toBe("");
   expect(rules(closed({}, patterns), closed({ b: number }, patterns))).toMatch(/^PROPERTY_ADDED_NOT_COVERED/);
+  const both = { allOf: [open({ b: text }), closed({}, patterns)] };
+  expect(rules(both, both)).toBe("");
 });
 
 const chain = (length: number, link: (next: object) => object, last: unknown) => ({

@@ -13,9 +13,8 @@ export const compareObjects = (context: RuleContext): Finding[] => [
 /** One of a part's schemas that applies to a property. */
 interface Applied {
   readonly schema: Subschema;
-  /** False if that depends on a pattern that cannot be evaluated. */
-  readonly isCertain: boolean;
-  readonly pattern?: string;
+  /** Empty, unless that depends on patterns that cannot be evaluated. Equal conditions hold for the same names. */
+  readonly condition: string;
 }
 
 const schemasOf = (applied: readonly Applied[]): Parts => applied.map(({ schema }) => schema);
@@ -23,13 +22,14 @@ const schemasOf = (applied: readonly Applied[]): Parts => applied.map(({ schema 
 function appliedTo(name: string, part: Subschema, analysis: Analysis): Applied[] {
   analysis.charge(1);
   const declared = part.properties.get(name);
-  const applied: Applied[] = declared === undefined ? [] : [{ schema: declared, isCertain: true }];
+  const applied: Applied[] = declared === undefined ? [] : [{ schema: declared, condition: "" }];
   for (const [pattern, schema] of part.patternProperties) {
     const matches = analysis.matches({ pattern, name });
-    if (matches !== false) applied.push({ schema, isCertain: matches === true, pattern });
+    if (matches !== false) applied.push({ schema, condition: matches ? "" : JSON.stringify(pattern) });
   }
-  if (part.additionalProperties !== null && !applied.some(({ isCertain }) => isCertain))
-    applied.push({ schema: part.additionalProperties, isCertain: applied.length === 0 });
+  const conditions = applied.map(({ condition }) => condition);
+  if (part.additionalProperties !== null && !conditions.includes(""))
+    applied.push({ schema: part.additionalProperties, condition: conditions.map((it) => `not ${it}`).join() });
   return applied;
 }
 
@@ -38,8 +38,8 @@ function compareNamedProperties({ reader, writer, analysis, compare }: RuleConte
   const writtenNames = new Set(writer.flatMap((part) => [...part.properties.keys()]));
   return [...new Set([...reader.properties.keys(), ...writtenNames])].flatMap((name) => {
     const written = writer.flatMap((part) => appliedTo(name, part, analysis));
-    return appliedTo(name, reader, analysis).flatMap(({ schema, pattern }) => {
-      const known = written.filter((it) => it.isCertain || (pattern !== undefined && it.pattern === pattern));
+    return appliedTo(name, reader, analysis).flatMap(({ schema, condition }) => {
+      const known = written.filter((it) => it.condition === "" || it.condition === condition);
       const findings = compare(schema, schemasOf(known));
       if (findings.length === 0 || (reader.properties.has(name) && writtenNames.has(name))) return findings;
       const path = `${reader.path}/properties/${pointerToken(name)}`;
