@@ -18,6 +18,7 @@ export class Analysis {
   readonly #parts = new Map<Subschema, Parts>();
   readonly #remainders = new Map<Subschema, Parts>();
   readonly #patterns = new Map<string, LinearPattern | null>();
+  readonly #tags = new Map<Subschema, string>();
   readonly #ids = new Map<Subschema, number>();
   readonly #equalPairs = new Set<string>();
   #steps = 0;
@@ -53,6 +54,14 @@ export class Analysis {
       for (const included of member.allOf) members.add(included);
     }
     return [...members];
+  }
+
+  /** The constant properties that tell the branches of a union apart, or else the path. Only a hint for searching. */
+  tagOf(part: Subschema): string {
+    return getOrCreate(this.#tags, part, () => {
+      const constants = [...part.properties].filter(([, { values }]) => values?.size === 1);
+      return constants.map(([name, { values }]) => [name, ...values!.keys()]).join() || part.path;
+    });
   }
 
   /** Null if that is unknown, because RE2 does not support the pattern. Users' patterns never run in `RegExp`. */

@@ -215,6 +215,11 @@ test("definitions that are used many times are compared once", () => {
   expect(rules(version(number), version(integer))).toBe("TYPE_NARROWED");
 });
 
+test("a union of many event types may gain a branch at its start", () => {
+  const oneOf = Array.from({ length: 500 }, (_, index) => kind(`event${index}`));
+  expect(rules({ oneOf }, { oneOf: [kind("new"), ...oneOf.toReversed()] })).toBe("");
+});
+
 test("a chain of references is rejected before it overflows the stack", () => {
   const schema = chain(2000, (next) => open({ a: next }), text);
   expect(() => rules(schema, schema)).toThrow("nested more than 400 levels deep");

@@ -99,12 +99,12 @@ export class Comparison {
   #findBranch(reader: Subschema, writer: Parts): readonly Finding[] {
     const written = typesOf(writer);
     const rejections: (readonly Finding[])[] = [];
-    const paths = new Set(writer.map((part) => part.path));
+    const tags = new Set(writer.map((part) => this.#analysis.tagOf(part)));
     const [likely, others]: [Subschema[], Subschema[]] = [[], []];
     for (const branch of reader.union!.branches) {
       const parts = this.#analysis.partsOf([branch]);
       const mayAccept = (typesOf(parts) & written) !== 0 || parts.some((part) => part.isConnectBytes);
-      if (mayAccept) (parts.some((part) => paths.has(part.path)) ? likely : others).push(branch);
+      if (mayAccept) (parts.some((part) => tags.has(this.#analysis.tagOf(part))) ? likely : others).push(branch);
     }
     for (const branch of [...likely, ...others]) {
       const findings = this.#compareSchema(branch, writer);
