@@ -4,6 +4,7 @@ import { getOrCreate } from "#base/maps.ts";
 import { canAll, CONSUMER_GROUPS, SHARE_GROUPS, TRANSACTIONS } from "#contract/abilities.ts";
 import type { BackupRow } from "#contract/backup.ts";
 import { type GroupConfigs, NO_GROUP_CONFIGS, withGroupConfigRows } from "#contract/group-settings.ts";
+import { NO_PROMOTIONS, type Promotions, withPromotionRows } from "#contract/mirror.ts";
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import { isPending, type RestoreRow } from "#contract/restore.ts";
 import { NO_SECURITY, type Security, securityRowsOf, withSecurityRows } from "#contract/security.ts";
@@ -60,6 +61,7 @@ export class MetadataImage {
   #groupConfigs: GroupConfigs | null = null;
   #backup: BackupRow | null = null;
   #restore: RestoreRow | null = null;
+  #promotions: Promotions = NO_PROMOTIONS;
 
   /** Newest version applied; null before the first snapshot. */
   get version(): MetadataVersion | null {
@@ -188,6 +190,10 @@ export class MetadataImage {
     return this.#restore;
   }
 
+  get promotions(): Promotions {
+    return this.#promotions;
+  }
+
   /** All rows, as a snapshot of this version. */
   snapshot(): MetadataRows {
     return {
@@ -201,6 +207,7 @@ export class MetadataImage {
       ...(this.#groupConfigs === null ? {} : { groupConfigs: [...this.#groupConfigs.values()] }),
       ...(this.#backup === null ? {} : { backup: this.#backup }),
       ...(this.#restore === null ? {} : { restore: this.#restore }),
+      ...(this.#promotions.size === 0 ? {} : { promotions: [...this.#promotions.values()] }),
     };
   }
 
@@ -247,6 +254,7 @@ export class MetadataImage {
     if (rows.groupConfigs !== undefined) this.#groupConfigs = NO_GROUP_CONFIGS;
     this.#backup = null;
     this.#restore = null;
+    this.#promotions = NO_PROMOTIONS;
     this.#version = version;
     return { rows: this.#applyRows(rows), unmentioned };
   }
@@ -286,6 +294,7 @@ export class MetadataImage {
     if (rows.security !== undefined) this.#security = withSecurityRows(this.#security ?? NO_SECURITY, rows.security);
     if (rows.quotas !== undefined) this.#quotas = withQuotaRows(this.quotas, rows.quotas);
     if (rows.groupConfigs !== undefined) this.#groupConfigs = withGroupConfigRows(this.groupConfigs, rows.groupConfigs);
+    this.#promotions = withPromotionRows(this.#promotions, rows.promotions ?? []);
     this.#backup = rows.backup ?? this.#backup;
     this.#restore = rows.restore ?? this.#restore;
     // Backup never starts while a restore is pending, so the controller has found nothing to restore.

@@ -73,6 +73,8 @@ export interface AclRow {
   readonly origin?: "default" | "namespace" | "exclusion";
   /** Of an ACL that a tool made for the user of a User that was since deleted: the namespace of that User. */
   readonly leftBy?: string;
+  /** The mirror copied it, and removes it when the source does. */
+  readonly isMirrored?: boolean;
 }
 
 /** Unique for each rule. Names and principals may hold anything, so the text is JSON. */

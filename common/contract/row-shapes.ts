@@ -15,6 +15,7 @@ import {
 import { operations, patternTypes, permissions, resourceTypes } from "./acls.ts";
 import { backupRow, clusterDescription, generation, lostRanges, pointRef, restoreRow } from "./backup-shapes.ts";
 import { groupConfigRowShape } from "./group-settings.ts";
+import { MIRROR_STATES } from "./mirror.ts";
 import { quotaRowShape } from "./quotas.ts";
 import { scramMechanismNames } from "./users.ts";
 
@@ -71,6 +72,10 @@ const brokerRow = object({
   objectStore: optional(brokerStore),
 });
 
+export const mirrorSource = { sourceClusterId: text, sourceTopicId: topicId };
+export const mirrorFailure = { reason: text, message: text };
+const promotions = optional(list(object({ ...mirrorSource, name: text, topicId, timeMs: whole(0), isForced: flag })));
+
 const topicFields = {
   topicId,
   name: text,
@@ -78,6 +83,10 @@ const topicFields = {
   partitionCount: whole(0),
   owner: optional(nullable(topicOwner)),
   madeIn: optional(text),
+  mirror: optional(
+    object({ ...mirrorSource, state: oneOf(...MIRROR_STATES), failure: optional(object(mirrorFailure)) }),
+  ),
+  copiedConfig: optional(textMap),
 };
 const topicRestore = object({
   point: pointRef,
@@ -193,6 +202,7 @@ export const aclRow = object({
   isManaged: optional(flag),
   origin: optional(text),
   leftBy: optional(text),
+  isMirrored: optional(flag),
 });
 const securityRows = object({
   decoyKey: text,
@@ -218,6 +228,7 @@ export const backupMetadata = object({
   security: nullable(securityRows),
   quotas: list(quotaRowShape),
   groupConfigs: list(groupConfigRowShape),
+  promotions,
   isSecured: flag,
   producerIdBound: whole(0),
   windowMs: whole(0),
@@ -236,4 +247,5 @@ export const metadataRows = object({
   groupConfigs: optional(list(groupConfigRowShape)),
   backup: optional(backupRow),
   restore: optional(restoreRow),
+  promotions,
 });

@@ -15,6 +15,7 @@ import type { BackupRow, CappedReplication, TopicRestore } from "./backup.ts";
 import type { MoveCause } from "./balancing.ts";
 import type { Substitute } from "./healing.ts";
 import type { LossCheck } from "./loss-check.ts";
+import type { PromotionRow, TopicMirror } from "./mirror.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
 import type { RestoreRow } from "./restore.ts";
 import type { GroupConfigRow } from "./group-settings.ts";
@@ -115,6 +116,10 @@ export interface TopicRow {
   /** After a restore, nothing of the topic expires until an administrator resumes retention. */
   readonly isRetentionPaused?: true;
   readonly cappedReplication?: CappedReplication;
+  /** Absent: the topic is writable. */
+  readonly mirror?: TopicMirror;
+  /** The source's settings, also after the promotion. `config` has them too, unless they were changed locally. */
+  readonly copiedConfig?: Readonly<Record<string, string>>;
 }
 
 /** A deleted topic. The row stays until every replica has deleted its data, or has left the cluster. */
@@ -210,4 +215,6 @@ export interface MetadataRows {
   readonly backup?: BackupRow;
   /** Absent in a delta: it is as it was. Absent in a snapshot: the cluster was not created by a restore. */
   readonly restore?: RestoreRow;
+  /** A delta has the new ones. Absent in a snapshot: there are none. */
+  readonly promotions?: readonly PromotionRow[];
 }

@@ -1,0 +1,91 @@
+import type { TopicId } from "../base/ids.ts";
+import type { ConfigMap } from "./config-values.ts";
+import type { AclRow } from "./acls.ts";
+
+/* Mirrored and promoted topics (docs/adr/0074). */
+
+/**
+ * In the order in which a topic passes them. Leaders reject producers in every state.
+ * - `checking`: the topic existed already, and the controller checks that it is empty. Nothing is copied yet.
+ * - `copying`, `draining`: leaders accept the source's batches. In `draining` a promotion waits for the last ones.
+ * - `closing`: leaders accept only the request that closes the log.
+ */
+export const MIRROR_STATES = ["checking", "copying", "draining", "closing"] as const;
+export type MirrorState = (typeof MIRROR_STATES)[number];
+
+export interface MirrorSource {
+  readonly sourceClusterId: string;
+  /** `NO_TOPIC_ID` if the source has no topic ids. */
+  readonly sourceTopicId: TopicId;
+}
+
+/** Why a topic is no longer copied. */
+export interface MirrorFailure {
+  /** In UpperCamelCase, like the reason of a condition. */
+  readonly reason: string;
+  /** One line that says what to do. */
+  readonly message: string;
+}
+
+export interface TopicMirror extends MirrorSource {
+  readonly state: MirrorState;
+  /** Permanent: the topic can only be closed and promoted, or deleted. Absent: the topic has not failed. */
+  readonly failure?: MirrorFailure;
+}
+
+/** A topic that was made writable. The row is never removed, so that the source's topic is never mirrored again. */
+export interface PromotionRow extends MirrorSource {
+  readonly name: string;
+  /** The local topic, which may have been deleted since. */
+  readonly topicId: TopicId;
+  /** Unix time. */
+  readonly timeMs: number;
+  readonly isForced: boolean;
+}
+
+/** By `promotionKey`. The map is replaced, never changed. */
+export type Promotions = ReadonlyMap<string, PromotionRow>;
+
+export const NO_PROMOTIONS: Promotions = new Map();
+
+/** The name distinguishes the topics of a source that has no topic ids. */
+export const promotionKey = ({ sourceTopicId, name }: Pick<PromotionRow, "sourceTopicId" | "name">): string =>
+  `${sourceTopicId}/${name}`;
+
+export const withPromotionRows = (before: Promotions, rows: readonly PromotionRow[]): Promotions =>
+  rows.length === 0 ? before : new Map([...before, ...rows.map((row) => [promotionKey(row), row] as const)]);
+
+/** A topic as the source has it. */
+export interface SourceTopic extends MirrorSource {
+  readonly name: string;
+  readonly partitionCount: number;
+  /** All settings to copy. */
+  readonly config: ConfigMap;
+}
+
+/** Every request can be repeated. */
+export type MirrorRequest =
+  | { readonly kind: "mirrorTopics"; readonly topics: readonly SourceTopic[] }
+  | { readonly kind: "advanceMirrors"; readonly topicIds: readonly TopicId[]; readonly state: "draining" | "closing" }
+  | { readonly kind: "failMirrors"; readonly topics: readonly (MirrorFailure & { readonly topicId: TopicId })[] }
+  | {
+      readonly kind: "promoteMirrors";
+      readonly topicIds: readonly TopicId[];
+      readonly isForced: boolean;
+      /** Unix time. */
+      readonly timeMs: number;
+    }
+  | { readonly kind: "mirrorAcls"; readonly acls: readonly AclRow[]; readonly removedAcls: readonly AclRow[] };
+
+export interface MirrorOutcome {
+  /** The local topic. `NO_TOPIC_ID` for an ACL, and for a topic that could not be mirrored. */
+  readonly topicId: TopicId;
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+}
+
+/** The response to every `MirrorRequest`: one outcome for each topic or added ACL, in the request's order. */
+export interface MirrorResponse {
+  readonly kind: "alterMirror";
+  readonly results: readonly MirrorOutcome[];
+}
