@@ -17,6 +17,7 @@ COPY controller controller
 COPY operator operator
 COPY client client
 COPY console console
+COPY mirror mirror
 COPY cli cli
 COPY package package
 COPY tools/image tools/image

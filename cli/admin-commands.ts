@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import { aclsCommand, quotasCommand, usersCommand } from "./access/command.ts";
 import { backupCommand } from "./backup/command.ts";
+import { mirrorCommand } from "./mirror/command.ts";
 import { reassignCommand } from "./reassign/command.ts";
 import { collect, adminCommand as command, partitionOption, integerIn } from "./terminal/command-options.ts";
 import { schemasCommand } from "./schemas/command.ts";
@@ -143,4 +144,5 @@ export const adminCommands = (): Command[] => [
   quotasCommand(),
   schemasCommand(),
   backupCommand(),
+  mirrorCommand(),
 ];

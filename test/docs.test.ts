@@ -99,7 +99,7 @@ function stringsOf(folder: string): string {
 }
 
 test("docs/reference/messages.md quotes messages as the code writes them", () => {
-  const folders = ["broker", "cli", "client", "common", "controller", "operator"];
+  const folders = ["broker", "cli", "client", "common", "controller", "mirror", "operator"];
   const code = folders.map((name) => stringsOf(path.join(import.meta.dirname, "..", name))).join("\n");
   const quoted = page("messages.md")
     .split("\n")

@@ -39,7 +39,7 @@ export function controllerOf(data: string): ControllerAt {
 }
 
 /** The brokers that `--bootstrap` names. @throws TidemarkError BAD_INPUT */
-export function bootstrapOf(list: string): string[] {
+export function bootstrapOf(list: string, flag = "--bootstrap"): string[] {
   const brokers = list
     .split(",")
     // Kafka's clients accept the name of a listener in front, as in SASL_SSL://host:port, and ignore it.
@@ -47,11 +47,10 @@ export function bootstrapOf(list: string): string[] {
     .filter((one) => one !== "");
   for (const broker of brokers) {
     if (!/^(\[[0-9a-fA-F:]+\]|[^:\s]+):[0-9]{1,5}$/.test(broker)) {
-      throw new TidemarkError("BAD_INPUT", `--bootstrap: ${JSON.stringify(broker)} is not host:port`);
+      throw new TidemarkError("BAD_INPUT", `${flag}: ${JSON.stringify(broker)} is not host:port`);
     }
   }
-  if (brokers.length === 0)
-    throw new TidemarkError("BAD_INPUT", "--bootstrap must list at least one broker as host:port");
+  if (brokers.length === 0) throw new TidemarkError("BAD_INPUT", `${flag} must list at least one broker as host:port`);
   return brokers;
 }
 

@@ -22,7 +22,7 @@ const replacements: readonly (readonly [phrase: RegExp, instead: string])[] = [
   [/\b(?:whoever|somebody|everybody|nobody)\b/gi, "the actor: a broker, the operator, a client"],
 ];
 
-const PRODUCT = /^(?:broker|cli|client|common|console|controller|operator|package|tools)\/.*\.tsx?$/;
+const PRODUCT = /^(?:broker|cli|client|common|console|controller|mirror|operator|package|tools)\/.*\.tsx?$/;
 const TEST_CODE = /\.test\.ts$|\/testing\//;
 
 const blank = (text: string): string => text.replace(/[^\n]/g, " ");

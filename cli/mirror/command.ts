@@ -1,0 +1,55 @@
+import { Command, InvalidArgumentError } from "commander";
+import { TOPIC_PATTERN } from "#contract/name-patterns.ts";
+import type { Shard } from "../../mirror/settings.ts";
+import { clientCommand, integerIn, once } from "../terminal/command-options.ts";
+
+const SHARDS_MAX = 1000;
+
+/** Reads `a*,b`, and adds to the values of earlier uses of the option. */
+const patterns = (text: string, before: readonly string[] = []): string[] => [
+  ...before,
+  ...text.split(",").flatMap((pattern) => pattern.trim() || []),
+];
+
+export function topicPatterns(text: string, before?: readonly string[]): string[] {
+  const all = patterns(text, before);
+  if (all.length > 0 && all.every((pattern) => TOPIC_PATTERN.test(pattern))) return all;
+  throw new InvalidArgumentError("It must be topic names in which * matches any text, not regular expressions.");
+}
+
+function shard(text: string): Shard {
+  const [index = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(text)?.slice(1).map(Number) ?? [];
+  if (index < count && count <= SHARDS_MAX) return { index, count };
+  throw new InvalidArgumentError(`It must be I/N, such as 0/2, with I below N and N at most ${SHARDS_MAX}.`);
+}
+
+/** Adds the options of `SourceOptions`. URLs have no `argParser`, because Commander quotes a rejected value. */
+export const withSource = (command: Command): Command =>
+  command
+    .option("--from <host:port,…>", "bootstrap brokers of the source (default: those of --from-config)", once)
+    .option("--from-config <file>", "Kafka client properties file for the source", once)
+    .option(
+      "--topics <patterns>",
+      "select these topics; * matches any text, and a leading ! excludes (default: *)",
+      topicPatterns,
+    )
+    .option("--groups <patterns>", 'select the offsets of these groups; "" selects none (default: *)', patterns)
+    .option("--acls", "include the ACLs of the selected topics and groups")
+    .option("--from-registry <url>", "include the schemas of this registry")
+    .option("--from-registry-auth-file <file>", "authenticate with this file's USER:PASSWORD or Bearer TOKEN")
+    .option("--from-registry-ca-file <file>", "trust the CA certificates in this PEM file for --from-registry");
+
+const runCommand = (): Command =>
+  withSource(clientCommand("run", "copy topics from another cluster continuously, with the same offsets"))
+    .description(
+      "Copies records, topics and group offsets from Kafka or Tidemark until ctrl-C, and writes nothing to the " +
+        "source. Mirrored topics reject producers until they are promoted. A restarted mirror resumes.",
+    )
+    .option("--to-registry <url>", "copy schemas to this URL of the cluster's registry (default: found automatically)")
+    .option("--promote <patterns>", "promote these topics once they are copied completely", topicPatterns)
+    .option("--shard <i/n>", "copy only this share of the partitions; run all of 0/N to N-1/N (default: 0/1)", shard)
+    .option("--rate <MB/s>", "fetch records at this rate at most (default: no limit)", integerIn(1, 100_000))
+    .action(async (options) => (await import("./run.ts")).run(options));
+
+export const mirrorCommand = (): Command =>
+  new Command("mirror").summary("copy topics from another cluster, and promote them").addCommand(runCommand());

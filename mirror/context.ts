@@ -1,0 +1,29 @@
+import type { Clock } from "#base/clock.ts";
+import type { Logger } from "#base/logging.ts";
+import type { AdminClient } from "../client/admin/admin-client.ts";
+import type { RegistryApi } from "../client/schemas/registry/registry-api.ts";
+import type { MirrorSettings } from "./settings.ts";
+
+/** What every part of the mirror process uses. */
+export interface MirrorContext {
+  readonly settings: MirrorSettings;
+  readonly source: AdminClient;
+  readonly sourceClusterId: string;
+  readonly target: AdminClient;
+  /** Null unless schemas are copied. */
+  readonly registries: { readonly source: RegistryApi; readonly target: RegistryApi } | null;
+  readonly clock: Clock;
+  /** Limits repeated warnings. Messages must be constants; what differs goes into the fields. */
+  readonly logger: Logger;
+  /** Aborted when the process stops. */
+  readonly signal: AbortSignal;
+}
+
+/** Work that the process repeats until it stops. Tasks run concurrently, and a failed step is logged and retried. */
+export interface MirrorTask {
+  /** Completes "… failed" in the log, such as "copying group offsets". */
+  readonly name: string;
+  /** The pause after each step. */
+  readonly periodMs: number;
+  step(): Promise<void>;
+}
