@@ -222,6 +222,10 @@ conformance-backup: setup ## Destroy and restore a cluster under an exactly-once
 client-config-check: setup ## Check our properties files against Kafka's own classes (needs Java and Maven)
 	@$(NODE) test/conformance/client-config/main.ts
 
+.PHONY: protobuf-check
+protobuf-check: setup ## Compare Protobuf descriptors, texts and verdicts with protoc's (FILES=500; needs micromamba)
+	@$(NODE) test/protoc/main.ts $(GIVEN_SEED) $(if $(FILES),--files $(FILES))
+
 .PHONY: avro-check
 avro-check: setup ## Compare Avro texts and verdicts with Apache Avro's library (PAIRS=10000; needs Java and Maven)
 	@$(NODE) test/avro-java/main.ts $(GIVEN_SEED) $(if $(PAIRS),--pairs $(PAIRS))
