@@ -113,8 +113,10 @@ export class Restores {
   /** Returns when the controller has imported the restore point. */
   #start(from: Pick<RestoreSetting, "bucket" | "startMs" | "target">, random: SeededRandom) {
     const { trace } = this.#world;
-    const config = { ...this.#world.config, "replica.selector.class": FOLLOWER_READS };
+    const config: Record<string, string> = { ...this.#world.config, "replica.selector.class": FOLLOWER_READS };
     const brokerCount = random.pick([1, 1, 2, 3, 3, 4]);
+    // As the operator does. The registry creates its topic with this factor if the restore point lacks the topic.
+    if (this.#world.schemaIds) config["offsets.topic.replication.factor"] = String(Math.min(3, brokerCount));
     const hasOwnStore = random.chance(0.5);
     const backup = hasOwnStore && random.chance(0.3) ? OWN_BACKUP : null;
     trace?.(`restoring ${JSON.stringify({ target: from.target, brokerCount, hasOwnStore, backup })}`);
