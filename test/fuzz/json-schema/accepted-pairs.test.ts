@@ -5,7 +5,7 @@ import { isObject } from "#base/shape.ts";
 import { jsonSchema } from "#schemas/json/language.ts";
 import { SeededRandom } from "../../simulation/world/random.ts";
 import { documentFor } from "./generated-documents.ts";
-import { type Keywords, NEGATING, SchemaGenerator, subschemasOf } from "./generated-schemas.ts";
+import { copyOf, type Keywords, NEGATING, SchemaGenerator, subschemasOf } from "./generated-schemas.ts";
 
 const SEEDS = Number(process.env["JSON_SCHEMA_SEEDS"] ?? 100);
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
@@ -47,7 +47,7 @@ function assumeObject(schema: Keywords): void {
 }
 
 function withExceptions(root: Keywords, changes: readonly ((schema: Keywords) => void)[]): Keywords {
-  const copy = structuredClone(root);
+  const copy = copyOf(root);
   for (const schema of [copy, ...subschemasOf(copy, (keyword) => !NEGATING.includes(keyword))])
     for (const change of changes) change(schema);
   return copy;

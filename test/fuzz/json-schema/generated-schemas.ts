@@ -15,6 +15,16 @@ const DEFINITIONS = ["first", "second"];
 
 export const pick = <Item>(random: SeededRandom, items: readonly Item[]): Item => items[random.below(items.length)]!;
 
+/** In Jest, `structuredClone` returns objects of another realm, which Ajv does not find equal to ours. */
+export const copyOf = (schema: Keywords): Keywords => JSON.parse(JSON.stringify(schema)) as Keywords;
+
+/** The keywords that a change may replace by each other. */
+const RELATED = [
+  ["allOf", "anyOf", "oneOf"],
+  ["minimum", "exclusiveMinimum"],
+  ["maximum", "exclusiveMaximum"],
+];
+
 /** The keywords under which a looser subschema can make the schema stricter. */
 export const NEGATING = ["not", "if", "contains"];
 
@@ -36,7 +46,7 @@ export class SchemaGenerator {
   /** Returns a copy in which one subschema has changed. */
   changed(root: Keywords): Keywords {
     const random = this.#random;
-    const copy = structuredClone(root);
+    const copy = copyOf(root);
     const places = [copy, ...subschemasOf(copy, (keyword) => !NEGATING.includes(keyword))];
     const schema = pick(random, places);
     const keywords = Object.keys(schema).filter((keyword) => keyword !== "definitions");
@@ -50,7 +60,7 @@ export class SchemaGenerator {
     const [old, fresh] = [schema[keyword], this.#keyword(keyword, 1)[keyword]];
     const choice = random.below(5);
     if (choice === 0) delete schema[keyword];
-    else if (choice === 1 && /^(all|any|one)Of$/.test(keyword)) this.#rename(schema, keyword);
+    else if (choice === 1 && RELATED.flat().includes(keyword)) this.#rename(schema, keyword);
     else if (choice === 1) this.#wrapInUnion(schema, keywords);
     else if (choice === 2 || NEGATING.includes(keyword)) schema[keyword] = fresh;
     else if (Array.isArray(old) && Array.isArray(fresh))
@@ -62,9 +72,9 @@ export class SchemaGenerator {
   }
 
   #rename(schema: Keywords, keyword: string): void {
-    const branches = schema[keyword];
+    const value = schema[keyword];
     delete schema[keyword];
-    schema[pick(this.#random, ["allOf", "anyOf", "oneOf"])] = branches;
+    schema[pick(this.#random, RELATED.find((keywords) => keywords.includes(keyword))!)] = value;
   }
 
   #wrapInUnion(schema: Keywords, keywords: readonly string[]): void {
