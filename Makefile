@@ -202,7 +202,7 @@ conformance: setup ## Test third-party clients and write docs/reference/compatib
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts $(ARGS)
 
 .PHONY: conformance-ci
-conformance-ci: setup ## Run the two-minute subset of conformance that CI runs; every check must pass
+conformance-ci: setup ## Run the three-minute subset of conformance that CI runs; every check must pass
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts --ci
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts --ci --secure
 

@@ -5,7 +5,7 @@ import { nameOf } from "./cell.ts";
 type Mechanism = "SCRAM-SHA-256" | "SCRAM-SHA-512";
 
 /** How a client is told to log in: by the file that the product writes, or by settings of its own. */
-export type Login = "client.properties" | Mechanism;
+export type Login = "client.properties" | "HTTP Basic" | Mechanism;
 
 /** Rights on topics and groups, as a User has them. */
 export interface Rights {
@@ -69,7 +69,7 @@ export function resourcesFor(subjects: readonly Subject[], config: Readonly<Reco
 
 /** What `tidemark up --secure` has written for a program of `resourcesFor`, and for the administrator. */
 export function loginsIn(data: string, subject: Subject): Logins {
-  const mechanism = subject.login === "client.properties" ? "SCRAM-SHA-256" : subject.login;
+  const mechanism: Mechanism = subject.login === "SCRAM-SHA-512" ? subject.login : "SCRAM-SHA-256";
   const textOf = (file: string): string => readFileSync(file, "utf8").trim();
   const admin = {
     username: "admin",

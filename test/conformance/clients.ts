@@ -1,3 +1,5 @@
+import type { Subject } from "./access.ts";
+import { nameOf } from "./cell.ts";
 import type { Client } from "./client.ts";
 import { accessTools } from "./features/access-tools.ts";
 import { connect } from "./features/connect.ts";
@@ -7,12 +9,16 @@ import { features } from "./features/features.ts";
 import { kafkaTools } from "./features/kafka-tools.ts";
 import { mirroring } from "./features/mirroring.ts";
 import { schemaRegistry } from "./features/schema-registry.ts";
+import { SHARED_PREFIX } from "./features/serializer-samples.ts";
+import { READER, serializers } from "./features/serializers.ts";
 import { streams } from "./features/streams.ts";
 import {
   apicurio,
   confluentJavaScript,
   franzGo,
+  goSerializers,
   java,
+  javaScriptSerializers,
   kcat,
   ofMaven,
   ofTheProject,
@@ -30,6 +36,60 @@ const noAdmin = "it has no admin commands";
 const lackNew = (reason: string): Client["lacks"] =>
   Object.fromEntries(consumerProtocol.map(({ name }) => [name, reason]));
 const classicOnly = lackNew("it supports only the classic protocol");
+
+const noSerializer = "the application registers its schemas and passes their ids";
+const explicitOnly = { "automatic registration": noSerializer, "lookup of a registered .proto file": noSerializer };
+
+const serializer = (library: Pick<Client, "name" | "language" | "install" | "lacks">): Client => ({
+  ...library,
+  login: "HTTP Basic",
+  // Referenced schemas have subjects of their own, which match topic ACLs by their name.
+  rights: [{ topics: [`${SHARED_PREFIX}*`], roles: ["Producer"] }],
+  features: serializers,
+});
+
+const serializerClients: readonly Client[] = [
+  serializer({
+    name: "confluent-kafka-python serializers",
+    language: "Python",
+    install: () => python("confluent-python", "confluent-kafka", "serializers.py"),
+    lacks: {},
+  }),
+  serializer({
+    name: "@confluentinc/schemaregistry",
+    language: "JavaScript",
+    install: () => javaScriptSerializers("confluent.mjs", "@confluentinc/schemaregistry"),
+    lacks: {},
+  }),
+  serializer({
+    name: "@kafkajs/confluent-schema-registry",
+    language: "JavaScript",
+    install: () => javaScriptSerializers("kafkajs.mjs", "@kafkajs/confluent-schema-registry"),
+    lacks: {
+      ...explicitOnly,
+      Protobuf: "its Protobuf records lack the message indexes of Confluent's wire format",
+      "schema ids in headers": "it supports only ids in the value's prefix",
+    },
+  }),
+  serializer({
+    name: "confluent-kafka-go serdes",
+    language: "Go",
+    install: () => goSerializers("confluent", "confluent-kafka-go/v2"),
+    lacks: {},
+  }),
+  serializer({
+    name: "franz-go pkg/sr",
+    language: "Go",
+    install: () => goSerializers("franz-go", "pkg/sr"),
+    lacks: explicitOnly,
+  }),
+];
+
+/** It consumes the topics of all serializers, and has no ACL for the subjects that their schemas reference. */
+export const reader: Subject = {
+  ...READER,
+  rights: [{ topics: serializerClients.map(({ name }) => `${nameOf(name, "")}*`), roles: ["Consumer"] }],
+};
 
 /** Every client, in the order of the page. */
 export const clients: readonly Client[] = [
@@ -223,6 +283,8 @@ export const clients: readonly Client[] = [
     install: apicurio,
     lacks: {},
   },
+  // After Apicurio, because the copy of its schemas needs an empty registry.
+  ...serializerClients,
 ];
 
 const toolsWithAccess = [...kafkaTools, ...accessTools];

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { type Admin, Kafka, logLevel, type Producer } from "kafkajs";
+import { type Admin, type IHeaders, Kafka, logLevel, type Producer } from "kafkajs";
 import type { PartitionStatus } from "#contract/controller-status.ts";
 import { batchPositions } from "#protocol/records/record-batch.ts";
 import type { Run } from "#testing/tidemark.ts";
@@ -73,6 +73,13 @@ export class Cluster {
     return this.#site.clusterFile().bootstrap;
   }
 
+  /** The base URL of the schema registry on a broker. */
+  registryUrl(broker: number): string {
+    const url = this.#site.clusterFile().brokers[broker]?.api;
+    if (url === undefined) throw new Error("the cluster has no HTTP API");
+    return url;
+  }
+
   /** A client that is none of those under test; it may do everything. */
   get kafka(): Kafka {
     if (this.#kafka === undefined) throw new Error("the cluster is not started");
@@ -123,10 +130,14 @@ export class Cluster {
    * Values to partitions in turn, each there once; resolves once every one is acknowledged. A send is of one partition:
    * the library repeats one of several whole when a single leader has moved.
    */
-  async write(topic: string, options: { values: readonly (string | Buffer)[]; partitions: number }): Promise<void> {
+  async write(
+    topic: string,
+    options: { values: readonly (string | Buffer)[]; partitions: number; headers?: IHeaders },
+  ): Promise<void> {
+    const { headers = {} } = options;
     for (let partition = 0; partition < options.partitions; partition++) {
       const values = options.values.filter((_, n) => n % options.partitions === partition);
-      await this.#producer?.send({ topic, acks: -1, messages: values.map((value) => ({ partition, value })) });
+      await this.#producer?.send({ topic, acks: -1, messages: values.map((value) => ({ partition, value, headers })) });
     }
   }
 
@@ -183,6 +194,11 @@ export class Cluster {
     const run = this.#site.run([...args, "--data", this.#site.folder]);
     if ((await run.exit()) !== 0) throw new Error(`${args.join(" ")}: ${run.err}`);
     return run.out.split("\n").slice(0, -1);
+  }
+
+  /** Imports another registry into the built-in one. */
+  async copySchemasFrom(url: string): Promise<void> {
+    await this.#command("schemas", "copy", "--from", url);
   }
 
   /** Every value of a topic, partition by partition. */

@@ -6,6 +6,8 @@ import { oneLine } from "./cell.ts";
 import { built, type Installed, sourceOf } from "./install.ts";
 import { type Command, root, run } from "./program.ts";
 
+const NPM_CI = ["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"] as const;
+
 /** A driver in TypeScript, under the checkout's own Node. */
 const nodeDriver = (name: string): Command => ({
   file: process.execPath,
@@ -25,10 +27,10 @@ function versionIn(name: string, file: string, pattern: RegExp): string {
 }
 
 /** A driver in Python, in a virtual environment of the client's requirements.txt. */
-export async function python(name: string, library: string): Promise<Installed> {
+export async function python(name: string, library: string, driver = "driver.py"): Promise<Installed> {
   const done = await built(name, (folder) => [
     ["python3", "-m", "venv", "venv"],
-    [path.join(folder, "venv", "bin", "pip"), "install", "-q", "-r", "requirements.txt"],
+    [path.join(folder, "venv", "bin", "pip"), "install", "-q", "--no-compile", "-r", "requirements.txt"],
   ]);
   if (!done.ok) return done;
   const file = path.join(done.folder, "venv", "bin", "python");
@@ -38,8 +40,8 @@ export async function python(name: string, library: string): Promise<Installed> 
     version,
     command: {
       file,
-      args: [path.join(done.folder, "driver.py")],
-      env: { DRIVERS: sourceOf(""), PYTHONDONTWRITEBYTECODE: "1" },
+      args: [path.join(done.folder, driver)],
+      env: { DRIVERS: sourceOf(""), PYTHONPYCACHEPREFIX: path.join(done.folder, "bytecode") },
     },
   };
 }
@@ -85,6 +87,21 @@ export async function franzGo(): Promise<Installed> {
   return { ok: true, version, command: { file: path.join(done.folder, "driver"), args: [] } };
 }
 
+/** One program drives both libraries. */
+export async function goSerializers(driver: string, module: string): Promise<Installed> {
+  const done = await built("go-serializers", () => [["go", "build", "-o", "driver", "."]]);
+  if (!done.ok) return done;
+  const version = versionIn("go-serializers", "go.mod", new RegExp(`${module} v(.*)$`, "m"));
+  return { ok: true, version, command: { file: path.join(done.folder, "driver"), args: [driver] } };
+}
+
+export async function javaScriptSerializers(driver: string, library: string): Promise<Installed> {
+  const done = await built("javascript-serializers", () => [NPM_CI]);
+  if (!done.ok) return done;
+  const version = versionIn("javascript-serializers", "package.json", new RegExp(`"${library}": "(.*?)"`));
+  return { ok: true, version, command: { file: process.execPath, args: [path.join(done.folder, driver)] } };
+}
+
 /** A driver in Rust, built by the Cargo.lock beside it. */
 export async function rskafka(): Promise<Installed> {
   const done = await built("rskafka", () => [["cargo", "build", "-q", "--locked"]]);
@@ -122,7 +139,7 @@ export async function confluentJavaScript(): Promise<Installed> {
     return { ok: false, reason: oneLine(`it needs Debian's libzstd-dev: ${error}`) };
   }
   const done = await built("confluent-javascript", () => [
-    ["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"],
+    NPM_CI,
     gyp("configure"),
     [...inMake, "node", `${CONFLUENT}/util/configure.js`],
     gyp("build"),

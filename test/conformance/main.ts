@@ -6,16 +6,15 @@
  * `--features` take names with commas: then the page is not written, nor with `--ci`, which runs a part that takes
  * minutes and in which every cell has to work.
  */
-import type { Logins } from "./access.ts";
 import { type Cell, nameOf, oneLine } from "./cell.ts";
 import type { Client } from "./client.ts";
-import { clients, clientsThatLogIn } from "./clients.ts";
+import { clients, clientsThatLogIn, reader } from "./clients.ts";
 import { Cluster } from "./cluster.ts";
 import { Driver } from "./driver.ts";
-import type { Feature } from "./features/feature.ts";
+import type { Bench, Feature, Peer } from "./features/feature.ts";
 import { keyOf, lostSince, page, partOf, type Results } from "./page.ts";
 import { publishResults, readResults } from "./summary.ts";
-import { type Command, killStarted } from "./program.ts";
+import { killStarted } from "./program.ts";
 import { featuresOf, type Selection, selectionOf } from "./selection.ts";
 import { unavailable } from "./unavailable.ts";
 
@@ -35,11 +34,12 @@ function report(cell: Cell): Cell {
 type Outcome = Pick<Cell, "outcome" | "why">;
 
 /** Runs one feature under a topic of its own, and ends what it left running when it failed. */
-async function outcomeOf({ run }: Feature, command: Command, place: Place): Promise<Outcome> {
+async function outcomeOf({ run }: Feature, client: Peer, place: Place): Promise<Outcome> {
   const { cluster, topic, logins } = place;
+  const { command } = client;
   try {
     const driver = new Driver(command, { bootstrap: cluster.bootstrap, topic, logins });
-    await run({ cluster, command, topic, logins, driver });
+    await run({ ...place, client, command, driver });
     return { outcome: "works", why: "" };
   } catch (error) {
     return { outcome: "failed", why: oneLine(Error.isError(error) ? error.message : String(error)) };
@@ -48,25 +48,32 @@ async function outcomeOf({ run }: Feature, command: Command, place: Place): Prom
   }
 }
 
-interface Place {
-  readonly cluster: Cluster;
-  readonly topic: string;
-  readonly logins: Logins | null;
+type Place = Pick<Bench, "cluster" | "topic" | "logins" | "peers">;
+
+/** A peer that cannot be installed is omitted here, and reported by its own cells. */
+async function peersOf({ features }: Client, selection: Selection): Promise<Peer[]> {
+  const peers: Peer[] = [];
+  for (const client of selection.clients.filter((other) => other.features === features)) {
+    const installed = await client.install();
+    if (installed.ok) peers.push({ ...client, command: installed.command });
+  }
+  return peers;
 }
 
 /** Every asked cell of one client; its version is "" where it cannot be had. */
-async function tried(client: Client, cluster: Cluster, asked: readonly Feature[]): Promise<Tried> {
+async function tried(client: Client, cluster: Cluster, selection: Selection): Promise<Tried> {
   const installed = await client.install();
   const logins = cluster.loginsOf(client);
+  const peers = (): Promise<Peer[]> => peersOf(client, selection);
   const cells: Cell[] = [];
-  for (const feature of asked) {
+  for (const feature of featuresOf(client, selection)) {
     const lack = client.lacks[feature.name];
     const topic = nameOf(client.name, feature.name);
     const outcome: Outcome =
       lack !== undefined
         ? { outcome: "absent", why: lack }
         : installed.ok
-          ? await outcomeOf(feature, installed.command, { cluster, topic, logins })
+          ? await outcomeOf(feature, { ...client, command: installed.command }, { cluster, topic, logins, peers })
           : { outcome: "notRun", why: installed.reason };
     cells.push(report({ client: client.name, feature: feature.name, ...outcome }));
   }
@@ -79,14 +86,14 @@ interface Tried {
 }
 
 async function main(selection: Selection): Promise<number> {
-  const cluster = new Cluster(selection.isSecure ? selection.clients : []);
+  const cluster = new Cluster(selection.isSecure ? [...selection.clients, reader] : []);
   process.once("exit", () => cluster.abandon());
   const cells: Cell[] = [];
   const versions = new Map<string, string>();
   try {
-    await cluster.start();
+    await cluster.start({}, ["--schemas", "--http-port", "0"]);
     for (const client of selection.clients) {
-      const result = await tried(client, cluster, featuresOf(client, selection));
+      const result = await tried(client, cluster, selection);
       versions.set(client.name, result.version);
       cells.push(...result.cells);
     }

@@ -23,7 +23,14 @@ interface Part {
 
 /** What CI runs: the clients that take the least to install, and what each of them has. */
 const ofCi: Part = {
-  clients: ["kafkajs", "confluent-kafka-python", "@platformatic/kafka", "franz-go"],
+  clients: [
+    "kafkajs",
+    "confluent-kafka-python",
+    "@platformatic/kafka",
+    "franz-go",
+    "confluent-kafka-python serializers",
+    "@confluentinc/schemaregistry",
+  ],
   features: [
     "gzip",
     "idempotent producer",
@@ -32,6 +39,8 @@ const ofCi: Part = {
     "compacted topic",
     "admin API",
     "leader killed",
+    "automatic registration",
+    "schema ids in headers",
   ],
 };
 /** Where they log in: each has its own idea of TLS and SCRAM, and the first reads the file that the product writes. */

@@ -29,8 +29,9 @@ const totalOf = (part: string): string => /(?:All|\d+ of) \d+ applicable tests p
 /** docs/reference/compatibility.md: one matrix, and what differs with authentication and with tiered storage. */
 export function summaryOf(results: string): string {
   const [open, secure] = [partOf(results, { isSecure: false }), partOf(results, { isSecure: true })];
-  const [matrix = []] = tablesIn(open, "feature");
-  const [clients = []] = matrix;
+  const [matrix = [], ...others] = tablesIn(open, "feature");
+  const serializers = others.find((table) => table.some(([feature]) => feature === "Avro")) ?? [];
+  const clients = [...(matrix[0] ?? []), ...(serializers[0] ?? [])];
   const programs = tablesIn(open, "program").flatMap((table) => table.slice(1));
   const versions = new Map(programs.map(([name = "", , version = ""]) => [name, version]));
   const works = worksIn(open);
@@ -44,7 +45,8 @@ export function summaryOf(results: string): string {
     .map(([name = "", , acls = ""]) => [name, featuresOf(name, openOnly), acls])
     .filter(([, features, acls]) => features !== "" || acls !== "");
   const tiering = tablesIn(results, "intended difference").flatMap((table) => table.slice(1));
-  const header = clients.map((name) => `${name} ${versions.get(name) ?? ""}`.trim());
+  const withVersions = ([header = [], ...rows]: Table): string =>
+    textOf([header.map((name) => `${name} ${versions.get(name) ?? ""}`.trim()), ...rows]);
   return `# Compatibility
 \`make conformance\` tests third-party clients and tools against three brokers, and generates this page.
 ${totalOf(open)}. The [full results](../../test/conformance/results.md) describe each test and each omission.
@@ -52,7 +54,12 @@ ${totalOf(open)}. The [full results](../../test/conformance/results.md) describe
 ## Clients
 \`–\` means that the client lacks the feature. See also [client settings](../get-started/clients.md).
 
-${textOf(matrix.with(0, header))}
+${withVersions(matrix)}
+## Serializers
+Each library uses the built-in schema registry, and reads what the others wrote. Confluent's Java serializers could not
+be tested, because they are not on Maven Central.
+
+${withVersions(serializers)}
 ## Tools and frameworks
 ${textOf([["program", "passes"], ...tools])}
 ## With TLS and authentication

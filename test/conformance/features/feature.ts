@@ -3,6 +3,13 @@ import type { Cluster } from "../cluster.ts";
 import type { Driver } from "../driver.ts";
 import type { Command } from "../program.ts";
 
+/** An installed client, with the features that it lacks. */
+export interface Peer {
+  readonly name: string;
+  readonly command: Command;
+  readonly lacks: Readonly<Record<string, string>>;
+}
+
 /** What a cell works with: a topic of its own name, and a group of the same. */
 export interface Bench {
   readonly cluster: Cluster;
@@ -12,6 +19,9 @@ export interface Bench {
   readonly topic: string;
   /** Null where nobody has to log in. */
   readonly logins: Logins | null;
+  readonly client: Peer;
+  /** The selected clients that are tested for the same features, including this one. */
+  peers(): Promise<readonly Peer[]>;
 }
 
 /** A thing that is asked of every client. `run` throws what is wrong. */

@@ -1,6 +1,6 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import { type Bench, mustBe } from "./feature.ts";
+import type { Bench } from "./feature.ts";
 
 export interface Registration {
   readonly schema: string;
@@ -9,7 +9,6 @@ export interface Registration {
 }
 
 export interface SchemaRegistry {
-  readonly url: string;
   /** Returns the schema's id. */
   register(subject: string, registration: Registration): Promise<number>;
 }
@@ -58,8 +57,8 @@ const SAMPLES: readonly (readonly [Registration, string, string])[] = [
   [{ schemaType: "JSON", schema: JSON_SCHEMA }, Buffer.from('{"a": 1}').toString("hex"), '{"a":1}'],
 ];
 
-/** `tidemark consume` decodes records of every format, with the schemas and references that the registry returns. */
-export async function decodeRecords({ cluster, topic }: Bench, registry: SchemaRegistry): Promise<void> {
+/** Produces records of every format, whose schemas and references are in the registry. Returns their JSON. */
+export async function writeRecords({ cluster, topic }: Bench, registry: SchemaRegistry): Promise<string[]> {
   await registry.register("place-avro", { schema: avroRecord("Place", { name: "id", type: "long" }) });
   await registry.register("sea/place.proto", { schemaType: "PROTOBUF", schema: PLACE_PROTO });
   const values: Buffer[] = [];
@@ -69,6 +68,5 @@ export async function decodeRecords({ cluster, topic }: Bench, registry: SchemaR
   }
   await cluster.makeTopic(topic, { partitions: 1 });
   await cluster.write(topic, { values, partitions: 1 });
-  const expected = SAMPLES.map(([, , json]) => json);
-  mustBe("decoded records", await cluster.values(topic, "--schema-registry", registry.url), expected);
+  return SAMPLES.map(([, , json]) => json);
 }

@@ -1,9 +1,13 @@
+import { readFileSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { json } from "node:stream/consumers";
 import { freePorts } from "#adapters/free-port.ts";
 import { until } from "#testing/until.ts";
-import { javaSettings } from "../access.ts";
+import { type Access, javaSettings } from "../access.ts";
 import { type Command, Program } from "../program.ts";
-import type { Bench, Feature } from "./feature.ts";
-import { decodeRecords, type Registration, type SchemaRegistry } from "./schema-records.ts";
+import { type Bench, type Feature, mustBe } from "./feature.ts";
+import { type Registration, type SchemaRegistry, writeRecords } from "./schema-records.ts";
 
 const LIMIT_MS = 300_000;
 const SCHEMAS = "_schemas";
@@ -113,9 +117,67 @@ async function keepSchemas(bench: Bench): Promise<void> {
   await second.has(2);
   await second.register(SUBJECT, { schema: versions[2] });
   await second.has(3);
-  await decodeRecords(bench, second);
+  const written = await writeRecords(bench, second);
+  mustBe("decoded records", await cluster.values(bench.topic, "--schema-registry", second.url), written);
   await second.kill();
   await until("the killed broker is back", () => cluster.isWhole(SCHEMAS));
+}
+
+type Request = (method: string, page: string, body?: object) => Promise<unknown>;
+
+/** Requests that must succeed at once. */
+function requestsTo(url: string, access?: Access): Request {
+  const security = access && { auth: `${access.username}:${access.password}`, ca: readFileSync(access.authorities) };
+  const headers = { "content-type": "application/json" };
+  return async (method, page, body) => {
+    const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
+      const request = (access ? https : http).request(`${url}${page}`, { method, headers, ...security }, resolve);
+      request.on("error", reject).end(body && JSON.stringify(body));
+    });
+    const result = await json(response);
+    if (response.statusCode !== 200) throw new Error(`${method} ${url}${page}: ${JSON.stringify(result)}`);
+    return result;
+  };
+}
+
+/** The id of every version that is not deleted, by `SUBJECT/VERSION`. */
+async function idsIn(request: Request): Promise<Map<string, number>> {
+  const ids = new Map<string, number>();
+  for (const subject of ((await request("GET", "/subjects")) as string[]).toSorted()) {
+    for (const version of (await request("GET", versionsOf(subject))) as number[]) {
+      const { id } = (await request("GET", `${versionsOf(subject)}/${version}`)) as { id: number };
+      ids.set(`${subject}/${version}`, id);
+    }
+  }
+  return ids;
+}
+
+/** Leaves gaps among the ids and versions. Returns the id of a soft-deleted schema. */
+async function registerAndDelete(source: Registry): Promise<number> {
+  const [subject, request] = ["deleted-value", requestsTo(source.url)];
+  const ids: number[] = [];
+  for (const field of ["hard", "soft", "live"]) ids.push(await source.register(subject, { schema: schemaOf(field) }));
+  for (const version of ["1", "1?permanent=true", "2"]) await request("DELETE", `${versionsOf(subject)}/${version}`);
+  return ids[1]!;
+}
+
+async function copySchemas(bench: Bench): Promise<void> {
+  const { cluster, topic, logins } = bench;
+  const source = await Registry.start(bench);
+  const deletedId = await registerAndDelete(source);
+  const written = await writeRecords(bench, source);
+  const ids = await idsIn(requestsTo(source.url));
+  await cluster.copySchemasFrom(source.url);
+  await source.kill();
+  const request = requestsTo(cluster.registryUrl(1), logins?.admin);
+  mustBe("ids", [...(await idsIn(request))].map(String), [...ids].map(String));
+  const { schema } = (await request("GET", `/schemas/ids/${deletedId}`)) as Registration;
+  mustBe("the soft-deleted schema", [schema], [schemaOf("soft")]);
+  mustBe("decoded records", await cluster.values(topic), written);
+  const { id } = (await request("POST", versionsOf(`${topic}-key`), { schema: schemaOf("new") })) as { id: number };
+  if (id <= Math.max(...ids.values())) throw new Error(`a new schema got the id ${id}, among the copied ids`);
+  // The copy has set Apicurio's default level NONE, with which later tests would check no compatibility.
+  await request("PUT", "/config", { compatibility: "BACKWARD" });
 }
 
 export const schemaRegistry: readonly Feature[] = [
@@ -127,5 +189,12 @@ export const schemaRegistry: readonly Feature[] = [
       "versions from the topic, and accepts a third. `tidemark consume` then decodes Avro, Protobuf and JSON Schema " +
       "records with schemas from the registry.",
     run: keepSchemas,
+  },
+  {
+    name: "tidemark schemas copy",
+    what:
+      "The running registry is copied to the built-in one, with references and deleted versions, and then killed. " +
+      "Every version keeps its id, `tidemark consume` decodes the old records, and a new schema gets a higher id.",
+    run: copySchemas,
   },
 ];
