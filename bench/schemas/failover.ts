@@ -30,7 +30,8 @@ export async function measureFailover({ rounds, schemas }: Sizes): Promise<void>
   const times: number[] = [];
   while (times.length < rounds) {
     const running = await startRegistry({ keepsData: true });
-    times.push(await failoverMs(running, schemas).finally(() => running.stop({ keepsData: true })));
+    times.push(await failoverMs(running, schemas));
+    await running.stop({ keepsData: true });
   }
   say(`failover with ${schemas} schemas, including the election and loading: ${spread(times)} ms`);
 }
