@@ -1,9 +1,8 @@
 import { TidemarkError } from "#base/errors.ts";
-import { MEBIBYTE, SCHEMA_BYTES_MAX } from "#schemas/limits.ts";
+import { MEBIBYTE, REFERENCES_MAX, SCHEMA_BYTES_MAX } from "#schemas/limits.ts";
 import type { SchemaTexts } from "./compiled-schema.ts";
 import type { SchemaFormat } from "./decoding.ts";
 
-const REFERENCES_MAX = 500;
 const CONCURRENT_REQUESTS_MAX = 4;
 
 export const FORMATS: ReadonlyMap<string, SchemaFormat> = new Map([

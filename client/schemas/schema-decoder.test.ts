@@ -173,8 +173,8 @@ describe("the registry", () => {
     expect(await outcome(registry.add({ ...INT, references: [reference("gone")] }))).toContain(
       "the registry does not have version 1 of the referenced subject gone",
     );
-    const references = Array.from({ length: 501 }, (_, n) => reference(`s${n}`));
-    expect(await outcome(registry.add({ ...INT, references }))).toContain("it has more than 500 references");
+    const references = Array.from({ length: 1001 }, (_, n) => reference(`s${n}`));
+    expect(await outcome(registry.add({ ...INT, references }))).toContain("it has more than 1000 references");
   });
 
   test("is disconnected during an endless response", async () => {
