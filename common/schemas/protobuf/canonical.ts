@@ -51,6 +51,8 @@ function normalizedFile(file: LinkedFile): { readonly descriptor: string; readon
   const copy = clone(wkt.FileDescriptorProtoSchema, file.proto);
   const otherOptions: string[] = [];
   for (const element of elementsOf(copy)) {
+    // Text has no place for options of a map's key and value: protoc copies them from the map.
+    if (element.parent?.kind === "message" && element.parent.proto.options?.mapEntry) delete element.proto.options;
     const options = normalizeOptions(element);
     if (options !== null) otherOptions.push(JSON.stringify([element.name, options]));
     normalize(element);

@@ -174,6 +174,6 @@ describe("identity", () => {
 
   test("the canonical form, whose hash the registry stores, does not change", () => {
     const forms = Object.values(VALID).map((text) => [normalized(text), canonical(text).formOnly]);
-    expect(hash("sha256", JSON.stringify(forms)).slice(0, 16)).toBe("0a443117538a9e1b");
+    expect(hash("sha256", JSON.stringify(forms)).slice(0, 16)).toBe("b5066a7fe6029984");
   });
 });

@@ -20,6 +20,7 @@ export function parseSourceFile(submitted: string, options: { isLenient: boolean
     return { ...new Parser(text, options), form: "text", text };
   }
   const bytes = Buffer.from(text, "base64");
+  if (bytes.length === 0) reject("it is neither .proto text nor a FileDescriptorProto in base64");
   return descriptorFile(decodeDescriptor(bytes), bytes.toString("base64"));
 }
 
