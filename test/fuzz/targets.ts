@@ -9,6 +9,7 @@ import { repairTargets } from "./targets/repair.ts";
 import { replicationTargets } from "./targets/replication.ts";
 import { requestTargets } from "./targets/requests.ts";
 import { saslTargets } from "./targets/sasl.ts";
+import { schemaTargets } from "./targets/schemas.ts";
 
 /** Every decoder and file reader. `make fuzz` keeps one corpus for each group. */
 export const GROUPS: Readonly<Record<string, () => Target[] | Promise<Target[]>>> = {
@@ -18,6 +19,7 @@ export const GROUPS: Readonly<Record<string, () => Target[] | Promise<Target[]>>
   control: controlTargets,
   http: httpTargets,
   sasl: saslTargets,
+  schemas: schemaTargets,
   "internal-records": internalRecordTargets,
   "data-directory": dataDirectoryTargets,
   "metadata-files": metadataFileTargets,
