@@ -8,6 +8,7 @@ import type { EventResult, Move } from "./machine/decision.ts";
 import type { Event, PartitionEnds } from "./machine/events.ts";
 import { preferredStanding } from "./machine/leader-moves.ts";
 import { partitionsWhere, type State, topicByName } from "./machine/state.ts";
+import { alterMirror, type MirrorLinks } from "./mirror-requests.ts";
 import { COPIES_MAX } from "./moves/automatic-moves.ts";
 import { type SkipLinks, skipDamaged } from "./recovery/skip-damaged.ts";
 
@@ -16,6 +17,7 @@ type Named = { readonly topic: string; readonly partition: number };
 
 export interface AdminLinks
   extends SkipLinks,
+    Pick<MirrorLinks, "tenancy" | "askEnds">,
     Pick<Components, "handOvers" | "reassigner" | "automaticMoves" | "balancer" | "previews" | "backupReports">,
     Pick<Components, "sizes" | "loadQueries" | "stallMonitor"> {
   readonly random: Random;
@@ -35,6 +37,10 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
     return { kind: "listReassignments", reassignments: links.reassigner.list(request.partitions) };
   }
   if (request.kind === "skipDamaged") return skipDamaged(request, links);
+  if (request.kind === "alterMirror") {
+    const answer = await alterMirror(request.change, links);
+    return answer?.kind === "admin" ? answer.response : failedOf(answer);
+  }
   const needsPoint = request.kind === "deleteTopics" && links.state().backup?.isEnabled === true;
   if (needsPoint) await links.backupReports.flushes.run(links);
   if (request.kind === "describeBackup") {
@@ -107,6 +113,7 @@ type Undecided =
   | "listReassignments"
   | "rebalance"
   | "skipDamaged"
+  | "alterMirror"
   | "describeBackup"
   | "describeBalancing"
   | "planReassignments";

@@ -17,6 +17,7 @@ import {
 } from "#contract/control.ts";
 import type { ControllerCondition, ControllerStatus, MetadataProblem } from "#contract/controller-status.ts";
 import { isNewer, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
+import type { Tenancy } from "#contract/mirror.ts";
 import type { Address, ByteStream, ExchangeServer } from "#ports/network.ts";
 import { answerAdmin } from "./admin-requests.ts";
 import { Committer } from "./commits/committer.ts";
@@ -57,6 +58,8 @@ export interface ControllerOptions {
   readonly config: ConfigMap;
   /** Default: no backup and no restore. */
   readonly backup?: BackupOptions | undefined;
+  /** Default: no namespace is a tenant. */
+  readonly tenancy?: () => Tenancy | undefined;
   /** Default: not paused, and no continuous balancing. */
   readonly moves?: MoveOptions | undefined;
   /** An administrator has requested recovery: the store is missing or older than the metadata that brokers have. */
@@ -294,6 +297,8 @@ export class Controller {
       collectEnds: (partitions) => comparison.collect(partitions),
       publishEvent: (event) => active.events.publish(event),
       askEnd: (broker, partition) => comparison.askEnd(broker, partition),
+      askEnds: (broker, partitions) => comparison.askEnds(broker, partitions),
+      tenancy: () => this.#options.tenancy?.(),
       hasSession: (broker) => sessions.holder(broker) !== null,
       send: (broker, message) => sessions.send(broker, message),
     });

@@ -19,6 +19,12 @@ import { alterClientQuotas } from "#protocol/apis/49-alter-client-quotas.ts";
 import { alterUserScramCredentials } from "#protocol/apis/51-alter-user-scram-credentials.ts";
 import { skipDamaged } from "#protocol/apis/32001-skip-damaged.ts";
 import { skipStoreCheck } from "#protocol/apis/32004-skip-store-check.ts";
+import {
+  type AlterMirrorRequest,
+  type AlterMirrorResponse,
+  alterMirror,
+  MIRROR_OPERATIONS,
+} from "#protocol/apis/32050-alter-mirror.ts";
 import { ALTER_OPERATIONS, type AlterBackupRequest, alterBackup } from "#protocol/apis/32007-alter-backup.ts";
 import { releaseSetAside } from "#protocol/apis/32012-release-set-aside.ts";
 import type { Draft, Infer, Shape } from "#protocol/schema.ts";
@@ -87,6 +93,29 @@ function backupChangeText({ operation, name, topic, pins, generations }: AlterBa
   return `retention resumed for ${topic === null ? "all topics" : `topic ${topic}`}`;
 }
 
+function mirrorSubjects(request: AlterMirrorRequest): string[] {
+  switch (request.operation) {
+    case MIRROR_OPERATIONS.mirror:
+      return request.sourceTopics.map(({ name, sourceClusterId }) => `topic ${name} mirrored from ${sourceClusterId}`);
+    case MIRROR_OPERATIONS.drain:
+      return request.topicIds.map((topicId) => `mirrored topic ${topicId} set to draining`);
+    case MIRROR_OPERATIONS.close:
+      return request.topicIds.map((topicId) => `mirrored topic ${topicId} set to closing`);
+    case MIRROR_OPERATIONS.fail:
+      return request.failures.map(({ topicId, reason }) => `mirrored topic ${topicId} set to failed: ${reason}`);
+    case MIRROR_OPERATIONS.promote:
+      return request.promotions.map(({ topicId }) => `topic ${topicId} promoted${request.isForced ? " by force" : ""}`);
+    default:
+      return [
+        ...request.acls.map((acl) => `ACL copied: ${ruleText(acl as AclRow)}`),
+        ...request.removedAcls.map((acl) => `copied ACL deleted: ${ruleText(acl as AclRow)}`),
+      ];
+  }
+}
+
+const mirrorChanges = (request: AlterMirrorRequest, { errorCode, results }: AlterMirrorResponse): Change[] =>
+  mirrorSubjects(request).map((what, at) => ({ what, errorCode: results?.[at]?.errorCode ?? errorCode }));
+
 /** What changed, out of a request and its answer, by API key. Requests that are not here change nothing. */
 const table: ReadonlyMap<number, Changes> = new Map([
   of(createTopics, ({ validateOnly }, { topics }) =>
@@ -145,6 +174,7 @@ const table: ReadonlyMap<number, Changes> = new Map([
     const where = point ? ` (restore point ${point.pointId} of cluster ${point.clusterId})` : "";
     return request.validateOnly ? [] : [{ what: backupChangeText(request) + where, errorCode }];
   }),
+  of(alterMirror, mirrorChanges),
   of(alterPartitionReassignments, (_, { responses }) => inPartitions("replicas reassigned of", responses)),
   of(offsetDelete, ({ groupId }, { topics }) => inPartitions(`offsets of group ${groupId} deleted for`, topics)),
   of(alterClientQuotas, ({ validateOnly }, { entries }) =>

@@ -77,6 +77,9 @@ function bytesOf(table: Table, keys: Iterable<string>): number {
 /** The entries that a request sets, not those that it only deletes from. */
 function writtenBy(request: AdminRequest): { table: Table; keys: readonly string[] } | null {
   if (request.kind === "createAcls") return { table: "acls", keys: request.acls.map(aclKey) };
+  if (request.kind === "alterMirror" && request.change.kind === "mirrorAcls") {
+    return { table: "acls", keys: request.change.acls.map(aclKey) };
+  }
   if (request.kind === "alterUsers") {
     return {
       table: "users",

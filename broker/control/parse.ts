@@ -74,6 +74,7 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
   offerRestore: object(outcome),
   restoreTopic: object({ ...outcome, warnings: optional(list(text)) }),
   resumeRetention: object({ ...outcome, topics: list(text) }),
+  alterMirror: object({ results: list(object({ ...outcome, topicId })) }),
   describeBackup: object({ backup: nullable(isObject), restore: nullable(isObject) }),
   describeBalancing: object({
     healing: nullable(object({ brokers: list(isObject), blocked: list(isObject) })),

@@ -4,6 +4,7 @@ import {
   DAMAGE_FEATURE,
   GROUP_CONFIGS_FEATURE,
   LOAD_FEATURE,
+  MIRRORING_FEATURE,
   MOVE_THROTTLE_FEATURE,
   QUOTAS_FEATURE,
   SECURITY_FEATURE,
@@ -20,6 +21,7 @@ const featuresOfRequests: { readonly [K in AdminRequest["kind"]]?: string } = {
   skipStoreCheck: TIERING_FEATURE,
   describeBalancing: LOAD_FEATURE,
   planReassignments: LOAD_FEATURE,
+  alterMirror: MIRRORING_FEATURE,
 };
 
 /** The controller feature that this request requires. A controller without it would close the session. */

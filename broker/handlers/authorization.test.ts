@@ -29,6 +29,7 @@ import { deleteGroups } from "#protocol/apis/42-delete-groups.ts";
 import { describeDamage } from "#protocol/apis/32000-describe-damage.ts";
 import { skipDamaged } from "#protocol/apis/32001-skip-damaged.ts";
 import { skipStoreCheck } from "#protocol/apis/32004-skip-store-check.ts";
+import { alterMirror } from "#protocol/apis/32050-alter-mirror.ts";
 import { describeBalancing } from "#protocol/apis/32030-describe-balancing.ts";
 import { planReassignments } from "#protocol/apis/32031-plan-reassignments.ts";
 import { listSetAside } from "#protocol/apis/32010-list-set-aside.ts";
@@ -244,11 +245,12 @@ test("what is asked of the cluster takes rights to the cluster", async () => {
       .errorCode,
     (await client.request(skipStoreCheck, 0, { topic: "open", partition: 0, validateOnly: true, timeoutMs: 1 }))
       .errorCode,
+    (await client.request(alterMirror, 0, { operation: 0, timeoutMs: 1 })).errorCode,
     (await client.request(describeBalancing, 0, { timeoutMs: 1 })).errorCode,
     (await client.request(planReassignments, 0, { topics: null, brokers: null, removedBrokers: [], timeoutMs: 1 }))
       .errorCode,
   ];
-  expect(errors).toEqual(Array.from({ length: 9 }, () => CLUSTER_DENIED));
+  expect(errors).toEqual(Array.from({ length: 10 }, () => CLUSTER_DENIED));
   const cluster = await client.request(describeCluster, 1, {
     includeClusterAuthorizedOperations: true,
     includeFencedBrokers: false,

@@ -83,6 +83,7 @@ import { releaseSetAsideHandler } from "./cluster/32012-release-set-aside.ts";
 import type { Handler } from "./handler.ts";
 import { describeBalancingHandler } from "./cluster/32030-describe-balancing.ts";
 import { planReassignmentsHandler } from "./cluster/32031-plan-reassignments.ts";
+import { alterMirrorHandler } from "./mirror/32050-alter-mirror.ts";
 import { describeSchemasHandler } from "./cluster/32040-describe-schemas.ts";
 
 const withoutVersions: readonly Handler[] = [
@@ -166,6 +167,7 @@ const withoutVersions: readonly Handler[] = [
   describeBalancingHandler,
   planReassignmentsHandler,
   describeSchemasHandler,
+  alterMirrorHandler,
 ];
 
 /** The handlers of all API keys. ApiVersions lists them. */

@@ -1,7 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
 import type { TopicId } from "#base/ids.ts";
 import type { AclRow } from "#contract/acls.ts";
-import type { MirrorFailure, MirrorOutcome, SourceTopic } from "#contract/mirror.ts";
+import type { ClosedTopic, MirrorFailure, MirrorOutcome, SourceTopic } from "#contract/mirror.ts";
 import {
   type AlteredMirror,
   type AlterMirrorRequest,
@@ -25,7 +25,15 @@ function alter(
   operation: keyof typeof MIRROR_OPERATIONS,
   fields: Partial<AlterMirrorRequest>,
 ): Promise<AlteredMirror> {
-  const empty = { sourceTopics: [], topicIds: [], failures: [], isForced: false, acls: [], removedAcls: [] };
+  const empty = {
+    sourceTopics: [],
+    topicIds: [],
+    failures: [],
+    promotions: [],
+    isForced: false,
+    acls: [],
+    removedAcls: [],
+  };
   const body = { ...empty, ...fields, operation: MIRROR_OPERATIONS[operation], timeoutMs: ADMIN_TIMEOUT_MS };
   return client.call((kafka) =>
     kafka.withRetries(async () => {
@@ -67,12 +75,15 @@ export const failMirrors = async (
   failures: readonly (MirrorFailure & { readonly topicId: TopicId })[],
 ): Outcomes => (await alter(client, "fail", { failures: [...failures] })).results;
 
-/** Makes `closing` topics writable. The caller must have closed the log of every partition. */
-export const promoteMirrors = async (
+/** Makes `closing` topics writable, once the log of every partition is closed. */
+export async function promoteMirrors(
   client: AdminClient,
-  topicIds: readonly TopicId[],
+  topics: readonly ClosedTopic[],
   { isForced }: { isForced: boolean },
-): Outcomes => (await alter(client, "promote", { topicIds: [...topicIds], isForced })).results;
+): Outcomes {
+  const promotions = topics.map(({ topicId, closedLogs }) => ({ topicId, closedLogs: [...closedLogs] }));
+  return (await alter(client, "promote", { promotions, isForced })).results;
+}
 
 /**
  * Adds `acls` as copied ACLs, and removes those of `removedAcls` that were copied. An ACL that exists locally stays

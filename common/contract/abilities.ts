@@ -25,6 +25,9 @@ export const SYNCED_TRANSACTIONS = "synced-transactions";
 /** A broker treats `__tidemark_schemas` as an internal topic, whether or not its schema registry is on. */
 export const SCHEMA_REGISTRY = "schema-registry";
 
+/** A leader rejects producers of a mirrored topic, and appends the source's batches (docs/adr/0074). */
+export const MIRRORING = "mirroring";
+
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
 export const TIERED_STORAGE = "tiered-storage";
 
@@ -51,6 +54,7 @@ export const ABILITIES: readonly string[] = [
   SYNCS_REASSIGNMENTS,
   THROTTLES_MOVES,
   SCHEMA_REGISTRY,
+  MIRRORING,
 ];
 
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */

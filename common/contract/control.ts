@@ -14,6 +14,7 @@ import type { Able } from "./abilities.ts";
 import type { DiskShortage, Endpoint, MetadataRows, MetadataVersion, ProcessAddress, TopicOwner } from "./rows.ts";
 import type { AclFilter, AclRow } from "./acls.ts";
 import type { BackupReport, BackupRequest, BackupResponse, FlushBackup } from "./backup-control.ts";
+import type { MirrorRequest, MirrorResponse } from "./mirror.ts";
 import type { MoveCause } from "./balancing.ts";
 import type { ClusterEventMessage } from "./cluster-events.ts";
 import type { DamageReport, SkipDamaged } from "./damage.ts";
@@ -424,6 +425,7 @@ export interface Outcome {
 
 export type AdminRequest =
   | BackupRequest
+  | { readonly kind: "alterMirror"; readonly change: MirrorRequest }
   | BalancingRequest
   | { readonly kind: "createTopics"; readonly topics: readonly NewTopic[]; readonly validateOnly: boolean }
   | {
@@ -537,6 +539,7 @@ export interface Reassignment {
 
 export type AdminResponse =
   | BackupResponse
+  | MirrorResponse
   | BalancingResponse
   | {
       readonly kind: "createTopics";

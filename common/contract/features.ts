@@ -22,6 +22,8 @@ export const COMPARISON_FEATURE = "comparison";
 export const LOAD_FEATURE = "load";
 /** Of a controller: it stores the throttle of `alterReassignments` with each reassignment. */
 export const MOVE_THROTTLE_FEATURE = "move-throttle";
+/** Of a controller: it decides on mirrored topics (`alterMirror`). */
+export const MIRRORING_FEATURE = "mirroring";
 
 /**
  * The kinds of messages and frames that this process understands beyond those of the first release. A process of the
@@ -42,6 +44,7 @@ export const FEATURES: readonly string[] = [
   COMPARISON_FEATURE,
   LOAD_FEATURE,
   MOVE_THROTTLE_FEATURE,
+  MIRRORING_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

@@ -1,6 +1,7 @@
-import type { TopicId } from "../base/ids.ts";
+import type { LeaderEpoch, Offset, TopicId } from "../base/ids.ts";
 import type { ConfigMap } from "./config-values.ts";
 import type { AclRow } from "./acls.ts";
+import type { ResourceOwner } from "./resource-owner.ts";
 
 /* Mirrored and promoted topics (docs/adr/0074). */
 
@@ -33,6 +34,18 @@ export interface TopicMirror extends MirrorSource {
   readonly failure?: MirrorFailure;
 }
 
+/** The end of a partition's log after the markers that closed it for the promotion. */
+export interface ClosedLog {
+  readonly leaderEpoch: LeaderEpoch;
+  readonly logEnd: Offset;
+}
+
+export interface ClosedTopic {
+  readonly topicId: TopicId;
+  /** By partition. */
+  readonly closedLogs: readonly ClosedLog[];
+}
+
 /** A topic that was made writable. The row is never removed, so that the source's topic is never mirrored again. */
 export interface PromotionRow extends MirrorSource {
   readonly name: string;
@@ -55,6 +68,21 @@ export const promotionKey = ({ sourceTopicId, name }: Pick<PromotionRow, "source
 export const withPromotionRows = (before: Promotions, rows: readonly PromotionRow[]): Promotions =>
   rows.length === 0 ? before : new Map([...before, ...rows.map((row) => [promotionKey(row), row] as const)]);
 
+/**
+ * Whether version 0.3.0 would harm the topic: its brokers would accept writes, or its operator would reset the copied
+ * settings.
+ */
+export const needsMirroring = ({ mirror, owner }: { mirror?: TopicMirror; owner?: ResourceOwner }): boolean =>
+  mirror !== undefined || owner?.omitsCopiedKeys === true;
+
+/** The operator tells the controller which namespaces may have mirrored topics. The controller does not store it. */
+export interface Tenancy {
+  /** The Cluster's namespace. Every other one is a tenant. */
+  readonly namespace: string;
+  /** `spec.allowedNamespaces.adoption`: names, or prefixes that end with `*`. */
+  readonly adoption: readonly { readonly namespace: string; readonly topics: readonly string[] }[];
+}
+
 /** A topic as the source has it. */
 export interface SourceTopic extends MirrorSource {
   readonly name: string;
@@ -70,7 +98,7 @@ export type MirrorRequest =
   | { readonly kind: "failMirrors"; readonly topics: readonly (MirrorFailure & { readonly topicId: TopicId })[] }
   | {
       readonly kind: "promoteMirrors";
-      readonly topicIds: readonly TopicId[];
+      readonly topics: readonly ClosedTopic[];
       readonly isForced: boolean;
       /** Unix time. */
       readonly timeMs: number;

@@ -10,6 +10,8 @@ export interface ResourceOwner {
    * lineage, or without one, the resource's absence deletes nothing. Absent after a recovery, and in metadata of 0.1.0.
    */
   readonly lineage?: string;
+  /** A Topic omits settings that were copied from a source. An operator of 0.3.0 would reset them. */
+  readonly omitsCopiedKeys?: true;
 }
 
 export const isSameOwner = (a: ResourceOwner | undefined, b: ResourceOwner | undefined): boolean =>
@@ -17,4 +19,5 @@ export const isSameOwner = (a: ResourceOwner | undefined, b: ResourceOwner | und
   a?.namespace === b?.namespace &&
   a?.name === b?.name &&
   a?.deletionPolicy === b?.deletionPolicy &&
+  a?.omitsCopiedKeys === b?.omitsCopiedKeys &&
   a?.lineage === b?.lineage;

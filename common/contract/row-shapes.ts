@@ -74,6 +74,7 @@ const brokerRow = object({
 
 export const mirrorSource = { sourceClusterId: text, sourceTopicId: topicId };
 export const mirrorFailure = { reason: text, message: text };
+export const closedLogs = list(object({ leaderEpoch: whole(0), logEnd: whole(0) }));
 const promotions = optional(list(object({ ...mirrorSource, name: text, topicId, timeMs: whole(0), isForced: flag })));
 
 const topicFields = {
@@ -87,6 +88,7 @@ const topicFields = {
     object({ ...mirrorSource, state: oneOf(...MIRROR_STATES), failure: optional(object(mirrorFailure)) }),
   ),
   copiedConfig: optional(textMap),
+  closedLogs: optional(closedLogs),
 };
 const topicRestore = object({
   point: pointRef,

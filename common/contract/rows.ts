@@ -15,7 +15,7 @@ import type { BackupRow, CappedReplication, TopicRestore } from "./backup.ts";
 import type { MoveCause } from "./balancing.ts";
 import type { Substitute } from "./healing.ts";
 import type { LossCheck } from "./loss-check.ts";
-import type { PromotionRow, TopicMirror } from "./mirror.ts";
+import type { ClosedLog, PromotionRow, TopicMirror } from "./mirror.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
 import type { RestoreRow } from "./restore.ts";
 import type { GroupConfigRow } from "./group-settings.ts";
@@ -120,6 +120,8 @@ export interface TopicRow {
   readonly mirror?: TopicMirror;
   /** The source's settings, also after the promotion. `config` has them too, unless they were changed locally. */
   readonly copiedConfig?: Readonly<Record<string, string>>;
+  /** Of a promoted topic, by partition. A log that ends earlier lacks its closing markers, and is closed again. */
+  readonly closedLogs?: readonly ClosedLog[];
 }
 
 /** A deleted topic. The row stays until every replica has deleted its data, or has left the cluster. */

@@ -68,6 +68,7 @@ const ASKED: ReadonlySet<Event["kind"]> = new Set([
   "clusterRestoreRequested",
   "topicRestoreRequested",
   "retentionResumeRequested",
+  "mirrorAlterRequested",
   "producerIdsRequested",
   "usersAlterRequested",
   "aclsCreateRequested",

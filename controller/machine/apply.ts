@@ -4,6 +4,7 @@ import type { RestoreRow } from "#contract/restore.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { DeletionRow, MetadataRows, MetadataVersion, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { type GroupConfigs, withGroupConfigRows } from "#contract/group-settings.ts";
+import { type Promotions, withPromotionRows } from "#contract/mirror.ts";
 import { type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import { type Security, withSecurityRows } from "#contract/security.ts";
 import type { Change } from "./changes.ts";
@@ -22,6 +23,7 @@ export interface Draft extends State {
   security: Security;
   quotas: Quotas;
   groupConfigs: GroupConfigs;
+  promotions: Promotions;
   backup: BackupRow | null;
   restore: RestoreRow | null;
   readonly brokers: Map<BrokerId, BrokerRecord>;
@@ -114,6 +116,9 @@ function applyOne(draft: Draft, change: Change): void {
     case "groupConfigs":
       draft.groupConfigs = withGroupConfigRows(draft.groupConfigs, change.rows);
       return;
+    case "promotions":
+      draft.promotions = withPromotionRows(draft.promotions, change.rows);
+      return;
     case "backup":
       draft.backup = change.row;
       return;
@@ -159,6 +164,7 @@ export function rowsOf(changes: readonly Change[]): MetadataRows {
   const security = changes.find((change) => change.kind === "security");
   const quotas = changes.find((change) => change.kind === "quotas");
   const groupConfigs = changes.find((change) => change.kind === "groupConfigs");
+  const promotions = changes.flatMap((change) => (change.kind === "promotions" ? change.rows : []));
   const backup = changes.findLast((change) => change.kind === "backup")?.row;
   const restore = changes.findLast((change) => change.kind === "restore")?.row ?? null;
   for (const change of changes) {
@@ -182,6 +188,7 @@ export function rowsOf(changes: readonly Change[]): MetadataRows {
     ...(security === undefined ? {} : { security: security.rows }),
     ...(quotas === undefined ? {} : { quotas: quotas.rows }),
     ...(groupConfigs === undefined ? {} : { groupConfigs: groupConfigs.rows }),
+    ...(promotions.length === 0 ? {} : { promotions }),
     ...(backup === undefined ? {} : { backup }),
     ...(restore === null ? {} : { restore }),
   };

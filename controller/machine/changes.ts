@@ -3,6 +3,7 @@ import type { BackupRow } from "#contract/backup.ts";
 import type { RestoreRow } from "#contract/restore.ts";
 import type { BrokerConfigRow, DeletionRow, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
+import type { PromotionRow } from "#contract/mirror.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
 import type { SecurityRows } from "#contract/security.ts";
 import type { History } from "./history.ts";
@@ -34,6 +35,7 @@ export type Change =
   | { readonly kind: "security"; readonly rows: SecurityRows }
   | { readonly kind: "quotas"; readonly rows: readonly QuotaRow[] }
   | { readonly kind: "groupConfigs"; readonly rows: readonly GroupConfigRow[] }
+  | { readonly kind: "promotions"; readonly rows: readonly PromotionRow[] }
   | { readonly kind: "backup"; readonly row: BackupRow }
   /** Null only in a recovery, after which brokers get a snapshot. */
   | { readonly kind: "restore"; readonly row: RestoreRow | null };

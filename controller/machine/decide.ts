@@ -19,6 +19,7 @@ import { decideIsrProposed } from "./decide/isr-proposed.ts";
 import { decideLogEndsReported } from "./decide/log-ends-reported.ts";
 import { decideLossChecks } from "./decide/loss-checks.ts";
 import { decideManagedUserRemovalRequested } from "./decide/managed-user-removal-requested.ts";
+import { decideMirrorAlterRequested } from "./decide/mirror-alter-requested.ts";
 import { decideMovesPlanned } from "./decide/moves-planned.ts";
 import { decidePartitionsCreateRequested } from "./decide/partitions-create-requested.ts";
 import { decideProducerIdsRequested } from "./decide/producer-ids-requested.ts";
@@ -146,6 +147,8 @@ function decideRequest(state: State, event: Extract<Event, { kind: `${string}Req
       return decideTopicRestoreRequested(state, event);
     case "retentionResumeRequested":
       return decideRetentionResumeRequested(state, event);
+    case "mirrorAlterRequested":
+      return decideMirrorAlterRequested(state, event);
     case "producerIdsRequested":
       return decideProducerIdsRequested(state);
     case "usersAlterRequested":

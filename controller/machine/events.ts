@@ -5,7 +5,8 @@ import type { AdminRequest, IsrProposal, PartitionName, Registration } from "#co
 import type { LogTail } from "#contract/log-tail.ts";
 import type { DamageReport } from "#contract/damage.ts";
 import type { ConflictVerdict, ReportedConflict } from "#contract/log-conflict.ts";
-import type { DiskShortage } from "#contract/rows.ts";
+import type { MirrorRequest, Tenancy } from "#contract/mirror.ts";
+import type { DiskShortage, TopicRow } from "#contract/rows.ts";
 import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
 import type { CopiedHistory } from "./backup/restore-end.ts";
 import type { WaitReason } from "#contract/election-wait.ts";
@@ -23,6 +24,12 @@ export interface ReplicaEnd extends LogTail {
 }
 
 export type PartitionEnds = PartitionName & { readonly ends: readonly ReplicaEnd[] };
+
+/** What the leaders said of a topic's logs while the topic had this row. */
+export interface LogCheck {
+  readonly topic: TopicRow;
+  readonly logs: "empty" | "written" | "unknown";
+}
 
 /** Why a broker counts as lost. No decision depends on it. */
 export type LossCause = Extract<
@@ -186,6 +193,18 @@ export type Event =
       readonly partitions: readonly { readonly topic: string; readonly partition: number }[] | null;
       /** What is known of the replicas' logs. */
       readonly ends: readonly PartitionEnds[];
+    }
+  | {
+      readonly kind: "mirrorAlterRequested";
+      readonly change: MirrorRequest;
+      /** Of the existing topics that are to become mirrors. */
+      readonly checks: ReadonlyMap<TopicId, LogCheck>;
+      /** Undefined: the cluster has no tenants. */
+      readonly tenancy: Tenancy | undefined;
+      /** One fresh id for each topic of the request. */
+      readonly topicIds: readonly TopicId[];
+      readonly start: number;
+      readonly decoyKey: string;
     }
   | { readonly kind: "producerIdsRequested" }
   /** `decoyKey`: random; counts when there is none yet. */

@@ -45,6 +45,7 @@ export function recoveredChanges(
     if (quotas.length > 0) changes.push({ kind: "quotas", rows: quotas });
     const groups = kept.groupConfigs === undefined ? [] : [...withoutSettings(state), ...kept.groupConfigs];
     if (groups.length > 0) changes.push({ kind: "groupConfigs", rows: groups });
+    if (kept.promotions !== undefined) changes.push({ kind: "promotions", rows: kept.promotions });
     if (kept.backup !== undefined) changes.push({ kind: "backup", row: kept.backup });
     // A new store may wait for a restore, although the brokers have the data of another cluster.
     const restore = kept.restore ?? null;

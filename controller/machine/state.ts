@@ -31,6 +31,7 @@ import {
   NO_GROUP_CONFIGS,
   withGroupConfigRows,
 } from "#contract/group-settings.ts";
+import { NO_PROMOTIONS, type PromotionRow, type Promotions, withPromotionRows } from "#contract/mirror.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import { NO_QUOTAS, type QuotaRow, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import type { RestoreRow } from "#contract/restore.ts";
@@ -76,6 +77,8 @@ export interface StoredState {
   readonly quotas?: readonly QuotaRow[];
   /** Absent while there are none. */
   readonly groupConfigs?: readonly GroupConfigRow[];
+  /** Absent while there are none. */
+  readonly promotions?: readonly PromotionRow[];
   readonly backup?: BackupRow;
   readonly restore?: RestoreRow;
 }
@@ -116,6 +119,7 @@ export interface State {
   readonly security: Security;
   readonly quotas: Quotas;
   readonly groupConfigs: GroupConfigs;
+  readonly promotions: Promotions;
   /** Null: backup has never been enabled. */
   readonly backup: BackupRow | null;
   /** Null: the cluster was not created by a restore. */
@@ -165,6 +169,7 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
     security: stored.security === undefined ? NO_SECURITY : withSecurityRows(NO_SECURITY, stored.security),
     quotas: withQuotaRows(NO_QUOTAS, stored.quotas ?? []),
     groupConfigs: withGroupConfigRows(NO_GROUP_CONFIGS, stored.groupConfigs ?? []),
+    promotions: withPromotionRows(NO_PROMOTIONS, stored.promotions ?? []),
     backup: stored.backup ?? null,
     restore: stored.restore ?? null,
   };
@@ -193,9 +198,13 @@ export function storedOf(state: State): StoredState {
     ...(hasSecurity(state) ? { security: securityRowsOf(state.security) } : {}),
     ...(state.quotas.size > 0 ? { quotas: [...state.quotas.values()] } : {}),
     ...(state.groupConfigs.size > 0 ? { groupConfigs: [...state.groupConfigs.values()] } : {}),
+    ...promotionRowsOf(state),
     ...backupRowsOf(state),
   };
 }
+
+const promotionRowsOf = ({ promotions }: State): Pick<StoredState, "promotions"> =>
+  promotions.size === 0 ? {} : { promotions: [...promotions.values()] };
 
 /** The rows of backup and restore that exist. */
 export const backupRowsOf = ({ backup, restore }: State): Pick<StoredState, "backup" | "restore"> => ({
@@ -233,6 +242,7 @@ export const rowsBesideTopics = (
   ...(isWanted("security") ? { security: securityRowsOf(state.security) } : {}),
   ...(isWanted("quotas") ? { quotas: [...state.quotas.values()] } : {}),
   ...(isWanted("groupConfigs") ? { groupConfigs: [...state.groupConfigs.values()] } : {}),
+  ...promotionRowsOf(state),
   ...backupRowsOf(state),
 });
 

@@ -1,4 +1,5 @@
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { needsMirroring } from "#contract/mirror.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { Change } from "./changes.ts";
 import { hasSecurity, type State } from "./state.ts";
@@ -21,6 +22,8 @@ export const WITH_JOURNAL = 6;
 export const WITH_TIERING = 7;
 /** With backup or a restore: an earlier release would stop the backup silently, or serve and expire restored topics. */
 export const WITH_BACKUP = 8;
+/** While a topic `needsMirroring`. Promotions alone do not need it: version 0.3.0 skips their rows. */
+export const WITH_MIRRORING = 9;
 
 export interface StoredKinds {
   readonly hasSecurity: boolean;
@@ -29,10 +32,12 @@ export interface StoredKinds {
   readonly hasGroupConfigs: boolean;
   readonly hasTiering: boolean;
   readonly hasBackup: boolean;
+  readonly hasMirroring: boolean;
 }
 
 /** What is stored has the oldest format that says all of it, so that an earlier release reads what it can. */
 export function formatWith(kinds: StoredKinds): number {
+  if (kinds.hasMirroring) return WITH_MIRRORING;
   if (kinds.hasBackup) return WITH_BACKUP;
   if (kinds.hasTiering) return WITH_TIERING;
   if (kinds.hasGroupConfigs) return WITH_GROUP_CONFIGS;
@@ -49,6 +54,7 @@ export const formatOfChanges = (changes: readonly Change[]): number =>
     hasGroupConfigs: changes.some(({ kind }) => kind === "groupConfigs"),
     hasTiering: changes.some((change) => change.kind === "topic" && isTiered(change.row)),
     hasBackup: changes.some(({ kind }) => kind === "backup" || kind === "restore") || changes.some(marksTopic),
+    hasMirroring: changes.some((change) => change.kind === "topic" && needsMirroring(change.row)),
   });
 
 const isMarked = (topic: TopicRow): boolean => topic.restore !== undefined || topic.isRetentionPaused === true;
@@ -61,6 +67,8 @@ export function hasBackup({ backup, restore, topics }: State): boolean {
   return isActive || (restore !== null && restore.phase !== "done") || topics.values().some(isMarked);
 }
 
+export const hasMirroring = ({ topics }: State): boolean => topics.values().some(needsMirroring);
+
 export const hasTiering = (state: State): boolean => anyTieredTopic(state) !== null;
 
 export const formatOfState = (state: State): number =>
@@ -71,7 +79,8 @@ export const formatOfState = (state: State): number =>
     hasGroupConfigs: state.groupConfigs.size > 0,
     hasTiering: hasTiering(state),
     hasBackup: hasBackup(state),
+    hasMirroring: hasMirroring(state),
   });
 
 export const isKnownFormat = (format: number): boolean =>
-  (format >= CHANGES_VERSION && format <= WITH_GROUP_CONFIGS) || format === WITH_TIERING || format === WITH_BACKUP;
+  (format >= CHANGES_VERSION && format <= WITH_GROUP_CONFIGS) || (format >= WITH_TIERING && format <= WITH_MIRRORING);

@@ -24,10 +24,13 @@ import {
   backupMetadata,
   brokerIds,
   brokerStore,
+  closedLogs,
   diskShortage,
   endpoints,
   logConflict,
   metadataRows,
+  mirrorFailure,
+  mirrorSource,
   metadataVersion,
   partitionName,
   replicaDamage,
@@ -163,6 +166,17 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
     validateOnly: flag,
   }),
   resumeRetention: object({ topic: nullable(text) }),
+  alterMirror: object({
+    change: tagged("kind", {
+      mirrorTopics: object({
+        topics: list(object({ ...mirrorSource, name: text, partitionCount: int32, config: textMap })),
+      }),
+      advanceMirrors: object({ topicIds: list(topicId), state: oneOf("draining", "closing") }),
+      failMirrors: object({ topics: list(object({ ...mirrorFailure, topicId })) }),
+      promoteMirrors: object({ topics: list(object({ topicId, closedLogs })), isForced: flag, timeMs: whole(0) }),
+      mirrorAcls: object({ acls: list(aclRow), removedAcls: list(aclRow) }),
+    }),
+  }),
   describeBackup: object({}),
   describeBalancing: object({}),
   planReassignments: object({

@@ -8,7 +8,7 @@ import { isSameVersion } from "#contract/rows.ts";
 import { type Disk, type DiskFile, replaceFile } from "#ports/disk.ts";
 import { apply } from "../machine/apply.ts";
 import { EMPTY_STORED_STATE, FIRST_VERSION, type State, stateOf, storedOf } from "../machine/state.ts";
-import { formatOfChanges, formatOfState } from "../machine/stored-format.ts";
+import { formatOfChanges, formatOfState, hasMirroring, WITH_MIRRORING } from "../machine/stored-format.ts";
 import type { CommitOutcome, Loaded, MetadataStore, StoreWrite, Written } from "./metadata-store.ts";
 import {
   corruptStore,
@@ -51,6 +51,8 @@ export class FileStore implements MetadataStore {
   #state: State = stateOf(EMPTY_STORED_STATE, FIRST_VERSION, {});
   #writer = "";
   #snapshotBytes = 0;
+  /** See `StoreContent`. */
+  #format = 0;
   /** The last queued operation on the files. Once one has failed, all later ones fail. */
   #queue: Promise<unknown> = Promise.resolve();
   #isFull = false;
@@ -126,6 +128,7 @@ export class FileStore implements MetadataStore {
     this.#writer = writer;
     this.#number = number;
     this.#snapshotBytes = snapshotBytes;
+    this.#format = content.format;
     this.#damage = damage;
     this.#needsRewrite = false;
     if (damage === null) await this.#openJournal(journalEnd);
@@ -149,7 +152,10 @@ export class FileStore implements MetadataStore {
     this.#number++;
     this.#state = apply(this.#state, changes, version);
     this.#writer = writer;
-    if (this.#end > Math.max(this.#journalBytesMin, this.#snapshotBytes)) {
+    this.#format = Math.max(this.#format, stored.format);
+    // Records of mirrored topics would prevent a rollback for as long as the files have them.
+    const isFormatObsolete = this.#format === WITH_MIRRORING && !hasMirroring(this.#state);
+    if (isFormatObsolete || this.#end > Math.max(this.#journalBytesMin, this.#snapshotBytes)) {
       // Its failure meets the next commit.
       this.#inTurn(() => this.#compact()).catch(() => {});
     }
@@ -265,6 +271,7 @@ export class FileStore implements MetadataStore {
     await this.#mark(JOURNAL);
     this.#end = 0;
     this.#inherited = NO_BYTES;
+    this.#format = stored.format;
     this.#needsRewrite = false;
     this.#snapshotBytes = payload.reduce((sum, piece) => sum + piece.length, HEADER_BYTES);
   }

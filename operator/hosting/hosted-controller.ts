@@ -224,6 +224,7 @@ export class HostedController implements ControllerCalls {
         config: this.#options.config,
         backup: this.#options.backup ?? NO_BACKUP_OPTIONS,
         moves: this.#options.moves ?? DEFAULT_MOVE_OPTIONS,
+        tenancy: () => this.#options.tenancy,
         address: () => this.#hosting.address,
         isRecovering,
         tls: { isUsedByAll: () => this.#ports.areAllOperatorsNew(), settleMs: TLS_SETTLE_MS },

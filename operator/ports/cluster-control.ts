@@ -2,6 +2,7 @@ import type { V1OwnerReference } from "@kubernetes/client-node";
 import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
+import type { Tenancy } from "#contract/mirror.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";
@@ -25,6 +26,7 @@ export interface ClusterControlOptions {
   /** Absent: neither backup nor a restore is requested. */
   readonly backup?: BackupOptions;
   readonly moves?: MoveOptions;
+  readonly tenancy?: Tenancy;
   /** False: the overview has no `stopLimits`, `misplaced` or `crowded`, which only `spec.brokersPerNode` needs. */
   readonly countsByNode?: boolean;
   /** The cluster's internal token: the current one first, then those still accepted. Never empty. */

@@ -15,6 +15,8 @@ function outcomesOf(response: AdminResponse): readonly Outcome[] {
     case "alterUsers":
     case "alterQuotas":
       return response.changes;
+    case "alterMirror":
+      return response.results;
     case "createAcls":
       return response.acls;
     case "deleteAcls":

@@ -1,3 +1,4 @@
+import type { Tenancy } from "#contract/mirror.ts";
 import type { TenantLimits } from "../resources/tenants.ts";
 import type { ClusterResource } from "../specs/custom-resources.ts";
 
@@ -26,6 +27,13 @@ export function limitsOf(cluster: ClusterResource, namespace: string): Namespace
 
 export const hasAllowedPrefix = ({ topicPrefixes }: NamespaceLimits, topic: string): boolean =>
   topicPrefixes === undefined || topicPrefixes.some((prefix) => topic.startsWith(prefix));
+
+export const tenancyOf = ({ metadata, spec }: ClusterResource): Tenancy => ({
+  namespace: metadata.namespace ?? "",
+  adoption: (spec.allowedNamespaces?.adoption ?? []).flatMap(({ namespaces, topics }) =>
+    namespaces.map((namespace) => ({ namespace, topics: topics.map((name) => expand(name, namespace)) })),
+  ),
+});
 
 /** Whether `spec.allowedNamespaces.adoption` lets Topics of this namespace adopt the topic. */
 export function isAdoptionGranted(

@@ -1,6 +1,6 @@
 import { defineApi } from "../api.ts";
 import type { Draft, Infer } from "../schema.ts";
-import { array, boolean, int8, int16, int32, string, topicId } from "../schema.ts";
+import { array, boolean, int8, int16, int32, leaderEpoch, offset, string, topicId } from "../schema.ts";
 
 /*
  * AlterMirror: starts, advances, fails or promotes mirrored topics, or copies ACLs. Tidemark's own API. Every operation
@@ -30,10 +30,12 @@ const request = {
     partitionCount: int32,
     configs: array({ name: string, value: string }),
   }).default([]),
-  /** Local ids, for `drain`, `close` and `promote`. */
+  /** Local ids, for `drain` and `close`. */
   topicIds: array(topicId).default([]),
   /** For `fail`. */
   failures: array({ topicId, reason: string, message: string }).default([]),
+  /** For `promote`: the responses to the closing AppendMirrored, by partition. */
+  promotions: array({ topicId, closedLogs: array({ leaderEpoch, logEnd: offset }) }).default([]),
   /** For `promote`. It is only recorded. */
   isForced: boolean.default(false),
   /** For `copyAcls`. */

@@ -80,6 +80,7 @@ function createsMetadata(event: Event): boolean {
   switch (event.kind) {
     case "topicsCreateRequested":
     case "topicRestoreRequested":
+    case "mirrorAlterRequested":
     case "producerIdsRequested":
     case "aclsCreateRequested":
     case "userManageRequested":

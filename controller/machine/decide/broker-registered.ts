@@ -22,6 +22,7 @@ import {
   remainderOf,
 } from "../restart.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
+import { mirroringMismatch } from "../mirror/support.ts";
 import { successorsOf } from "../successors.ts";
 import { recordedStore } from "../tiering/broker-store.ts";
 import { storeMismatch } from "../tiering/store-location.ts";
@@ -75,6 +76,8 @@ function refusalOf(state: State, registration: Registration) {
     const why = "runs a version without transaction support, but this cluster uses transactions; upgrade the broker";
     return refuse("WRONG_VERSION", `broker ${registration.brokerId} ${why}`);
   }
+  const unmirrored = mirroringMismatch(state, registration);
+  if (unmirrored !== null) return refuse("WRONG_VERSION", unmirrored);
   const mismatch = storeMismatch(state, registration) ?? backupMismatch(state, registration);
   return mismatch === null ? null : refuse("WRONG_CLUSTER", mismatch);
 }

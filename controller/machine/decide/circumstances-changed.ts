@@ -7,6 +7,7 @@ import { listsFormerReplicas } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
 import { minIsrOf, minIsrSettingOf, withMinIsr } from "../min-isr.ts";
+import { withoutMirror } from "../mirror/mirror-states.ts";
 import { needsComparison } from "../offline-partitions.ts";
 import { type Circumstances, elect, revised } from "../partition-election.ts";
 import { completed, isReassigning } from "../reassignment.ts";
@@ -21,6 +22,7 @@ import { isAlive, type State, topicConfigOf } from "../state.ts";
  * - `synced` is cleared where the brokers are no longer started with `flush.messages=1`.
  * - `uncompared` and `missingEnd` are cleared where a rollback has made them obsolete.
  * - Coordinator topics have no retention by age or size, and no owner.
+ * - A topic whose check for mirroring may have been interrupted becomes writable again.
  */
 export function decideCircumstancesChanged(state: State): Decision {
   const changes: Change[] = [];
@@ -32,6 +34,7 @@ export function decideCircumstancesChanged(state: State): Decision {
     }
     const repaired = isCoordinatorTopic(topic.name) && !isUserTopic(topic) ? repairedTopic(topic) : topic;
     if (repaired !== topic) changes.push({ kind: "topic", row: repaired });
+    if (topic.mirror?.state === "checking") changes.push({ kind: "topic", row: withoutMirror(topic) });
     const setting = minIsrSettingOf(state, topic);
     const mayBeSynced = rows.some(({ synced }) => synced) && topicConfigOf(state, topic).flushMessages === 1;
     const circumstances = circumstancesOf(state, topic);

@@ -79,8 +79,10 @@ function alter(state: State, asked: Asked): Change | Problem {
         errorMessage: `The topic '${asked.name}' does not exist.`,
       };
     }
-    const config = changed("topic", topic.config);
-    if (isProblem(config)) return config;
+    const own = changed("topic", topic.config);
+    if (isProblem(own)) return own;
+    // While the topic is mirrored, the source's value takes the place of the cluster's default.
+    const config = topic.mirror === undefined ? own : { ...topic.copiedConfig, ...own };
     const row = withConfiguredTiering(state, { ...withoutPendingMinIsr(topic, asked), config }, topic);
     return typeof row === "string"
       ? { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: row }

@@ -37,7 +37,7 @@ export function decidePartitionsCreateRequested(
           errorCode: kafkaErrors.INVALID_REQUEST,
           errorMessage: `Topic '${asked.name}' appears more than once in the request.`,
         }
-      : grow(draft, asked, { start: event.start + index, memory });
+      : (mirrorProblem(draft, asked) ?? grow(draft, asked, { start: event.start + index, memory }));
     if (!Array.isArray(grown)) return { name: asked.name, ...grown };
     applyAll(draft, grown);
     changes.push(grown);
@@ -47,7 +47,14 @@ export function decidePartitionsCreateRequested(
   return decided(request.validateOnly ? [] : changes.flat(), { kind: "admin", response });
 }
 
-function grow(
+/** The source has none of the added partitions, and its producers would map keys to other ones. */
+function mirrorProblem(state: State, { name }: Asked): Problem | null {
+  if (topicByName(state, name)?.mirror === undefined) return null;
+  const errorMessage = `Topic '${name}' is mirrored; add the partitions in the source cluster, or promote the topic.`;
+  return { errorCode: kafkaErrors.POLICY_VIOLATION, errorMessage };
+}
+
+export function grow(
   state: State,
   asked: Asked,
   { start, memory }: { start: number; memory: PartitionMemory },

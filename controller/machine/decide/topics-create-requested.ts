@@ -116,7 +116,7 @@ function configProblem({ config }: NewTopic): Problem | null {
   return problem === null ? null : { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: problem };
 }
 
-function create(
+export function create(
   draft: Draft,
   topic: NewTopic,
   { topicId, start, memory }: { topicId: TopicId; start: number; memory: PartitionMemory },

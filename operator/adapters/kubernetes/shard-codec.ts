@@ -7,8 +7,10 @@ import { backupRowsOf, hasSecurity, type State, type StoredState } from "../../.
 import {
   formatWith,
   hasBackup,
+  hasMirroring,
   hasTiering,
   isKnownFormat,
+  WITH_BACKUP,
   WITH_JOURNAL,
 } from "../../../controller/machine/stored-format.ts";
 import { hasTransactions } from "../../../controller/machine/transactions.ts";
@@ -88,6 +90,7 @@ export function indexOf(state: State, { committer, shards }: Pick<Index, "commit
     hasSecurity: hasSecurity(state),
     hasTransactions: hasTransactions(state),
     hasBackup: hasBackup(state),
+    hasMirroring: hasMirroring(state),
   };
   return {
     format: formatWith({ ...kinds, hasQuotas: false, hasGroupConfigs: false, hasTiering: hasTiering(state) }),
@@ -104,6 +107,9 @@ export function indexOf(state: State, { committer, shards }: Pick<Index, "commit
     shards,
   };
 }
+
+/** The journal's head has the current format. The page stays until the next checkpoint, and must allow a rollback. */
+export const indexPageOf = (head: Head): Head => ({ ...head, format: Math.min(head.format, WITH_BACKUP) });
 
 const numbers = list(whole(0));
 const objects = list(isObject);

@@ -1,5 +1,6 @@
 import type { AclRow } from "#contract/acls.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
+import type { PromotionRow } from "#contract/mirror.ts";
 import { compactRow, NO_BROKERS } from "#contract/packed-partitions.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
 import type { DeletionRow, PartitionRow, TopicRow } from "#contract/rows.ts";
@@ -21,13 +22,14 @@ const USER = "u/";
 const ACL = "a/";
 const QUOTA = "q/";
 const GROUP = "g/";
+const PROMOTION = "m/";
 
 /** The first release takes a row that it does not know for a topic's deletion. */
 export function formatOfKeys(keys: readonly string[]): number {
   const has = (prefix: string): boolean => keys.some((key) => key.startsWith(prefix));
-  // The index records whether there are transactions, tiered topics or a backup.
+  // The index records whether there are transactions, tiered or mirrored topics, or a backup.
   const kinds = { hasQuotas: has(QUOTA), hasTransactions: false, hasTiering: false, hasGroupConfigs: has(GROUP) };
-  return formatWith({ ...kinds, hasBackup: false, hasSecurity: has(USER) || has(ACL) });
+  return formatWith({ ...kinds, hasBackup: false, hasMirroring: false, hasSecurity: has(USER) || has(ACL) });
 }
 
 /** Fields of a partition's row under one letter. Others, such as those of later versions, keep their names. */
@@ -115,6 +117,7 @@ const mapsOf = (state: State): Readonly<Record<string, Rows>> => ({
   [ACL]: state.security.acls,
   [QUOTA]: state.quotas,
   [GROUP]: state.groupConfigs,
+  [PROMOTION]: state.promotions,
 });
 
 export const rowCountOf = (state: State): number =>
@@ -144,7 +147,7 @@ export function rowChanges({ before, after }: { before: State; after: State }): 
 
 export type RowState = Pick<
   StoredState,
-  "topics" | "partitions" | "deletions" | "security" | "quotas" | "groupConfigs"
+  "topics" | "partitions" | "deletions" | "security" | "quotas" | "groupConfigs" | "promotions"
 >;
 
 /** What the rows of all shards say. @param decoyKey  undefined: there has been no user and no rule. */
@@ -164,5 +167,6 @@ export function rowStateOf(shards: readonly Rows[], decoyKey: string | undefined
     security: { decoyKey: decoyKey ?? "", users: all<UserRow>(USER), acls: all<AclRow>(ACL) },
     quotas: all<QuotaRow>(QUOTA),
     groupConfigs: all<GroupConfigRow>(GROUP),
+    ...(byPrefix.has(PROMOTION) && { promotions: all<PromotionRow>(PROMOTION) }),
   };
 }

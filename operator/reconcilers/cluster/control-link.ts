@@ -13,6 +13,7 @@ import { chosenSecurityOf, securedCluster } from "../../specs/secured-cluster.ts
 import { isDeletedWithCluster } from "../../specs/stateful-set.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
+import { tenancyOf } from "../tenant-limits.ts";
 import { backupOptionsOf } from "./backup-options.ts";
 import { acceptConfig } from "./cluster-config.ts";
 import { type Leftovers, leftoversOf } from "./observation/leftovers.ts";
@@ -161,6 +162,7 @@ export class ControlLink {
         isPaused: isPaused(cluster),
         isRolling: wasRolling(cluster),
       },
+      tenancy: tenancyOf(cluster),
       countsByNode: cluster.spec.brokersPerNode !== undefined,
       tokens: at.tokens,
       metadataOwner: isDeletedWithCluster(cluster) ? owner : null,

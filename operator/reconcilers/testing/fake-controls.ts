@@ -307,6 +307,7 @@ export class FakeControl implements ClusterControl {
         throw new Error("the operator skips no records");
       case "offerRestore":
       case "restoreTopic":
+      case "alterMirror":
       case "describeBackup":
       case "describeBalancing":
       case "planReassignments":

@@ -70,6 +70,12 @@ const REQUESTS: Readonly<Record<AdminRequest["kind"], object>> = {
     ...{ leaderEpochMax: 2, hasHistory: true, validateOnly },
   },
   resumeRetention: { topic: "orders" },
+  alterMirror: {
+    change: {
+      kind: "mirrorTopics",
+      topics: [{ name: "orders", sourceClusterId: "old", sourceTopicId: topicId, partitionCount: 1, config }],
+    },
+  },
   describeBackup: {},
   describeBalancing: {},
   planReassignments: { topics: ["orders"], brokers: [1, 2], removedBrokers: [3] },
@@ -103,6 +109,7 @@ const RESPONSES: Readonly<Record<AdminResponse["kind"], object>> = {
   offerRestore: outcome,
   restoreTopic: outcome,
   resumeRetention: { ...outcome, topics: ["orders"] },
+  alterMirror: { results: [{ ...outcome, topicId }] },
   describeBackup: { backup: null, restore: null },
   describeBalancing: { healing: null, balancing: null, moves: [{ ...named, cause: "load" }] },
   planReassignments: { moves: [{ ...named, from: [1], to: [2], copyBytes: 1 }], copyBytes: 1, brokers: [] },

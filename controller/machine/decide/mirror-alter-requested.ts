@@ -1,0 +1,31 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { type Decision, decided } from "../decision.ts";
+import type { Event } from "../events.ts";
+import { advanceMirrors, failMirrors, promoteMirrors } from "../mirror/mirror-states.ts";
+import { mirrorAcls } from "../mirror/mirrored-acls.ts";
+import { mirrorTopics } from "../mirror/mirrored-topics.ts";
+import { mirroringObstacle } from "../mirror/support.ts";
+import type { State } from "../state.ts";
+
+export function decideMirrorAlterRequested(
+  state: State,
+  event: Extract<Event, { kind: "mirrorAlterRequested" }>,
+): Decision {
+  const { change } = event;
+  switch (change.kind) {
+    case "mirrorTopics": {
+      const errorMessage = mirroringObstacle(state);
+      if (errorMessage === null) return mirrorTopics(state, change.topics, event);
+      const response = { kind: "failed", errorCode: kafkaErrors.UNSUPPORTED_VERSION, errorMessage } as const;
+      return decided([], { kind: "admin", response });
+    }
+    case "advanceMirrors":
+      return advanceMirrors(state, change);
+    case "failMirrors":
+      return failMirrors(state, change);
+    case "promoteMirrors":
+      return promoteMirrors(state, change);
+    case "mirrorAcls":
+      return mirrorAcls(state, change, event);
+  }
+}

@@ -1,0 +1,34 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { aclKey, aclProblem, type AclRow } from "#contract/acls.ts";
+import type { MirrorOutcome, MirrorRequest, Tenancy } from "#contract/mirror.ts";
+import type { Decision } from "../decision.ts";
+import type { State } from "../state.ts";
+import { accepted, rejected, responded } from "./outcomes.ts";
+import { isTenant } from "./tenants.ts";
+
+const USER_PREFIX = "User:";
+
+/** Adds and removes copied ACLs. An ACL that was created locally is neither marked nor removed. */
+export function mirrorAcls(
+  { security }: State,
+  request: Extract<MirrorRequest, { kind: "mirrorAcls" }>,
+  { tenancy, decoyKey }: { tenancy: Tenancy | undefined; decoyKey: string },
+): Decision {
+  const added = new Map<string, AclRow>();
+  const results = request.acls.map((acl): MirrorOutcome => {
+    const problem = aclProblem(acl);
+    if (problem !== null) return rejected(kafkaErrors.INVALID_REQUEST, problem);
+    const user = acl.principal.startsWith(USER_PREFIX) ? acl.principal.slice(USER_PREFIX.length) : "";
+    const namespace = security.users.get(user)?.owner?.namespace;
+    if (isTenant(tenancy, namespace)) {
+      const message = `${acl.principal} is a User of namespace ${namespace}; grant the access in that User instead.`;
+      return rejected(kafkaErrors.POLICY_VIOLATION, message);
+    }
+    if (!security.acls.has(aclKey(acl))) added.set(aclKey(acl), { ...acl, isMirrored: true });
+    return accepted();
+  });
+  const removedAcls = request.removedAcls.filter((acl) => security.acls.get(aclKey(acl))?.isMirrored === true);
+  if (added.size + removedAcls.length === 0) return responded([], results);
+  const rows = { decoyKey: security.decoyKey || decoyKey, users: [], acls: [...added.values()], removedAcls };
+  return responded([{ kind: "security", rows }], results);
+}
