@@ -28,6 +28,7 @@ import { addShareMetrics } from "./groups/share/delivery/share-counts.ts";
 import { addCleanerMetrics } from "./http/cleaner-metrics.ts";
 import { addDamageMetrics } from "./http/damage-metrics.ts";
 import { addGroupMetrics } from "./http/group-metrics.ts";
+import { addMirrorMetrics, copiesOf } from "./http/mirror-metrics.ts";
 import { addReplicaMetrics } from "./http/replica-metrics.ts";
 import { addStableOffsetMetrics } from "./http/stable-offset-metrics.ts";
 import { addTransactionMetrics } from "./http/transaction-metrics.ts";
@@ -172,6 +173,7 @@ export class RunningBroker {
     this.repair = new RepairService(ports, { ...copies, tasks: this.#tasks, replicas, cluster: image, onBug });
     addDamageMetrics(metrics, replicas, this.repair.figures);
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
+    addMirrorMetrics(metrics, { topics: () => image.topics(), copies: () => copiesOf(replicas.replicas()) });
     addStableOffsetMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
     const parts: BrokerParts = {
       brokerId: setup.brokerId,

@@ -63,7 +63,9 @@ export function composeTransactions(
 }
 
 function* unstablePartitions({ image, replicas, brokerId }: BrokerParts): Generator<HostedPartition> {
-  for (const { name: topic, topicId } of image.topics()) {
+  for (const { name: topic, topicId, mirror } of image.topics()) {
+    // The source's coordinators end these transactions. No local coordinator knows them.
+    if (mirror !== undefined) continue;
     for (const { leader, partition } of image.partitions(topicId)) {
       const replica = leader === brokerId ? replicas.get(topicId, partition) : undefined;
       if (replica !== undefined && replica.lastStableOffset < replica.highWatermark)

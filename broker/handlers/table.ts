@@ -84,6 +84,8 @@ import type { Handler } from "./handler.ts";
 import { describeBalancingHandler } from "./cluster/32030-describe-balancing.ts";
 import { planReassignmentsHandler } from "./cluster/32031-plan-reassignments.ts";
 import { alterMirrorHandler } from "./mirror/32050-alter-mirror.ts";
+import { appendMirroredHandler } from "./mirror/32051-append-mirrored.ts";
+import { describeMirrorHandler } from "./mirror/32052-describe-mirror.ts";
 import { describeSchemasHandler } from "./cluster/32040-describe-schemas.ts";
 
 const withoutVersions: readonly Handler[] = [
@@ -168,6 +170,8 @@ const withoutVersions: readonly Handler[] = [
   planReassignmentsHandler,
   describeSchemasHandler,
   alterMirrorHandler,
+  appendMirroredHandler,
+  describeMirrorHandler,
 ];
 
 /** The handlers of all API keys. ApiVersions lists them. */

@@ -20,7 +20,7 @@ export interface MeasuredReplicas {
  * So many partitions and topics of one broker have series of their own. The others count in the sums only;
  * `tidemark_partitions_without_series` has their number.
  */
-const SERIES_MAX = { partitions: 10_000, topics: 1_000 } as const;
+export const SERIES_MAX = { partitions: 10_000, topics: 1_000 } as const;
 
 const ROLES: readonly ReplicaRole[] = ["leader", "follower", "opening", "offline"];
 

@@ -16,7 +16,12 @@ export type ReplicaLog = Pick<
   | "epochAt"
   | "offsetForTimestamp"
   | "offsetOfMaxTimestamp"
-> & { readonly producers: Pick<Replica["log"]["producers"], "describe" | "openTransactionOf" | "lastOffsetOf"> };
+> & {
+  readonly producers: Pick<
+    Replica["log"]["producers"],
+    "describe" | "hasOpenTransaction" | "openTransactionOf" | "lastOffsetOf"
+  >;
+};
 
 /** The part of a term that coordinators and share partitions use. */
 export type HeldTerm = Pick<Term, "epoch" | "isReady" | "may">;

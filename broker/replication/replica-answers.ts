@@ -20,6 +20,19 @@ export interface AppendOptions {
   readonly transactionVersion?: number | undefined;
 }
 
+/** Nothing was appended. */
+export interface Rejection {
+  readonly kind: "refused";
+  readonly errorCode: number;
+  readonly errorMessage?: string;
+}
+
+/** The result of an append to a mirrored partition, or of closing it. For `held`, see {@link AppendResult}. */
+export type MirrorResult =
+  | { readonly kind: "appended"; readonly abortedTransactions: number }
+  | Rejection
+  | { readonly kind: "held" };
+
 export type AppendResult =
   | {
       readonly kind: "appended";
@@ -37,7 +50,7 @@ export type AppendResult =
       readonly logAppendTimeMs: number;
       readonly logStart: Offset;
     }
-  | { readonly kind: "refused"; readonly errorCode: number }
+  | Rejection
   /** Appends are held for a moment: call `whenReleased` and append again then. Nothing was done. */
   | { readonly kind: "held" }
   /**

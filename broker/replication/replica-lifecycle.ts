@@ -175,6 +175,7 @@ export class ReplicaLifecycle {
     log.setTailBytesMax(LEADER_TAIL_BYTES);
     replica.syncedReport.forget();
     this.#transition(replica.isRestoring ? "leadRestore" : "lead");
+    replica.writes.onLead();
     this.#current.leadership!.advance();
     if (row.missedDeletion?.leaderEpoch === row.leaderEpoch) this.#repeatDeletion(row.missedDeletion.logStart);
     if (row.replicas.length === 1) replica.start.corroborate(log.logStart);

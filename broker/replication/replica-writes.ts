@@ -2,26 +2,39 @@ import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { HandOver } from "#contract/control.ts";
+import type { TopicMirror } from "#contract/mirror.ts";
 import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
-import { producerIdOf } from "#protocol/records/record-batch.ts";
+import { batchPositions, producerIdOf, recordsCountOf } from "#protocol/records/record-batch.ts";
 import { AppendHold } from "./leader/append-hold.ts";
 import { CommitWaiters } from "./leader/commit-waiters.ts";
 import { HandOverWatch } from "./leader/hand-over.ts";
 import type { LeaderPorts } from "./leader/leader-ports.ts";
 import type { Leadership } from "./leader/leadership.ts";
+import { contiguousBatches, corrupt, type SourceBatches } from "./mirror/mirrored-batches.ts";
+import { MirroredPartition, writeRejection } from "./mirror/mirrored-partition.ts";
 import { type AppendingPartition, checkProducer } from "./producers/batch-admission.ts";
+import { closingMarkers } from "./producers/closing-markers.ts";
 import { InheritedTransactions, type InheritingReplica } from "./producers/inherited-transactions.ts";
 import { checkRetried, type RetriedBatch } from "./producers/retried-batch.ts";
-import type { AppendOptions, AppendResult } from "./replica-answers.ts";
+import type { AppendOptions, AppendResult, MirrorResult, Rejection } from "./replica-answers.ts";
 import type { Permits } from "./replica-state.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
 
-const NOT_LEADER: AppendResult = { kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
-const NOT_ENOUGH_REPLICAS: AppendResult = { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
+const NOT_LEADER: Rejection = { kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
+const NOT_ENOUGH_REPLICAS: Rejection = { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
+const UNKNOWN_TRANSACTIONS: Rejection = {
+  kind: "refused",
+  errorCode: kafkaErrors.KAFKA_STORAGE_ERROR,
+  errorMessage: "damaged records may hide open transactions; see `tidemark topics show`",
+};
+const MIRRORED: MirrorResult = { kind: "appended", abortedTransactions: 0 };
 /** Appends are held while more bytes than this wait for the disk, until half of them are written. */
 const UNWRITTEN_BYTES_MAX = 32 * 1024 * 1024;
 
 interface WrittenReplica extends AppendingPartition, InheritingReplica {
+  readonly topic: string;
+  readonly mirror: TopicMirror | null;
+  readonly mustClose: boolean;
   readonly permits: Permits;
   readonly leadership: Leadership | null;
   readonly leaderEpoch: LeaderEpoch;
@@ -36,6 +49,9 @@ export type Writes = Pick<
   ReplicaWrites,
   | "append"
   | "appendEnd"
+  | "appendMirrored"
+  | "closeMirrored"
+  | "mirror"
   | "checkRetried"
   | "isUnconfirmed"
   | "confirm"
@@ -45,12 +61,14 @@ export type Writes = Pick<
   | "whenWritten"
 >;
 
-/** The appends of producers and coordinators to one replica, and the requests that wait for them. */
+/** The appends of producers, coordinators and the mirror to one replica, and the requests that wait for them. */
 export class ReplicaWrites {
   readonly #replica: WrittenReplica;
   readonly #ports: LeaderPorts;
   readonly #traffic: TopicTraffic;
   readonly #hold = new AppendHold();
+  /** Null unless the topic is mirrored, or has just become writable. */
+  mirror: MirroredPartition | null = null;
   // These four are created on first use: most of a broker's partitions need few of them.
   handOver: HandOverWatch | null = null;
   #commitWaiters: CommitWaiters | null = null;
@@ -71,6 +89,11 @@ export class ReplicaWrites {
     const { permits, leadership } = this.#replica;
     if (!permits.write) return NOT_LEADER;
     assert(leadership !== null, "only a leader accepts writes");
+    if (this.mirror !== null) {
+      const rejection = this.mirror.rejectionOf(batch, this.#replica.log.producers);
+      if (rejection !== null) return rejection;
+      if (this.mirror.isObsolete) this.mirror = null;
+    }
     const obstacle = this.#obstacle(options.acks);
     if (obstacle !== null) return obstacle;
     // Every client retries after this error.
@@ -91,12 +114,75 @@ export class ReplicaWrites {
     const { permits, leadership } = this.#replica;
     if (!permits.write) return NOT_LEADER;
     assert(leadership !== null, "only a leader accepts writes");
-    const obstacle = this.#obstacle(-1);
+    const mirror = this.mirror?.row ?? null;
+    const obstacle = mirror === null ? this.#obstacle(-1) : writeRejection(this.#replica.topic, mirror);
     if (obstacle !== null) return obstacle;
     const errorCode = this.#replica.log.producers.checkEnd(end, options.transactionVersion);
     if (errorCode !== 0) return { kind: "refused", errorCode };
     leadership.verification.ended(end, options.transactionVersion);
     return this.#append(leadership, endMarker(end, options.nowMs), options.nowMs);
+  }
+
+  /**
+   * Appends the source's batches at their own offsets, all or none; the log may keep their memory. They are held and
+   * rejected like a batch with acks=all. The caller has checked the topic's row.
+   */
+  appendMirrored(source: SourceBatches): MirrorResult {
+    const { permits, leadership, log } = this.#replica;
+    if (!permits.write) return NOT_LEADER;
+    assert(leadership !== null && this.mirror !== null, "only the leader of a mirrored partition copies the source");
+    if (source.records.length === 0 && source.gapEnd <= log.logEnd) return MIRRORED;
+    const obstacle = this.#obstacle(-1);
+    if (obstacle !== null) return obstacle;
+    const batches = contiguousBatches(source, { logEnd: log.logEnd, leaderEpoch: leadership.epoch });
+    if ("kind" in batches) return batches;
+    if (batches.length === 0) return MIRRORED;
+    const producers = this.#beforeAppend(leadership);
+    const result = log.appendAsFollower(batches);
+    if (result.kind === "corrupt") return corrupt(result.reason);
+    assert(result.kind === "appended", "placeholders fill every gap");
+    for (const at of batchPositions(batches)) this.#traffic.recordsIn += recordsCountOf(batches, at);
+    this.#afterAppend(leadership, producers, batches.length);
+    return MIRRORED;
+  }
+
+  /** Closes the log for a promotion (closing-markers.ts), once in each term. An empty log needs no marker. */
+  closeMirrored(): MirrorResult {
+    const { permits, leadership, log } = this.#replica;
+    if (!permits.write) return NOT_LEADER;
+    assert(leadership !== null && this.mirror !== null, "only the leader of a mirrored partition closes it");
+    const obstacle = this.#obstacle(-1);
+    if (obstacle !== null) return obstacle;
+    // A follower may still report records that this leader lost in a restart.
+    if (log.logEnd === 0 && !leadership.isEndConfirmed) return NOT_LEADER;
+    if (log.logEnd === 0 || log.logEnd === this.mirror.closedEnd) return MIRRORED;
+    if (log.producers.gap !== null) return UNKNOWN_TRANSACTIONS;
+    const abortedTransactions = this.#close(leadership);
+    this.mirror.closedEnd = log.logEnd;
+    return { kind: "appended", abortedTransactions };
+  }
+
+  /** Returns the number of aborted transactions. */
+  #close(leadership: Leadership): number {
+    const nowMs = this.#ports.clock.now();
+    const markers = closingMarkers(this.#replica.log.producers, nowMs);
+    for (const marker of markers) this.#append(leadership, marker, nowMs);
+    return markers.length - 1;
+  }
+
+  /** The topic's row may have changed. */
+  onTopicRow(): void {
+    const { topic, mirror, leadership, mustClose } = this.#replica;
+    if (mirror !== null) this.mirror ??= new MirroredPartition(topic, this.#ports.clock);
+    if (this.mirror !== null) this.mirror.row = mirror;
+    if (this.mirror?.isObsolete === true) this.mirror = null;
+    if (leadership !== null && mustClose) this.#close(leadership);
+  }
+
+  /** The replica has begun to lead, and has appended nothing yet. */
+  onLead(): void {
+    this.mirror?.onLead();
+    this.onTopicRow();
   }
 
   /** The error code for a duplicate, once `whenCommitted` or `whenWritten` has succeeded for it. */
@@ -116,26 +202,37 @@ export class ReplicaWrites {
   }
 
   /** The result for an append that the leader must hold or reject; null if the leader may append. */
-  #obstacle(acks: AppendOptions["acks"]): AppendResult | null {
+  #obstacle(acks: AppendOptions["acks"]): Rejection | { readonly kind: "held" } | null {
     if (this.#hold.isClosed) return { kind: "held" };
     return acks === -1 && this.#replica.isUnderMinIsr ? NOT_ENOUGH_REPLICAS : null;
   }
 
   #append(leadership: Leadership, batch: Uint8Array, nowMs: number): AppendResult {
     const { log } = this.#replica;
+    const producers = this.#beforeAppend(leadership);
+    const appended = log.appendAsLeader(batch, { leaderEpoch: leadership.epoch, nowMs });
+    this.#afterAppend(leadership, producers, batch.length);
+    const { baseOffset, lastOffset, logAppendTimeMs } = appended;
+    this.#traffic.recordsIn += lastOffset - baseOffset + 1;
+    return { kind: "appended", baseOffset, lastOffset, logAppendTimeMs, logStart: log.logStart };
+  }
+
+  /** Returns the number of known producers, for `#afterAppend`. */
+  #beforeAppend(leadership: Leadership): number {
+    const { log } = this.#replica;
     assert(leadership.epoch === this.#replica.leaderEpoch, "a leader appends in its row's leader epoch");
     assert(log.logEnd >= this.#replica.highWatermark, "an append reuses no committed offset");
     this.#replica.scheduleTick();
-    const producers = log.producers.size;
-    const appended = log.appendAsLeader(batch, { leaderEpoch: leadership.epoch, nowMs });
-    this.#replica.producerLimit.count(log.producers.size - producers);
+    return log.producers.size;
+  }
+
+  #afterAppend(leadership: Leadership, producersBefore: number, sizeBytes: number): void {
+    const { log } = this.#replica;
+    this.#replica.producerLimit.count(log.producers.size - producersBefore);
     leadership.pushRecords();
     if (log.unwrittenBytes > UNWRITTEN_BYTES_MAX) this.#hold.close("unwritten");
-    const { baseOffset, lastOffset, logAppendTimeMs } = appended;
-    this.#replica.producedBytes += batch.length;
-    this.#traffic.bytesIn += batch.length;
-    this.#traffic.recordsIn += lastOffset - baseOffset + 1;
-    return { kind: "appended", baseOffset, lastOffset, logAppendTimeMs, logStart: log.logStart };
+    this.#replica.producedBytes += sizeBytes;
+    this.#traffic.bytesIn += sizeBytes;
   }
 
   /** Holds appends until `resumeAppends`, or until the role ends, while backup takes end offsets. */

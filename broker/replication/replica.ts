@@ -6,6 +6,7 @@ import { type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset, type PartitionInd
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { TopicRestore } from "#contract/backup.ts";
 import type { ReplicaDamage } from "#contract/damage.ts";
+import type { TopicMirror } from "#contract/mirror.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import { type LogConfig, mustSync } from "../storage/log-config.ts";
@@ -22,6 +23,7 @@ import type { DeletionDone } from "./leader/record-deletion.ts";
 import { SyncedReport } from "./leader/synced-report.ts";
 import type { Term } from "./leader/term.ts";
 import type { StoredPartition } from "./log-store.ts";
+import { endsBeforeClosing } from "./producers/closing-markers.ts";
 import type { ProducerGate } from "./producers/producer-limit.ts";
 import type { RemoteTier } from "./remote-tier.ts";
 import type { ReadOptions, ReadResult } from "./replica-answers.ts";
@@ -190,6 +192,16 @@ export class Replica implements LogListener {
     return this.#host.cluster.topic(this.topicId)?.restore ?? null;
   }
 
+  /** From the topic's row; null unless the topic is mirrored. */
+  get mirror(): TopicMirror | null {
+    return this.#host.cluster.topic(this.topicId)?.mirror ?? null;
+  }
+
+  /** The topic was promoted, but this log lacks the markers that closed it. */
+  get mustClose(): boolean {
+    return endsBeforeClosing(this.log, this.#host.cluster.topic(this.topicId)?.closedLogs?.[this.partition]);
+  }
+
   get config(): LogConfig {
     return this.#config;
   }
@@ -325,6 +337,7 @@ export class Replica implements LogListener {
 
   /** The topic's row may have changed. */
   onTopicRow(): void {
+    this.writes.onTopicRow();
     this.following?.storeOffered();
     if (!mustForgetRemote(this)) return;
     void this.maintain(async () => {

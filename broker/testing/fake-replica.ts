@@ -85,6 +85,7 @@ class FakeLog {
 export class FakeReplica implements HostedReplica {
   readonly writes = this;
   readonly tiering = null;
+  readonly mirror = null;
   readonly remoteTier = null;
   role: ReplicaRole = "leader";
   leaderEpoch = 0 as LeaderEpoch;
@@ -104,6 +105,10 @@ export class FakeReplica implements HostedReplica {
   lossyEpoch = -1 as LeaderEpoch;
   readonly isUnconfirmed = (): boolean => false;
   readonly confirm = (): void => {};
+  readonly appendMirrored = (): never => {
+    throw new Error("mirrored partitions need a real replica");
+  };
+  readonly closeMirrored = this.appendMirrored;
   /** The result of every wait for a sync. */
   syncCode = 0;
   /** The result of `checkRetried`. */

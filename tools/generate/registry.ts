@@ -6,7 +6,7 @@ import { processMetrics } from "#adapters/process-metrics.ts";
 import { addCertificateMetrics } from "#adapters/tls/certificate-metrics.ts";
 import type { Credentials } from "#adapters/tls/credentials.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
-import type { BrokerId, TimestampMs } from "#base/ids.ts";
+import { type BrokerId, FIRST_OFFSET, NO_TOPIC_ID, type TimestampMs } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { MetricFamily, Metrics } from "#base/metrics.ts";
 import { NO_QUOTAS } from "#contract/quotas.ts";
@@ -22,6 +22,7 @@ import { addDamageMetrics } from "../../broker/http/damage-metrics.ts";
 import { addGroupMetrics } from "../../broker/http/group-metrics.ts";
 import { addTransactionMetrics } from "../../broker/http/transaction-metrics.ts";
 import { addPageMetrics } from "../../broker/http/pages.ts";
+import { addMirrorMetrics } from "../../broker/http/mirror-metrics.ts";
 import { addReplicaMetrics, type MeasuredReplica } from "../../broker/http/replica-metrics.ts";
 import { addStableOffsetMetrics } from "../../broker/http/stable-offset-metrics.ts";
 import { DiskSpace } from "../../broker/quotas/disk-space.ts";
@@ -69,6 +70,11 @@ function brokerMetrics(): Metrics {
   addFetchSessionMetrics(metrics, { size: 1, partitionCount: 1, evictions: 0 });
   addShareMetrics(metrics, { size: 1, table: { lockCount: 1, counts: new ShareCounts() } });
   addReplicaMetrics(metrics, { replicas: () => [replica], traffics: () => [["orders", new TopicTraffic()]] });
+  const lag = { sourceHighWatermark: FIRST_OFFSET, lagRecords: 0, lagMs: 0, heartbeatAgeMs: 0 };
+  addMirrorMetrics(metrics, {
+    topics: () => [{ mirror: { sourceClusterId: "source", sourceTopicId: NO_TOPIC_ID, state: "copying" } }],
+    copies: () => [{ topic: "orders", partition: 0, ...lag }],
+  });
   const repair = { repairedRanges: 0, repairedBytes: 0, failedAttempts: 0, skippedRanges: 0 };
   addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0, logConflictCount: 0 }, repair);
   addSetAsideMetrics(metrics, { summary: null, failureCount: 0 });

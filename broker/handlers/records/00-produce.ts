@@ -39,6 +39,7 @@ import {
   topicByName,
   topicByNameFor,
 } from "../shared/leaders.ts";
+import { diskRejection, retained, SHARED_BYTES_MAX } from "./append-limits.ts";
 import { ProduceTransaction, writerOf } from "./produce-transaction.ts";
 import type { HostedReplica } from "../../replication/hosted-replica.ts";
 import { storedCompression } from "./stored-compression.ts";
@@ -72,6 +73,8 @@ import { storedCompression } from "./stored-compression.ts";
  * verification covers all partitions of a request, and the connection's next request waits for it, so that a producer's
  * batches keep their order. Later batches of the transaction are appended immediately.
  *
+ * A mirrored topic rejects every batch: with POLICY_VIOLATION, and during its promotion with a retriable error.
+ *
  * While the cluster does not support transactions, a transactional id or batch is rejected with INVALID_TXN_STATE.
  */
 
@@ -103,8 +106,6 @@ const TOPIC_IDS_SINCE = 13;
 /** A request is checked in steps of this many bytes; each topic and partition counts as ENTRY_BYTES. */
 const STEP_BYTES = 4 * 1024 * 1024;
 const ENTRY_BYTES = 4096;
-/** A request up to this size may be a view on the socket's buffer, which the next read overwrites. */
-const SHARED_BYTES_MAX = 16 * 1024;
 const NO_RECORD_ERRORS: PartitionAnswer["recordErrors"] = [];
 
 function newAnswer(index: PartitionIndex): PartitionAnswer {
@@ -309,16 +310,11 @@ class ProduceOperation {
 
   /** False if an in-sync replica has no disk space for the batch. The error in `answer` then names that broker. */
   #fits({ topicId }: TopicRow, batch: Uint8Array, answer: PartitionAnswer): boolean {
-    const { space, image } = this.#broker;
-    const found = space.shortageOf(image.partition(topicId, answer.index)?.isr ?? []);
-    if (found === null) return true;
-    if (found.shortage === "slowed") {
-      this.#call.throttleFor(space.charge(batch.length));
-      return true;
-    }
-    answer.errorCode = kafkaErrors.KAFKA_STORAGE_ERROR;
-    const whose = `the disk of broker ${found.broker}`;
-    answer.errorMessage = `${whose} is nearly full; produce requests are rejected until space is freed`;
+    const append = { topicId, partition: answer.index, sizeBytes: batch.length };
+    const rejection = diskRejection(this.#broker, this.#call, append);
+    if (rejection === null) return true;
+    answer.errorCode = rejection.errorCode;
+    answer.errorMessage = rejection.errorMessage;
     return false;
   }
 
@@ -432,6 +428,7 @@ class ProduceOperation {
         });
       case "refused":
         if (replica.writes.isUnconfirmed(producerIdOf(batch, 0))) this.#broker.transactions.checkUnconfirmed();
+        answer.errorMessage = result.errorMessage ?? null;
         return this.#end(answer, result.errorCode);
       default: {
         answer.baseOffset = result.baseOffset;
@@ -505,9 +502,6 @@ const NO_BYTES = new Uint8Array(0);
 const NO_TRANSACTIONS = "transactions are not supported by this cluster";
 
 const isFailed = ({ errorCode }: PartitionAnswer): boolean => errorCode !== 0;
-
-/** Copies a batch that may be a view on the socket's buffer, so that it stays valid after the next read. */
-const retained = (batch: Uint8Array): Uint8Array => (batch.length > SHARED_BYTES_MAX ? batch : new Uint8Array(batch));
 
 /** Copies the batches of a request that may be a view on the socket's buffer, so that they survive the next read. */
 function keepRecords({ topicData }: ProduceRequest): void {

@@ -19,7 +19,7 @@ import { findLeader, type Purpose, topicByNameFor } from "../shared/leaders.ts";
  * whole.
  *
  * Internal topics are refused. So are topics that are compacted and not deleted (POLICY_VIOLATION): they promise to
- * keep the last record of each key.
+ * keep the last record of each key. A mirrored topic gets the same error, because its log start follows the source's.
  */
 
 type Partition = DeleteRecordsRequest["topics"][number]["partitions"][number];
@@ -57,7 +57,7 @@ function removeOne(
     const found = findLeader(broker, target, at);
     if (found.kind === "refused") return done(found.errorCode);
     const { isCompacted, deletesOld } = broker.topicConfig(found.topic);
-    if (isCompacted && !deletesOld) return done(kafkaErrors.POLICY_VIOLATION);
+    if ((isCompacted && !deletesOld) || found.topic.mirror !== undefined) return done(kafkaErrors.POLICY_VIOLATION);
     found.replica.deleteRecords(offset, { timeoutMs: Math.max(0, timeoutMs) }, done);
   });
 }

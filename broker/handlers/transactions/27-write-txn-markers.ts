@@ -26,6 +26,9 @@ import type { HostedReplica } from "../../replication/hosted-replica.ts";
  * In `__consumer_offsets` the group coordinator writes the marker, because the marker applies or discards the offsets
  * that the transaction has staged.
  *
+ * A mirrored topic rejects the markers of clients. A coordinator's marker succeeds there without being appended: the
+ * leader has rejected all records of that transaction, which must still be able to end.
+ *
  * A coordinator is told where the marker is, as evidence in case a lossy election discards it (docs/adr/0052).
  */
 
@@ -102,6 +105,8 @@ const writeForClient = (broker: BrokerContext, at: Target, txnMarker: TxnMarker)
 async function writeForCoordinator(broker: BrokerContext, at: Target, txnMarker: TxnMarker): Promise<Result> {
   const replica = broker.replicas.getByName(at.topic, at.partitionIndex);
   if (replica?.role !== "leader") return writeForClient(broker, at, txnMarker);
+  const mirror = replica.writes.mirror?.row ?? null;
+  if (mirror !== null && mirror.state !== "checking") return { errorCode: 0 };
   const { producerId } = txnMarker.end;
   if (replica.writes.isUnconfirmed(producerId)) {
     // The marker may belong to a later transaction than the open one. The coordinator retries.

@@ -16,7 +16,7 @@ import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "../../storage/log-config.ts";
 import type { RemoteState, RestartPoint } from "../../storage/remote/remote-state.ts";
 import { remoteBelow } from "../../storage/remote/tiers-state.ts";
-import { batchPositions, isPlaceholder } from "#protocol/records/record-batch.ts";
+import { batchPositions, isPlaceholder, isSourceGap } from "#protocol/records/record-batch.ts";
 import type { OpenedFrame } from "../transport/frames.ts";
 import { epochBefore } from "../leader-epochs.ts";
 import { historyStart } from "../log-history.ts";
@@ -331,8 +331,11 @@ export class Following {
   }
 }
 
-/** Position of the first batch that only holds the place of others; −1 when there is none. */
+/**
+ * Position of the first placeholder that may have replaced a marker; −1 when there is none. A mirrored log has source
+ * gaps even above its high watermark, where a truncation would take committed records from an in-sync follower.
+ */
 function firstPlaceholder(batches: Uint8Array): number {
-  for (const at of batchPositions(batches)) if (isPlaceholder(batches, at)) return at;
+  for (const at of batchPositions(batches)) if (isPlaceholder(batches, at) && !isSourceGap(batches, at)) return at;
   return -1;
 }

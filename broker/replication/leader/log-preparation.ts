@@ -7,12 +7,14 @@ import type { FollowedPartition } from "../follower/following.ts";
 import { mayBeCommitted, type RecordKeeper } from "../follower/possibly-committed.ts";
 import { epochBefore } from "../leader-epochs.ts";
 import { agreedEnd, historyStart } from "../log-history.ts";
+import { closingMarkers } from "../producers/closing-markers.ts";
 import { isValidPoint } from "../tiered/remote-states.ts";
 import { restartAtPoint, storeRemote } from "../tiered/tiered-replica.ts";
 
 export interface PreparedReplica extends FollowedPartition {
   readonly leaderEpoch: LeaderEpoch;
   readonly isLeading: boolean;
+  readonly mustClose: boolean;
   readonly lifecycle: { onLoaded(): void };
   raiseHighWatermark(to: Offset): void;
 }
@@ -102,8 +104,14 @@ export class LogPreparation {
   }
 
   #appendSynced(batches: readonly Uint8Array[], nowMs: number): Promise<void> {
-    this.#append((log) => batches.map((batch) => log.appendAsLeader(batch, { leaderEpoch: this.#leaderEpoch, nowMs })));
-    return this.#replica.log.flush();
+    // After a batch of this leader epoch, the log would count as closed.
+    const { mustClose, log } = this.#replica;
+    const stamp = { leaderEpoch: this.#leaderEpoch, nowMs };
+    this.#append(() => {
+      for (const batch of batches) log.appendAsLeader(batch, stamp);
+      if (mustClose) for (const marker of closingMarkers(log.producers, nowMs)) log.appendAsLeader(marker, stamp);
+    });
+    return log.flush();
   }
 
   #append<Result>(append: (log: PartitionLog) => Result): Result {

@@ -1,5 +1,6 @@
 import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
+import type { TopicMirror } from "#contract/mirror.ts";
 import type { StatePool } from "../../client-state/state-pool.ts";
 import type { ProducerStates } from "../../storage/producers/producer-state.ts";
 import { baseSequenceOf, producerIdOf } from "#protocol/records/record-batch.ts";
@@ -9,7 +10,7 @@ export const PRODUCER_BYTES = 380;
 /** A producer that wrote within this time does not expire early. Clients retry a batch for two minutes by default. */
 export const IDLE_MS_MIN = 15 * 60_000;
 /** Batches that were in flight together with a rejected one arrive within this time. */
-const IN_FLIGHT_MS = 10_000;
+export const IN_FLIGHT_MS = 10_000;
 /** From this part of the limit on, idle producers expire early. */
 const CROWDED_SHARE = 0.9;
 /** Followers cannot reject producers. Above this multiple of the limit the oldest expire, however recent they are. */
@@ -18,6 +19,7 @@ const FOLLOWED_FACTOR = 2;
 /** What the limit needs of a replica. */
 export interface ProducingReplica {
   readonly log: { readonly producers: ProducerStates };
+  readonly mirror?: TopicMirror | null;
   readonly leadership: {
     readonly verification: { readonly size: number };
     expireGuards(options: { nowMs: number; producerIdExpirationMs: number }): void;
@@ -98,6 +100,7 @@ export class ProducerLimit<Replica extends ProducingReplica> {
   review(): void {
     const { clock, logger, expirationMs } = this.#ports;
     this.#recount();
+    if (this.#isCrowded) this.#expireMirrored();
     const before = this.#count;
     for (let idleMs = expirationMs; this.#isCrowded && idleMs > IDLE_MS_MIN; ) {
       idleMs = Math.max(IDLE_MS_MIN, idleMs / 4);
@@ -129,6 +132,21 @@ export class ProducerLimit<Replica extends ProducingReplica> {
     this.#count = 0;
     for (const { log, leadership } of this.#ports.replicas()) {
       this.#count += log.producers.size + (leadership?.verification.size ?? 0);
+    }
+  }
+
+  /**
+   * The leader of a mirrored partition rejects no producer, and may copy years of producers in minutes. They never
+   * write to this cluster, so only their open transactions matter.
+   */
+  #expireMirrored(): void {
+    const all = { nowMs: this.#ports.clock.now(), expirationMs: Number.NEGATIVE_INFINITY };
+    for (const replica of this.#ports.replicas()) {
+      // A topic that is being checked may have local producers.
+      if ((replica.mirror?.state ?? "checking") === "checking") continue;
+      const expired = replica.log.producers.expire(all);
+      this.#count -= expired;
+      if (expired > 0) this.#ports.onExpired(replica);
     }
   }
 

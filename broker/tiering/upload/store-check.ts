@@ -16,7 +16,7 @@ export interface CheckParts extends RepairParts {
 
 /**
  * The check of a leader whose row has `awaitsStore`. Afterwards the highest manifest is this leader's, and is a prefix
- * of its log, and no transaction that begins in it is open. Resolves to false if the check must be repeated.
+ * of its log, and no local transaction that begins in it is open. Resolves to false if the check must be repeated.
  */
 export async function checkStore(term: LeaderTerm, parts: CheckParts): Promise<boolean> {
   const { session } = parts;
@@ -53,6 +53,8 @@ async function endTransactions(term: LeaderTerm, { session, segments }: CheckPar
   if (!term.replica.log.producers.hasOpenTransaction) return true;
   const manifest = await session.confirmed();
   if (manifest === null) return false;
+  // The mirror copies the lost markers again. Local markers would take the offsets of the source's records.
+  if (term.replica.mirror !== null && term.replica.mirror.state !== "checking") return true;
   const ends = await lostMarkers(term, { manifest, segments });
   if (ends.length === 0) return true;
   term.check();

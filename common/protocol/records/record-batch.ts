@@ -227,10 +227,13 @@ export function emptyBatch(place: {
   readonly leaderEpoch: LeaderEpoch;
   /** See {@link isSkipped}. */
   readonly isSkipped?: boolean;
+  /** See {@link isSourceGap}. */
+  readonly isSourceGap?: boolean;
 }): Uint8Array {
+  const skipped = place.isSkipped === true ? attributeBits.deleteHorizon : 0;
   const bytes = new Uint8Array(BATCH_HEADER_BYTES);
   writeBatchHeader(bytes, {
-    attributes: place.isSkipped === true ? attributeBits.deleteHorizon : 0,
+    attributes: place.isSourceGap === true ? attributeBits.logAppendTime : skipped,
     lastOffsetDelta: place.lastOffset - place.baseOffset,
     baseTimestamp: -1,
     maxTimestamp: -1,
@@ -253,6 +256,13 @@ export const isPlaceholder = (bytes: Uint8Array, at: number): boolean =>
  */
 export const isSkipped = (bytes: Uint8Array, at: number): boolean =>
   isPlaceholder(bytes, at) && (attributesOf(bytes, at) & attributeBits.deleteHorizon) !== 0;
+
+/**
+ * Whether the batch is a placeholder for offsets that the source of a mirrored topic lacked, so that no replica ever
+ * had records there. The timestamp type marks it. A placeholder that the log cleaner writes never has that mark.
+ */
+export const isSourceGap = (bytes: Uint8Array, at: number): boolean =>
+  isPlaceholder(bytes, at) && hasLogAppendTime(bytes, at);
 
 /**
  * The end of the batch at `at`. −1 when there is no whole batch in `bytes[at, end)`: its length is impossible, or

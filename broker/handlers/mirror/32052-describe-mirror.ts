@@ -1,0 +1,53 @@
+import type { TopicRow } from "#contract/rows.ts";
+import {
+  type DescribeMirrorRequest,
+  type DescribeMirrorResponse,
+  describeMirror,
+} from "#protocol/apis/32052-describe-mirror.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import { type Call, handler } from "../handler.ts";
+
+/*
+ * DescribeMirror: 0, at every broker for the partitions that it leads, at any broker for the rest.
+ *
+ * Behaviour: omits unknown topics, topics that were never mirrored, and topics that the client may not describe.
+ */
+
+type LedPartition = DescribeMirrorResponse["topics"][number]["ledPartitions"][number];
+
+function describe(request: DescribeMirrorRequest, call: Call<DescribeMirrorResponse>, broker: BrokerContext): void {
+  const { image } = broker;
+  const names = request.topics === null ? null : new Set(request.topics);
+  const isListed = (name: string): boolean => names?.has(name) !== false && call.sees("DESCRIBE", "TOPIC", name);
+  const promotions = [...image.promotions.values()].filter(({ name }) => isListed(name));
+  const promoted = new Set(promotions.map(({ topicId }) => topicId));
+  const rows = [...image.topics()].filter(
+    ({ topicId, name, mirror }) => promoted.has(topicId) || (mirror !== undefined && isListed(name)),
+  );
+  call.answer({
+    throttleTimeMs: 0,
+    topics: rows.map((row) => ({
+      name: row.name,
+      topicId: row.topicId,
+      partitionCount: row.partitionCount,
+      mirror: row.mirror === undefined ? null : JSON.stringify(row.mirror),
+      copiedConfig: JSON.stringify(row.copiedConfig ?? {}),
+      ledPartitions: row.mirror === undefined ? [] : ledPartitionsOf(broker, row),
+    })),
+    promotions: promotions.map((row) => JSON.stringify(row)),
+  });
+}
+
+function ledPartitionsOf({ image, replicas }: BrokerContext, { topicId }: TopicRow): LedPartition[] {
+  return image.partitions(topicId).flatMap(({ partition }) => {
+    const replica = replicas.get(topicId, partition);
+    if (replica?.role !== "leader" || replica.writes.mirror === null) return [];
+    const { log, leaderEpoch, highWatermark } = replica;
+    const { logStart, logEnd } = log;
+    const { hasOpenTransaction } = log.producers;
+    const lag = replica.writes.mirror.lag.report(highWatermark);
+    return [{ partition, leaderEpoch, logStart, logEnd, highWatermark, hasOpenTransaction, ...lag }];
+  });
+}
+
+export const describeMirrorHandler = handler(describeMirror, { served: { min: 0, max: 0 } }, describe);

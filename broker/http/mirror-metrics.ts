@@ -1,0 +1,76 @@
+import type { Metrics, Sample } from "#base/metrics.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { LagReport } from "../replication/mirror/mirror-lag.ts";
+import type { Replica } from "../replication/replica.ts";
+import { SERIES_MAX } from "./replica-metrics.ts";
+
+/** What the metrics use of a broker. */
+export interface MeasuredMirror {
+  topics(): Iterable<Pick<TopicRow, "mirror">>;
+  copies(): Iterable<Copy>;
+}
+
+interface Copy extends LagReport {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** The partitions that this broker leads, and that a mirror process should be copying. */
+export function* copiesOf(replicas: Iterable<Replica>): Generator<Copy> {
+  for (const { topic, partition, role, highWatermark, writes } of replicas) {
+    const row = writes.mirror?.row ?? null;
+    if (row === null || role !== "leader" || row.failure !== undefined || row.state === "closing") continue;
+    yield { topic, partition, ...writes.mirror!.lag.report(highWatermark) };
+  }
+}
+
+/** A broker has these series only while there is something to measure. */
+export function addMirrorMetrics(metrics: Metrics, { topics, copies }: MeasuredMirror): void {
+  metrics.gauge("tidemark_mirror_topics", "Mirrored topics of the cluster, by state; `failed` in any state.", () => {
+    const states = Array.from(topics(), ({ mirror }) => (mirror?.failure === undefined ? mirror?.state : "failed"));
+    const counts = Map.groupBy(states, (state) => state);
+    return [...counts].flatMap(([state, { length }]) =>
+      state === undefined ? [] : [{ labels: { state }, value: length }],
+    );
+  });
+  /** −1 is the lag of a partition without a heartbeat. */
+  const overall = (measure: (copy: Copy) => number, combine: (a: number, b: number) => number): Sample[] => {
+    const values = Array.from(copies(), measure).filter((value) => value >= 0);
+    return values.length === 0 ? [] : [{ labels: {}, value: values.reduce((a, b) => combine(a, b)) }];
+  };
+  const lagRecords = (copy: Copy): number => copy.lagRecords;
+  const lagSeconds = (copy: Copy): number => copy.lagMs / 1000;
+  metrics.gauge(
+    "tidemark_mirror_lag_records",
+    "Offsets that the source has and the mirrored partitions led by this broker lack, as of the last heartbeat.",
+    () => overall(lagRecords, (a, b) => a + b),
+  );
+  metrics.gauge(
+    "tidemark_mirror_lag_seconds",
+    "Longest time for which a mirrored partition led by this broker has lacked a record of the source.",
+    () => overall(lagSeconds, Math.max),
+  );
+  metrics.gauge(
+    "tidemark_mirror_heartbeat_age_seconds",
+    "Longest time since the mirror process reported the source's end offset for a partition led by this broker.",
+    () => overall((copy) => copy.heartbeatAgeMs / 1000, Math.max),
+  );
+  function* byPartition(measure: (copy: Copy) => number): Generator<Sample> {
+    let left: number = SERIES_MAX.partitions;
+    for (const copy of copies()) {
+      if (left-- === 0) return;
+      const labels = { topic: copy.topic, partition: String(copy.partition) };
+      if (copy.lagRecords >= 0) yield { labels, value: measure(copy) };
+    }
+  }
+  metrics.partitionGauge(
+    "tidemark_partition_mirror_lag_records",
+    "Offsets that the source has and a mirrored partition led by this broker lacks.",
+    () => byPartition(lagRecords),
+  );
+  metrics.partitionGauge(
+    "tidemark_partition_mirror_lag_seconds",
+    "Time for which a mirrored partition led by this broker has lacked a record of the source.",
+    () => byPartition(lagSeconds),
+  );
+}

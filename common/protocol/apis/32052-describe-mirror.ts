@@ -1,0 +1,58 @@
+import { defineApi } from "../api.ts";
+import type { Draft, Infer } from "../schema.ts";
+import { array, boolean, int32, int64, leaderEpoch, offset, partitionIndex, string, topicId } from "../schema.ts";
+
+/*
+ * DescribeMirror: returns the mirrored and promoted topics, and the progress of the mirrored partitions that the broker
+ * leads. Tidemark's own API, which requires only `Describe` on the topics. Rows are those of common/contract/mirror.ts,
+ * as JSON.
+ */
+
+const request = {
+  /** Null asks for all topics. */
+  topics: array(string).nullable(),
+};
+
+const response = {
+  throttleTimeMs: int32,
+  /** The topics that are mirrored, or that exist and were promoted. */
+  topics: array({
+    name: string,
+    topicId,
+    partitionCount: int32,
+    /** A `TopicMirror`; null after the promotion. */
+    mirror: string.nullable(),
+    /** `TopicRow.copiedConfig`. */
+    copiedConfig: string,
+    ledPartitions: array({
+      partition: partitionIndex,
+      leaderEpoch,
+      logStart: offset,
+      logEnd: offset,
+      highWatermark: offset,
+      /** −1 until this leader has had a heartbeat. */
+      sourceHighWatermark: offset,
+      /** The offsets that the source has and that are not committed here; −1 without a heartbeat. */
+      lagRecords: int64,
+      /** For how long the source has had the first record that is not committed here; −1 without a heartbeat. */
+      lagMs: int64,
+      /** The time since the last heartbeat; without one, since this broker began to lead the mirrored partition. */
+      heartbeatAgeMs: int64,
+      hasOpenTransaction: boolean,
+    }),
+  }),
+  /** Each is a `PromotionRow`. Its topic may have been deleted. */
+  promotions: array(string),
+};
+
+export type DescribeMirrorRequest = Infer<typeof request>;
+export type DescribeMirrorResponse = Draft<typeof response>;
+
+export const describeMirror = defineApi({
+  key: 32_052,
+  name: "DescribeMirror",
+  versions: { min: 0, max: 0 },
+  flexibleFrom: 0,
+  request,
+  response,
+});
