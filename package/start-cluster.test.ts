@@ -90,6 +90,9 @@ test("`schemas` alone serves the schema registry, but no records over HTTP", asy
   const cluster = await startCluster({ schemas: true });
   const bodyOf = async (route: string): Promise<string> => (await fetch(`${cluster.schemaRegistry}${route}`)).text();
   expect(JSON.parse(await bodyOf("/subjects"))).toEqual([]);
+  // The first registration starts a worker thread in the broker.
+  const request = { method: "POST", headers: { "content-type": "application/json" }, body: '{"schema":"\\"int\\""}' };
+  expect((await fetch(`${cluster.schemaRegistry}/subjects/a/versions`, request)).status).toBe(200);
   expect(await bodyOf("/topics/a/records")).toContain("http.records");
   await cluster.stop();
 });
