@@ -177,3 +177,9 @@ describe("identity", () => {
     expect(hash("sha256", JSON.stringify(forms)).slice(0, 16)).toBe("b5066a7fe6029984");
   });
 });
+
+test("a descriptor of edition 2024 with legacy names prints as valid text", () => {
+  const file = { name: "a.proto", syntax: "editions", edition: wkt.Edition.EDITION_2024 };
+  const schema = parse(descriptor({ ...file, messageType: [{ name: "old_style" }] }));
+  expect(canonical(protobuf.print(schema, "text")).normalized).toBe(protobuf.canonical(schema).normalized);
+});

@@ -1,11 +1,11 @@
-import { toBinary } from "@bufbuild/protobuf";
-import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
+import { clone, create, toBinary } from "@bufbuild/protobuf";
+import * as wkt from "@bufbuild/protobuf/wkt";
 import type { SchemaLanguage } from "../schema-language.ts";
 import { canonicalForm } from "./canonical.ts";
 import { protobufIncompatibilities } from "./compatibility.ts";
 import { printFile } from "./printer.ts";
 import { type LinkedSchema, parseProtobuf } from "./schema.ts";
-import { violationOf } from "./validation.ts";
+import { hasLegacyNames, violationOf } from "./validation.ts";
 
 export const protobuf: SchemaLanguage<LinkedSchema> = {
   parse: parseProtobuf,
@@ -14,8 +14,17 @@ export const protobuf: SchemaLanguage<LinkedSchema> = {
   print({ root, file }, form) {
     if (form === root.form) return root.text;
     return form === "text"
-      ? printFile(file)
-      : Buffer.from(toBinary(FileDescriptorProtoSchema, file)).toString("base64");
+      ? printFile(hasLegacyNames(root) ? withLegacyStyle(file) : file)
+      : Buffer.from(toBinary(wkt.FileDescriptorProtoSchema, file)).toString("base64");
   },
   incompatibilities: protobufIncompatibilities,
 };
+
+/** Generated code omits this feature from its descriptors, but protoc requires it in the text. */
+function withLegacyStyle(file: wkt.FileDescriptorProto): wkt.FileDescriptorProto {
+  const copy = clone(wkt.FileDescriptorProtoSchema, file);
+  copy.options ??= create(wkt.FileOptionsSchema);
+  copy.options.features ??= create(wkt.FeatureSetSchema);
+  copy.options.features.enforceNamingStyle = wkt.FeatureSet_EnforceNamingStyle.STYLE_LEGACY;
+  return copy;
+}

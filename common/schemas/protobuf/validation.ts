@@ -115,6 +115,8 @@ function* featureProblems({ kind, proto, file, parent }: Element): Problems {
   }
 }
 
+export const hasLegacyNames = (file: LinkedFile): boolean => firstProblem(file, styleProblems) !== null;
+
 function* styleProblems(element: Element): Problems {
   const { kind, proto, name } = element;
   if (editionOf(element.file) < EDITION_2024 || name === "" || !("name" in proto)) return;

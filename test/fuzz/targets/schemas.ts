@@ -41,8 +41,7 @@ function checked(language: SchemaLanguage<unknown>, source: SchemaSource): unkno
   const isValid = (language.violation?.(schema) ?? null) === null;
   const reparsed = (text: string): CanonicalSchema => {
     const again = language.parse({ ...source, text });
-    // Only the stored form must stay valid: Protobuf text has rules of style that descriptors lack.
-    if (isValid && text === canonical.text) assert.equal(language.violation?.(again) ?? null, null);
+    if (isValid) assert.equal(language.violation?.(again) ?? null, null);
     assert.deepEqual(language.incompatibilities({ reader: schema, writer: again, changed: "reader" }), []);
     return language.canonical(again);
   };
