@@ -10,6 +10,7 @@ import {
   SECURITY_FEATURE,
   TIERING_FEATURE,
 } from "#contract/features.ts";
+import { needsMirroring } from "#contract/mirror.ts";
 import type { MetadataImage } from "./metadata-image.ts";
 
 const featuresOfRequests: { readonly [K in AdminRequest["kind"]]?: string } = {
@@ -29,6 +30,7 @@ function featureOf(request: AdminRequest): string | undefined {
   if (request.kind === "alterReassignments") {
     return request.throttleBytesPerSecond === undefined ? undefined : MOVE_THROTTLE_FEATURE;
   }
+  if (request.kind === "offerRestore" && request.metadata.topics.some(needsMirroring)) return MIRRORING_FEATURE;
   if (request.kind !== "alterConfigs") return featuresOfRequests[request.kind];
   return request.resources.some(({ kind }) => kind === "group") ? GROUP_CONFIGS_FEATURE : undefined;
 }

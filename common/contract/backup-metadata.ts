@@ -1,6 +1,7 @@
 import type { ClusterDescription } from "./backup.ts";
 import type { ConfigMap } from "./config-values.ts";
 import type { GroupConfigRow } from "./group-settings.ts";
+import type { PromotionRow } from "./mirror.ts";
 import type { QuotaRow } from "./quotas.ts";
 import type { BrokerConfigRow, TopicRow } from "./rows.ts";
 import type { SecurityRows } from "./security.ts";
@@ -21,6 +22,8 @@ export interface BackupMetadata extends ClusterDescription {
   readonly security: SecurityRows | null;
   readonly quotas: readonly QuotaRow[];
   readonly groupConfigs: readonly GroupConfigRow[];
+  /** Absent: none. */
+  readonly promotions?: readonly PromotionRow[];
   /** Clients had to authenticate, or ACLs were enforced. */
   readonly isSecured: boolean;
   /** See `BackupRow`. */

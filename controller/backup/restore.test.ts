@@ -1,6 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { controllerEpoch, type Incarnation } from "#base/ids.ts";
+import { MIRRORING } from "#contract/abilities.ts";
 import type { OfferRestore } from "#contract/backup-control.ts";
 import { DEFAULT_BACKUP_SETTINGS } from "#contract/backup.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
@@ -9,7 +10,16 @@ import { apply } from "../machine/apply.ts";
 import { recoveredChanges } from "../machine/recovered-metadata.ts";
 import { FIRST_VERSION, snapshotRows } from "../machine/state.ts";
 import { formatOfState, WITH_BACKUP } from "../machine/stored-format.ts";
-import { BackupCluster, backedUpTopic, having, LOCATION, offerOf, POINT, RESTORED } from "../testing/backup-cluster.ts";
+import {
+  BACKED_UP,
+  BackupCluster,
+  backedUpTopic,
+  having,
+  LOCATION,
+  offerOf,
+  POINT,
+  RESTORED,
+} from "../testing/backup-cluster.ts";
 
 const WITH_SOURCE = having({ hasSource: true });
 const WITH_BOTH = having({ store: LOCATION, hasSource: true });
@@ -353,4 +363,31 @@ test("retention resumes for one topic or for all, and then a rollback is possibl
     "restore-completed",
     "retention-resumed",
   ]);
+});
+
+describe("a restore point with mirrored and promoted topics", () => {
+  const source = { sourceClusterId: "old", sourceTopicId: TIERED.topicId };
+  const mirrored = { mirror: { ...source, state: "draining" }, copiedConfig: { "retention.ms": "-1" } } as const;
+  const promotions = [{ ...source, name: "deleted", topicId: TIERED.topicId, timeMs: 1, isForced: false }];
+  const offer = offerOf({ topics: [backedUpTopic("t", mirrored)], promotions });
+
+  test("keeps both", async () => {
+    const cluster = await imported(offer);
+    expect(cluster.topic()).toMatchObject(mirrored);
+    expect(snapshotRows(cluster.state).promotions).toEqual(promotions);
+  });
+
+  test("waits for brokers that support mirroring", async () => {
+    const cluster = await pending({ abilities: WITH_SOURCE.abilities!.filter((ability) => ability !== MIRRORING) });
+    await cluster.admin(offer);
+    expect([statusOf(cluster)?.failure?.reason, cluster.state.topics.size]).toEqual(["BrokerUnsupported", 0]);
+  });
+
+  test("gives a writable topic when one topic is restored", async () => {
+    const cluster = await BackupCluster.of(BACKED_UP, [WITH_BOTH]);
+    const topic = backedUpTopic("t", mirrored);
+    const request = { point: POINT, topic, newName: "t", newTopicId: topic.topicId, leaderEpochMax: 1 };
+    await cluster.admin({ kind: "restoreTopic", ...request, hasHistory: false, validateOnly: false });
+    expect([cluster.topic().mirror, cluster.topic().copiedConfig]).toEqual([undefined, mirrored.copiedConfig]);
+  });
 });

@@ -18,16 +18,20 @@ export function backupMetadataOf(
     security: cluster.security && securityRowsOf(cluster.security),
     quotas: [...cluster.quotas.values()],
     groupConfigs: [...cluster.groupConfigs.values()],
+    ...(cluster.promotions.size > 0 && { promotions: [...cluster.promotions.values()] }),
   };
 }
 
 function backedUpTopic(row: TopicRow, partitions: readonly PartitionRow[]): BackedUpTopic {
-  const { tiering, restore, isRetentionPaused: _, cappedReplication: capped, ...topic } = row;
+  const { tiering, restore, isRetentionPaused: _, cappedReplication: capped, mirror, ...topic } = row;
+  // A topic that is being checked may have records of its own.
+  const mirrored = mirror === undefined || mirror.state === "checking" ? {} : { mirror };
   const replicationFactor = partitions.reduce(
     (highest, { replicas, removing }) => Math.max(highest, replicas.length - removing.length),
     capped?.wanted ?? 1,
   );
   const config =
     capped?.minIsr === undefined ? topic.config : { ...topic.config, "min.insync.replicas": capped.minIsr };
-  return { ...topic, config, replicationFactor, isTiered: tiering?.isEnabled === true && restore?.history !== "disks" };
+  const isTiered = tiering?.isEnabled === true && restore?.history !== "disks";
+  return { ...topic, ...mirrored, config, replicationFactor, isTiered };
 }

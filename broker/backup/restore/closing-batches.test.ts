@@ -24,7 +24,7 @@ async function closed(topic: string, batches: readonly Uint8Array[]) {
   const clock = Object.assign(fixture.clock, { soon: queueMicrotask });
   const appendAndClose = (next: readonly Uint8Array[]): Promise<Uint8Array[]> => {
     for (const batch of next) log.appendAsLeader(new Uint8Array(batch), { leaderEpoch: 0 as LeaderEpoch, nowMs: 0 });
-    return closingBatches({ ...closing, clock, scope: "cluster" });
+    return closingBatches({ ...closing, clock, endOffset: log.logEnd, producers: "kept" });
   };
   const added = await appendAndClose(batches);
   expect(await appendAndClose(added)).toEqual([]);

@@ -5,9 +5,9 @@ import type { Logger } from "#base/logging.ts";
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { bytesOf, type StoredRecord } from "../../coordination/coordinator-log.ts";
 import { StoredGroups } from "../../groups/stored-groups.ts";
+import { forgettingMarker, openTransactionMarkers } from "../../replication/producers/closing-markers.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import { StoredTransactions } from "../../transactions/stored-transactions.ts";
-import { endMarker, FORGET_PRODUCERS_EPOCH } from "#protocol/records/end-marker.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { emptyingRecords } from "./emptied-groups.ts";
 import { fencingRecords } from "./fenced-transactions.ts";
@@ -27,7 +27,13 @@ export interface Closing {
   readonly log: PartitionLog;
   /** The restore point's; the log may start lower. */
   readonly logStart: Offset;
-  readonly scope: "cluster" | "topic";
+  /** The restore point's. */
+  readonly endOffset: Offset;
+  /**
+   * What becomes of the log's producers. `mirrored`: they stay as they are, because the mirror continues at the log
+   * end. `promoted`: they are another cluster's, and the log is closed as for a promotion.
+   */
+  readonly producers: "kept" | "forgotten" | "mirrored" | "promoted";
   /** The producers whose open transactions commit. */
   readonly committed: ReadonlySet<number>;
 }
@@ -39,22 +45,13 @@ export async function closingBatches(closing: Closing): Promise<Uint8Array[]> {
 }
 
 /** A coordinator's marker could come after a surviving producer has added a batch of its next transaction. */
-function markersOf({ log, scope, committed }: Closing, nowMs: number): Uint8Array[] {
-  const producers = [...log.producers.describe()];
-  const ends = producers
-    .filter(({ openSince }) => openSince >= 0)
-    .map(({ producerId, epoch, coordinatorEpoch }) => ({
-      producerId,
-      producerEpoch: epoch,
-      coordinatorEpoch: Math.max(0, coordinatorEpoch),
-      isCommit: committed.has(producerId),
-    }));
-  const [first] = producers;
-  if (scope === "topic" && first !== undefined) {
-    const { producerId, epoch: producerEpoch } = first;
-    ends.push({ producerId, producerEpoch, coordinatorEpoch: FORGET_PRODUCERS_EPOCH, isCommit: false });
-  }
-  return ends.map((end) => endMarker(end, nowMs));
+function markersOf({ log, endOffset, producers, committed }: Closing, nowMs: number): Uint8Array[] {
+  if (producers === "mirrored") return [];
+  const markers = openTransactionMarkers(log.producers, { committed, nowMs });
+  if (producers === "kept") return markers;
+  // Followers may know producers of a mirrored log that this replica has expired.
+  const isUnclosed = producers === "promoted" && log.logEnd === endOffset;
+  return log.producers.size > 0 || isUnclosed ? [...markers, forgettingMarker(nowMs)] : markers;
 }
 
 async function coordinatorRecords(closing: Closing): Promise<Iterable<StoredRecord>> {

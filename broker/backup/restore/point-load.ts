@@ -3,13 +3,15 @@ import { FIRST_OFFSET, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
+import type { BackedUpTopic } from "#contract/backup-metadata.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import { endsBeforeClosing } from "../../replication/producers/closing-markers.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";
 import { readTails } from "../catalog/tail-reader.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
 import { restartPointOf } from "../history/restart-point.ts";
-import { closingBatches } from "./closing-batches.ts";
+import { type Closing, closingBatches } from "./closing-batches.ts";
 import { historyBatches } from "./history-batches.ts";
 import { doubtfulProducers } from "./holes.ts";
 import { type PreparedCommits, readPreparedCommits } from "./prepared-commits.ts";
@@ -41,6 +43,7 @@ export class PointLoad {
   readonly #host: PointLoadHost;
   readonly #resolved: ResolvedPoint;
   readonly #entries: ReadonlyMap<string, PartitionBackup>;
+  readonly #topics: ReadonlyMap<string, BackedUpTopic>;
   readonly #logTurns = new Semaphore(LOGS_AT_ONCE);
   readonly #historyTurns = new Semaphore(HISTORIES_AT_ONCE);
   #commits: Promise<PreparedCommits> | null = null;
@@ -53,6 +56,7 @@ export class PointLoad {
     this.#host = host;
     this.#resolved = resolved;
     this.#entries = new Map(resolved.point.partitions.map((entry) => [partitionKey(entry), entry]));
+    this.#topics = new Map(resolved.metadata.topics.map((topic) => [topic.topicId, topic]));
   }
 
   /**
@@ -148,12 +152,23 @@ export class PointLoad {
     await load.skipHole();
     if (!load.isWanted) return;
     if (!load.hasAllRecords) throw load.errorOf("records are missing");
-    const { scope } = load.topic.restore!;
-    const committed = await this.#committedIn(load);
-    const closing = { clock, logger, topic, log, logStart: entry.logStart, scope, committed };
+    const { logStart, endOffset } = entry;
+    const producers = this.#producersOf(load);
+    // The transaction state says nothing of another cluster's producers.
+    const committed = producers === "kept" || producers === "forgotten" ? await this.#committedIn(load) : NO_PRODUCERS;
+    const closing = { clock, logger, topic, log, logStart, endOffset, producers, committed };
     await (isInternalTopic(topic) ? this.#historyTurns : this.#logTurns).pass(async () => {
       if (await load.finish(() => closingBatches(closing), clock.now())) this.#host.onLoaded(replica, entry);
     });
+  }
+
+  #producersOf({ replica, entry, topic }: ReplicaLoad): Closing["producers"] {
+    if (topic.mirror !== undefined) return "mirrored";
+    const source = this.#topics.get(entry.topicId);
+    // A restore point's metadata is newer than its end offsets, so it may have a promotion that the log lacks.
+    const lacksMarkers = endsBeforeClosing(replica.log, source?.closedLogs?.[entry.partition], entry.endOffset);
+    if (source?.mirror !== undefined || lacksMarkers) return "promoted";
+    return topic.restore!.scope === "topic" ? "forgotten" : "kept";
   }
 
   async #committedIn({ replica, entry, topic }: ReplicaLoad): Promise<ReadonlySet<number>> {

@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
-import { offset, type TopicId } from "#base/ids.ts";
+import { leaderEpoch, offset, type TopicId } from "#base/ids.ts";
+import type { BackedUpTopic } from "#contract/backup-metadata.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { batchOf } from "../../storage/testing/log-fixture.ts";
 import { stamped } from "../../remote/read/testing/stored-partition.ts";
@@ -178,7 +179,7 @@ describe("with open transactions", () => {
   const producer = (id: number) => ({ producer: { id, epoch: 0, baseSequence: 0 }, isTransactional: true });
 
   /** Producer 1 has prepared its commit, and the transaction of producer 2 is ongoing. */
-  async function transactions({ isPartial = false } = {}) {
+  async function transactions({ isPartial = false, orders = {} as Partial<BackedUpTopic> } = {}) {
     const { source } = scene;
     const topicId = "2".repeat(32) as TopicId;
     const states = [transactionOf("PrepareCommit", { producerId: 1 }), transactionOf("Ongoing", { producerId: 2 })];
@@ -189,7 +190,7 @@ describe("with open transactions", () => {
     ]);
     const topic = { config: {}, replicationFactor: 1, isTiered: false, partitionCount: 1 };
     const topics = [
-      { ...topic, topicId: TOPIC_ID, name: "orders" },
+      { ...topic, topicId: TOPIC_ID, name: "orders", ...orders },
       { ...topic, topicId, name: TRANSACTIONS_TOPIC },
     ];
     const entry = entryOf([runOf([0, 2], [1, 1])]);
@@ -227,6 +228,28 @@ describe("with open transactions", () => {
     await scene.start(await transactions({ isPartial: true }));
     await scene.serve();
     expect([await scene.consumed(), scene.leader.lastStableOffset]).toEqual([[], 4]);
+  });
+
+  const mirror = { sourceClusterId: "old", sourceTopicId: TOPIC_ID, state: "copying" } as const;
+
+  test("a cluster appends nothing to a mirrored topic", async () => {
+    await scene.start(await transactions({ orders: { mirror } }), { row: { mirror } });
+    expect([scene.loadedEpochs, scene.bounds()]).toEqual([[100], thrice([0, 2])]);
+  });
+
+  test.each([
+    ["one mirrored topic", "topic", { mirror }],
+    [
+      "a topic promoted after the end offsets",
+      "cluster",
+      { closedLogs: [{ leaderEpoch: leaderEpoch(1), logEnd: offset(9) }] },
+    ],
+  ] as const)("%s is closed once, and no local transaction commits its records", async (_, scope, orders) => {
+    await scene.start(await transactions({ orders }), { scope });
+    await scene.elect(2, [1, 2, 3]);
+    await scene.serve();
+    expect([await scene.consumed(), scene.leader.lastStableOffset]).toEqual([[], 5]);
+    expect([1, 2, 3].map((id) => scene.cluster.replica(id).log.producers.size)).toEqual([0, 0, 0]);
   });
 
   test("one topic commits only the prepared one, once, and no replica keeps producer state", async () => {

@@ -7,11 +7,12 @@ import { ObjectStoreError } from "#ports/object-store.ts";
  */
 export function readVersioned(
   bytes: Uint8Array,
-  expected: { readonly what: string; readonly version: number },
+  expected: { readonly what: string; readonly version: number; readonly newestVersion?: number },
 ): { readonly value: unknown; readonly end: number } | null {
   const record = readRecord(bytes, 0);
   if (record.kind !== "record") return null;
-  if (record.number === expected.version) return record;
+  const { version, newestVersion = version } = expected;
+  if (record.number >= version && record.number <= newestVersion) return record;
   throw new ObjectStoreError(
     "Unsuitable",
     `a ${expected.what} in the object store has format version ${record.number}, which this release cannot read: ` +

@@ -34,9 +34,9 @@ export const closingMarkers = (producers: ProducerStates, nowMs: number): Uint8A
  * Whether a log of a promoted topic ends before the position at which it was closed, as it may after a lossy election.
  * A log with a later leader epoch is closed, because every leader closes it before it appends anything else.
  */
-export function endsBeforeClosing(log: EpochLookup, closed: ClosedLog | undefined): boolean {
-  if (closed === undefined || log.logEnd === 0) return false;
-  const lastEpoch = epochBefore(log, log.logEnd);
-  if (lastEpoch < 0 || lastEpoch === closed.leaderEpoch) return log.logEnd < closed.logEnd;
+export function endsBeforeClosing(log: EpochLookup, closed: ClosedLog | undefined, end = log.logEnd): boolean {
+  if (closed === undefined || end === 0) return false;
+  const lastEpoch = epochBefore(log, end);
+  if (lastEpoch < 0 || lastEpoch === closed.leaderEpoch) return end < closed.logEnd;
   return lastEpoch < closed.leaderEpoch;
 }

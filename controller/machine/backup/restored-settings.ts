@@ -26,9 +26,9 @@ export const withRestoredOwnership = (topic: BackedUpTopic, mapped: NamespaceMap
   ...(topic.madeIn === undefined ? {} : { madeIn: mapped(topic.madeIn) }),
 });
 
-/** Users, ACLs, quotas and settings of a restore point. What the new cluster has set already takes precedence. */
+/** Users, ACLs, quotas, settings and promotions of a restore point. What the new cluster has set already takes precedence. */
 export function restoredSettings(state: State, metadata: BackupMetadata, defaults: ConfigMap): Change[] {
-  const { security, quotas, groupConfigs } = metadata;
+  const { security, quotas, groupConfigs, promotions } = metadata;
   const changes: Change[] = [];
   // It describes the source's processes, and would reject brokers that do not use TLS.
   const { [INTER_BROKER_PROTOCOL_KEY]: _, ...restored } = {
@@ -46,6 +46,7 @@ export function restoredSettings(state: State, metadata: BackupMetadata, default
   }
   if (quotas.length > 0) changes.push({ kind: "quotas", rows: quotas });
   if (groupConfigs.length > 0) changes.push({ kind: "groupConfigs", rows: groupConfigs });
+  if (promotions !== undefined) changes.push({ kind: "promotions", rows: promotions });
   return changes;
 }
 

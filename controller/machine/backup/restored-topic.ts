@@ -57,7 +57,7 @@ export function restoredTopic(
 }
 
 function topicRowOf(state: State, { topic, from, hasHistory }: TopicToRestore, replicationFactor: number): TopicRow {
-  const { topicId, name, partitionCount, owner, madeIn } = topic;
+  const { topicId, name, partitionCount, owner, madeIn, mirror, copiedConfig, closedLogs } = topic;
   // Internal topics are loaded whole.
   const servesHistory = hasHistory && !isInternalTopic(name);
   const offer = servesHistory && topic.isTiered ? storeOffer(state) : null;
@@ -73,6 +73,9 @@ function topicRowOf(state: State, { topic, from, hasHistory }: TopicToRestore, r
     partitionCount,
     ...(owner ? { owner } : {}),
     ...(madeIn === undefined ? {} : { madeIn }),
+    ...(mirror && { mirror }),
+    ...(copiedConfig && { copiedConfig }),
+    ...(closedLogs && { closedLogs }),
     restore: { ...from, partitionCount, history: location === null ? "disks" : "store" },
     isRetentionPaused: true,
     ...(capped.reached < capped.wanted && { cappedReplication: capped }),

@@ -1,5 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { OfferRestore } from "#contract/backup-control.ts";
+import { needsMirroring } from "#contract/mirror.ts";
 import { isPending, type RestoreReason } from "#contract/restore.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import { withValidSettings } from "../backup/checked-metadata.ts";
@@ -11,6 +12,7 @@ import { cappedWarning } from "../backup/capped-replication.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
+import { mirroringObstacle } from "../mirror/support.ts";
 import type { State } from "../state.ts";
 import { storeOffer } from "../tiering/store-location.ts";
 import { nameProblem } from "./topics-create-requested.ts";
@@ -45,6 +47,8 @@ export function decideClusterRestoreRequested(
   const obstacle = importObstacle(state);
   if (obstacle !== null) return respond(kafkaErrors.BROKER_NOT_AVAILABLE, obstacle.message);
   const { metadata, warnings } = withValidSettings(request.metadata);
+  const unsupported = metadata.topics.some(needsMirroring) ? mirroringObstacle(state) : null;
+  if (unsupported !== null) return reject("BrokerUnsupported", unsupported);
   const { isSecured, allowOpen } = state.backupOptions.restore!;
   if (metadata.isSecured && !isSecured && !allowOpen) {
     const risk = "the source authenticated its clients, but this cluster would let anyone read its records";

@@ -48,7 +48,12 @@ export class RestoringCluster {
   /** Creates the topic, with broker 1 as the leader in epoch 100. */
   async start(
     point: RestorePoint,
-    { scope = "cluster" as TopicRestore["scope"], isTiered = false, allowPartial = false } = {},
+    {
+      scope = "cluster" as TopicRestore["scope"],
+      isTiered = false,
+      allowPartial = false,
+      row = {} as Partial<TopicRow>,
+    } = {},
   ) {
     const { cluster, source } = this;
     const ref = source.backup.refOf(point);
@@ -58,7 +63,15 @@ export class RestoringCluster {
     const lost = checked?.lost?.filter(({ topicId }) => topicId === TOPIC_ID);
     const restore: TopicRestore = { point: ref, topicId: TOPIC_ID, partitionCount: 1, scope, history: "store", lost };
     const tiering = isTiered ? { tiering: { ...TIERING, generation: "cc" } } : {};
-    const topic: TopicRow = { topicId: TOPIC, name: "orders", config: {}, partitionCount: 1, restore, ...tiering };
+    const topic: TopicRow = {
+      topicId: TOPIC,
+      name: "orders",
+      config: {},
+      partitionCount: 1,
+      restore,
+      ...tiering,
+      ...row,
+    };
     this.#topic = topic;
     if (topic.tiering !== undefined) for (const id of BROKERS) cluster.tierings.set(id, topic.tiering);
     const stored = point.partitions.find((one) => partitionKey(one) === partitionKey(source.partition))!;
