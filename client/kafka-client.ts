@@ -74,6 +74,11 @@ export class KafkaClient {
     return client;
   }
 
+  /** Why no connection can be opened any more, such as rejected credentials; null while the client is usable. */
+  get failure(): Error | null {
+    return this.#failure;
+  }
+
   get isConnected(): boolean {
     return this.#connections.values().some(({ isOpen }) => isOpen);
   }

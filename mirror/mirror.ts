@@ -1,26 +1,56 @@
 import { sleep } from "#base/clock.ts";
-import { isTidemarkError } from "#base/errors.ts";
-import { failureText, throwIfPermanent } from "../client/errors.ts";
+import { TidemarkError } from "#base/errors.ts";
+import type { AdminClient } from "../client/admin/admin-client.ts";
+import type { KafkaClient } from "../client/kafka-client.ts";
 import type { MirrorContext, MirrorTask } from "./context.ts";
 import { metadataTasks } from "./metadata/tasks.ts";
+import { problemOf } from "./problems.ts";
+import { RecordCopier } from "./records/record-copier.ts";
+import { checkPatterns, checkTarget } from "./start-checks.ts";
+
+const WATCH_PERIOD_MS = 1000;
+const RECORD_CLIENT = { clientId: "tidemark-mirror", requestTimeoutMs: 30_000, retries: 0 };
 
 async function repeat(task: MirrorTask, { clock, logger, signal }: MirrorContext): Promise<void> {
   while (!signal.aborted) {
     try {
       await task.step();
     } catch (error) {
-      if (signal.aborted) return;
-      if (!isTidemarkError(error)) throwIfPermanent(error);
-      logger.warn(`${task.name} failed; retrying`, {
-        error: isTidemarkError(error) ? error.message : failureText(error),
-      });
+      if (!signal.aborted) logger.warn(`${task.name} failed; retrying`, { error: problemOf(error) });
     }
     await sleep(clock, task.periodMs);
   }
 }
 
-/** Mirrors until `context.signal` is aborted. Rejects only for a bug. */
+/** The clients of one cluster: the administrator's, and one with separate connections for records. */
+const clientsOf = (admin: AdminClient): Promise<[KafkaClient, KafkaClient]> =>
+  admin.call(async (kafka) => [kafka, kafka.withOptions(RECORD_CLIENT)]);
+
+/** A client never repeats credentials that were rejected. A restart reads them again. */
+function throwIfRejected(side: "source" | "target", clients: readonly KafkaClient[]): void {
+  const cause = clients.find(({ failure }) => failure !== null)?.failure;
+  if (cause) throw new TidemarkError("REFUSED", `cannot connect to the ${side}: ${cause.message}`, { cause });
+}
+
+/**
+ * Mirrors until `context.signal` is aborted.
+ * @throws TidemarkError if the process cannot start, a cluster rejects its credentials, or the source was replaced.
+ */
 export async function runMirror(context: MirrorContext): Promise<void> {
-  const tasks = context.settings.shard.index === 0 ? metadataTasks(context) : [];
-  await Promise.all(tasks.map((task) => repeat(task, context)));
+  const { settings, sourceClusterId, clock, logger, signal } = context;
+  const isFirstShard = settings.shard.index === 0;
+  await checkTarget(context);
+  logger.info("mirror started", { sourceClusterId, ...settings });
+  if (isFirstShard) await checkPatterns(context);
+  const [source, target] = [await clientsOf(context.source), await clientsOf(context.target)];
+  const copier = new RecordCopier(context, { source: source[1], target: target[1] });
+  const watch = async (): Promise<void> => {
+    for (; !signal.aborted; await sleep(clock, WATCH_PERIOD_MS)) {
+      throwIfRejected("source", source);
+      throwIfRejected("target", target);
+      if (copier.fatalError !== null) throw copier.fatalError;
+    }
+  };
+  const tasks = [...copier.tasks(), ...(isFirstShard ? metadataTasks(context) : [])];
+  await Promise.all([watch(), ...tasks.map((task) => repeat(task, context))]);
 }

@@ -9,6 +9,7 @@ import { RegistrySession } from "../../client/schemas/registry/registry-session.
 import type { ClientSecurity } from "../../client/security.ts";
 import type { MirrorContext } from "../../mirror/context.ts";
 import { runMirror } from "../../mirror/mirror.ts";
+import { withoutRepeats } from "../../mirror/problems.ts";
 import type { MirrorSettings, Shard } from "../../mirror/settings.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { registryAccess } from "../client/registry-access.ts";
@@ -66,9 +67,8 @@ export async function run(options: RunOptions): Promise<void> {
     throw new TidemarkError("BAD_INPUT", `${source.access.name} is the target cluster itself; name another source`);
   }
   const registries = await registriesOf(options, target.security);
-  const logger = new LimitedLogger({ clock: nodeClock, logger: winstonLogger({}, "info") });
+  const logger = withoutRepeats(new LimitedLogger({ clock: nodeClock, logger: winstonLogger({}, "info") }), nodeClock);
   stopping.signal.addEventListener("abort", () => logger.info("mirror stopped"));
-  logger.info("mirror started", { source: source.access.name, target: target.name, ...settings });
   await runMirror({
     settings,
     source: new AdminClient(source.access),

@@ -25,6 +25,8 @@ export interface ConnectionOptions {
 /** The metadata of a million partitions is about a fifth of this. */
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 const RESPONSE_ELEMENTS_MAX = 16_000_000;
+/** Allocates each response at once. A buffer that grows would copy a large response twice. */
+const WHOLE_FRAMES = { reserveFrame: () => true };
 /** The share of a SASL session's lifetime after which the client re-authenticates (KIP-368). */
 const SESSION_SHARE = 0.8;
 /** A broker that rejects the client's certificate without a TLS alert gives no other sign. */
@@ -43,7 +45,7 @@ export class Connection {
   readonly #name: string;
   readonly #options: ConnectionOptions;
   readonly #socket: Socket;
-  readonly #frames = new FrameCutter(RESPONSE_BYTES_MAX);
+  readonly #frames = new FrameCutter(RESPONSE_BYTES_MAX, WHOLE_FRAMES);
   readonly #inFlight: InFlight[] = [];
   #versions: ReadonlyMap<number, VersionRange> = new Map();
   #correlationId = 0;

@@ -1,0 +1,240 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { TidemarkError } from "#base/errors.ts";
+import type { TopicId } from "#base/ids.ts";
+import { RateLimiter } from "#base/rate-limiter.ts";
+import type { MirrorFailure } from "#contract/mirror.ts";
+import { describeMirror } from "#protocol/apis/32052-describe-mirror.ts";
+import { failMirrors } from "../../client/admin/mirror-requests.ts";
+import { mergedStatus } from "../../client/admin/mirror-status.ts";
+import { KafkaError, throwIfError } from "../../client/errors.ts";
+import type { KafkaClient } from "../../client/kafka-client.ts";
+import type { MirrorContext, MirrorTask } from "../context.ts";
+import { problemOf } from "../problems.ts";
+import { storeCatchUpTimes, storePeriodMsOf } from "./catch-up-times.ts";
+import { Cluster } from "./cluster.ts";
+import { followRows, isCopied, stopTopic, type TopicCopy } from "./copied-topics.ts";
+import { ofPartition } from "./failures.ts";
+import type { PartitionCopy, Suspicion } from "./partition-copy.ts";
+import { listSourceBounds } from "./source-bounds.ts";
+import { type FetcherContext, SourceFetcher } from "./source-fetcher.ts";
+import { TargetAppender } from "./target-appender.ts";
+import { TargetPositions } from "./target-positions.ts";
+import { isLatestEpoch, type SuspectedFailure, sourceViewOf, suspectIdentity } from "./topic-failures.ts";
+
+/** Fewer consecutive errors are normal while a leader moves. */
+const SILENT_ERRORS_MAX = 4;
+/** A partition waits this long for the confirmation of its failure, and is then checked again. */
+const CONFIRMATION_MS = 5000;
+const NO_LEADER = new KafkaError(kafkaErrors.LEADER_NOT_AVAILABLE);
+
+/** Copies the records of this shard's partitions of all topics that the target mirrors from the source. */
+export class RecordCopier {
+  /** Set when the process has to exit, because the source is another cluster now. */
+  fatalError: TidemarkError | null = null;
+  readonly #mirror: MirrorContext;
+  readonly #context: FetcherContext;
+  readonly #topics = new Map<TopicId, TopicCopy>();
+  readonly #fetchers = new Map<number, SourceFetcher>();
+  readonly #appenders = new Map<number, TargetAppender>();
+  readonly #suspected = new Map<TopicCopy, SuspectedFailure>();
+  /** Failures that the target has not stored yet. */
+  readonly #failed = new Map<TopicId, MirrorFailure>();
+  readonly #storedAtMs = new WeakMap<PartitionCopy, number>();
+  /** The keys of `#start` that have a request in flight. */
+  readonly #busy = new Set<string>();
+
+  constructor(mirror: MirrorContext, clients: { source: KafkaClient; target: KafkaClient }) {
+    const { clock, logger, sourceClusterId, settings } = mirror;
+    const { bytesPerSecond } = settings;
+    this.#mirror = mirror;
+    this.#context = {
+      source: new Cluster(clients.source, clock),
+      sourceClusterId,
+      target: new Cluster(clients.target, clock),
+      clock,
+      logger,
+      limit: bytesPerSecond === null ? null : { bytesPerSecond, limiter: new RateLimiter(clock, bytesPerSecond) },
+      appenderOf: (nodeId) => this.#appenderOf(nodeId),
+      retry: (copy, side, error) => this.#retry(copy, side, error),
+      fail: (copy, suspicion) => this.#fail(copy, suspicion),
+    };
+  }
+
+  tasks(): MirrorTask[] {
+    return [
+      { name: "listing the mirrored topics", periodMs: 1000, step: () => this.#followRows() },
+      { name: "reading the source's metadata", periodMs: 200, step: () => this.#followSource() },
+      { name: "reading the target's metadata", periodMs: 200, step: () => this.#followTarget() },
+      { name: "starting partitions", periodMs: 50, step: async () => this.#advance() },
+      { name: "confirming a topic's failure", periodMs: 500, step: () => this.#confirmFailures() },
+      { name: "storing a topic's failure", periodMs: 200, step: () => this.#storeFailures() },
+      { name: "storing catch-up times", periodMs: 1000, step: () => this.#storeCatchUpTimes() },
+    ];
+  }
+
+  #names = (): string[] => Array.from(this.#topics.values(), ({ topic }) => topic.name);
+
+  #appenderOf(nodeId: number): TargetAppender {
+    let appender = this.#appenders.get(nodeId);
+    if (appender === undefined) {
+      appender = new TargetAppender(nodeId, this.#context, () => this.#runFetchers());
+      this.#appenders.set(nodeId, appender);
+    }
+    return appender;
+  }
+
+  #runFetchers(): void {
+    for (const fetcher of this.#fetchers.values()) void fetcher.run();
+  }
+
+  async #followRows(): Promise<void> {
+    const { source, target, sourceClusterId } = this.#context;
+    const { settings } = this.#mirror;
+    const { topics } = mergedStatus(await target.kafka.sendToAny(describeMirror, { topics: null }), []);
+    const rows = topics.filter((row) => row.mirror?.sourceClusterId === sourceClusterId && isCopied(row, settings));
+    if (followRows(this.#topics, rows, settings)) source.isStale = target.isStale = true;
+  }
+
+  async #followSource(): Promise<void> {
+    const { source, sourceClusterId, logger } = this.#context;
+    const response = await source.refresh(this.#names);
+    if (response === null) return;
+    const view = sourceViewOf(response, sourceClusterId);
+    for (const copy of this.#topics.values()) {
+      const found = view.topics.get(copy.topic.name);
+      if (copy.isStopped || found === undefined) continue;
+      const suspected = suspectIdentity(view, copy.topic);
+      if (suspected !== null) {
+        this.#suspected.set(copy, suspected);
+        // Without topic ids, a fetch would return the other topic's records.
+        for (const partition of copy.partitions.values()) partition.onSourceLeader(-1, partition.sourceEpoch);
+      } else if (found.errorCode !== 0) {
+        const error = problemOf(new KafkaError(found.errorCode));
+        logger.warn("the source does not describe a topic; retrying", { topic: found.name, error });
+      } else {
+        for (const one of found.partitions)
+          copy.partitions.get(one.partitionIndex)?.onSourceLeader(one.leaderId, one.leaderEpoch);
+      }
+    }
+    if (view.otherClusterId === null || this.#topics.size > 0) return;
+    const says = `the source now has the cluster id ${view.otherClusterId}; restart the mirror to copy that cluster`;
+    this.fatalError = new TidemarkError("REFUSED", says);
+  }
+
+  async #followTarget(): Promise<void> {
+    const response = await this.#context.target.refresh(this.#names);
+    for (const { topicId, partitions } of response?.topics ?? []) {
+      const copies = this.#topics.get(topicId)?.partitions;
+      for (const { partitionIndex, leaderId } of partitions) copies?.get(partitionIndex)?.onTargetLeader(leaderId);
+    }
+  }
+
+  /** Starts the next step of each partition that waits for one. */
+  #advance(): void {
+    const context = this.#context;
+    const nowMs = context.clock.monotonic();
+    const [unlocated, outOfRange]: [PartitionCopy[], PartitionCopy[]] = [[], []];
+    for (const { partitions } of this.#topics.values()) {
+      for (const copy of partitions.values()) {
+        const { phase } = copy;
+        if ((phase !== "unlocated" && phase !== "located" && phase !== "outOfRange") || copy.retryAtMs > nowMs)
+          continue;
+        const side = phase === "unlocated" ? "target" : "source";
+        if (copy[`${side}Leader`] < 0) this.#retry(copy, side, NO_LEADER);
+        else if (phase === "located") this.#fetcherOf(copy.sourceLeader).add(copy);
+        else (phase === "unlocated" ? unlocated : outOfRange).push(copy);
+      }
+    }
+    // Compacted partitions also need the group coordinator, which must not delay the others.
+    const kindOf = (copy: PartitionCopy): string => `${copy.targetLeader} ${copy.topic.deleteRetentionMs === null}`;
+    for (const [key, copies] of Map.groupBy(unlocated, kindOf)) {
+      this.#start({ key, copies, phase: "locating" }, () =>
+        new TargetPositions(context, copies).locate(copies[0]!.targetLeader),
+      );
+    }
+    for (const [leader, copies] of Map.groupBy(outOfRange, ({ sourceLeader }) => sourceLeader)) {
+      this.#start({ key: `${leader}`, copies, phase: "listing" }, () => listSourceBounds(context, leader, copies));
+    }
+    this.#runFetchers();
+  }
+
+  #start(
+    step: { key: string; copies: PartitionCopy[]; phase: "locating" | "listing" },
+    work: () => Promise<void>,
+  ): void {
+    if (this.#busy.has(step.key)) return;
+    this.#busy.add(step.key);
+    for (const copy of step.copies) copy.phase = step.phase;
+    void work().finally(() => this.#busy.delete(step.key));
+  }
+
+  #fetcherOf(nodeId: number): SourceFetcher {
+    if (!this.#fetchers.has(nodeId)) this.#fetchers.set(nodeId, new SourceFetcher(nodeId, this.#context));
+    return this.#fetchers.get(nodeId)!;
+  }
+
+  #retry(copy: PartitionCopy, side: "source" | "target", cause: unknown): void {
+    const error = problemOf(cause);
+    copy.retry(side === "source" ? "located" : "unlocated", this.#context.clock.monotonic());
+    this.#context[side].isStale = true;
+    if (copy.errorCount <= SILENT_ERRORS_MAX) return;
+    const message = side === "source" ? "fetching from the source failed" : "appending to the target failed";
+    const fields = { topic: copy.topic.name, partition: copy.partition, broker: copy[`${side}Leader`], error };
+    this.#context.logger.warn(`${message}; retrying`, fields);
+  }
+
+  #fail(copy: PartitionCopy, { failure: cause, sourceEpoch: epoch }: Suspicion): void {
+    const topicCopy = this.#topics.get(copy.topic.topicId);
+    if (topicCopy === undefined) return;
+    const { partition } = copy;
+    const failure = ofPartition(partition, cause);
+    if (epoch === undefined) return this.#stop(topicCopy, failure);
+    copy.retryAtMs = this.#context.clock.monotonic() + CONFIRMATION_MS;
+    const of = { topic: copy.topic.name, partition, epoch };
+    this.#suspected.set(topicCopy, { failure, isConfirmedBy: (view) => isLatestEpoch(view, of) });
+  }
+
+  #stop(copy: TopicCopy, failure: MirrorFailure): void {
+    if (copy.isStopped) return;
+    stopTopic(copy);
+    this.#failed.set(copy.topic.topicId, failure);
+    const fields = { topic: copy.topic.name, reason: failure.reason, error: failure.message };
+    this.#context.logger.error("topic failed, and is no longer copied", fields);
+  }
+
+  /** A suspicion that is dropped here arises again if it is true. */
+  async #confirmFailures(): Promise<void> {
+    const { source, sourceClusterId } = this.#context;
+    const suspected = [...this.#suspected];
+    this.#suspected.clear();
+    if (suspected.length === 0) return;
+    const responses = await source.metadataOfAll(suspected.map(([{ topic }]) => topic.name));
+    const views = responses.map((response) => sourceViewOf(response, sourceClusterId));
+    for (const [copy, { failure, isConfirmedBy }] of suspected)
+      if (views.every(isConfirmedBy)) this.#stop(copy, failure);
+  }
+
+  async #storeFailures(): Promise<void> {
+    const failed = Array.from(this.#failed, ([topicId, failure]) => ({ topicId, ...failure }));
+    if (failed.length === 0) return;
+    const outcomes = await failMirrors(this.#mirror.target, failed);
+    const isDone = (at: number): boolean => outcomes[at]!.errorCode === 0 || !this.#topics.has(failed[at]!.topicId);
+    for (const [at, { topicId }] of failed.entries()) if (isDone(at)) this.#failed.delete(topicId);
+    throwIfError(outcomes.filter((_, at) => !isDone(at)));
+  }
+
+  async #storeCatchUpTimes(): Promise<void> {
+    const nowMs = this.#context.clock.monotonic();
+    const times = new Map<PartitionCopy, number>();
+    for (const { topic, partitions } of this.#topics.values()) {
+      if (topic.deleteRetentionMs === null) continue;
+      const dueMs = nowMs - storePeriodMsOf(topic.deleteRetentionMs);
+      for (const copy of partitions.values()) {
+        const isDue = (this.#storedAtMs.get(copy) ?? -Infinity) <= dueMs;
+        if (isDue && copy.phase === "fetching") times.set(copy, copy.caughtUpAtMs);
+      }
+    }
+    await storeCatchUpTimes(this.#context, times);
+    for (const copy of times.keys()) this.#storedAtMs.set(copy, nowMs);
+  }
+}
