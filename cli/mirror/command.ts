@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError } from "commander";
 import { TOPIC_PATTERN } from "#contract/name-patterns.ts";
 import type { Shard } from "../../mirror/settings.ts";
-import { clientCommand, integerIn, once } from "../terminal/command-options.ts";
+import { adminCommand, clientCommand, integerIn, once } from "../terminal/command-options.ts";
 
 const SHARDS_MAX = 1000;
 
@@ -51,5 +51,14 @@ const runCommand = (): Command =>
     .option("--rate <MB/s>", "fetch records at this rate at most (default: no limit)", integerIn(1, 100_000))
     .action(async (options) => (await import("./run.ts")).run(options));
 
+const statusCommand = (): Command =>
+  adminCommand("status", "show the state and lag of mirrored topics, and the promoted topics")
+    .option("--topics <patterns>", "select these topics; * matches any text (default: *)", topicPatterns)
+    .option("--watch", "repeat every two seconds until ctrl-C; with --json, print one line each time")
+    .action(async (options) => (await import("./status.ts")).showStatus(options));
+
 export const mirrorCommand = (): Command =>
-  new Command("mirror").summary("copy topics from another cluster, and promote them").addCommand(runCommand());
+  new Command("mirror")
+    .summary("copy topics from another cluster, and promote them")
+    .addCommand(runCommand())
+    .addCommand(statusCommand());

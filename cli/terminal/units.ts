@@ -30,3 +30,9 @@ export function barText(share: number): string {
 }
 
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
+
+const NAMES_MAX = 5;
+
+/** The first few names: "a, b, c, d, e and 7 more". */
+export const namesText = (names: readonly string[]): string =>
+  `${names.slice(0, NAMES_MAX).join(", ")}${names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ""}`;
