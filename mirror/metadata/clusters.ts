@@ -1,0 +1,52 @@
+import { TidemarkError } from "#base/errors.ts";
+import type { Logger } from "#base/logging.ts";
+import { type MirroredTopic, type MirrorStatus, mirrorStatus } from "../../client/admin/mirror-status.ts";
+import type { AdminClient } from "../../client/admin/admin-client.ts";
+import { matchesAny } from "#contract/name-patterns.ts";
+import type { SourceTopic } from "#contract/mirror.ts";
+import type { MirrorContext } from "../context.ts";
+import { isSelectedTopic } from "./topic-plan.ts";
+
+export type ListedTopic = Omit<SourceTopic, "config">;
+
+/** The selected topics of the source, or those of `names`. */
+export async function sourceTopics(context: MirrorContext, names: readonly string[] | null): Promise<ListedTopic[]> {
+  const { source, sourceClusterId, settings } = context;
+  const { clusterId, topics } = await source.call((kafka) => kafka.metadata(names));
+  if ((clusterId ?? "") !== sourceClusterId) {
+    throw new TidemarkError("REFUSED", `the source's address now belongs to cluster ${clusterId}; check the address`);
+  }
+  return topics.flatMap(({ name, isInternal, topicId, partitions }) =>
+    name && partitions.length > 0 && isSelectedTopic(settings.topics, { name, isInternal })
+      ? [{ name, sourceClusterId, sourceTopicId: topicId, partitionCount: partitions.length }]
+      : [],
+  );
+}
+
+export async function targetStatus(target: AdminClient, names: readonly string[] | null = null): Promise<MirrorStatus> {
+  const status = await mirrorStatus(target, names);
+  if (status !== null) return status;
+  throw new TidemarkError("REFUSED", "the cluster does not support mirroring; it must be Tidemark, newer than 0.3.0");
+}
+
+/** Whether this process is responsible for the topic. Another process may mirror other topics into the cluster. */
+export const isOwnTopic = ({ sourceClusterId, settings }: MirrorContext, { name, mirror }: MirroredTopic): boolean =>
+  mirror?.sourceClusterId === sourceClusterId && matchesAny(settings.topics, name);
+
+export const chunksOf = <T>(items: readonly T[], size: number): T[][] => [
+  ...Map.groupBy(items, (_, index) => Math.floor(index / size)).values(),
+];
+
+const REMEMBERED_MAX = 50_000;
+
+/** Logs each distinct warning once, because every round finds a lasting problem again. */
+export function warningOnce(logger: Logger): Logger["warn"] {
+  const logged = new Set<string>();
+  return (message, fields) => {
+    const key = JSON.stringify([message, fields]);
+    if (logged.has(key)) return;
+    if (logged.size >= REMEMBERED_MAX) logged.clear();
+    logged.add(key);
+    logger.warn(message, fields);
+  };
+}
