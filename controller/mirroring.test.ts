@@ -180,6 +180,9 @@ describe("a mirrored topic", () => {
     expect([await cluster.promote(), await cluster.promote([]), await cluster.advance("closing")]).toEqual([0, 0, 0]);
     expect(cluster.orders.mirror).toBeUndefined();
     expect(cluster.orders.closedLogs).toEqual([CLOSED, CLOSED]);
+    await cluster.pass(2000);
+    const events = cluster.broker(1).events.filter(({ cause }) => cause === "mirroring");
+    expect(JSON.stringify(events)).toMatch(/"created".*"promoted"/);
   });
 
   test("keeps its first failure, and can then be closed but not drained", async () => {

@@ -9,6 +9,7 @@ import {
   shrinkProblem,
   type TopicUpdate,
   topicCreation,
+  sourceWarning,
   topicUpdates,
 } from "../../operator/specs/topic-requests.ts";
 import { controllerAdmin, controllerStatus, requestController } from "../local/controller-client.ts";
@@ -135,7 +136,9 @@ export class LocalTopics {
       await this.#send(name, update.request);
       if (update.key === "replicate") this.#unfinished.set(update.request, null);
     }
-    return updates.length === 0 ? "unchanged" : updates.map(summaryOf).join(", ");
+    const summary = updates.length === 0 ? "unchanged" : updates.map(summaryOf).join(", ");
+    const warning = sourceWarning(topic.spec, existing.row);
+    return warning === null ? summary : `${summary}; warning: ${warning}`;
   }
 
   async #send(name: string, request: AdminRequest): Promise<AdminResponse> {

@@ -85,6 +85,7 @@ export const CAUSES: Readonly<Record<EventCause, CauseWording>> = {
   "restore-loaded": info("topic", (who) => `${who} loaded a restore point`),
   "restore-completed": info("topic", () => "a restore was completed"),
   "retention-resumed": info("topic", () => "an administrator resumed retention"),
+  mirroring: info("topic", () => "the mirror requested a change"),
   reconciliation: info("isr", () => "the controller applied the current settings and broker states"),
 };
 
@@ -124,4 +125,7 @@ export const EFFECTS: Readonly<Record<EventEffect, EffectWording>> = {
   "new-generation": effect("warning", "moved to a new prefix in the object store"),
   restored: effect("info", "no longer needs the restore point", "no longer need the restore point"),
   "retention-resumed": effect("info", "is subject to retention again", "are subject to retention again"),
+  mirrored: effect("info", "became a mirror", "became mirrors"),
+  "mirror-failed": effect("error", "is no longer copied from the source", "are no longer copied from the source"),
+  promoted: effect("info", "was promoted", "were promoted"),
 };

@@ -64,9 +64,10 @@ export type EventCause =
   | "restore-loaded"
   | "restore-completed"
   | "retention-resumed"
+  | "mirroring"
   | "reconciliation";
 
-/** What happened to a partition. `configured` and the last five concern a whole topic, and list no partitions. */
+/** What happened to a partition. `configured` and the last eight concern a whole topic, and list no partitions. */
 export type EventEffect =
   | "created"
   | "deleted"
@@ -91,7 +92,10 @@ export type EventEffect =
   | "tiering-disabled"
   | "new-generation"
   | "restored"
-  | "retention-resumed";
+  | "retention-resumed"
+  | "mirrored"
+  | "mirror-failed"
+  | "promoted";
 
 export interface TopicChange {
   readonly topic: string;

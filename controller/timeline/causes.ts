@@ -74,6 +74,8 @@ export function commonCause(state: State, event: Event): Cause | null {
       return because("topic-grown");
     case "topicsDeleteRequested":
       return because("topic-deleted");
+    case "mirrorAlterRequested":
+      return because("mirroring");
     case "configsAlterRequested":
       return because("config-changed");
     case "storeReported":

@@ -105,6 +105,9 @@ function describeStep(state: State, { event, changes }: Step, draftFor: DraftOf)
 }
 
 function topicEffect(before: TopicRow, after: TopicRow): EventEffect | null {
+  if (before.closedLogs === undefined && after.closedLogs !== undefined) return "promoted";
+  if (before.mirror?.state === "checking" && after.mirror?.state === "copying") return "mirrored";
+  if (before.mirror?.failure === undefined && after.mirror?.failure !== undefined) return "mirror-failed";
   if (before.restore !== undefined && after.restore === undefined) return "restored";
   if (before.isRetentionPaused !== after.isRetentionPaused) return "retention-resumed";
   if (isTiered(before) !== isTiered(after)) return isTiered(after) ? "tiering-enabled" : "tiering-disabled";

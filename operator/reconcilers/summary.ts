@@ -34,6 +34,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "MadeByTool",
   "MetadataLost",
   "MetadataRolledBack",
+  "MirrorFailed",
   "NameConflict",
   "NameNotAllowed",
   "NamespaceNotAllowed",

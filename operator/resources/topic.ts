@@ -54,7 +54,7 @@ const specSchema = closed(
     config: Type.Optional(
       configSchema(
         "Topic configuration, with Kafka's keys. The operator enforces these keys and resets all others to the " +
-          "cluster's defaults.",
+          "cluster's defaults, except for keys that a mirror has copied.",
         topicConfigKeys,
       ),
     ),
@@ -118,6 +118,19 @@ const statusSchema = closed(
     offlinePartitions: count("Number of partitions without a leader."),
     reassigningPartitions: count("Number of partitions that are being reassigned."),
     bytesLeft: Type.Optional(wholeNumber("Bytes that remain to be copied during a reassignment.")),
+    mirror: Type.Optional(
+      Type.String({
+        maxLength: 64,
+        description:
+          "Present if the topic is or was mirrored: checking, copying, draining, closing, failed or promoted.",
+      }),
+    ),
+    warning: Type.Optional(
+      Type.String({
+        maxLength: 1024,
+        description: "Present if the spec keeps fewer records than the topic's source, or has more partitions.",
+      }),
+    ),
     advice: Type.Optional(
       Type.String({
         maxLength: 512,

@@ -53,7 +53,8 @@ export function topicUpdates(
   const { name } = row;
   const updates: TopicUpdate[] = [];
   const totalCount = spec.partitions ?? row.partitionCount;
-  if (totalCount > row.partitionCount) {
+  // Only the source adds partitions to a mirrored topic.
+  if (totalCount > row.partitionCount && row.mirror === undefined) {
     const topics = [{ name, totalCount, assignments: null }];
     updates.push({ kind: "ask", key: "grow", request: { kind: "createPartitions", topics, validateOnly: false } });
   }
@@ -76,15 +77,43 @@ export function shrinkProblem({ partitions = Infinity }: TopicSpec, { partitionC
   return `The topic has ${has} partitions, and partitions cannot be removed; set spec.partitions to ${has}.`;
 }
 
+/** Where `spec` differs from a topic's source in a way that its author may not expect; null if it does not. */
+export function sourceWarning(spec: TopicSpec, { copiedConfig = {}, mirror, partitionCount }: TopicRow): string | null {
+  const { config } = validConfig(spec);
+  const limitOf = (text: string): number => (Number(text) < 0 ? Infinity : Number(text));
+  const keepsLess = (key: string, own: string, copied: string): boolean =>
+    key === "cleanup.policy" ? own.split(",").some((one) => !copied.includes(one)) : limitOf(own) < limitOf(copied);
+  const warnings = ["retention.ms", "retention.bytes", "cleanup.policy"].flatMap((key) => {
+    const [own, copied] = [config[key], copiedConfig[key]];
+    if (own === undefined || copied === undefined || !keepsLess(key, own, copied)) return [];
+    return [`${key}=${own} deletes records that the source keeps; set it to ${copied} in spec.config to keep them.`];
+  });
+  if (mirror !== undefined && (spec.partitions ?? 0) > partitionCount) {
+    warnings.push(`The topic has the source's ${partitionCount} partitions; more are added after its promotion.`);
+  }
+  return warnings.length === 0 ? null : warnings.join(" ");
+}
+
 function changedKeys(spec: TopicSpec, row: TopicRow): ConfigChange[] {
   return Object.entries(validConfig(spec).config)
     .filter(([key, value]) => row.config[key] !== value)
     .map(([key, value]) => ({ key, operation: "set", value }));
 }
 
-function omittedKeys(spec: TopicSpec, row: TopicRow): ConfigChange[] {
-  const given = new Set([...Object.keys(spec.config ?? {}), ...(spec.unmanagedConfig ?? [])]);
-  return Object.keys(row.config)
-    .filter((key) => !given.has(key))
+const isOmitted = ({ config = {}, unmanagedConfig = [] }: TopicSpec, key: string): boolean =>
+  !Object.hasOwn(config, key) && !unmanagedConfig.includes(key);
+
+export const omitsCopiedKeys = (spec: TopicSpec, { copiedConfig = {} }: TopicRow): boolean =>
+  Object.keys(copiedConfig).some((key) => isOmitted(spec, key));
+
+/**
+ * The default of a key that was copied from a source could delete the copied records. While the topic is mirrored, a
+ * reset restores the source's value. Afterwards the key is left to clients.
+ */
+function omittedKeys(spec: TopicSpec, { config, copiedConfig = {}, mirror }: TopicRow): ConfigChange[] {
+  const isKept = (key: string): boolean =>
+    Object.hasOwn(copiedConfig, key) && (mirror === undefined || config[key] === copiedConfig[key]);
+  return Object.keys(config)
+    .filter((key) => isOmitted(spec, key) && !isKept(key))
     .map((key) => ({ key, operation: "delete", value: null }));
 }

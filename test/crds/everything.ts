@@ -267,6 +267,8 @@ export const wholeTopicStatus: Value = {
   offlinePartitions: 0,
   reassigningPartitions: 0,
   bytesLeft: 0,
+  mirror: "copying",
+  warning: "retention.ms=5 deletes records that the source keeps",
   advice: "Raise the replication factor to 3.",
 };
 

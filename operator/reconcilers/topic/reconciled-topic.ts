@@ -149,6 +149,10 @@ export class ReconciledTopic {
     const { controls } = this.#ports;
     const isStarting = isTakingOver(topic, { cluster, isDecided: decided !== null, controls, writer: this.#status });
     if (!hasStatusChanged(topic, status) || isStarting) return true;
+    const { warning: message } = status;
+    if (typeof message === "string" && message !== topic.status?.["warning"]) {
+      this.#ports.kubernetes.event(topic, { type: "Warning", reason: "DiffersFromSource", message });
+    }
     return (await this.#status.write(topic, status)) !== "failed";
   }
 }

@@ -1,11 +1,12 @@
 import { faultToleranceAdvice } from "#contract/fault-tolerance.ts";
+import type { TopicRow } from "#contract/rows.ts";
 import { stallText } from "#contract/stalled-moves.ts";
 import { REMOTE_STORAGE_KEY } from "#contract/tiering-conflict.ts";
 import { listNames } from "../../ports/cluster-overview.ts";
 import type { TopicConditionType } from "../../resources/conditions.ts";
 import { configTexts } from "../../resources/kafka-config.ts";
 import { isPaused } from "../../specs/custom-resources.ts";
-import { shrinkProblem } from "../../specs/topic-requests.ts";
+import { shrinkProblem, sourceWarning } from "../../specs/topic-requests.ts";
 import { awaitedStoreOf } from "../awaited-store.ts";
 import { offlineConditionOf } from "../offline-condition.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
@@ -50,8 +51,24 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): ConditionState {
   if (plan.excess !== null) return condition("False", "PartitionLimitExceeded", plan.excess);
   return (
     unfulfilled(observed, plan) ??
+    mirroredOf(row) ??
     condition("True", "Serving", "Every partition has a leader and enough in-sync replicas.")
   );
+}
+
+function mirroredOf({ mirror }: TopicRow): ConditionState | null {
+  if (mirror === undefined) return null;
+  const { failure, sourceClusterId } = mirror;
+  if (failure !== undefined) return condition("False", "MirrorFailed", `${failure.reason}: ${failure.message}`);
+  const message = `The topic is mirrored from cluster ${sourceClusterId}, and rejects producers until it is promoted.`;
+  return condition("True", "Mirrored", message);
+}
+
+function mirrorStatusOf({ topic }: TopicObserved, row: TopicRow): { mirror?: string; warning?: string } {
+  const { mirror, closedLogs } = row;
+  const state = mirror === undefined ? closedLogs && "promoted" : mirror.failure ? "failed" : mirror.state;
+  const warning = sourceWarning(topic.spec, row);
+  return { ...(state !== undefined && { mirror: state }), ...(warning !== null && { warning }) };
 }
 
 /** Brokers that the Cluster asks for have yet to register, and with them the replication factor can be met. */
@@ -168,6 +185,7 @@ export function topicStatus(observed: TopicObserved, plan: TopicPlan, now: strin
           ...(moving === 0 ? {} : { reassigningPartitions: moving }),
           ...(bytes === null ? {} : { bytesLeft: bytes }),
           ...adviceOf(observed, plan),
+          ...mirrorStatusOf(observed, row),
         };
   return {
     observedGeneration: generation,
@@ -186,7 +204,15 @@ function adviceOf({ status }: TopicObserved, { partitions }: TopicPlan): { advic
 /** What was counted last, while the controller cannot be asked; of a topic that is not ours, nothing. */
 function keptCounts({ topic, status }: TopicObserved): Record<string, unknown> {
   if (status !== null) return {};
-  const names = ["topicId", "partitions", "replicationFactor", "underReplicatedPartitions", "offlinePartitions"];
+  const names = [
+    "topicId",
+    "partitions",
+    "replicationFactor",
+    "underReplicatedPartitions",
+    "offlinePartitions",
+    "mirror",
+    "warning",
+  ];
   return Object.fromEntries(
     names.flatMap((name) => (topic.status?.[name] === undefined ? [] : [[name, topic.status[name]]])),
   );

@@ -10,7 +10,7 @@ import {
   type TopicOverview,
 } from "../../ports/cluster-overview.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
-import { topicCreation, topicUpdates, validConfig } from "../../specs/topic-requests.ts";
+import { omitsCopiedKeys, topicCreation, topicUpdates, validConfig } from "../../specs/topic-requests.ts";
 import { awaitsRacks } from "../cluster/plans/rack-plan.ts";
 import { awaitsNodes } from "../cluster/plans/spread-plan.ts";
 import { AWAITS_RESTORE, type ConflictAdvice, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
@@ -157,7 +157,8 @@ function upkeep(
   { topic }: TopicObserved,
   present: { row: TopicRow; partitions: PartitionHealth; owner: TopicOwner },
 ): TopicRequest[] {
-  const { row, partitions, owner } = present;
+  const { row, partitions } = present;
+  const owner: TopicOwner = { ...present.owner, ...(omitsCopiedKeys(topic.spec, row) && { omitsCopiedKeys: true }) };
   const { topicId } = row;
   const requests: TopicRequest[] = [];
   if (!isSameOwner(row.owner, owner)) {

@@ -1,5 +1,6 @@
 import { describe, expect, jest, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
+import { needsMirroring } from "#contract/mirror.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { TopicSpec } from "../../resources/topic.ts";
 import { brokerWith, idOf, partitionWith, topicWith } from "../testing/fake-controls.ts";
@@ -84,6 +85,45 @@ describe("a new Topic", () => {
     await world.pass(90_000);
     expect(world.kubernetes.writes.slice(before)).toEqual([]);
     expect(world.control.requests.slice(asked)).toEqual([]);
+  });
+});
+
+describe("the Topic of a mirrored topic", () => {
+  const copiedConfig = { "retention.ms": "-1", "cleanup.policy": "compact" };
+  const mirror = { sourceClusterId: "old", sourceTopicId: idOf("b"), state: "copying" } as const;
+  const mirrored = topicWith({ config: copiedConfig, copiedConfig, mirror });
+  const promoted = topicWith({ config: copiedConfig, copiedConfig, closedLogs: [] });
+  const statusOf = (world: World) => world.kubernetes.see("Topic", "orders")!["status"];
+
+  test.each([
+    [mirrored, "copying", "Mirrored"],
+    [promoted, "promoted", "Serving"],
+  ])("keeps the copied settings that it omits (%#)", async (row, state, reason) => {
+    const world = await withTopic({}, row);
+    expect(rowOf(world)?.config).toEqual(copiedConfig);
+    expect(statusOf(world)).toMatchObject({ mirror: state });
+    expect(statusOf(world)).not.toHaveProperty("warning");
+    expect(ready(world)).toMatchObject({ status: "True", reason });
+  });
+
+  test("prevents a rollback until it lists every copied key", async () => {
+    const world = await withTopic({}, promoted);
+    expect(needsMirroring(rowOf(world)!)).toBe(true);
+    edit(world, { unmanagedConfig: ["cleanup.policy"], config: { "retention.ms": "-1" } });
+    await world.pass(5000);
+    expect(needsMirroring(rowOf(world)!)).toBe(false);
+  });
+
+  test("applies a shorter retention with a warning, and adds no partitions", async () => {
+    const world = await withTopic({ partitions: 9, config: { "retention.ms": "5" } }, mirrored);
+    expect(rowOf(world)).toMatchObject({ config: { "retention.ms": "5" }, partitionCount: mirrored.partitionCount });
+    expect(statusOf(world)).toMatchObject({ warning: expect.stringMatching(/retention.ms=5 deletes.*promotion/) });
+  });
+
+  test("says that the topic has failed", async () => {
+    const failure = { reason: "SourceTruncated", message: "Delete the topic." };
+    const world = await withTopic({}, { ...mirrored, mirror: { ...mirror, failure } });
+    expect(ready(world)).toMatchObject({ status: "False", reason: "MirrorFailed" });
   });
 });
 

@@ -112,7 +112,8 @@ spec:
                 config:
                   type: object
                   description: Topic configuration, with Kafka's keys. The operator enforces these keys and resets all others to the
-                    cluster's defaults. Numbers, true and false need no quotes.
+                    cluster's defaults, except for keys that a mirror has copied. Numbers, true and false need no
+                    quotes.
                   maxProperties: 128
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
@@ -404,6 +405,14 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                mirror:
+                  type: string
+                  description: "Present if the topic is or was mirrored: checking, copying, draining, closing, failed or promoted."
+                  maxLength: 64
+                warning:
+                  type: string
+                  description: Present if the spec keeps fewer records than the topic's source, or has more partitions.
+                  maxLength: 1024
                 advice:
                   type: string
                   description: Present if one failed broker would block the topic or take it offline. Names the remedy.
