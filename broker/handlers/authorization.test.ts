@@ -30,6 +30,8 @@ import { describeDamage } from "#protocol/apis/32000-describe-damage.ts";
 import { skipDamaged } from "#protocol/apis/32001-skip-damaged.ts";
 import { skipStoreCheck } from "#protocol/apis/32004-skip-store-check.ts";
 import { alterMirror } from "#protocol/apis/32050-alter-mirror.ts";
+import { appendMirrored } from "#protocol/apis/32051-append-mirrored.ts";
+import { describeMirror } from "#protocol/apis/32052-describe-mirror.ts";
 import { describeBalancing } from "#protocol/apis/32030-describe-balancing.ts";
 import { planReassignments } from "#protocol/apis/32031-plan-reassignments.ts";
 import { listSetAside } from "#protocol/apis/32010-list-set-aside.ts";
@@ -339,4 +341,15 @@ test("while authorization only reports, everything is served, and what would be 
   expect((await describeTopics(null)).length).toBe(2);
   expect(await describeTopics(topics(SECRET))).toEqual([[SECRET, 0, idOf(2)]]);
   expect(broker.lines.map(({ message }) => message)).toContain("authorization would be denied (not enforced)");
+});
+
+test("a mirrored topic is listed only with Describe on it, and copied only with Alter on the cluster", async () => {
+  const mirror = { sourceClusterId: "old", sourceTopicId: idOf(9), state: "copying" } as const;
+  broker.apply({ topics: [...broker.image.topics()].map((row) => ({ ...row, mirror })) });
+  allow("WRITE", "TOPIC", "open");
+  const described = await client.request(describeMirror, 0, { topics: null });
+  expect(described.topics.map(({ name }) => name)).toEqual(["open"]);
+  const appends = [{ name: "open", sourceTopicId: idOf(9), partitions: [{ partition: P0, records: null }] }];
+  const appended = await client.request(appendMirrored, 0, { timeoutMs: 1, sourceClusterId: "old", topics: appends });
+  expect(appended.topics[0]!.partitions[0]!.errorCode).toBe(CLUSTER_DENIED);
 });

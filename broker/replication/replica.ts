@@ -199,7 +199,9 @@ export class Replica implements LogListener {
 
   /** The topic was promoted, but this log lacks the markers that closed it. */
   get mustClose(): boolean {
-    return endsBeforeClosing(this.log, this.#host.cluster.topic(this.topicId)?.closedLogs?.[this.partition]);
+    const closed = this.#host.cluster.topic(this.topicId)?.closedLogs?.[this.partition];
+    // Only an election can discard the markers.
+    return closed !== undefined && closed.leaderEpoch < this.leaderEpoch && endsBeforeClosing(this.log, closed);
   }
 
   get config(): LogConfig {

@@ -14,6 +14,7 @@ import type { Broker } from "../kafka-client.ts";
 import { RetryBudget } from "../retry-budget.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition } from "../topic-partition.ts";
 import { hangingOf, type KnownTransaction, type OpenTransaction } from "./hanging-transactions.ts";
+import { mirrorStatus } from "./mirror-status.ts";
 
 /** A transactional id, with its last transaction. */
 export interface TransactionView extends KnownTransaction {
@@ -215,7 +216,12 @@ export class TransactionAdmin {
     if (before.length === 0) return { hanging: [], known: [], after: [] };
     const known = (await this.list()).filter(isOpen);
     const after = await this.openIn(topics, options);
-    return { hanging: hangingOf({ before, known, after }), known, after };
+    const unknown = hangingOf({ before, known, after });
+    if (unknown.length === 0) return { hanging: [], known, after };
+    // The source's coordinators end the transactions of a mirrored topic.
+    const status = await mirrorStatus(this.#client, [...byTopic(unknown).keys()]);
+    const mirrored = new Set(status?.topics.filter(({ mirror }) => mirror !== null).map(({ name }) => name));
+    return { hanging: unknown.filter(({ topic }) => !mirrored.has(topic)), known, after };
   }
 
   /** Writes the abort marker for a transaction that no coordinator knows. */

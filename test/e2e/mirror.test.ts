@@ -126,6 +126,7 @@ test("two processes at once copy records and transactions with their offsets, fr
   expect(await expectEqual("orders")).toHaveLength(602);
   expect(await expectEqual("orders", "--uncommitted")).toHaveLength(603);
   expect(await expectEqual("trimmed")).toHaveLength(6);
+  expect(await target.json("transactions", "hanging")).toEqual([]);
 
   // The next test resets the source to this state.
   cpSync(source.folder, snapshot, { recursive: true, filter: (file) => !lstatSync(file).isSocket() });

@@ -2,16 +2,18 @@ import { expect, test } from "@jest/globals";
 import type { Offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
+import type { TopicMirror } from "#contract/mirror.ts";
 import { StatePool } from "../../client-state/state-pool.ts";
 import { ProducerStates } from "../../storage/producers/producer-state.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { COPYING } from "../testing/source-log.ts";
 import { IDLE_MS_MIN, PRODUCER_BYTES, ProducerLimit } from "./producer-limit.ts";
 
 const batchOf = (id: number, baseSequence = 0, isTransactional = false): Uint8Array =>
   buildBatch([{ value: "v", timestamp: 0 }], { producer: { id, epoch: 0, baseSequence }, isTransactional });
 
 /** One followed partition in a broker with memory for ten producers. `led`: those of a partition that it leads. */
-function setUp(led = new ProducerStates()) {
+function setUp(led = new ProducerStates(), mirror: TopicMirror | null = null) {
   const clock = new FakeClock();
   const producers = new ProducerStates();
   const snapshots: unknown[] = [];
@@ -22,7 +24,7 @@ function setUp(led = new ProducerStates()) {
     expirationMs: 86_400_000,
     replicas: () => [
       { log: { producers }, leadership: null },
-      { log: { producers: led }, leadership: { verification: { size: 0 }, expireGuards: () => {} } },
+      { log: { producers: led }, mirror, leadership: { verification: { size: 0 }, expireGuards: () => {} } },
     ],
     onExpired: (replica) => snapshots.push(replica),
   });
@@ -71,4 +73,15 @@ test("a leader still recognises every retry when followed partitions take the br
   limit.review();
   for (let id = 100; id < 200; id++) append(batchOf(id));
   expect(led.check(batchOf(0), 0).kind).toBe("duplicate");
+});
+
+test("the leader of a mirrored partition forgets the source's producers, except those with an open transaction", () => {
+  const led = new ProducerStates();
+  const { clock, limit } = setUp(led, COPYING);
+  for (let id = 0; id < 100; id++) {
+    led.update(batchOf(id, 0, id === 0), 0, { lastOffset: id as Offset, nowMs: clock.now() });
+    limit.count(1);
+  }
+  limit.review();
+  expect([led.size < 10, led.hasOpenTransaction, limit.isNear]).toEqual([true, true, false]);
 });

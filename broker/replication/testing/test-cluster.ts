@@ -49,6 +49,8 @@ export class TestCluster {
   remoteTier: RemoteTier<Replica> | null = null;
   /** The field of the topic's row, by broker. */
   readonly tierings = new Map<number, TopicTiering>();
+  /** Further fields of the topic's row. Brokers apply them at the next `configure`. */
+  topicFields: Partial<TopicRow> = {};
   row: PartitionRow;
   readonly #brokers = new Map<number, BrokerRow>();
   readonly #deletions = new Map<string, DeletionRow>();
@@ -250,7 +252,7 @@ export class TestCluster {
       topics: () => (this.#hasTopic ? [topic] : []),
       partitions: (one) => (one === TOPIC && this.#hasTopic ? [this.row] : []),
       broker: (one) => this.#brokers.get(one),
-      topic: (one) => (one === TOPIC && this.#hasTopic ? tiered() : undefined),
+      topic: (one) => (one === TOPIC && this.#hasTopic ? { ...tiered(), ...this.topicFields } : undefined),
       topicByName: (one) => (this.otherTopics.has(one) ? { ...topic, name: one } : undefined),
       partition: (one, index) => (one === TOPIC && index === 0 && this.#hasTopic ? this.row : undefined),
       isDeleted: (one) => this.#deletions.has(one),

@@ -161,10 +161,15 @@ export class PlayedCluster {
     return this.setRows({ leader: leader as BrokerId, leaderEpoch, isr: isr as BrokerId[], ...change });
   }
 
-  async setTopic(change: { config?: Record<string, string>; tiering?: Partial<TopicTiering> }): Promise<void> {
+  async setTopic(change: {
+    config?: Record<string, string>;
+    tiering?: Partial<TopicTiering>;
+    fields?: Partial<TopicRow>;
+  }): Promise<void> {
     const { config, tiering } = this.topic!;
     this.topic = {
       ...this.topic!,
+      ...change.fields,
       config: { ...config, ...change.config },
       tiering: { ...tiering!, ...change.tiering },
     };
