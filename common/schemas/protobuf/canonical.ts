@@ -51,8 +51,11 @@ function normalizedFile(file: LinkedFile): { readonly descriptor: string; readon
   const copy = clone(wkt.FileDescriptorProtoSchema, file.proto);
   const otherOptions: string[] = [];
   for (const element of elementsOf(copy)) {
-    // Text has no place for options of a map's key and value: protoc copies them from the map.
-    if (element.parent?.kind === "message" && element.parent.proto.options?.mapEntry) delete element.proto.options;
+    // Text has no place for options or JSON names of a map's key and value: protoc derives them.
+    if (element.parent?.kind === "message" && element.parent.proto.options?.mapEntry) {
+      delete element.proto.options;
+      if (element.kind === "field") element.proto.jsonName = element.proto.name;
+    }
     const options = normalizeOptions(element);
     if (options !== null) otherOptions.push(JSON.stringify([element.name, options]));
     normalize(element);

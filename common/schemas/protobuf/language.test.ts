@@ -183,3 +183,13 @@ test("a descriptor of edition 2024 with legacy names prints as valid text", () =
   const schema = parse(descriptor({ ...file, messageType: [{ name: "old_style" }] }));
   expect(canonical(protobuf.print(schema, "text")).normalized).toBe(protobuf.canonical(schema).normalized);
 });
+
+test("the JSON name of a map's value, which text cannot express, does not make another schema", () => {
+  const text = proto3("message M { map<string, int32> m = 1; }");
+  const file = fromBinary(
+    wkt.FileDescriptorProtoSchema,
+    Buffer.from(protobuf.print(parse(text), "serialized"), "base64"),
+  );
+  file.messageType[0]!.nestedType[0]!.field[1]!.jsonName = "other";
+  expect(canonical(descriptor(file)).normalized).toBe(canonical(text).normalized);
+});
