@@ -16,6 +16,7 @@ import { waitForStart } from "./local/cluster-start.ts";
 import { controllerStatus } from "./local/controller-client.ts";
 import { controllerLiveness } from "./local/process-liveness.ts";
 import { lossLines } from "./loss-report.ts";
+import { mirrorLines } from "./mirror/mentions.ts";
 import { balancingLines, healingLines, keptCopyLines, stallLines } from "./reassign/moves-report.ts";
 import { throttleLines } from "./reassign/throttle-report.ts";
 import { endWithReader } from "./terminal/exit.ts";
@@ -106,7 +107,7 @@ export function statusReport(
   ];
   // Above the tables of topics and partitions, which can fill several screens.
   lines.push(...healingLines(answer.healing), ...stallLines(answer.stalledMoves));
-  lines.push(...balancingLines(answer.balancing));
+  lines.push(...balancingLines(answer.balancing), ...mirrorLines(answer.topics));
   if (answer.topics.length > 0)
     lines.push("", ...table([["TOPIC", "PARTITIONS", "REPLICAS", "STATE"], ...topicRows(answer)]));
   const troubled = troubledRows(answer);

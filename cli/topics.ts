@@ -9,9 +9,11 @@ import { type KnownOffsets, knownOffsets, unknownOffsetLines } from "../client/a
 import { topicPartitionKey } from "../client/topic-partition.ts";
 import { damageLines } from "./damage/damage-report.ts";
 import { damagedPartitions } from "../client/admin/damage-requests.ts";
+import { mirrorStatus } from "../client/admin/mirror-status.ts";
+import { mirrorLines } from "./mirror/mentions.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { assignments } from "./terminal/key-values.ts";
-import { idCell, type Output, print } from "./terminal/table.ts";
+import { idCell, type Output, print, printLine } from "./terminal/table.ts";
 import { bytesText } from "./terminal/units.ts";
 
 interface TopicOptions extends ClientOptions {
@@ -86,8 +88,11 @@ export async function showTopics(named: string | undefined, options: TopicOption
         { damage: { replicas, noIntactCopy } },
       ]),
     );
+    const mirrored = (await mirrorStatus(client, named === undefined ? null : [named]))?.topics ?? [];
+    const mirrors = new Map(mirrored.map(({ name, mirror }) => [name, mirror && { mirror }]));
     const found = sorted.map(([topic, rows]) => ({
       topic,
+      ...mirrors.get(topic),
       partitions: rows.map((row) => ({
         ...row,
         ...offsetFields(offsets.get(topicPartitionKey({ topic, ...row }))),
@@ -117,7 +122,7 @@ export async function showTopics(named: string | undefined, options: TopicOption
     const waiting = sorted.flatMap(([topic]) => tiers?.awaitingStore(topic).map((one) => `${topic}-${one}`) ?? []);
     if (waiting.length > 0)
       process.stdout.write(`\n${printable(`Waiting for the object store: ${waiting.join(", ")}`)}\n`);
-    for (const line of damageLines(damaged, options)) process.stdout.write(`${printable(line)}\n`);
+    for (const line of [...damageLines(damaged, options), ...mirrorLines(mirrored)]) printLine(line);
   });
 }
 

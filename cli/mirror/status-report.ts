@@ -1,6 +1,6 @@
 import { printable } from "#base/printable.ts";
 import type { PromotionRow } from "#contract/mirror.ts";
-import { failureRemedy, type MirrorProgress, unknownLagCause } from "#contract/mirror-progress.ts";
+import { type MirrorProgress, unknownLagCause } from "#contract/mirror-progress.ts";
 import { mirrorProgressOf } from "../../client/admin/mirror-progress.ts";
 import type { MirroredPartition, MirrorStatus } from "../../client/admin/mirror-status.ts";
 import { table } from "../terminal/table.ts";
@@ -126,11 +126,9 @@ function problemLines(topics: readonly TopicReport[]): string[] {
   return [
     ...unknownLagLines(topics),
     ...(closing.length === 0 ? [] : [`the promotion of ${namesText(closing)} is not complete; ${again}`]),
-    ...topics.flatMap(({ topic, failure }) => {
-      if (failure === null) return [];
-      const hasRemedy = failure.message.includes("--force");
-      return `${topic} failed (${failure.reason}): ${failure.message}${hasRemedy ? "" : `; ${failureRemedy(topic)}`}`;
-    }),
+    ...topics.flatMap(({ topic, failure }) =>
+      failure ? `${topic} failed (${failure.reason}): ${failure.message}` : [],
+    ),
   ];
 }
 

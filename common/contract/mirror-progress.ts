@@ -27,7 +27,3 @@ export function unknownLagCause(progress: MirrorProgress): string | null {
   ];
   return causes.join("; ") || "waiting for a heartbeat from the mirror process";
 }
-
-/** What to do about a failed topic, whatever the cause. */
-export const failureRemedy = (topic: string): string =>
-  `delete the topic to copy it again, or keep its records with \`tidemark mirror promote ${topic} --force\``;

@@ -1,4 +1,5 @@
 /* The cluster as one principal may see it. Times are milliseconds since the epoch; null means "not known". */
+import type { MirrorProgress } from "#contract/mirror-progress.ts";
 
 export interface BrokerState {
   readonly id: number;
@@ -62,6 +63,8 @@ export interface TopicState {
   readonly remoteBytes: number | null;
   /** The Topic resource that manages the topic, and would undo an edit. */
   readonly owner: string | null;
+  /** Null unless the topic is mirrored. */
+  readonly mirror: MirrorProgress | null;
   readonly operations: readonly AllowedOperation[] | null;
 }
 

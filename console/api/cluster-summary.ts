@@ -41,6 +41,13 @@ function outlookOf(topics: readonly TopicState[]): string | null {
   return isAtMinIsr ? "writes continue at min ISR" : "writes continue";
 }
 
+function mirrorTrouble(topics: readonly TopicState[]): string | null {
+  const count = topics.filter(
+    ({ mirror }) => mirror && (mirror.failure !== null || mirror.silentSeconds !== null),
+  ).length;
+  return count === 0 ? null : `${counted(count, "mirrored topic")} ${IS[count === 1 ? 0 : 1]} not being copied`;
+}
+
 export function summaryOf(state: Pick<ClusterState, "failure" | "brokers" | "topics">): ClusterSummary {
   const { failure, brokers, topics } = state;
   if (failure !== null)
@@ -74,10 +81,14 @@ export function summaryOf(state: Pick<ClusterState, "failure" | "brokers" | "top
   ];
   if (trouble.some(Boolean)) {
     const writes = silent === null ? outlookOf(topics) : "writes may fail until the controller reacts";
-    return { tone: loss === null ? "warning" : "bad", sentence: sentenceOf([...trouble, writes]) };
+    return {
+      tone: loss === null ? "warning" : "bad",
+      sentence: sentenceOf([...trouble, writes, mirrorTrouble(topics)]),
+    };
   }
 
   const [count, noun, condition] = total === 0 ? [brokers.length, "broker", "up"] : [total, "partition", "in sync"];
   const well = count === 1 ? `the ${noun} is ${condition}` : `all ${exact(count)} ${noun}s are ${condition}`;
-  return { tone: "good", sentence: sentenceOf([well, clause(withHealth("reassigning"), IS, "being reassigned")]) };
+  const [moving, mirrors] = [clause(withHealth("reassigning"), IS, "being reassigned"), mirrorTrouble(topics)];
+  return { tone: mirrors === null ? "good" : "warning", sentence: sentenceOf([well, moving, mirrors]) };
 }

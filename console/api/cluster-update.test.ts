@@ -18,6 +18,7 @@ const topic = (name: string, count: number): TopicState => ({
   isTiered: false,
   remoteBytes: null,
   owner: null,
+  mirror: null,
   operations: ["READ"],
 });
 const group = (id: string): GroupState => {

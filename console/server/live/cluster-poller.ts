@@ -14,6 +14,7 @@ import { TOPIC_ORDER } from "../../api/cluster-update.ts";
 import { BrokerSelector } from "./broker-selector.ts";
 import { readGroups } from "./group-requests.ts";
 import { keptList } from "./identity.ts";
+import { applyMirrors, readMirrors } from "./mirror-requests.ts";
 import { operationsOf } from "./operations.ts";
 import {
   allPartitions,
@@ -174,6 +175,7 @@ export class ClusterPoller {
       this.#measureLeaders(ask, live),
       ask(this.#selector.current, "", (connection) => readMinIsr(connection, this.#topics, nowMs)),
       this.#findReassignments(ask),
+      this.#measureMirrors(ask, live),
     ]);
     if (this.#kafka !== kafka) return false;
     this.#isRefused = isRefused;
@@ -217,6 +219,17 @@ export class ClusterPoller {
     if (!mayHaveDamage && !this.#hasDamage) return;
     await ask(this.#selector.current, "", (connection) => readDamage(connection, topics));
     this.#hasDamage = allPartitions(topics).some(({ damaged }) => damaged.length > 0);
+  }
+
+  async #measureMirrors(ask: Ask, live: readonly ListedBroker[]): Promise<void> {
+    const rows = await ask(this.#selector.current, "", readMirrors);
+    const leaders = rows?.topics.some(({ mirror }) => mirror !== null) ? live : [];
+    const responses = await Promise.all(leaders.map((to) => ask(to, "", readMirrors)));
+    applyMirrors(
+      this.#topics,
+      rows,
+      responses.flatMap((response) => response ?? []),
+    );
   }
 
   async #findReassignments(ask: Ask): Promise<void> {

@@ -120,6 +120,7 @@ export class TrackedTopic {
   readonly partitions: TrackedPartition[] = [];
   operations: TopicState["operations"] = null;
   owner: string | null = null;
+  mirror: TopicState["mirror"] = null;
   isTiered = false;
   wait: string | null = null;
   minIsr: number | null = null;
@@ -157,6 +158,7 @@ export class TrackedTopic {
       isTiered: this.isTiered,
       remoteBytes: this.isTiered ? sumOfAll(partitions.map(({ remoteBytes }) => remoteBytes)) : null,
       owner,
+      mirror: this.mirror,
       operations,
     });
     return this.#state;

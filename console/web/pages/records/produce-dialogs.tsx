@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useId, useState } from "preact/hooks";
 import type { InputOf } from "../../../api/api.ts";
 import type { RecordPosition, TypedBytes } from "../../../api/records.ts";
-import { cluster } from "../../lib/cluster.ts";
+import { cluster, topicNamed } from "../../lib/cluster.ts";
 import { call } from "../../lib/server.ts";
 import { currentSession } from "../../lib/session.ts";
 import { Button } from "../../ui/button.tsx";
@@ -148,13 +148,16 @@ export function ProduceDialog(props: WriteDialogProps & { topic: string }): VNod
 
 export function ResendDialog(props: WriteDialogProps & { from: InputOf<"records.resend">["from"] }): VNode {
   const { from } = props;
-  const [typed, setTyped] = useState(from.topic);
+  const [typed, setTyped] = useState(topicNamed(from.topic)?.mirror ? "" : from.topic);
   const [partition, setPartition] = useState("");
   const listId = useId();
   const to = { topic: typed.trim(), partition: integerOf(partition.trim()) };
   const isComplete = to.topic !== "" && isPartition(partition);
   const suggested = (cluster.value?.topics ?? [])
-    .filter(({ name, isInternal }) => !isInternal && name.includes(to.topic === from.topic ? "" : to.topic))
+    .filter(
+      ({ name, isInternal, mirror }) =>
+        !isInternal && !mirror && name.includes(to.topic === from.topic ? "" : to.topic),
+    )
     .slice(0, SUGGESTED_TOPICS_MAX);
   return (
     <FormDialog

@@ -57,6 +57,7 @@ function NoRecords({ feed, isLive }: { feed: RecordFeed; isLive: boolean }): VNo
       </Empty>
     );
   }
+  if (topicNamed(query.topic)?.mirror) return <Empty icon={Inbox} title="No records have been copied yet" />;
   return (
     <Empty icon={Inbox} title={isLive ? "Waiting for records" : "No records yet"}>
       <p>Produce one here, or from a terminal:</p>
@@ -88,7 +89,7 @@ export function RecordsTab({ topic }: { topic: string }): VNode {
           <Button icon={Download} onClick={() => setDialog("export")}>
             <span class="records-label">Export</span>
           </Button>
-          {state?.isInternal !== true && (
+          {state?.isInternal !== true && !state?.mirror && (
             <Button
               icon={Plus}
               blocked={whyBlocked({ operation: "WRITE", resource: "topic", name: topic }, state?.operations)}

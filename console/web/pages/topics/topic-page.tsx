@@ -21,6 +21,7 @@ import { Badge, Bytes, Count, HealthBadge, Name } from "../../ui/values.tsx";
 import { RecordsTab } from "../records/records-tab.tsx";
 import { REFRESH_MS } from "../schemas/parts.tsx";
 import { GroupsTab } from "./groups-tab.tsx";
+import { MirrorBadge, MirrorNotice, mirrorFacts } from "./mirror-notice.tsx";
 import { PartitionsTab } from "./partitions-tab.tsx";
 import { SettingsTab } from "./settings-tab.tsx";
 import { DeleteDialog, GrowDialog } from "./topic-dialogs.tsx";
@@ -72,6 +73,7 @@ function TopicFacts({ topic }: { topic: TopicState }): VNode {
         ["Partitions", exact(topic.partitions.length)],
         ["Replicas", replicas],
         ...(topic.owner === null ? [] : [["Topic resource", <Name key="owner" text={topic.owner} />] as const]),
+        ...(topic.mirror === null ? [] : mirrorFacts(topic.mirror)),
         ...schemaFacts,
       ]}
     />
@@ -91,7 +93,7 @@ function WaitNotice({ topic }: { topic: TopicState }): VNode {
 }
 
 function ExistingTopic({ topic, state, tab }: { topic: TopicState; state: ClusterState; tab: string }): VNode {
-  const { name, operations } = topic;
+  const { name, operations, mirror } = topic;
   const [dialog, setDialog] = useState<"grow" | "delete" | null>(null);
   const groups = useMemo(() => state.groups.filter(({ topics }) => topics?.includes(name)), [state.groups, name]);
   // DELETE on the cluster allows deletion too, but brokers do not report it. An administrator may have it.
@@ -126,10 +128,12 @@ function ExistingTopic({ topic, state, tab }: { topic: TopicState; state: Cluste
     link("Groups", "groups", state.isMeasured ? groups.length : undefined),
     link("Settings", "settings"),
   ];
+  const badge = mirror === null ? topic.isInternal && <Badge>Internal</Badge> : <MirrorBadge mirror={mirror} />;
   return (
-    <Page title={name} parent={PARENT} badges={topic.isInternal && <Badge>Internal</Badge>} actions={actions}>
+    <Page title={name} parent={PARENT} badges={badge} actions={actions}>
       <TopicFacts topic={topic} />
       {topic.wait !== null && <WaitNotice topic={topic} />}
+      {mirror !== null && <MirrorNotice topic={name} mirror={mirror} />}
       <FaultToleranceNotice topics={[topic]} brokers={state.brokers.length} />
       <Tabs label="Views of the topic" tabs={tabs} />
       {tab === "records" && <RecordsTab topic={name} />}

@@ -16,6 +16,7 @@ import { Page } from "../../ui/page.tsx";
 import { Empty, Loading } from "../../ui/states.tsx";
 import { Bytes, Count, HealthBadge, Name } from "../../ui/values.tsx";
 import { CreateTopicDialog } from "./create-dialog.tsx";
+import { MirrorBadge } from "./mirror-notice.tsx";
 
 interface Row {
   readonly topic: TopicState;
@@ -67,6 +68,25 @@ const remoteColumn: Column<Row> = {
 /** For a list with a tiered topic. */
 const TIERED_COLUMNS = COLUMNS.flatMap((column) => (column.label === "Size" ? [column, remoteColumn] : [column]));
 
+/** For a list with a mirrored topic. */
+const MIRROR_COLUMNS: readonly Column<Row>[] = [
+  {
+    label: "Mirror",
+    widthRem: 8.5,
+    sortBy: ({ topic: { mirror } }) => (mirror === null ? 0 : mirror.failure === null ? -1 : -2),
+    cell: ({ topic: { mirror } }) => (mirror === null ? "" : <MirrorBadge mirror={mirror} />),
+  },
+  {
+    ...numeric("Mirror lag", ({ topic }) => topic.mirror?.lagRecords ?? null, count),
+    cell: ({ topic: { mirror } }) => (mirror === null ? "" : count(mirror.lagRecords)),
+  },
+];
+
+function columnsOf({ isTiered, isMirrored }: { isTiered: boolean; isMirrored: boolean }): readonly Column<Row>[] {
+  const columns = isTiered ? TIERED_COLUMNS : COLUMNS;
+  return isMirrored ? columns.toSpliced(2, 0, ...MIRROR_COLUMNS) : columns;
+}
+
 function rowsOf({ topics, groups, isMeasured }: ClusterState): Row[] {
   const counts = new Map<string, number>();
   for (const name of groups.flatMap((group) => group.topics ?? [])) counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -114,6 +134,9 @@ function TopicList({ state }: { state: ClusterState }): VNode {
       internal: found.filter((row) => row.topic.isInternal).length,
     };
   }, [all, query, showsInternal]);
+  const isTiered = all.some(({ topic }) => topic.isTiered);
+  const isMirrored = all.some(({ topic }) => topic.mirror !== null);
+  const columns = useMemo(() => columnsOf({ isTiered, isMirrored }), [isTiered, isMirrored]);
   const partitions = rows.reduce((sum, { topic }) => sum + topic.partitions.length, 0);
   return (
     <>
@@ -135,7 +158,7 @@ function TopicList({ state }: { state: ClusterState }): VNode {
       ) : (
         <DataTable
           label="Topics"
-          columns={all.some(({ topic }) => topic.isTiered) ? TIERED_COLUMNS : COLUMNS}
+          columns={columns}
           rows={rows}
           keyOf={({ topic }) => topic.name}
           initialSort={{ label: "Topic", isDescending: false }}
