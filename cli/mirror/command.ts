@@ -57,8 +57,22 @@ const statusCommand = (): Command =>
     .option("--watch", "repeat every two seconds until ctrl-C; with --json, print one line each time")
     .action(async (options) => (await import("./status.ts")).showStatus(options));
 
+const promoteCommand = (): Command =>
+  adminCommand("promote", "make mirrored topics writable, once they are copied completely")
+    .description(
+      "Stop the source's producers first. Waits until the source is quiet and the mirror has copied everything, and " +
+        "then makes the topics writable. A promotion cannot be undone. The command can be interrupted and repeated.",
+    )
+    .argument("[topics...]", "names of mirrored topics")
+    .option("--all", "promote every mirrored topic")
+    .option("--force", "promote at once, without the source or the mirror process; uncopied records are lost")
+    .option("--to-registry <url>", "with --force, end IMPORT mode at this registry URL (default: found automatically)")
+    .option("-y, --yes", "do not ask for confirmation")
+    .action(async (topics, options) => (await import("./promote.ts")).promote(topics, options));
+
 export const mirrorCommand = (): Command =>
   new Command("mirror")
     .summary("copy topics from another cluster, and promote them")
     .addCommand(runCommand())
-    .addCommand(statusCommand());
+    .addCommand(statusCommand())
+    .addCommand(promoteCommand());

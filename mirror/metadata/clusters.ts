@@ -33,20 +33,45 @@ export async function targetStatus(target: AdminClient, names: readonly string[]
 export const isOwnTopic = ({ sourceClusterId, settings }: MirrorContext, { name, mirror }: MirroredTopic): boolean =>
   mirror?.sourceClusterId === sourceClusterId && matchesAny(settings.topics, name);
 
+/** This process's topics whose records are being copied. */
+export const copiedTopics = async (context: MirrorContext): Promise<MirroredTopic[]> =>
+  (await targetStatus(context.target)).topics.filter(
+    (topic) =>
+      isOwnTopic(context, topic) && !topic.mirror!.failure && ["copying", "draining"].includes(topic.mirror!.state),
+  );
+
+/** Starts `work` when all earlier work has ended. */
+export type Exclusive = <T>(work: () => Promise<T>) => Promise<T>;
+
+export function oneAtATime(): Exclusive {
+  let last: Promise<unknown> = Promise.resolve();
+  return (work) => {
+    const result = last.then(work);
+    last = result.catch(() => {});
+    return result;
+  };
+}
+
 export const chunksOf = <T>(items: readonly T[], size: number): T[][] => [
   ...Map.groupBy(items, (_, index) => Math.floor(index / size)).values(),
 ];
 
 const REMEMBERED_MAX = 50_000;
+/** Below the limit of `LimitedLogger`, which would suppress the other lines for good. */
+const LINE_PAUSE_MS = 11_000;
+const LINES_MAX = 10;
 
-/** Logs each distinct warning once, because every round finds a lasting problem again. */
-export function warningOnce(logger: Logger): Logger["warn"] {
+/** Logs each distinct warning once, because every round finds a lasting problem again. Many take several rounds. */
+export function warningOnce({ logger, clock }: MirrorContext): Logger["warn"] {
   const logged = new Set<string>();
+  let recentCount = 0;
   return (message, fields) => {
     const key = JSON.stringify([message, fields]);
-    if (logged.has(key)) return;
+    if (logged.has(key) || recentCount >= LINES_MAX) return;
     if (logged.size >= REMEMBERED_MAX) logged.clear();
     logged.add(key);
+    recentCount++;
+    clock.after(LINE_PAUSE_MS, () => recentCount--);
     logger.warn(message, fields);
   };
 }

@@ -20,11 +20,11 @@ export class TopicCopier {
    * By name, the conflicts with local topics. The controller blocks a topic's producers while it checks that the topic
    * is empty, so the request is repeated only after one of the two topics has changed.
    */
-  readonly #conflicts = new Map<string, string>();
+  readonly #conflicts = new Map<string, { pair: string; reason: string }>();
 
   constructor(context: MirrorContext) {
     this.#context = context;
-    this.#warn = warningOnce(context.logger);
+    this.#warn = warningOnce(context);
   }
 
   /** Copies the named topics, or with null all selected topics. */
@@ -71,17 +71,24 @@ export class TopicCopier {
     const localIds = new Map(local.topics.map(({ name, topicId }) => [name, topicId]));
     const pairOf = ({ name, sourceTopicId, partitionCount }: SourceTopic): string =>
       `${sourceTopicId} ${partitionCount} ${localIds.get(name)}`;
-    const topics = changed.filter((topic) => this.#conflicts.get(topic.name) !== pairOf(topic));
+    const topics = changed.filter((source) => {
+      const conflict = this.#conflicts.get(source.name);
+      if (conflict?.pair !== pairOf(source)) return true;
+      this.#warn(NOT_MIRRORED, { topic: source.name, reason: conflict.reason });
+      return false;
+    });
     if (topics.length === 0) return;
     for (const [index, { errorCode, errorMessage }] of (await mirrorTopics(target, topics)).entries()) {
       const source = topics[index]!;
       const { name: topic, partitionCount: partitions } = source;
-      if (errorCode === kafkaErrors.TOPIC_ALREADY_EXISTS) this.#conflicts.set(topic, pairOf(source));
-      if (errorCode === 0) logger.info(isNew(topic) ? "topic mirrored" : "topic updated", { topic, partitions });
-      else {
-        const reason = new KafkaError(errorCode, errorMessage).description;
-        this.#warn(isNew(topic) ? NOT_MIRRORED : "topic is not updated", { topic, reason });
+      if (errorCode === 0) {
+        logger.info(isNew(topic) ? "topic mirrored" : "topic updated", { topic, partitions });
+        continue;
       }
+      const reason = new KafkaError(errorCode, errorMessage).description;
+      const isConflict = errorCode === kafkaErrors.TOPIC_ALREADY_EXISTS;
+      if (isConflict) this.#conflicts.set(topic, { pair: pairOf(source), reason });
+      this.#warn(isConflict || isNew(topic) ? NOT_MIRRORED : "topic is not updated", { topic, reason });
     }
   }
 }

@@ -1,0 +1,62 @@
+import { expect, test } from "@jest/globals";
+import type { AclRow } from "#contract/acls.ts";
+import { type AclFacts, type AclPlan, planAcls } from "./acl-plan.ts";
+
+/** A name that ends with `-` is a prefix. */
+const acl = (resourceName: string, more: Partial<AclRow> = {}): AclRow => ({
+  resourceType: "TOPIC",
+  resourceName,
+  patternType: resourceName.endsWith("-") ? "PREFIXED" : "LITERAL",
+  principal: "User:shop",
+  host: "*",
+  operation: "READ",
+  permission: "ALLOW",
+  ...more,
+});
+const ofGroup = (name: string): AclRow => acl(name, { resourceType: "GROUP" });
+
+const plan = (facts: Partial<AclFacts>): AclPlan =>
+  planAcls({
+    source: [],
+    copied: [],
+    topics: { mirrored: ["shop-orders", "eu-orders"], promoted: ["moved"], local: ["eu-secrets"] },
+    groups: { patterns: ["shop-*"], source: ["shop-a-1"], local: ["shop-b-1"] },
+    ...facts,
+  });
+
+test("the ACLs of mirrored topics, selected groups and their principals' transactional ids are copied once", () => {
+  const ids = acl("tx-", { resourceType: "TRANSACTIONAL_ID", operation: "WRITE" });
+  const wanted = [acl("shop-"), acl("eu-orders"), ofGroup("shop-a-"), ids];
+  const source = [...wanted, acl("other"), ofGroup("other"), { ...ids, principal: "User:other" }];
+  expect(plan({ source })).toEqual({ acls: wanted, removedAcls: [], skipped: [], kept: [] });
+  expect(plan({ source, copied: wanted })).toMatchObject({ acls: [], removedAcls: [] });
+});
+
+test("cluster-wide ACLs, and those that match local topics or groups, are reported and not copied", () => {
+  const source = [acl("*"), acl("kafka-cluster", { resourceType: "CLUSTER" }), acl("eu-"), ofGroup("shop-b-")];
+  const { acls, skipped } = plan({ source });
+  expect([acls, skipped.map((one) => one.acl)]).toEqual([[], source]);
+});
+
+test("a Deny that cannot be copied is narrowed to what the copied ACLs allow", () => {
+  const everyone = acl("eu-orders", { principal: "User:*" });
+  const source = [everyone, acl("*", { permission: "DENY" })];
+  const copied = [everyone, acl("eu-orders", { permission: "DENY" })];
+  expect(plan({ source }).acls).toEqual(copied);
+  expect(plan({ source, copied }).removedAcls).toEqual([]);
+  expect(plan({ source: [everyone], copied }).removedAcls).toEqual([copied[1]]);
+});
+
+test("a revoked ACL is removed, but producers that were fenced in the source keep Write", () => {
+  const [read, write, all] = [
+    acl("shop-"),
+    acl("shop-", { operation: "WRITE" }),
+    acl("eu-orders", { operation: "ALL" }),
+  ];
+  const { acls, removedAcls } = plan({ copied: [read, write, all] });
+  expect([acls, removedAcls]).toEqual([[{ ...all, operation: "WRITE" }], [read, all]]);
+});
+
+test("the ACLs of a promoted topic and of its consumers outlast those in the source", () => {
+  expect(plan({ copied: [acl("moved"), ofGroup("shop-a-1")] }).removedAcls).toEqual([]);
+});

@@ -1,0 +1,145 @@
+import type { TopicId } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { matchesAny } from "#contract/name-patterns.ts";
+import { advanceMirrors } from "../client/admin/mirror-requests.ts";
+import type { MirroredTopic } from "../client/admin/mirror-status.ts";
+import { throwIfPermanent } from "../client/errors.ts";
+import { LATEST, offsetResultsOnLeader } from "../client/topic-metadata.ts";
+import { closeAndPromote } from "./closing.ts";
+import type { MirrorContext, MirrorTask } from "./context.ts";
+import { isDrained, observed, type Quiet, type SourceEnds } from "./drain-state.ts";
+import { type Exclusive, isOwnTopic, targetStatus, warningOnce } from "./metadata/clusters.ts";
+
+const IDLE_PERIOD_MS = 1000;
+const BUSY_PERIOD_MS = 250;
+/** `promote --force` gets this long to finish its own promotion, and to report the transactions that it aborts. */
+const TAKEOVER_MS = 10_000;
+
+interface Copiers {
+  readonly exclusive: Exclusive;
+  /** Copies everything except records once more. Returns the names of the topics that must wait. */
+  copyLast(topics: readonly MirroredTopic[]): Promise<ReadonlySet<string>>;
+}
+
+const idsOf = (topics: readonly MirroredTopic[]): TopicId[] => topics.map(({ topicId }) => topicId);
+
+/** Promotes the draining topics. The state of a promotion is in the topic's row, so a new process continues it. */
+export class Promoter implements MirrorTask {
+  readonly name = "promoting topics";
+  periodMs = IDLE_PERIOD_MS;
+  readonly #context: MirrorContext;
+  readonly #copiers: Copiers;
+  readonly #warn: Logger["warn"];
+  #quiet = new Map<TopicId, Quiet>();
+  /** The topics that this process has found drained, and has then set to `closing`. */
+  #verified = new Set<TopicId>();
+  #closingSinceMs = new Map<TopicId, number>();
+
+  constructor(context: MirrorContext, copiers: Copiers) {
+    this.#context = context;
+    this.#copiers = copiers;
+    this.#warn = warningOnce(context);
+  }
+
+  async step(): Promise<void> {
+    const { target, settings, logger } = this.#context;
+    this.periodMs = IDLE_PERIOD_MS;
+    const topics = await this.#ownTopics();
+    this.#verified = new Set(idsOf(topics).filter((id) => this.#verified.has(id)));
+    const inState = (state: string): MirroredTopic[] => topics.filter(({ mirror }) => mirror?.state === state);
+    // Closing comes first, because it does not need the source.
+    await this.#close(inState("closing"));
+    const declared = inState("copying").filter(
+      ({ name, mirror }) => !mirror?.failure && matchesAny(settings.promote, name),
+    );
+    if (declared.length > 0) await advanceMirrors(target, idsOf(declared), "draining");
+    for (const { name } of declared) logger.info("promotion waits until the source's topic is quiet", { topic: name });
+    const drained = await this.#drained([...inState("draining"), ...declared]);
+    const hasClosed = drained.length > 0 && (await this.#copiers.exclusive(() => this.#startClosing(drained)));
+    // A promotion that waits for its schemas does not copy them four times a second.
+    const isBusy = drained.length > 0 ? hasClosed : this.#quiet.size + this.#verified.size > 0;
+    if (isBusy) this.periodMs = BUSY_PERIOD_MS;
+  }
+
+  async #ownTopics(): Promise<MirroredTopic[]> {
+    return (await targetStatus(this.#context.target)).topics.filter((topic) => isOwnTopic(this.#context, topic));
+  }
+
+  /** Reads the source's end offsets, and returns those of `topics` that can be closed. */
+  async #drained(topics: readonly MirroredTopic[]): Promise<MirroredTopic[]> {
+    const { clock } = this.#context;
+    const healthy = topics.filter(({ mirror }) => !mirror?.failure);
+    // The offsets were equal at some time after `startMs`, and were first seen before `sinceMs`.
+    const startMs = clock.monotonic();
+    const ends = healthy.length === 0 ? [] : await sourceEnds(this.#context, healthy);
+    const quiets = healthy.map(({ topicId }, at) => observed(this.#quiet.get(topicId), ends[at]!, clock.monotonic()));
+    this.#quiet = new Map(healthy.map(({ topicId }, at) => [topicId, quiets[at]!]));
+    return healthy.filter((topic, at) => isDrained(topic, quiets[at]!, startMs));
+  }
+
+  async #startClosing(drained: readonly MirroredTopic[]): Promise<boolean> {
+    const before = this.#quiet;
+    const incomplete = await this.#copiers.copyLast(drained);
+    for (const topic of incomplete) this.#warn("promotion waits for schemas that are not copied", { topic });
+    // A producer may have written to the source during the last copy.
+    const draining = (await this.#ownTopics()).filter(({ mirror }) => mirror?.state === "draining");
+    const copied = new Set(idsOf(drained.filter(({ name }) => !incomplete.has(name))));
+    const ready = idsOf(await this.#drained(draining)).filter(
+      (id) => copied.has(id) && before.get(id) === this.#quiet.get(id),
+    );
+    if (ready.length === 0) return false;
+    await advanceMirrors(this.#context.target, ready, "closing");
+    for (const id of ready) this.#verified.add(id);
+    return true;
+  }
+
+  async #close(closing: readonly MirroredTopic[]): Promise<void> {
+    const { target, clock, logger } = this.#context;
+    const nowMs = clock.monotonic();
+    this.#closingSinceMs = new Map(idsOf(closing).map((id) => [id, this.#closingSinceMs.get(id) ?? nowMs]));
+    // The row does not say who has set the state. Without proof that nothing is missing, a promotion counts as forced.
+    const verified = closing.filter(({ topicId }) => this.#verified.has(topicId));
+    const abandoned = closing.filter(
+      ({ topicId }) => !this.#verified.has(topicId) && nowMs - this.#closingSinceMs.get(topicId)! >= TAKEOVER_MS,
+    );
+    const results = [
+      ...(await closeAndPromote(target, verified, { isForced: false })),
+      ...(await closeAndPromote(target, abandoned, { isForced: true })),
+    ];
+    for (const { topic, problem } of results) {
+      if (problem !== null) this.#warn("promotion is delayed; retrying", { topic: topic.name, reason: problem });
+      else logger.info("topic promoted", { topic: topic.name, isForced: !this.#verified.delete(topic.topicId) });
+    }
+  }
+}
+
+/** The high watermarks of each topic, with one request for each leader. A re-created or deleted topic has none. */
+function sourceEnds(
+  { source, sourceClusterId }: MirrorContext,
+  topics: readonly MirroredTopic[],
+): Promise<SourceEnds[]> {
+  return source.call(async (kafka) => {
+    const metadata = await kafka.metadata(topics.map(({ name }) => name));
+    const ids = new Map(topics.map(({ name, mirror }) => [name, mirror?.sourceTopicId]));
+    const isSameCluster = (metadata.clusterId ?? "") === sourceClusterId;
+    const found = metadata.topics.filter(({ name, topicId }) => isSameCluster && ids.get(name ?? "") === topicId);
+    const ends = new Map(found.map(({ name, partitions }) => [name, partitions.map((): number | null => null)]));
+    const places = found.flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex: partition, leaderId }) => ({ topic: name!, partition, leaderId })),
+    );
+    const byLeader = Map.groupBy(places, ({ leaderId }) => leaderId);
+    const responses = metadata.brokers.flatMap((leader) => {
+      const partitions = byLeader.get(leader.nodeId);
+      if (partitions === undefined) return [];
+      const query = { partitions, timestamp: LATEST, isCommittedOnly: false };
+      return offsetResultsOnLeader(kafka, leader, query).catch((error: unknown) => {
+        throwIfPermanent(error);
+        return [];
+      });
+    });
+    for (const { topic, partition, offset, errorCode } of (await Promise.all(responses)).flat()) {
+      if (errorCode === 0) ends.get(topic)![partition] = Number(offset);
+    }
+    return topics.map(({ name }) => ends.get(name) ?? []);
+  });
+}
