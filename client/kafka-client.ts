@@ -18,6 +18,7 @@ interface KafkaClientOptions {
   /** How often `withRetries` repeats an attempt. By default it does not. */
   readonly retries?: number;
   readonly retryDelayMs?: number;
+  readonly slabs?: ConnectionOptions["slabs"];
 }
 
 export interface Broker extends Address {
@@ -63,6 +64,7 @@ export class KafkaClient {
       security,
       connectTimeoutMs: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
       requestTimeoutMs: options.requestTimeoutMs,
+      slabs: options.slabs,
     };
   }
 

@@ -1,5 +1,6 @@
 import { sleep } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
+import { SlabPool } from "#base/slab-pool.ts";
 import type { AdminClient } from "../client/admin/admin-client.ts";
 import type { KafkaClient } from "../client/kafka-client.ts";
 import type { MirrorContext, MirrorTask } from "./context.ts";
@@ -9,6 +10,8 @@ import { RecordCopier } from "./records/record-copier.ts";
 import { checkPatterns, checkTarget } from "./start-checks.ts";
 
 const WATCH_PERIOD_MS = 1000;
+/** With pages of this size, a slab holds the largest fetch response. */
+const SLABS = { limitBytes: 64 * 1024 * 1024, pageBytes: 16 * 1024 };
 const RECORD_CLIENT = { clientId: "tidemark-mirror", requestTimeoutMs: 30_000, retries: 0 };
 
 async function repeat(task: MirrorTask, { clock, logger, signal }: MirrorContext): Promise<void> {
@@ -23,8 +26,8 @@ async function repeat(task: MirrorTask, { clock, logger, signal }: MirrorContext
 }
 
 /** The clients of one cluster: the administrator's, and one with separate connections for records. */
-const clientsOf = (admin: AdminClient): Promise<[KafkaClient, KafkaClient]> =>
-  admin.call(async (kafka) => [kafka, kafka.withOptions(RECORD_CLIENT)]);
+const clientsOf = (admin: AdminClient, slabs?: SlabPool): Promise<[KafkaClient, KafkaClient]> =>
+  admin.call(async (kafka) => [kafka, kafka.withOptions({ ...RECORD_CLIENT, slabs })]);
 
 /** A client never repeats credentials that were rejected. A restart reads them again. */
 function throwIfRejected(side: "source" | "target", clients: readonly KafkaClient[]): void {
@@ -42,7 +45,7 @@ export async function runMirror(context: MirrorContext): Promise<void> {
   await checkTarget(context);
   logger.info("mirror started", { sourceClusterId, ...settings });
   if (isFirstShard) await checkPatterns(context);
-  const [source, target] = [await clientsOf(context.source), await clientsOf(context.target)];
+  const [source, target] = [await clientsOf(context.source, new SlabPool(SLABS)), await clientsOf(context.target)];
   const copier = new RecordCopier(context, { source: source[1], target: target[1] });
   const watch = async (): Promise<void> => {
     for (; !signal.aborted; await sleep(clock, WATCH_PERIOD_MS)) {

@@ -1,7 +1,9 @@
-import { connect, type Socket } from "node:net";
+import { connect, type OnReadOpts, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { TidemarkError } from "#base/errors.ts";
-import { FrameCutter } from "#protocol/frames.ts";
+import type { SlabPool } from "#base/slab-pool.ts";
+import { SlabReceiver } from "#base/slab-receiver.ts";
+import { FrameCutter, ownBytes } from "#protocol/frames.ts";
 import type { Api } from "#protocol/api.ts";
 import { apiVersions } from "#protocol/apis/18-api-versions.ts";
 import { correlationIdOf, decodeResponse } from "#protocol/frame.ts";
@@ -20,6 +22,11 @@ export interface ConnectionOptions {
   readonly connectTimeoutMs: number;
   /** A request without a response by then closes the connection, because responses arrive in order. */
   readonly requestTimeoutMs: number;
+  /**
+   * Large responses are read into these slabs, without a copy. Their byte strings are valid only in the turn of the
+   * event loop in which `send` resolves, unless the caller takes a lease (docs/adr/0069).
+   */
+  readonly slabs?: SlabPool | undefined;
 }
 
 /** The metadata of a million partitions is about a fifth of this. */
@@ -27,6 +34,7 @@ const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 const RESPONSE_ELEMENTS_MAX = 16_000_000;
 /** Allocates each response at once. A buffer that grows would copy a large response twice. */
 const WHOLE_FRAMES = { reserveFrame: () => true };
+const READ_BYTES = 64 * 1024;
 /** The share of a SASL session's lifetime after which the client re-authenticates (KIP-368). */
 const SESSION_SHARE = 0.8;
 /** A broker that rejects the client's certificate without a TLS alert gives no other sign. */
@@ -45,7 +53,8 @@ export class Connection {
   readonly #name: string;
   readonly #options: ConnectionOptions;
   readonly #socket: Socket;
-  readonly #frames = new FrameCutter(RESPONSE_BYTES_MAX, WHOLE_FRAMES);
+  readonly #slabs: SlabReceiver | null;
+  readonly #frames: FrameCutter;
   readonly #inFlight: InFlight[] = [];
   #versions: ReadonlyMap<number, VersionRange> = new Map();
   #correlationId = 0;
@@ -58,12 +67,29 @@ export class Connection {
     const { tls } = options.security;
     this.#name = `${host}:${port}`;
     this.#options = options;
-    this.#socket =
-      tls === undefined ? connect({ host, port }) : connectTls({ ...tls, host, port, servername: serverNameOf(host) });
+    this.#slabs = options.slabs === undefined ? null : new SlabReceiver(options.slabs);
+    this.#frames = new FrameCutter(RESPONSE_BYTES_MAX, WHOLE_FRAMES, this.#slabs);
+    const to = { host, port, ...(this.#slabs === null ? {} : { onread: this.#directReads() }) };
+    this.#socket = tls === undefined ? connect(to) : connectTls({ ...tls, ...to, servername: serverNameOf(host) });
     this.#socket.setNoDelay(true);
     this.#socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     this.#socket.on("error", (error) => this.#fail(error));
     this.#socket.on("close", () => this.#fail(new Error(CLOSED)));
+  }
+
+  /** Node asks for the next read's buffer after each callback, and emits no `data` events. */
+  #directReads(): OnReadOpts {
+    const own = Buffer.allocUnsafeSlow(READ_BYTES);
+    return {
+      buffer: () => {
+        const next = this.#frames.nextRead();
+        return next === null || typeof next === "number" ? own : next;
+      },
+      callback: (countBytes, buffer) => {
+        this.#receive(buffer.subarray(0, countBytes));
+        return true;
+      },
+    };
   }
 
   /** Connects, negotiates versions and authenticates. */
@@ -172,9 +198,12 @@ export class Connection {
     return correlationId;
   }
 
-  #receive(chunk: Buffer): void {
+  #receive(chunk: Uint8Array): void {
     this.#frames.push(chunk);
     for (let frame = this.#frames.next(); frame !== null; frame = this.#frames.next()) {
+      const lease = this.#slabs?.end();
+      if (lease) setImmediate(() => lease.release());
+      else if (this.#slabs !== null && this.#frames.isView) frame = ownBytes(frame);
       if (frame.length < 4 || this.#inFlight[0]?.correlationId !== correlationIdOf(frame)) {
         return this.#fail(new Error("the broker sent a response that matches no request"));
       }
@@ -203,6 +232,7 @@ export class Connection {
   #fail(error: Error): void {
     this.#failure ??= error;
     this.#socket.destroy();
+    this.#slabs?.end()?.release();
     for (const { response } of this.#inFlight.splice(0)) response.reject(this.#failure);
   }
 }

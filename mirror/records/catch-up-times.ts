@@ -1,8 +1,10 @@
 import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
+import { offsetDelete } from "#protocol/apis/47-offset-delete.ts";
 import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { throwIfError } from "../../client/errors.ts";
 import type { Connection } from "../../client/network/connection.ts";
+import type { CopiedTopic } from "./copied-topic.ts";
 import type { CopyContext } from "./copy-context.ts";
 import type { PartitionCopy } from "./partition-copy.ts";
 
@@ -62,4 +64,14 @@ export async function storeCatchUpTimes(
   // A topic that was just deleted must not keep the others from being stored.
   const results = response.topics.flatMap(({ partitions }) => partitions);
   throwIfError(results.filter(({ errorCode }) => errorCode !== kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION));
+}
+
+/** The offsets of a promoted topic would show a growing lag. If this fails, they expire. */
+export async function deleteCatchUpTimes(context: CopyContext, promoted: readonly CopiedTopic[]): Promise<void> {
+  if (promoted.length === 0) return;
+  const topics = promoted.map(({ name, partitionCount }) => ({
+    name,
+    partitions: Array.from({ length: partitionCount }, (_, partitionIndex) => ({ partitionIndex })),
+  }));
+  await (await coordinator(context)).send(offsetDelete, { groupId: mirrorGroupOf(context.sourceClusterId), topics });
 }

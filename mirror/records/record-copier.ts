@@ -10,8 +10,9 @@ import { KafkaError, throwIfError } from "../../client/errors.ts";
 import type { KafkaClient } from "../../client/kafka-client.ts";
 import type { MirrorContext, MirrorTask } from "../context.ts";
 import { problemOf } from "../problems.ts";
-import { storeCatchUpTimes, storePeriodMsOf } from "./catch-up-times.ts";
+import { deleteCatchUpTimes, storeCatchUpTimes, storePeriodMsOf } from "./catch-up-times.ts";
 import { Cluster } from "./cluster.ts";
+import type { CopiedTopic } from "./copied-topic.ts";
 import { followRows, isCopied, stopTopic, type TopicCopy } from "./copied-topics.ts";
 import { ofPartition } from "./failures.ts";
 import type { PartitionCopy, Suspicion } from "./partition-copy.ts";
@@ -40,6 +41,8 @@ export class RecordCopier {
   /** Failures that the target has not stored yet. */
   readonly #failed = new Map<TopicId, MirrorFailure>();
   readonly #storedAtMs = new WeakMap<PartitionCopy, number>();
+  /** Compacted topics that are being promoted, and whose catch-up times are still stored. */
+  readonly #closed: CopiedTopic[] = [];
   /** The keys of `#start` that have a request in flight. */
   readonly #busy = new Set<string>();
 
@@ -92,6 +95,10 @@ export class RecordCopier {
     const { settings } = this.#mirror;
     const { topics } = mergedStatus(await target.kafka.sendToAny(describeMirror, { topics: null }), []);
     const rows = topics.filter((row) => row.mirror?.sourceClusterId === sourceClusterId && isCopied(row, settings));
+    for (const { topicId, mirror } of topics) {
+      const topic = mirror === null || mirror.state === "closing" ? this.#topics.get(topicId)?.topic : undefined;
+      if (topic !== undefined && topic.deleteRetentionMs !== null) this.#closed.push(topic);
+    }
     if (followRows(this.#topics, rows, settings)) source.isStale = target.isStale = true;
   }
 
@@ -224,6 +231,7 @@ export class RecordCopier {
   }
 
   async #storeCatchUpTimes(): Promise<void> {
+    await deleteCatchUpTimes(this.#context, this.#closed.splice(0));
     const nowMs = this.#context.clock.monotonic();
     const times = new Map<PartitionCopy, number>();
     for (const { topic, partitions } of this.#topics.values()) {

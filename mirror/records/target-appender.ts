@@ -1,4 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import { leaseOf } from "#base/slab-pool.ts";
 import { appendMirrored } from "#protocol/apis/32051-append-mirrored.ts";
 import type { Infer } from "#protocol/schema.ts";
 import { KafkaError } from "../../client/errors.ts";
@@ -36,6 +37,9 @@ export class TargetAppender {
     this.#bytes += heldBytes;
     this.isFull ||= this.#requestCount >= REQUESTS_MAX || this.#bytes >= BYTES_MAX;
     const topics = [...Map.groupBy(appends, ({ copy }) => copy.topic.name).values()];
+    // All records are views of one fetch response.
+    const records = appends.find((append) => append.records.length > 0)?.records;
+    const lease = records && leaseOf(records);
     try {
       const response = await this.#request(topics);
       for (const [topicAt, ofTopic] of topics.entries()) {
@@ -46,6 +50,7 @@ export class TargetAppender {
         if (appendRound === copy.appendRound) this.#context.retry(copy, "target", error);
       }
     }
+    lease?.release();
     this.#requestCount--;
     this.#bytes -= heldBytes;
     if (!this.isFull || this.#requestCount > REQUESTS_MAX / 2 || this.#bytes > BYTES_MAX / 2) return;
