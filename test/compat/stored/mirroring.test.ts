@@ -1,0 +1,50 @@
+import { readFileSync } from "node:fs";
+import path from "node:path";
+import { expect, test } from "@jest/globals";
+import { nodeClock } from "#adapters/node-clock.ts";
+import { silent } from "#base/logging.ts";
+import { replaceFile } from "#ports/disk.ts";
+import { decodeMetadata } from "../../../broker/backup/format/metadata-codec.ts";
+import { MemoryDisk } from "../../../broker/storage/testing/memory-disk.ts";
+import { storedOf } from "../../../controller/machine/state.ts";
+import { FileStore } from "../../../controller/store/file-store.ts";
+import { readStoreFiles } from "../../../controller/store/store-files.ts";
+import { FakeApi } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
+import { stateIn } from "../../../operator/adapters/kubernetes/testing/store-writer.ts";
+import { filesAfter, MIRRORED_ROW, MIRRORING, PROMOTED_ROW, PROMOTING, PROMOTION, shardsAfter } from "./mirroring.ts";
+import type { StoredShards } from "./shards.ts";
+
+const stored = JSON.parse(readFileSync(path.join(import.meta.dirname, "mirroring.json"), "utf8")) as {
+  readonly journal: string;
+  readonly shards: StoredShards["shards"];
+  readonly backupMetadata: string;
+};
+
+test("a journal, MetadataShards and a backup keep a mirrored topic and a promotion", async () => {
+  const disk = new MemoryDisk();
+  await replaceFile(disk, "journal", Buffer.from(stored.journal, "base64"));
+  const { state } = await new FileStore({ disk, clock: nodeClock, logger: silent }).load();
+  const api = new FakeApi();
+  for (const object of stored.shards) api.put(object);
+  const backup = decodeMetadata(Buffer.from(stored.backupMetadata, "base64"));
+  for (const opened of [state, storedOf(await stateIn(api)), backup]) {
+    const topics = [MIRRORED_ROW, { closedLogs: PROMOTED_ROW.closedLogs }];
+    expect(opened).toMatchObject({ topics, promotions: [PROMOTION] });
+  }
+});
+
+test("no file has format 9 after the last promotion", async () => {
+  expect((await readStoreFiles(await filesAfter([MIRRORING]))).format).toBe(9);
+  const { format, state } = await readStoreFiles(await filesAfter([MIRRORING, PROMOTING]));
+  expect([format, state.promotions.size]).toEqual([1, 1]);
+});
+
+test.each([false, true])("no MetadataShard has format 9 after the last promotion (journal: %s)", async (hasJournal) => {
+  const formatsIn = (api: FakeApi): number[] =>
+    api.list().map(({ spec }) => (JSON.parse(spec.data) as { format: number }).format);
+  expect(formatsIn(await shardsAfter([MIRRORING, MIRRORING.slice(-1)], { hasJournal }))).toContain(9);
+  const api = await shardsAfter([MIRRORING, PROMOTING], { hasJournal });
+  expect(formatsIn(api).includes(6)).toBe(hasJournal);
+  expect(formatsIn(api)).not.toContain(9);
+  expect((await stateIn(api)).promotions.size).toBe(1);
+});
