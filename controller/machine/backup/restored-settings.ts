@@ -26,7 +26,7 @@ export const withRestoredOwnership = (topic: BackedUpTopic, mapped: NamespaceMap
   ...(topic.madeIn === undefined ? {} : { madeIn: mapped(topic.madeIn) }),
 });
 
-/** Users, ACLs, quotas, settings and promotions of a restore point. What the new cluster has set already takes precedence. */
+/** Users, ACLs, quotas, settings and promotions of a restore point. The new cluster's own take precedence. */
 export function restoredSettings(state: State, metadata: BackupMetadata, defaults: ConfigMap): Change[] {
   const { security, quotas, groupConfigs, promotions } = metadata;
   const changes: Change[] = [];
