@@ -171,7 +171,7 @@ export class PlayedCluster {
       ...this.topic!,
       ...change.fields,
       config: { ...config, ...change.config },
-      tiering: { ...tiering!, ...change.tiering },
+      ...((tiering ?? change.tiering) && { tiering: { ...tiering!, ...change.tiering } }),
     };
     this.commit({ topics: [this.topic] });
     await this.clock.advance(50);
