@@ -7,7 +7,6 @@ import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { Kafka, logLevel } from "kafkajs";
 import { AdminClient } from "../../client/admin/admin-client.ts";
-import { mirrorTopics } from "../../client/admin/mirror-requests.ts";
 import { type MirroredTopic, mirrorStatus } from "../../client/admin/mirror-status.ts";
 import { createTopics } from "#protocol/apis/19-create-topics.ts";
 import { directDial } from "../../client/network/dial.ts";
@@ -82,19 +81,6 @@ beforeAll(async () => {
   targetAdmin = adminOf(target);
   await create("orders", 3);
   for (const name of ["trimmed", "open", "recreated", "shorter", "rewritten"]) await create(name);
-  const { clusterId, topics } = await adminOf(source).call((kafka) => kafka.metadata(null));
-  const sourceTopics = topics
-    .filter(({ isInternal }) => !isInternal)
-    .map(({ name, topicId, partitions }) => {
-      return {
-        name: name!,
-        sourceClusterId: clusterId!,
-        sourceTopicId: topicId,
-        partitionCount: partitions.length,
-        config: {},
-      };
-    });
-  await mirrorTopics(targetAdmin, sourceTopics);
 });
 
 afterAll(async () => {
