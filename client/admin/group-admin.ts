@@ -80,7 +80,8 @@ export class GroupAdmin {
     this.#client = client;
   }
 
-  async list(): Promise<ListedGroup[]> {
+  /** Omits Kafka's streams groups (KIP-1071), unless `streamsAs` names a kind whose requests the caller needs. */
+  async list({ streamsAs }: { streamsAs?: GroupKind } = {}): Promise<ListedGroup[]> {
     const responses = await this.#client.requestFromAll(listGroups, { statesFilter: [], typesFilter: [] });
     // A group whose coordinator moves may be listed by two brokers.
     const groups = new Map<string, ListedGroup>();
@@ -88,7 +89,8 @@ export class GroupAdmin {
       .values()
       .flatMap((one) => one.groups)) {
       // Older versions of the response have no type and no state.
-      const kind = KINDS.find((one) => one === (groupType.toLowerCase() || "classic"));
+      const type = groupType.toLowerCase() || "classic";
+      const kind = type === "streams" ? streamsAs : KINDS.find((one) => one === type);
       if (kind !== undefined) groups.set(id, { id, state: groupState || "Unknown", protocolType, kind });
     }
     return [...groups.values()].sort((a, b) => (a.id < b.id ? -1 : 1));

@@ -21,7 +21,7 @@ const aclsIfEnabled = (client: AdminClient): Promise<AclRow[] | null> =>
   });
 
 const groupIds = async (client: AdminClient): Promise<string[]> =>
-  (await new GroupAdmin(client).list()).map(({ id }) => id);
+  (await new GroupAdmin(client).list({ streamsAs: "consumer" })).map(({ id }) => id);
 
 /** Copies the ACLs of the mirrored topics and the selected groups. */
 export class AclCopier {

@@ -58,7 +58,8 @@ export class GroupCopier {
     const { source, target, settings } = this.#context;
     if (settings.groups.length === 0 || (await copiedTopics(this.#context)).length === 0) return;
     const patterns = [...settings.groups, OWN_GROUPS];
-    const groups = (await new GroupAdmin(source).list()).filter(({ id }) => id !== "" && matchesAny(patterns, id));
+    const listed = await new GroupAdmin(source).list({ streamsAs: "consumer" });
+    const groups = listed.filter(({ id }) => id !== "" && matchesAny(patterns, id));
     const failures: TidemarkError[] = [];
     if ((await new GroupAdmin(source).offlineCoordinatorCount()) > 0) {
       failures.push(new TidemarkError("PEER_UNREACHABLE", "some of the source's groups have no coordinator"));
