@@ -40,8 +40,8 @@ interface Result extends Partial<Loss> {
 }
 
 const POLL_MS = 250;
-/** An ordinary promotion is over by then, so only unusual waits get a line that stays. */
-const EXPLAIN_AFTER_MS = 2 * QUIET_MS;
+/** No step of an ordinary promotion lasts for this many polls, so only unusual waits get a line that stays. */
+const EXPLAIN_AFTER_POLLS = (2 * QUIET_MS) / POLL_MS;
 const CLOSING_BUDGET_MS = 30_000;
 
 const namesOf = (topics: readonly MirroredTopic[]): string[] => topics.map(({ name }) => name);
@@ -121,7 +121,7 @@ async function planned(target: AdminClient, topics: readonly MirroredTopic[]): P
   await advance(target, topics, "draining");
   warn(`promoting ${counted(topics.length, "topic")}; after ctrl-C, the mirror process still completes the promotion`);
   const results = new Map<string, Result>(topics.map(({ name }) => [name, { topic: name, problem: null }]));
-  const [line, explained, startMs] = [new StatusLine(), new Set<string>(), nodeClock.monotonic()];
+  const [line, polls, startMs] = [new StatusLine(), new Map<string, number>(), nodeClock.monotonic()];
   const growth = new Map<string, { end: number | null; atMs: number }>();
   const waitNow = (topic: MirroredTopic): Wait => {
     const [before, end, nowMs] = [growth.get(topic.name), sourceEndOf(topic), nodeClock.monotonic()];
@@ -137,9 +137,9 @@ async function planned(target: AdminClient, topics: readonly MirroredTopic[]): P
     for (const topic of left) {
       const { kind, text } = waitNow(topic);
       line.show(() => `${left.length} of ${topics.length} left; ${topic.name}: ${text}`);
-      if (nodeClock.monotonic() - startMs < EXPLAIN_AFTER_MS || explained.has(`${kind} ${topic.name}`)) continue;
-      explained.add(`${kind} ${topic.name}`);
-      line.say(`tidemark: waiting for ${topic.name}: ${text}`);
+      const key = `${kind} ${topic.name}`;
+      polls.set(key, (polls.get(key) ?? 0) + 1);
+      if (polls.get(key) === EXPLAIN_AFTER_POLLS) line.say(`tidemark: waiting for ${topic.name}: ${text}`);
     }
   }
   line.close(() => `finished in ${((nodeClock.monotonic() - startMs) / 1000).toFixed(1)} s`);
