@@ -20,6 +20,7 @@ import { type ImageChange, type ImageUpdate, MetadataImage } from "./control/met
 import { parseAnnouncement } from "./control/parse.ts";
 import { Departure } from "./departure.ts";
 import type { BrokerContext } from "./context/context.ts";
+import { MirrorLagReporter } from "./replication/mirror/lag-reporter.ts";
 import { RunningBroker } from "./running-broker.ts";
 
 /** Callbacks for fatal errors, called once. The process must then exit. */
@@ -65,6 +66,7 @@ export class Broker {
     this.#ends = ends;
     this.incarnation = ports.random.id() as Incarnation;
     this.#metadata = new MetadataFile(ports.disk, this.image);
+    const mirrorLag = new MirrorLagReporter(this.image);
     this.#session = new ControlSession(ports, {
       controller: setup.controller,
       image: this.image,
@@ -73,6 +75,7 @@ export class Broker {
         keptMetadata: () => this.#metadata.newest,
         diskShortage: () => this.#running?.context.space.shortage ?? null,
         setAside: () => this.#running?.setAside.summary ?? null,
+        mirrorLag: () => mirrorLag.summary(this.#running?.replicas ?? null),
         lacksOauthKeys: () => this.#lacksOauthKeys,
         objectStore: () => this.#running?.remote?.health.report ?? null,
         onChange: (change, update) => this.#onChange(change, update),

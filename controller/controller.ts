@@ -233,6 +233,7 @@ export class Controller {
       balancing: () => this.#active?.balancer.status(),
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
       lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,
+      mirrorLag: (broker) => this.#active?.sessions.mirrorLag(broker),
       unreadable: (row) => this.#active?.comparison.unreadable(row) ?? [],
       backup: () => this.#active?.backupReports.status() ?? {},
     };

@@ -4,6 +4,7 @@ import type { BalancingStatus } from "#contract/balancing.ts";
 import type { Reassignment } from "#contract/control.ts";
 import type { BackupStatuses, ControllerStanding, ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
+import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ThrottleStatus } from "#contract/throttles.ts";
 import { waitsOf } from "./machine/offline-partitions.ts";
@@ -22,9 +23,13 @@ export interface Runtime extends Pick<ControllerStanding, "condition" | "reason"
   /** Milliseconds since a broker's last sign of life; null without a session. */
   readonly silenceMs: (broker: BrokerId) => number | null;
   readonly lacksOauthKeys: (broker: BrokerId) => boolean;
+  readonly mirrorLag?: (broker: BrokerId) => MirrorLagSummary | undefined;
   readonly unreadable: (row: PartitionRow) => readonly BrokerId[];
   readonly backup: () => BackupStatuses;
 }
+
+const mirrorLagField = (mirrorLag: MirrorLagSummary | undefined): { mirrorLag?: MirrorLagSummary } =>
+  mirrorLag === undefined ? {} : { mirrorLag };
 
 export function standingOf(state: State, at: Runtime): ControllerStanding {
   const brokers = [...state.brokers.values()].map((record) => ({
@@ -35,6 +40,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     ...(record.node === undefined ? {} : { node: record.node }),
     ...(record.setAside === undefined ? {} : { setAside: record.setAside }),
     ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
+    ...mirrorLagField(at.mirrorLag?.(record.id)),
   }));
   const throttles = at.throttles?.() ?? [];
   const stalledMoves = at.stallMonitor?.stalls ?? [];

@@ -2,6 +2,7 @@ import type { TopicId } from "#base/ids.ts";
 import type { Reassignment } from "#contract/control.ts";
 import type { ControllerCondition, ControllerStanding } from "#contract/controller-status.ts";
 import type { ElectionWait } from "#contract/election-wait.ts";
+import type { Promotions } from "#contract/mirror.ts";
 import type { Quotas } from "#contract/quotas.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Security } from "#contract/security.ts";
@@ -41,6 +42,7 @@ export interface ControllerView {
   tiering(): TieringStatus | null;
   readonly security: Security;
   readonly quotas: Quotas;
+  readonly promotions: Promotions;
 }
 
 export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
@@ -58,6 +60,7 @@ export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
   tiering: () => tieringStatusOf(state),
   security: state.security,
   quotas: state.quotas,
+  promotions: state.promotions,
 });
 
 /** Of a cluster that has no controller now. */

@@ -41,6 +41,7 @@ import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { QueryLoad } from "#contract/load.ts";
+import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
 import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-image.ts";
 import { parseRedirect, parseToBroker } from "./parse.ts";
@@ -69,6 +70,7 @@ export interface ControlHandlers {
   diskShortage(): DiskShortage | null;
   lacksOauthKeys(): boolean;
   setAside?(): SetAsideSummary | null;
+  mirrorLag?(): MirrorLagSummary | null;
   /** For the registration and every heartbeat. Null or absent: the broker has no object store. */
   objectStore?(): BrokerStore | null;
   /** After every change of the image, in the same turn. */
@@ -499,12 +501,14 @@ export class ControlSession {
     const diskShortage = this.#handlers.diskShortage();
     const setAside = this.#handlers.setAside?.() ?? null;
     const objectStore = this.#handlers.objectStore?.() ?? null;
+    const mirrorLag = this.#handlers.mirrorLag?.() ?? null;
     this.send({
       type: "heartbeat",
       brokerEpoch: this.#brokerEpoch,
       applied: this.#image.version,
       ...(diskShortage === null ? {} : { diskShortage }),
       ...(setAside === null ? {} : { setAside }),
+      ...(mirrorLag === null ? {} : { mirrorLag }),
       ...(this.#handlers.lacksOauthKeys() ? { lacksOauthKeys: true } : {}),
       ...(objectStore === null ? {} : { objectStore }),
     });

@@ -1,27 +1,12 @@
 import type { Metrics, Sample } from "#base/metrics.ts";
 import type { TopicRow } from "#contract/rows.ts";
-import type { LagReport } from "../replication/mirror/mirror-lag.ts";
-import type { Replica } from "../replication/replica.ts";
+import type { Copy } from "../replication/mirror/lag-reporter.ts";
 import { SERIES_MAX } from "./replica-metrics.ts";
 
 /** What the metrics use of a broker. */
 export interface MeasuredMirror {
   topics(): Iterable<Pick<TopicRow, "mirror">>;
   copies(): Iterable<Copy>;
-}
-
-interface Copy extends LagReport {
-  readonly topic: string;
-  readonly partition: number;
-}
-
-/** The partitions that this broker leads, and that a mirror process should be copying. */
-export function* copiesOf(replicas: Iterable<Replica>): Generator<Copy> {
-  for (const { topic, partition, role, highWatermark, writes } of replicas) {
-    const row = writes.mirror?.row ?? null;
-    if (row === null || role !== "leader" || row.failure !== undefined || row.state === "closing") continue;
-    yield { topic, partition, ...writes.mirror!.lag.report(highWatermark) };
-  }
 }
 
 /** A broker has these series only while there is something to measure. */

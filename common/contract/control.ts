@@ -22,6 +22,7 @@ import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from
 import type { LogTail } from "./log-tail.ts";
 import type { LoadReport, QueryLoad } from "./load.ts";
 import type { ManagedUser } from "./managed-user.ts";
+import type { MirrorLagSummary } from "./mirror-lag.ts";
 import type { BalancingRequest, BalancingResponse } from "./move-preview.ts";
 import type { QuotaChange } from "./quotas.ts";
 import type { BrokerStore, TieringReport } from "./tiering.ts";
@@ -124,6 +125,8 @@ export interface Heartbeat {
   readonly setAside?: SetAsideSummary;
   /** The broker has no key of one of its OAuth issuers. Absent: false. */
   readonly lacksOauthKeys?: boolean;
+  /** Absent: the broker leads no mirrored partition. */
+  readonly mirrorLag?: MirrorLagSummary;
   /** Absent: the broker has no object store. */
   readonly objectStore?: BrokerStore;
 }

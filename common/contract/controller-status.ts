@@ -4,6 +4,7 @@ import type { BalancingStatus, MoveCause } from "./balancing.ts";
 import type { Reassignment } from "./control.ts";
 import type { WaitReason } from "./election-wait.ts";
 import type { HealingStatus } from "./healing.ts";
+import type { MirrorLagSummary } from "./mirror-lag.ts";
 import type { RestoreStatus } from "./restore.ts";
 import type { BrokerConfigRow, BrokerRow, DeletionRow, MetadataVersion, PartitionRow, TopicRow } from "./rows.ts";
 import type { StalledMoves } from "./stalled-moves.ts";
@@ -92,6 +93,8 @@ export interface RegisteredBroker extends BrokerRow {
   readonly setAside?: SetAsideSummary;
   /** The broker has no key of one of its OAuth issuers. */
   readonly lacksOauthKeys?: true;
+  /** Absent: the broker leads no mirrored partition, or has no session. */
+  readonly mirrorLag?: MirrorLagSummary;
 }
 
 export interface BrokerStatus extends RegisteredBroker {

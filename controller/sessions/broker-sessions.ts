@@ -13,6 +13,7 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
+import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
@@ -89,6 +90,10 @@ export class BrokerSessions {
 
   lacksOauthKeys(broker: BrokerId): boolean {
     return this.#sessions.get(broker)?.lacksOauthKeys === true;
+  }
+
+  mirrorLag(broker: BrokerId): MirrorLagSummary | undefined {
+    return this.#sessions.get(broker)?.mirrorLag;
   }
 
   /** @returns false when the broker has no session. */
@@ -187,6 +192,7 @@ export class BrokerSessions {
         if (message.brokerEpoch !== holder.epoch)
           return session.break("the broker sent a message with another broker epoch");
         session.lacksOauthKeys = message.lacksOauthKeys === true;
+        session.mirrorLag = message.mirrorLag;
         if (message.objectStore !== undefined) this.#onStore(holder, message.objectStore);
         this.#onSetAside(holder, message.setAside);
         return this.#onSpace(holder, message.diskShortage ?? null);

@@ -15,6 +15,7 @@ import {
 import { patternTypes } from "#contract/acls.ts";
 import { backupProgress, generation, lostRanges, pointRef, problem, restoreSource } from "#contract/backup-shapes.ts";
 import type { AdminRequest, ToController } from "#contract/control.ts";
+import { mirrorLagSummary } from "#contract/mirror-lag.ts";
 import { quotaEntityShape, quotaValuesShape } from "#contract/quotas.ts";
 import {
   aclFields,
@@ -225,6 +226,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     diskShortage: optional(diskShortage),
     setAside: optional(setAsideSummary),
     lacksOauthKeys: optional(flag),
+    mirrorLag: optional(mirrorLagSummary),
     objectStore: optional(brokerStore),
   }),
   isrProposal: object({

@@ -3,6 +3,7 @@ import type { BrokerEpoch, BrokerId, Incarnation } from "#base/ids.ts";
 import { encodeLine, LineDecoder } from "#base/json-lines.ts";
 import { CONTROL_LINE_BYTES_MAX, type Registration, type ToBroker, type ToController } from "#contract/control.ts";
 import { DAMAGE_FEATURE, EVENTS_FEATURE, LOAD_FEATURE, PIECES_FEATURE } from "#contract/features.ts";
+import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { PieceJoiner } from "#contract/row-pieces.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { parseToController } from "./parse-messages.ts";
@@ -36,6 +37,8 @@ export class Session {
   registration: Registration | null = null;
   /** As the broker last reported. It is not stored: every registration and heartbeat repeats it. */
   lacksOauthKeys = false;
+  /** From the last heartbeat. */
+  mirrorLag: MirrorLagSummary | undefined;
   readonly #joiner = new PieceJoiner();
   readonly #waiting: { readonly chunks: Iterator<Uint8Array>; readonly sizeBytes: number }[] = [];
   #waitingBytes = 0;

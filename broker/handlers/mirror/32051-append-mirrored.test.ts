@@ -16,7 +16,8 @@ import { describeMirror } from "#protocol/apis/32052-describe-mirror.ts";
 import { emptyBatch, stampLogAppendTime, withBody } from "#protocol/records/record-batch.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { withoutRecords } from "#protocol/records/record-filter.ts";
-import { addMirrorMetrics, copiesOf } from "../../http/mirror-metrics.ts";
+import { addMirrorMetrics } from "../../http/mirror-metrics.ts";
+import { copiesOf } from "../../replication/mirror/lag-reporter.ts";
 import { Peers } from "../../peers/peers.ts";
 import type { Replica } from "../../replication/replica.ts";
 import {

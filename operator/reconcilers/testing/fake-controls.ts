@@ -13,6 +13,7 @@ import { changeConfig } from "#contract/change-config.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { BrokerStatus, ControllerCondition, ControllerStatus } from "#contract/controller-status.ts";
 import { changeOfUser, removalOfUser } from "#contract/managed-user.ts";
+import { NO_PROMOTIONS } from "#contract/mirror.ts";
 import { currentQuotasOf } from "#contract/tenant-quotas.ts";
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
@@ -111,7 +112,7 @@ export const statusWith = (different: Partial<ControllerStatus> = {}): Controlle
 
 export function viewWith(
   status: ControllerStatus,
-  { security = NO_SECURITY, quotas = NO_QUOTAS } = {},
+  { security = NO_SECURITY, quotas = NO_QUOTAS, promotions = NO_PROMOTIONS } = {},
 ): ControllerView {
   const { topics, partitions, deletions, reassignments, ...standing } = status;
   return {
@@ -132,6 +133,7 @@ export function viewWith(
     stallsOf: (rows) => (rows.length === 0 ? [] : (status.stalledMoves ?? [])),
     security,
     quotas,
+    promotions,
   };
 }
 
@@ -157,6 +159,7 @@ function rowsBetween(before: ControllerStatus, after: ControllerStatus): Metadat
 /** A cluster's controller that does as it is told, and remembers what that was. */
 export class FakeControl implements ClusterControl {
   readonly cluster: ClusterName;
+  promotions = NO_PROMOTIONS;
   readonly requests: AdminRequest[] = [];
   readonly suspected: number[] = [];
   readonly recovered: number[] = [];
@@ -205,7 +208,7 @@ export class FakeControl implements ClusterControl {
   }
 
   #view(): ControllerView {
-    return viewWith(this.#status, { security: this.#security, quotas: this.#quotas });
+    return viewWith(this.#status, { security: this.#security, quotas: this.#quotas, promotions: this.promotions });
   }
 
   status(): ControllerStatus {
