@@ -434,6 +434,34 @@ const backup = [
   }),
 ];
 
+const mirror = [
+  graph({
+    title: "Mirror lag in records",
+    description: "Offsets that the source has and this cluster lacks, as of the mirror's last heartbeat.",
+    unit: "short",
+    lines: [
+      { query: `sum(tidemark_mirror_lag_records${c})`, legend: "all topics" },
+      { query: `topk(5, sum by (topic) (tidemark_partition_mirror_lag_records${c}))`, legend: "{{topic}}" },
+    ],
+  }),
+  graph({
+    title: "Mirror lag in time",
+    description: "A growing heartbeat age means that the mirror is stalled. Runbook: tidemark-mirror-behind.",
+    unit: "s",
+    lines: [
+      { query: `max(tidemark_mirror_lag_seconds${c})`, legend: "all topics" },
+      { query: `max(tidemark_mirror_heartbeat_age_seconds${c})`, legend: "heartbeat age" },
+      { query: `topk(5, max by (topic) (tidemark_partition_mirror_lag_seconds${c}))`, legend: "{{topic}}" },
+    ],
+  }),
+  graph({
+    title: "Mirrored topics",
+    description: "By state. Promoted topics are not counted. Runbook: tidemark-mirrored-topic-failed.",
+    unit: "short",
+    lines: [{ query: `max by (state) (tidemark_mirror_topics${c})`, legend: "{{state}}" }],
+  }),
+];
+
 export const cluster = board(
   { uid: "tidemark-cluster", title: "Tidemark: cluster", description: "Health and throughput of a cluster." },
   clusterVariables,
@@ -445,6 +473,7 @@ export const cluster = board(
     { title: "Damage and repair", panels: damage },
     { title: "Tiered storage", panels: tiering },
     { title: "Backup", panels: backup },
+    { title: "Mirroring", panels: mirror },
     { title: "Transactions", panels: transactions },
     { title: "Share groups", panels: shareGroups },
   ],

@@ -40,6 +40,14 @@ async function startCluster(): Promise<string> {
   return data;
 }
 
+/** Mirrors a topic of a second cluster, so that the mirror's metrics have series. */
+async function startMirror(data: string): Promise<void> {
+  const source = path.join(folder, "source");
+  await tidemark("up", "--data", source, "--brokers", "1", "--port", "0").ready();
+  await tidemark("topics", "create", "mirrored", "--data", source).exit();
+  tidemark("mirror", "run", "--data", data, "--from", clusterOf(source).bootstrap);
+}
+
 /** Writes records, reads them, and asks for what is not there, so that there is an error to count. */
 async function use(data: string): Promise<void> {
   const producer = tidemark("produce", "panels", "--data", data);
@@ -57,6 +65,7 @@ async function use(data: string): Promise<void> {
 }
 
 interface Running {
+  readonly bootstrap: string;
   readonly brokers: readonly { readonly id: number; readonly http: string; readonly api: string }[];
 }
 
@@ -98,6 +107,7 @@ const isEmpty = ({ where, series, query }: Evaluated): boolean =>
 
 async function main(): Promise<boolean> {
   const data = await startCluster();
+  await startMirror(data);
   const prometheus = await startPrometheus(data);
   const tiered = ["--config", "remote.storage.enable=true"];
   await tidemark("topics", "create", "panels", ...tiered, "--data", data).exit();

@@ -209,6 +209,39 @@ export const cases: readonly Case[] = [
     labels: { ...cluster, topic: "orders" },
   },
   {
+    alert: "TidemarkMirrorBehind",
+    series: {
+      [`tidemark_mirror_lag_seconds{${broker}}`]: "0+60x15 3x10",
+      [`tidemark_mirror_heartbeat_age_seconds{${broker}}`]: "1x30",
+    },
+    waitsAtMinute: 9,
+    firesAtMinute: 12,
+    clearAtMinute: 18,
+    labels: cluster,
+  },
+  {
+    alert: "TidemarkMirrorBehind",
+    series: {
+      [`tidemark_mirror_lag_seconds{${broker}}`]: "0x30",
+      [`tidemark_mirror_heartbeat_age_seconds{${broker}}`]: "0+60x10 1x10",
+    },
+    waitsAtMinute: 5,
+    firesAtMinute: 8,
+    clearAtMinute: 13,
+    labels: cluster,
+  },
+  {
+    alert: "TidemarkMirroredTopicFailed",
+    series: {
+      [`tidemark_mirror_topics{${broker},state="failed"}`]: "1x5 stale",
+      [`tidemark_mirror_topics{${broker},state="copying"}`]: "3x15",
+    },
+    waitsAtMinute: 0,
+    firesAtMinute: 2,
+    clearAtMinute: 8,
+    labels: cluster,
+  },
+  {
     alert: "TidemarkBackupBehind",
     series: {
       [`tidemark_backup_age_seconds{${broker}}`]: "0+60x15 3x10",

@@ -175,6 +175,28 @@ groups:
           summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} remote segments are missing or damaged'
           description: 'Consumers stop at these offsets until the objects are restored or the records are deleted.'
           runbook_url: RUNBOOKS/tidemark-remote-segment-damaged.md
+      - alert: TidemarkMirrorBehind
+        # The lag is as of the last heartbeat, so it does not grow while the mirror is stalled.
+        expr: |-
+          max by (namespace, tidemark_cluster) (tidemark_mirror_heartbeat_age_seconds) > 60
+          or max by (namespace, tidemark_cluster) (tidemark_mirror_lag_seconds) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: the mirror is behind or stalled'
+          description: 'Mirrored topics have lacked records of the source for ten minutes, or the mirror has not reported for six. A forced promotion would lose those records.'
+          runbook_url: RUNBOOKS/tidemark-mirror-behind.md
+      - alert: TidemarkMirroredTopicFailed
+        expr: |-
+          max by (namespace, tidemark_cluster) (tidemark_mirror_topics{state="failed"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: mirrored topics have failed'
+          description: '{{ $value }} mirrored topics are no longer copied. They stay readable, and do not recover without help.'
+          runbook_url: RUNBOOKS/tidemark-mirrored-topic-failed.md
       - alert: TidemarkBackupBehind
         expr: |-
           max by (namespace, tidemark_cluster) (tidemark_backup_age_seconds) > 300

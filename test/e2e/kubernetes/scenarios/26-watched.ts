@@ -24,6 +24,7 @@ const ABSENT = Object.values({
   httpApi: ["http_"],
   objectStore: ["tiering_", "object_store_"],
   backup: ["backup_", "cluster_backup_waiting", "cluster_newer_backup_exists"],
+  mirror: ["mirror_", "partition_mirror_"],
   lostBroker: ["controller_healing_blocked_partitions", "controller_healing_wait_seconds"],
   controllerThread: ["controller_heap_"],
   consumerGroup: ["group_lag_records"],
