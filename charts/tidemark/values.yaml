@@ -1,5 +1,5 @@
 image:
-  # Image of the operator and of consoles, and the default image of brokers.
+  # Image of the operator, consoles and mirrors, and the default image of brokers.
   repository: docker.io/local/tidemark
   # Image tag. Defaults to the chart's appVersion.
   tag: ""

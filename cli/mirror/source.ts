@@ -1,5 +1,5 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { isExclusion } from "#contract/name-patterns.ts";
+import { orAll } from "#contract/name-patterns.ts";
 import type { BrokerAccess } from "../../client/access.ts";
 import { reasonOf, throwIfPermanent } from "../../client/errors.ts";
 import { KafkaClient } from "../../client/kafka-client.ts";
@@ -29,10 +29,6 @@ export interface Source {
   readonly access: BrokerAccess;
   readonly clusterId: string;
 }
-
-/** Exclusions alone apply to all names. */
-const orAll = (patterns: readonly string[] = ["*"]): readonly string[] =>
-  patterns.length > 0 && patterns.every(isExclusion) ? ["*", ...patterns] : patterns;
 
 export const selectionOf = (options: SourceOptions): Pick<MirrorSettings, "topics" | "groups" | "copiesAcls"> => ({
   topics: orAll(options.topics),

@@ -2,6 +2,7 @@ import path from "node:path";
 import { hasFileLocks } from "#adapters/file-lock.ts";
 import { addressText, isLoopback } from "#base/address-text.ts";
 import { ignoredKeysOf } from "#contract/ignored-keys.ts";
+import type { MirrorSpec } from "../../operator/resources/mirror.ts";
 import { quantityBytes } from "../../operator/resources/quantity.ts";
 import { freeBytes } from "../local/files.ts";
 import { containerWarnings } from "./container.ts";
@@ -9,15 +10,40 @@ import type { Listener } from "./listener-plan.ts";
 import type { LocalAccess } from "./local-access.ts";
 import type { LocalOptions } from "./local-options.ts";
 
+const quoted = (text: string): string => (/^[\w./:,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
+/** The user supplies the file that the source's Secret has on Kubernetes. */
+function mirrorCommandOf(spec: MirrorSpec, folder: string): string {
+  const values = {
+    data: folder,
+    from: spec.source.bootstrapServers.join(),
+    "from-config": spec.source.secretName && "client.properties",
+    topics: spec.topics?.join(),
+    groups: spec.groups?.join(),
+    promote: spec.promote?.join() || undefined,
+    "from-registry": spec.schemaRegistry?.url,
+    rate: spec.megabytesPerSecond?.toString(),
+  };
+  const options = Object.entries(values).flatMap(([name, value]) =>
+    value === undefined ? [] : `--${name} ${quoted(value)}`,
+  );
+  return ["tidemark mirror run", ...options, ...(spec.acls === true ? ["--acls"] : [])].join(" ");
+}
+
 /** What of the resources a cluster on this machine does otherwise than they say. */
 export function startWarnings(
   { resources, folder, isContainer, config }: LocalOptions,
   { brokers, access, listeners }: { brokers: number; access: LocalAccess; listeners: readonly Listener[] },
 ): string[] {
   const { cluster, passedOver = [], withoutEffect = [] } = resources ?? {};
+  const mirror = cluster?.spec.mirror;
   const warnings = [
     ...passedOver,
-    ...withoutEffect.map((field) => `${field} has no effect here: it applies only on Kubernetes`),
+    ...withoutEffect.map((field) =>
+      field === "Cluster spec.mirror" && mirror !== undefined
+        ? `${field} is not started here; run: ${mirrorCommandOf(mirror, folder)}`
+        : `${field} has no effect here: it applies only on Kubernetes`,
+    ),
   ];
   const ignored = ignoredKeysOf(cluster?.spec.config ?? {});
   if (ignored.length > 0) warnings.push(`these keys of spec.config have no effect: ${ignored.join(", ")}`);

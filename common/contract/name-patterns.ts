@@ -15,6 +15,10 @@ export function matchesPattern(pattern: string, name: string): boolean {
 
 export const isExclusion = (pattern: string): boolean => pattern.startsWith("!");
 
+/** Omitted patterns select all names, and exclusions alone apply to all names. */
+export const orAll = (patterns: readonly string[] = ["*"]): readonly string[] =>
+  patterns.length > 0 && patterns.every(isExclusion) ? ["*", ...patterns] : patterns;
+
 /** Whether a pattern matches `name`, and no pattern that starts with `!` does. */
 export const matchesAny = (patterns: readonly string[], name: string): boolean =>
   patterns.some((pattern) => !isExclusion(pattern) && matchesPattern(pattern, name)) &&

@@ -13,6 +13,8 @@ import {
   type ClusterOverview,
   type ClusterQuestions,
   countingNamespaceOf,
+  type MirrorOverview,
+  type MirrorSelection,
   type PartitionUsage,
   type SharedNodesOverview,
   type TieringOverview,
@@ -20,6 +22,7 @@ import {
 } from "../ports/cluster-overview.ts";
 import { Census } from "./census.ts";
 import { IdAclIndex } from "./id-acl-index.ts";
+import { mirrorOverviewOf } from "./mirror-overview.ts";
 import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
 
 type InspectorOptions = Pick<ClusterControlOptions, "countsByNode" | "moves">;
@@ -115,6 +118,10 @@ export class Inspector implements ClusterQuestions {
 
   ownedTopics(): readonly string[] {
     return [...this.#view().topics()].filter(({ owner }) => owner !== undefined).map(({ name }) => name);
+  }
+
+  mirror(selection: MirrorSelection | null): MirrorOverview {
+    return mirrorOverviewOf(this.#view(), selection);
   }
 
   partitionUsage(namespace: string): PartitionUsage {

@@ -4,6 +4,7 @@ import type { BrokerStatus, ControllerStanding } from "#contract/controller-stat
 import type { ElectionWait } from "#contract/election-wait.ts";
 import type { LossResult } from "#contract/loss-check.ts";
 import type { CurrentUser } from "#contract/managed-user.ts";
+import type { MirrorFailure } from "#contract/mirror.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { StalledMoves } from "#contract/stalled-moves.ts";
@@ -156,6 +157,30 @@ export interface PartitionUsage {
 /** The namespace against whose limit a topic counts. A retained topic counts until it is deleted or adopted. */
 export const countingNamespaceOf = ({ owner, madeIn }: TopicRow): string | undefined => owner?.namespace ?? madeIn;
 
+/** The patterns of `spec.mirror`. */
+export interface MirrorSelection {
+  readonly topics: readonly string[];
+  readonly promote: readonly string[];
+}
+
+/** The mirrored and promoted topics. Its tallies count topics. */
+export interface MirrorOverview {
+  readonly copying: Tally;
+  readonly promoting: Tally;
+  /** The partitions that a mirror should be copying. */
+  readonly partitionCount: number;
+  readonly failed: Tally;
+  readonly firstFailure: MirrorFailure | null;
+  readonly promotedCount: number;
+  /** The patterns that match neither a mirrored nor a promoted topic. */
+  readonly unmatched: readonly string[];
+  readonly unmatchedPromote: readonly string[];
+  /** Mirrored topics that are no longer selected. */
+  readonly unselected: Tally;
+  /** Selected topics that were created here, and so are not mirrored. */
+  readonly local: Tally;
+}
+
 /** What a controller that decides can be asked. Arguments and answers may pass between threads. */
 export interface ClusterQuestions {
   /** Kubernetes' uid of the root MetadataShard. */
@@ -169,6 +194,7 @@ export interface ClusterQuestions {
   topicRows(names: readonly string[]): readonly TopicRow[];
   /** Names of the topics that a Topic resource manages. */
   ownedTopics(): readonly string[];
+  mirror(selection: MirrorSelection | null): MirrorOverview;
   partitionUsage(namespace: string): PartitionUsage;
   user(name: string): CurrentUser;
   ownedUsers(): readonly { readonly name: string; readonly owner: ResourceOwner }[];

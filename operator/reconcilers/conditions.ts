@@ -71,7 +71,7 @@ const QUIET_REASONS = new Set([
 const ALWAYS_REPORTED = new Set(["Ready", "Degraded", "ReconciliationPaused", "Restored", "RetentionPaused"]);
 
 /** The end of a problem is an Event too. */
-const RECOVERY_REPORTED = new Set(["ReplicasIntact", "ObjectStoreReady", "BackupReady", "RoutesReady"]);
+const RECOVERY_REPORTED = new Set(["ReplicasIntact", "ObjectStoreReady", "BackupReady", "RoutesReady", "Mirroring"]);
 
 /** Every restart of a broker passes through these reasons of Healing. */
 const HEALING_IDLE = new Set(["NotNeeded", "Disabled", "NotOptedIn"]);

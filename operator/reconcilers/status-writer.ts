@@ -44,6 +44,7 @@ const RESTORE_AND_BACKUP_STEPS: ReadonlySet<string> = new Set([
 export function isWarning({ type, status, reason }: Pick<Condition, "type" | "status" | "reason">): boolean {
   if (USUAL.has(reason) || RESTORE_AND_BACKUP_STEPS.has(reason) || type === "RetentionPaused") return false;
   if (type === "Healing") return status === "False" && reason !== "Healed" && reason !== "NotNeeded";
+  if (type === "Mirroring") return status === "False" && reason !== "Promoted";
   if (type === "Degraded") return status === "True";
   if (type === "Progressing") return status === "False" && isStuck({ reason });
   return status === "False" && type !== "ReconciliationPaused" && type !== "Reassigning";

@@ -26,6 +26,7 @@ import { httpPortIsFree, httpSchema } from "./http-api.ts";
 import { configSchema, numberIn, numberOf } from "./kafka-config.ts";
 import { annotationsSchema, labelKey, labelsSchema } from "./label-fields.ts";
 import { advertisedPortsFit, listenersSchema } from "./listeners.ts";
+import { mirrorNeedsRegistry, mirrorSchema } from "./mirror.ts";
 import { peersNeedPolicy, peersSchema } from "./network-peers.ts";
 import { objectStoreSchema } from "./object-store.ts";
 import { podAdditionFields, podAdditionRules } from "./pod-additions.ts";
@@ -149,6 +150,7 @@ const specSchema = closed(
     objectStore: Type.Optional(objectStoreSchema),
     backup: Type.Optional(backupSchema),
     restore: Type.Optional(restoreSchema),
+    mirror: Type.Optional(mirrorSchema),
     security: Type.Optional(
       securitySchema(
         "Secure: TLS, client authentication and ACL authorization are on, unless a listener overrides them. Open: " +
@@ -206,6 +208,7 @@ const specSchema = closed(
       routesNeedTls,
       peersNeedPolicy,
       backupNeedsStore,
+      mirrorNeedsRegistry,
       healingDelayIsValid,
       ...podAdditionRules,
       {

@@ -17,26 +17,28 @@ const peerSchema = closed(peerSelectors, {
   }),
 });
 
-const registrySchema = closed(
-  {
-    url: Type.String({
-      minLength: 1,
-      maxLength: 1024,
-      description: "Base URL of the registry, such as https://schemas.example.org/apis/ccompat/v7.",
-      ...matching(
-        "^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/[A-Za-z0-9._~%/-]*)?$",
-        "be an http:// or https:// URL without credentials or a query; put credentials into the Secret",
+/** Also for the source registry of a mirror. */
+export const registrySchema = (description: string, onChange: string) =>
+  closed(
+    {
+      url: Type.String({
+        minLength: 1,
+        maxLength: 1024,
+        description: "Base URL of the registry, such as https://schemas.example.org/apis/ccompat/v7.",
+        ...matching(
+          "^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/[A-Za-z0-9._~%/-]*)?$",
+          "be an http:// or https:// URL without credentials or a query; put credentials into the Secret",
+        ),
+      }),
+      secretName: Type.Optional(
+        objectName(
+          "A Secret in the Cluster's namespace with username and password, or with a bearer token in token. Its " +
+            `ca.crt, if present, replaces the system's CAs. ${onChange}`,
+        ),
       ),
-    }),
-    secretName: Type.Optional(
-      objectName(
-        "A Secret in the Cluster's namespace with username and password, or with a bearer token in token. Its " +
-          "ca.crt, if present, replaces the system's CAs. The console reloads it without a restart.",
-      ),
-    ),
-  },
-  { description: "A Confluent-compatible schema registry, for decoding Avro, Protobuf and JSON Schema records." },
-);
+    },
+    { description },
+  );
 
 /** The web console; absent: there is none. */
 export const consoleSchema = closed(
@@ -110,7 +112,12 @@ export const consoleSchema = closed(
         description: "A session ends when its user has not used the page for this long.",
       }),
     ),
-    schemaRegistry: Type.Optional(registrySchema),
+    schemaRegistry: Type.Optional(
+      registrySchema(
+        "A Confluent-compatible schema registry, for decoding Avro, Protobuf and JSON Schema records.",
+        "The console reloads it without a restart.",
+      ),
+    ),
     networkPolicyPeers: Type.Optional(
       Type.Array(peerSchema, {
         maxItems: 8,

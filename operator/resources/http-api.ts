@@ -60,7 +60,8 @@ export const httpSchema = closed(
       }),
     ),
     networkPolicyPeers: peersSchema(
-      "Sources that may connect to the API, besides the Cluster's brokers; [] admits no others. If omitted, all.",
+      "Sources that may connect to the API, besides the Cluster's brokers and mirror; [] admits no others. " +
+        "If omitted, all.",
     ),
   },
   {

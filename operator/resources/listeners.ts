@@ -145,7 +145,8 @@ const listenerSchema = closed({
     }),
   ),
   networkPolicyPeers: peersSchema(
-    "Sources that may connect to the listener, besides the Cluster's brokers and console; [] admits no others. " +
+    "Sources that may connect to the listener, besides the Cluster's brokers, console and mirror; " +
+      "[] admits no others. " +
       "If omitted, all sources.",
   ),
 });

@@ -1,14 +1,21 @@
 import { type ConsoleSettings, SAMPLER_USER } from "#contract/console-settings.ts";
-import { isPasswordMechanism, type PasswordMechanism, principalOf, type SaslMechanism } from "#contract/users.ts";
+import { principalOf } from "#contract/users.ts";
 import { type ConsoleSpec, IDLE_TIMEOUT_SECONDS } from "../resources/console.ts";
-import { mechanismsOf } from "../resources/security.ts";
 import { type Listener, listenersOf } from "./broker-json.ts";
+import {
+  acceptsAnonymous,
+  acceptsLogin,
+  bestListener,
+  passwordMechanismOf,
+  requiresCertificate,
+  saslOf,
+  serviceAddressOf,
+} from "./component-listener.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import type { Endpoint } from "./listener-endpoints.ts";
 import { namesOf, serviceHostsOf } from "./naming.ts";
 import { protectionOf } from "./protection.ts";
-import { isExternal } from "./services.ts";
 
 const HTTPS_PORT = 8443;
 const HTTP_PORT = 8080;
@@ -30,30 +37,6 @@ export interface ConsoleBlocker {
   readonly message: string;
 }
 
-const saslOf = ({ authentication }: Listener): readonly SaslMechanism[] =>
-  authentication === undefined ? [] : mechanismsOf(authentication);
-
-function passwordMechanismOf(listener: Listener): PasswordMechanism | null {
-  const mechanisms = saslOf(listener).filter(isPasswordMechanism);
-  return mechanisms.find((one) => one !== "PLAIN") ?? mechanisms[0] ?? null;
-}
-
-/** The console has no client certificate: it would give every visitor the same identity. */
-function requiresCertificate({ authentication }: Listener): boolean {
-  const certificates = authentication?.certificates;
-  return certificates !== undefined && certificates.mode !== "Requested";
-}
-
-const acceptsLogin = (listener: Listener): boolean => !requiresCertificate(listener) && saslOf(listener).length > 0;
-const acceptsAnonymous = (listener: Listener): boolean =>
-  !requiresCertificate(listener) && saslOf(listener).length === 0;
-
-/** Lower is better: internal, then encrypted, then with passwords. */
-const rankOf = (listener: Listener): number =>
-  4 * Number(isExternal(listener)) +
-  2 * Number(listener.tls === undefined) +
-  Number(passwordMechanismOf(listener) === null);
-
 function listenerFor(cluster: ClusterResource, { listener: name, anonymous }: ConsoleSpec): Listener | ConsoleBlocker {
   const all = listenersOf(cluster);
   const candidates = all.filter((one) => name === undefined || one.name === name);
@@ -62,7 +45,7 @@ function listenerFor(cluster: ClusterResource, { listener: name, anonymous }: Co
     return { reason: "ListenerNotFound", message: `The Cluster has no listener ${name}. Its listeners are: ${names}.` };
   }
   const suitable = candidates.filter(anonymous === undefined ? acceptsLogin : acceptsAnonymous);
-  const [best] = suitable.toSorted((a, b) => rankOf(a) - rankOf(b));
+  const best = bestListener(suitable);
   if (best !== undefined) return best;
   const subject = name === undefined ? "No listener accepts" : `Listener ${name} does not accept`;
   if (anonymous !== undefined) {
@@ -108,10 +91,9 @@ export function desiredConsoleOf(
   const [namespace, { name }] = [namespaceOf(cluster), cluster.metadata];
   const names = namesOf(name);
   const { anonymous, readOnly = false, plaintext = false, hosts = [], basePath = "/" } = spec;
-  const service = isExternal(listener) ? names.listener(listener.name) : names.bootstrap;
   const settings: ConsoleSettings = {
     cluster: { namespace, name },
-    bootstrap: `${service}.${namespace}.svc:${listener.port}`,
+    bootstrap: serviceAddressOf(cluster, listener),
     hasBrokerTls: listener.tls !== undefined,
     login: anonymous === undefined ? loginOf(cluster, listener) : null,
     isReadOnly: readOnly || anonymous === "ReadOnly",

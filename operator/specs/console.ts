@@ -8,50 +8,28 @@ import {
 import type { CertificateFiles } from "../ports/certificate-issuer.ts";
 import { fieldsOf, type KubernetesObject, type ObjectMeta } from "../ports/kubernetes.ts";
 import { base64 } from "./certificates.ts";
+import { componentMetadataOf, componentPodSpecOf, componentSelectorOf } from "./component.ts";
 import type { DesiredConsole } from "./console-settings.ts";
-import { namespaceOf } from "./context.ts";
 import { canonical } from "./hash.ts";
-import { CLUSTER_LABEL, MANAGED_LABELS, namesOf, ownerOf, selectorOf } from "./naming.ts";
-import { FIXED_USER, RESTRICTED_CONTAINER } from "./pod.ts";
+import { namesOf, selectorOf } from "./naming.ts";
 import { isExternal } from "./services.ts";
-
-/*
- * The console's objects, all named NAME-console. The Cluster owns the Service, and the Service owns the others. So
- * deleting the Service removes the console, although the operator may delete neither Secrets nor Deployments. An
- * operator of 0.1.0 deletes the Service too, because it does not know it.
- */
+import { textIn } from "./user-secret.ts";
 
 const PORT_NAME = "console";
 const DEFAULT_RESOURCES = { requests: { cpu: "50m", memory: "128Mi" }, limits: { memory: "1Gi" } };
 /** OpenShift's DNS pods listen on 5353. */
 const DNS_PORTS = [53, 5353].flatMap((port) => ["UDP", "TCP"].map((protocol) => ({ port, protocol })));
-export const REGISTRY_KEYS = ["username", "password", "token", "ca.crt"] as const;
+const REGISTRY_KEYS = ["username", "password", "token", "ca.crt"] as const;
 
-/** The pod's labels. They omit CLUSTER_LABEL, because every release takes a pod with that label for a broker. */
-export const consoleSelectorOf = (cluster: string): Record<string, string> => ({
-  "app.kubernetes.io/name": "tidemark-console",
-  "app.kubernetes.io/instance": cluster,
-  "app.kubernetes.io/component": "console",
-});
-
-/** Other consoles have similar names, so an object named NAME-console may belong to another application. */
-export const isConsoleObject = ({ metadata: { labels } }: KubernetesObject, cluster: string): boolean =>
-  labels?.[CLUSTER_LABEL] === cluster && labels["app.kubernetes.io/component"] === "console";
-
-function metadataOf({ cluster }: DesiredConsole, owner: KubernetesObject): ObjectMeta {
-  const { name } = cluster.metadata;
-  return {
-    name: namesOf(name).console,
-    namespace: namespaceOf(cluster),
-    labels: {
-      ...consoleSelectorOf(name),
-      "app.kubernetes.io/part-of": "tidemark",
-      ...MANAGED_LABELS,
-      [CLUSTER_LABEL]: name,
-    },
-    ownerReferences: [ownerOf(owner)],
-  };
+export function hasRegistryKeys(secret: KubernetesObject): boolean {
+  const keys = new Set(REGISTRY_KEYS.filter((key) => textIn(secret, key) !== null));
+  return keys.size > 0 && keys.has("username") === keys.has("password");
 }
+
+export const consoleSelectorOf = (cluster: string): Record<string, string> => componentSelectorOf("console", cluster);
+
+const metadataOf = ({ cluster }: DesiredConsole, owner: KubernetesObject): ObjectMeta =>
+  componentMetadataOf({ cluster, component: "console" }, owner);
 
 export function consoleServiceOf(desired: DesiredConsole): KubernetesObject {
   const { cluster, settings } = desired;
@@ -67,14 +45,6 @@ export function consoleServiceOf(desired: DesiredConsole): KubernetesObject {
     },
   };
 }
-
-/** No role is bound to it. The namespace's default ServiceAccount may have roles, or a cloud identity. */
-export const consoleAccountOf = (desired: DesiredConsole, service: KubernetesObject): KubernetesObject => ({
-  apiVersion: "v1",
-  kind: "ServiceAccount",
-  metadata: metadataOf(desired, service),
-  automountServiceAccountToken: false,
-});
 
 export function consoleSecretOf(
   desired: DesiredConsole,
@@ -137,9 +107,14 @@ export function consoleDeploymentOf(
   service: KubernetesObject,
   { image, hasPlatformUser, replicas }: ConsoleDeploymentOptions,
 ): KubernetesObject {
-  const { metadata, spec } = desired.cluster;
-  const labels = consoleSelectorOf(metadata.name);
+  const { cluster } = desired;
+  const labels = consoleSelectorOf(cluster.metadata.name);
   const volumes = volumesOf(desired);
+  const pod = {
+    hasPlatformUser,
+    container: containerOf(desired, image, volumes),
+    volumes: volumes.map(({ name, source }) => ({ name, ...source })),
+  };
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -150,24 +125,7 @@ export function consoleDeploymentOf(
       strategy: { type: "Recreate" },
       revisionHistoryLimit: 0,
       selector: { matchLabels: labels },
-      template: {
-        metadata: { labels },
-        spec: {
-          serviceAccountName: namesOf(metadata.name).console,
-          automountServiceAccountToken: false,
-          enableServiceLinks: false,
-          terminationGracePeriodSeconds: 10,
-          securityContext: {
-            runAsNonRoot: true,
-            ...(spec.podSecurityContext ?? (hasPlatformUser ? {} : FIXED_USER)),
-            seccompProfile: { type: "RuntimeDefault" },
-          },
-          ...(spec.tolerations === undefined ? {} : { tolerations: spec.tolerations }),
-          ...(spec.imagePullSecrets === undefined ? {} : { imagePullSecrets: spec.imagePullSecrets }),
-          containers: [containerOf(desired, image, volumes)],
-          volumes: volumes.map(({ name, source }) => ({ name, ...source })),
-        },
-      },
+      template: { metadata: { labels }, spec: componentPodSpecOf({ cluster, component: "console" }, pod) },
     },
   };
 }
@@ -192,20 +150,16 @@ function volumesOf({ cluster, spec, settings }: DesiredConsole): Volume[] {
   return volumes;
 }
 
-function containerOf({ cluster, spec, settings }: DesiredConsole, image: string, volumes: readonly Volume[]): object {
-  const { imagePullPolicy } = cluster.spec;
+function containerOf({ spec, settings }: DesiredConsole, image: string, volumes: readonly Volume[]): object {
   const httpGet = { path: "/healthz", port: PORT_NAME, scheme: settings.hasTls ? "HTTPS" : "HTTP" };
   return {
-    name: "console",
     image,
-    ...(imagePullPolicy === undefined ? {} : { imagePullPolicy }),
     // No --max-old-space-size: it would override the heap limits of the search workers.
     command: ["node", "--disable-warning=ExperimentalWarning", "console/pod-main.ts"],
     workingDir: "/app",
     env: [{ name: CONSOLE_SETTINGS_VARIABLE, value: canonical(settings) }],
     ports: [{ name: PORT_NAME, containerPort: settings.port, protocol: "TCP" }],
     resources: spec.resources ?? DEFAULT_RESOURCES,
-    securityContext: RESTRICTED_CONTAINER,
     // Neither probe depends on the brokers: the console must stay reachable while they are down.
     livenessProbe: { httpGet, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 },
     readinessProbe: { httpGet, periodSeconds: 3, timeoutSeconds: 3, failureThreshold: 5 },

@@ -74,6 +74,8 @@ export const namesOf = (cluster: string) => ({
   http: `${cluster}-http`,
   /** Every object of the web console. */
   console: `${cluster}-console`,
+  /** Every object of the mirror; its Deployments have the shard's number appended. */
+  mirror: `${cluster}-mirror`,
   configMap: `${cluster}-config`,
   secret: `${cluster}-internal-token`,
   certificate: `${cluster}-internal-tls`,

@@ -1,10 +1,11 @@
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import { BROKER_HTTP_PORT, BROKER_HTTP_PORT_NAME } from "../resources/listeners.ts";
 import { httpApiPortOf, listenersOf, OPERATOR_SERVICE } from "./broker-json.ts";
-import { consoleSelectorOf } from "./console.ts";
+import { type Component, componentSelectorOf } from "./component.ts";
 import { consoleListenerOf } from "./console-settings.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
+import { mirrorListenerOf } from "./mirror-settings.ts";
 import { labelsOf, retainedLabelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
 import { serviceAccountMetadataOf } from "./object-store.ts";
 
@@ -25,15 +26,23 @@ const tcp = (port: number): object => ({ port, protocol: "TCP" });
 export function networkPolicyOf(cluster: ClusterResource, operatorNamespace: string): KubernetesObject {
   const { name } = cluster.metadata;
   const apiPort = httpApiPortOf(cluster);
-  const { http, monitoring } = cluster.spec;
-  const consoleOn = (listener: string): object[] =>
-    consoleListenerOf(cluster) === listener ? [{ podSelector: { matchLabels: consoleSelectorOf(name) } }] : [];
+  const { http, mirror, monitoring } = cluster.spec;
+  const podsOf = (component: Component, connects: boolean): object[] =>
+    connects ? [{ podSelector: { matchLabels: componentSelectorOf(component, name) } }] : [];
+  const apiPeers = http?.networkPolicyPeers && [
+    ...podsOf("mirror", mirror?.schemaRegistry !== undefined),
+    ...http.networkPolicyPeers,
+  ];
   const ports = [
     ...listenersOf(cluster).map(({ name: listener, port, networkPolicyPeers: peers }) => ({
       port,
-      peers: peers && [...consoleOn(listener), ...peers],
+      peers: peers && [
+        ...podsOf("console", consoleListenerOf(cluster) === listener),
+        ...podsOf("mirror", mirrorListenerOf(cluster)?.name === listener),
+        ...peers,
+      ],
     })),
-    ...(apiPort === null ? [] : [{ port: apiPort, peers: http?.networkPolicyPeers }]),
+    ...(apiPort === null ? [] : [{ port: apiPort, peers: apiPeers }]),
   ];
   const open = ports.filter(({ peers }) => peers === undefined).map(({ port }) => tcp(port));
   const brokers = { podSelector: { matchLabels: selectorOf(name) } };

@@ -116,6 +116,17 @@ export const wholeCluster: Value = {
     },
   ],
   http: { port: 8082, tls, security: "Open", schemaRegistry: {}, records: false, networkPolicyPeers },
+  mirror: {
+    source: { bootstrapServers: ["kafka.example.org:9093"], secretName: "source" },
+    topics: ["orders*"],
+    groups: ["billing*"],
+    acls: true,
+    promote: ["orders"],
+    schemaRegistry: { url: "https://schemas.example.org", secretName: "registry" },
+    shards: 2,
+    megabytesPerSecond: 50,
+    resources: { requests: least, limits: most },
+  },
   console: {
     listener: "a",
     anonymous: "ReadOnly",

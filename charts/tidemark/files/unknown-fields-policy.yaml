@@ -22,7 +22,7 @@ spec:
     - name: fields
       expression: |-
         {'Cluster': {
-        'spec': ['replicas', 'brokersPerNode', 'balancing', 'storage', 'objectStore', 'backup', 'restore', 'security', 'listeners', 'http', 'console', 'authorization', 'config', 'rack', 'image', 'imagePullPolicy', 'imagePullSecrets', 'resources', 'affinity', 'tolerations', 'topologySpreadConstraints', 'priorityClassName', 'podSecurityContext', 'podLabels', 'podAnnotations', 'logLevel', 'env', 'volumes', 'volumeMounts', 'sidecars', 'podDisruptionBudget', 'networkPolicy', 'monitoring', 'allowedNamespaces'],
+        'spec': ['replicas', 'brokersPerNode', 'balancing', 'storage', 'objectStore', 'backup', 'restore', 'mirror', 'security', 'listeners', 'http', 'console', 'authorization', 'config', 'rack', 'image', 'imagePullPolicy', 'imagePullSecrets', 'resources', 'affinity', 'tolerations', 'topologySpreadConstraints', 'priorityClassName', 'podSecurityContext', 'podLabels', 'podAnnotations', 'logLevel', 'env', 'volumes', 'volumeMounts', 'sidecars', 'podDisruptionBudget', 'networkPolicy', 'monitoring', 'allowedNamespaces'],
         'spec.balancing': ['enabled', 'excludedTopics', 'minGainPercent', 'cooldown'],
         'spec.storage': ['size', 'storageClass', 'ephemeral', 'replaceLostVolumes', 'deletionPolicy'],
         'spec.objectStore': ['bucket', 'prefix', 'endpoint', 'region', 'forcePathStyle', 'credentials', 'caSecretName', 'encryption'],
@@ -33,6 +33,12 @@ spec:
         'spec.restore.source': ['bucket', 'prefix', 'endpoint', 'region', 'forcePathStyle', 'credentials', 'caSecretName', 'encryption'],
         'spec.restore.source.credentials': ['secretName', 'podIdentity', 'serviceAccountAnnotations'],
         'spec.restore.source.encryption': ['type', 'kmsKeyId'],
+        'spec.mirror': ['source', 'topics', 'groups', 'acls', 'promote', 'schemaRegistry', 'shards', 'megabytesPerSecond', 'resources'],
+        'spec.mirror.source': ['bootstrapServers', 'secretName'],
+        'spec.mirror.schemaRegistry': ['url', 'secretName'],
+        'spec.mirror.resources': ['requests', 'limits'],
+        'spec.mirror.resources.requests': ['cpu', 'memory', 'ephemeral-storage'],
+        'spec.mirror.resources.limits': ['cpu', 'memory', 'ephemeral-storage'],
         'spec.listeners[]': ['name', 'port', 'type', 'expose', 'tls', 'authentication', 'security', 'advertisedHost', 'advertisedPort', 'nodePort', 'serviceAnnotations', 'brokerServiceAnnotations', 'loadBalancerClass', 'loadBalancerSourceRanges', 'networkPolicyPeers'],
         'spec.listeners[].expose': ['type', 'hostTemplate', 'bootstrap', 'parentRefs', 'routeAnnotations'],
         'spec.listeners[].expose.bootstrap': ['host', 'port'],
@@ -171,10 +177,12 @@ spec:
     - name: children
       expression: |-
         {'Cluster': {
-        'spec': [{'key': 'balancing', 'path': 'spec.balancing'}, {'key': 'storage', 'path': 'spec.storage'}, {'key': 'objectStore', 'path': 'spec.objectStore'}, {'key': 'backup', 'path': 'spec.backup'}, {'key': 'restore', 'path': 'spec.restore'}, {'key': 'listeners', 'path': 'spec.listeners[]'}, {'key': 'http', 'path': 'spec.http'}, {'key': 'console', 'path': 'spec.console'}, {'key': 'authorization', 'path': 'spec.authorization'}, {'key': 'rack', 'path': 'spec.rack'}, {'key': 'imagePullSecrets', 'path': 'spec.imagePullSecrets[]'}, {'key': 'resources', 'path': 'spec.resources'}, {'key': 'affinity', 'path': 'spec.affinity'}, {'key': 'tolerations', 'path': 'spec.tolerations[]'}, {'key': 'topologySpreadConstraints', 'path': 'spec.topologySpreadConstraints[]'}, {'key': 'podSecurityContext', 'path': 'spec.podSecurityContext'}, {'key': 'env', 'path': 'spec.env[]'}, {'key': 'volumes', 'path': 'spec.volumes[]'}, {'key': 'volumeMounts', 'path': 'spec.volumeMounts[]'}, {'key': 'sidecars', 'path': 'spec.sidecars[]'}, {'key': 'podDisruptionBudget', 'path': 'spec.podDisruptionBudget'}, {'key': 'networkPolicy', 'path': 'spec.networkPolicy'}, {'key': 'monitoring', 'path': 'spec.monitoring'}, {'key': 'allowedNamespaces', 'path': 'spec.allowedNamespaces'}],
+        'spec': [{'key': 'balancing', 'path': 'spec.balancing'}, {'key': 'storage', 'path': 'spec.storage'}, {'key': 'objectStore', 'path': 'spec.objectStore'}, {'key': 'backup', 'path': 'spec.backup'}, {'key': 'restore', 'path': 'spec.restore'}, {'key': 'mirror', 'path': 'spec.mirror'}, {'key': 'listeners', 'path': 'spec.listeners[]'}, {'key': 'http', 'path': 'spec.http'}, {'key': 'console', 'path': 'spec.console'}, {'key': 'authorization', 'path': 'spec.authorization'}, {'key': 'rack', 'path': 'spec.rack'}, {'key': 'imagePullSecrets', 'path': 'spec.imagePullSecrets[]'}, {'key': 'resources', 'path': 'spec.resources'}, {'key': 'affinity', 'path': 'spec.affinity'}, {'key': 'tolerations', 'path': 'spec.tolerations[]'}, {'key': 'topologySpreadConstraints', 'path': 'spec.topologySpreadConstraints[]'}, {'key': 'podSecurityContext', 'path': 'spec.podSecurityContext'}, {'key': 'env', 'path': 'spec.env[]'}, {'key': 'volumes', 'path': 'spec.volumes[]'}, {'key': 'volumeMounts', 'path': 'spec.volumeMounts[]'}, {'key': 'sidecars', 'path': 'spec.sidecars[]'}, {'key': 'podDisruptionBudget', 'path': 'spec.podDisruptionBudget'}, {'key': 'networkPolicy', 'path': 'spec.networkPolicy'}, {'key': 'monitoring', 'path': 'spec.monitoring'}, {'key': 'allowedNamespaces', 'path': 'spec.allowedNamespaces'}],
         'spec.objectStore': [{'key': 'credentials', 'path': 'spec.objectStore.credentials'}, {'key': 'encryption', 'path': 'spec.objectStore.encryption'}],
         'spec.restore': [{'key': 'source', 'path': 'spec.restore.source'}],
         'spec.restore.source': [{'key': 'credentials', 'path': 'spec.restore.source.credentials'}, {'key': 'encryption', 'path': 'spec.restore.source.encryption'}],
+        'spec.mirror': [{'key': 'source', 'path': 'spec.mirror.source'}, {'key': 'schemaRegistry', 'path': 'spec.mirror.schemaRegistry'}, {'key': 'resources', 'path': 'spec.mirror.resources'}],
+        'spec.mirror.resources': [{'key': 'requests', 'path': 'spec.mirror.resources.requests'}, {'key': 'limits', 'path': 'spec.mirror.resources.limits'}],
         'spec.listeners[]': [{'key': 'expose', 'path': 'spec.listeners[].expose'}, {'key': 'tls', 'path': 'spec.listeners[].tls'}, {'key': 'authentication', 'path': 'spec.listeners[].authentication'}, {'key': 'networkPolicyPeers', 'path': 'spec.listeners[].networkPolicyPeers[]'}],
         'spec.listeners[].expose': [{'key': 'bootstrap', 'path': 'spec.listeners[].expose.bootstrap'}, {'key': 'parentRefs', 'path': 'spec.listeners[].expose.parentRefs[]'}],
         'spec.listeners[].tls': [{'key': 'issuerRef', 'path': 'spec.listeners[].tls.issuerRef'}],

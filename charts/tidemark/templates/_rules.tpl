@@ -21,7 +21,7 @@
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list, watch, create, patch, delete]
-# A Cluster with spec.console has a Deployment. It is garbage-collected with the console's Service.
+# A Cluster with spec.console or spec.mirror has Deployments. They are garbage-collected with their Service.
 - apiGroups: [apps]
   resources: [deployments]
   verbs: [get, create, patch]

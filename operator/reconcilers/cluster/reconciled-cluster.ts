@@ -9,6 +9,7 @@ import { configuredListeners, mountedEndpoints } from "../../specs/listener-endp
 import { namesOf, RECOVER_ANNOTATION } from "../../specs/naming.ts";
 import { securedCluster } from "../../specs/secured-cluster.ts";
 import type { Caches } from "../caches.ts";
+import type { ConditionState } from "../conditions.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
 import { timestamp } from "../../resources/timestamp.ts";
@@ -20,11 +21,11 @@ import { AccountKeys } from "./security/account-keys.ts";
 import { ensureAdminUser, type VerifiedPassword } from "./security/admin-user.ts";
 import { ClusterCertificates } from "./certificates/certificates.ts";
 import { ClientCa } from "./certificates/client-ca.ts";
-import type { ConsoleStatus } from "./console/console-status.ts";
 import { ReconciledConsole } from "./console/reconciled-console.ts";
+import { ReconciledMirror } from "./mirror/reconciled-mirror.ts";
 import { newerBackupExistsOf } from "./status/backup-status.ts";
 import { balancingEvent, hotPartitionWarning } from "./status/balancing-status.ts";
-import { clusterStatus } from "./status/cluster-conditions.ts";
+import { clusterStatus, type StatusFacts } from "./status/cluster-conditions.ts";
 import type { ClusterObserved, OperatorSettings } from "./observation/cluster-observed.ts";
 import { ClusterObserver } from "./observation/cluster-observer.ts";
 import { type ClusterFacts, planCluster } from "./plans/cluster-plan.ts";
@@ -75,6 +76,7 @@ export class ReconciledCluster {
   readonly #clientAuthority: ClientCa;
   readonly #accountKeys: AccountKeys;
   readonly #console: ReconciledConsole;
+  readonly #mirror: ReconciledMirror;
   readonly #observer: ClusterObserver;
   readonly #runner: ActionRunner;
   readonly #status: StatusWriter;
@@ -104,6 +106,7 @@ export class ReconciledCluster {
     this.#clientAuthority = new ClientCa(ports, caches, writer);
     this.#accountKeys = new AccountKeys(ports, caches, this.#refusals);
     this.#console = new ReconciledConsole(ports, caches, writer);
+    this.#mirror = new ReconciledMirror(ports, caches);
     this.#observer = new ClusterObserver(ports, caches, { nodeRacks, settings });
     this.#runner = new ActionRunner(ports, caches, { applied: new ApplyMemory(), refusals: this.#refusals });
     this.#status = new StatusWriter(ports);
@@ -153,9 +156,11 @@ export class ReconciledCluster {
       hasFailed = (await this.#ensureAdminUser(observed, control)) || hasFailed;
     }
     const consoleStatus = await this.#console.reconcile(observed, facts.served, control);
-    const isWritten = await this.#writeStatus(observed, facts, consoleStatus);
+    const mirroring = await this.#mirror.reconcile(observed, facts.served, control);
+    const isWritten = await this.#writeStatus(observed, { ...facts, console: consoleStatus, mirroring });
     if (hasFailed || !isWritten) return RETRY;
-    return { requeueAfterMs: Math.min(restOf(observed, facts), consoleRestOf(consoleStatus)), hasFailed: false };
+    const rests = [restOf(observed, facts), componentRestOf(consoleStatus?.ready ?? null), componentRestOf(mirroring)];
+    return { requeueAfterMs: Math.min(...rests), hasFailed: false };
   }
 
   #ensureListenerCertificates(
@@ -222,9 +227,9 @@ export class ReconciledCluster {
   }
 
   /** @returns false when writing failed. */
-  async #writeStatus(observed: ClusterObserved, facts: ClusterFacts, console: ConsoleStatus | null): Promise<boolean> {
+  async #writeStatus(observed: ClusterObserved, facts: StatusFacts): Promise<boolean> {
     const { cluster } = observed;
-    const status = clusterStatus(observed, { ...facts, console }, timestamp(this.#ports.clock.now()));
+    const status = clusterStatus(observed, facts, timestamp(this.#ports.clock.now()));
     // After another operator has taken over, it alone knows the state and writes it.
     const isOthers = observed.status?.condition === "ended" || this.#isTakingOver(observed);
     if (!hasStatusChanged(cluster, status) || isOthers) return true;
@@ -276,8 +281,8 @@ function awaitsReports({ backup, restore }: ClusterOverview): boolean {
   return isRestoring || (backup !== undefined && (backup.progress?.window ?? null) === null);
 }
 
-/** The console's Deployment and the Secrets that it refers to are not watched. */
-function consoleRestOf(status: ConsoleStatus | null): number {
-  if (status === null) return RESYNC_MS;
-  return status.ready.reason === "Starting" ? WAITING_MS : FOREIGN_MS;
+/** The Deployments of a console and a mirror, and the Secrets that they refer to, are not watched. */
+function componentRestOf(state: ConditionState | null): number {
+  if (state === null) return RESYNC_MS;
+  return state.reason === "Starting" ? WAITING_MS : FOREIGN_MS;
 }

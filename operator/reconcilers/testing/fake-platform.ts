@@ -32,8 +32,8 @@ export abstract class FakePlatform {
   }
 
   #runService(service: KubernetesObject): void {
-    const spec = service["spec"] as { type?: string; ports: { nodePort?: number }[] };
-    const [port] = spec.ports;
+    const spec = service["spec"] as { type?: string; ports?: { nodePort?: number }[] };
+    const [port] = spec.ports ?? [];
     if (spec.type === "NodePort" && port !== undefined && port.nodePort === undefined) {
       const ports = [{ ...port, nodePort: 30_000 + this.#addresses++ }];
       this.kubernetes.put({ ...service, spec: { ...spec, ports } });

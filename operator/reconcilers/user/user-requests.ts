@@ -1,11 +1,11 @@
 // What the controller is asked to store for a User. The operator and `tidemark up` both use it.
 import { createHash } from "node:crypto";
-import { SAMPLER_USER } from "#contract/console-settings.ts";
 import type { ManagedUser } from "#contract/managed-user.ts";
 import { SYSTEM_PREFIX, type UserRow } from "#contract/users.ts";
 import { passwordChanges, saltFrom } from "#contract/verifier.ts";
 import { hasCertificate, hasPassword, OVERLAP_SECONDS, quotasIn, type UserSpec } from "../../resources/user.ts";
 import { aclsOf } from "../../resources/user-acls.ts";
+import { COMPONENTS, componentUserOf } from "../../specs/component.ts";
 
 export interface SpecBlocker {
   readonly reason: "ReservedName" | "InvalidUsername" | "TooManyRights";
@@ -24,8 +24,9 @@ const ACLS_MAX = 1000;
 
 /** @param name  the user's name in Kafka. */
 export function nameBlocker(spec: UserSpec, name: string): SpecBlocker | null {
-  if (name === SAMPLER_USER) {
-    const message = `The operator manages user ${name} for the console. Choose another username.`;
+  const component = COMPONENTS.find((one) => componentUserOf(one) === name);
+  if (component !== undefined) {
+    const message = `The operator manages user ${name} for the ${component}. Choose another username.`;
     return { reason: "ReservedName", message };
   }
   if (hasPassword(spec) && (UNNAMED.includes(name) || name.startsWith(SYSTEM_PREFIX))) {

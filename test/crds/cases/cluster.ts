@@ -2,6 +2,7 @@ import { type CreateCase, cluster } from "../case.ts";
 import { backupCases } from "./backup.ts";
 import { balancingCases } from "./balancing.ts";
 import { consoleCases } from "./console.ts";
+import { mirrorCases } from "./mirror.ts";
 import { podAdditionCases } from "./pod-additions.ts";
 import { networkCases } from "./network.ts";
 import { objectStoreCases } from "./object-store.ts";
@@ -471,6 +472,7 @@ export const clusterCases: readonly CreateCase[] = [
     },
   ),
   ...consoleCases,
+  ...mirrorCases,
   ...podAdditionCases,
   ...networkCases,
   ...objectStoreCases,

@@ -100,6 +100,8 @@ spec:
                     the NetworkPolicy, or remove the peers"
                 - rule: "!has(self.backup) || has(self.objectStore)"
                   message: must have an objectStore if it has backup; add objectStore, or remove backup
+                - rule: "!has(self.mirror) || !has(self.mirror.schemaRegistry) || (has(self.http) && has(self.http.schemaRegistry))"
+                  message: "must have http.schemaRegistry: {} to receive the schemas of mirror.schemaRegistry"
                 - rule: "!has(self.config) || !has(self.config.replica__dot__reassign__dot__after__dot__ms) ||
                     string(self.config.replica__dot__reassign__dot__after__dot__ms).matches('^(-1|[+]?[0-9]{1,18})$')"
                   message: must have a config replica.reassign.after.ms of 0 or more milliseconds, or -1 to turn healing off
@@ -506,6 +508,209 @@ spec:
                       type: boolean
                       description: Also accepts a partial restore point, in which some partitions are older than the rest, and skips damaged
                         objects. Transactions and group offsets may then be inconsistent.
+                mirror:
+                  type: object
+                  description: Copies topics from another cluster with their offsets (docs/how-to/migration.md); see the condition
+                    Mirroring. Changing it restarts no broker. Removing it stops the copy and promotes nothing.
+                  required:
+                    - source
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    source:
+                      type: object
+                      description: The Kafka or Tidemark cluster to copy from. The mirror writes nothing to it.
+                      required:
+                        - bootstrapServers
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        bootstrapServers:
+                          type: array
+                          description: Bootstrap brokers of the source.
+                          minItems: 1
+                          maxItems: 16
+                          items:
+                            type: string
+                            description: Address of a broker.
+                            minLength: 1
+                            maxLength: 259
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}$')
+                                message: must be one HOST:PORT, without a protocol
+                        secretName:
+                          type: string
+                          description: A Secret in the Cluster's namespace with client.properties for the source. That file can name the Secret's
+                            other keys as relative paths, as in ssl.truststore.location=ca.crt. A change restarts the
+                            mirror. If omitted, the mirror connects in plaintext, without authentication.
+                          minLength: 1
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                    topics:
+                      type: array
+                      description: Topics to copy. If omitted, all except internal topics.
+                      minItems: 1
+                      maxItems: 100
+                      items:
+                        type: string
+                        description: A topic name in which * matches any text. A leading ! excludes.
+                        minLength: 1
+                        maxLength: 250
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^!?([a-zA-Z0-9_*-][a-zA-Z0-9._*-]*|\.[a-zA-Z0-9._-][a-zA-Z0-9._*-]*)$')
+                            message: must be a topic name in which * matches any text, not a regular expression
+                    groups:
+                      type: array
+                      description: Groups whose offsets are copied; [] selects none. If omitted, all.
+                      maxItems: 100
+                      items:
+                        type: string
+                        description: A group id in which * matches any text. A leading ! excludes.
+                        minLength: 1
+                        maxLength: 250
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[^,]+$')
+                            message: must not contain a comma; write * in its place
+                    acls:
+                      type: boolean
+                      description: Copies the ACLs of the selected topics and groups. Requires authorization in this Cluster.
+                    promote:
+                      type: array
+                      description: Topics to make writable once the source has stopped growing and everything is copied. A promotion cannot be
+                        undone. If the source is gone, use tidemark mirror promote --force.
+                      maxItems: 100
+                      items:
+                        type: string
+                        description: A topic name in which * matches any text. A leading ! excludes.
+                        minLength: 1
+                        maxLength: 250
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^!?([a-zA-Z0-9_*-][a-zA-Z0-9._*-]*|\.[a-zA-Z0-9._-][a-zA-Z0-9._*-]*)$')
+                            message: must be a topic name in which * matches any text, not a regular expression
+                    schemaRegistry:
+                      type: object
+                      description: The source's schema registry, whose schemas are copied with their ids. Requires http.schemaRegistry.
+                      required:
+                        - url
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        url:
+                          type: string
+                          description: Base URL of the registry, such as https://schemas.example.org/apis/ccompat/v7.
+                          minLength: 1
+                          maxLength: 1024
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/[A-Za-z0-9._~%/-]*)?$')
+                              message: must be an http:// or https:// URL without credentials or a query; put credentials into the Secret
+                        secretName:
+                          type: string
+                          description: A Secret in the Cluster's namespace with username and password, or with a bearer token in token. Its
+                            ca.crt, if present, replaces the system's CAs. A change restarts the mirror.
+                          minLength: 1
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                    shards:
+                      type: integer
+                      description: Number of pods that divide the partitions. Each uses at most about one core.
+                      minimum: 1
+                      maximum: 32
+                    megabytesPerSecond:
+                      type: integer
+                      description: Rate at which each shard fetches records at most. If omitted, there is no limit.
+                      minimum: 1
+                      maximum: 100000
+                    resources:
+                      type: object
+                      description: Resources of each shard's container. Defaults to requests of 100m CPU and 256Mi of memory, and a limit of
+                        1Gi. Setting any part replaces all of these defaults.
+                      x-kubernetes-validations:
+                        - rule: "!(has(self.requests) && has(self.limits) && has(self.requests.cpu) && has(self.limits.cpu) &&
+                            isQuantity(string(self.requests.cpu)) && isQuantity(string(self.limits.cpu))) ||
+                            quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
+                          message: must not request more cpu than the limit; lower requests.cpu or raise limits.cpu
+                        - rule: "!(has(self.requests) && has(self.limits) && has(self.requests.memory) && has(self.limits.memory) &&
+                            isQuantity(string(self.requests.memory)) && isQuantity(string(self.limits.memory))) ||
+                            quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                          message: must not request more memory than the limit; lower requests.memory or raise limits.memory
+                        - rule: "!(has(self.requests) && has(self.limits) && has(self.requests.ephemeral__dash__storage) &&
+                            has(self.limits.ephemeral__dash__storage) &&
+                            isQuantity(string(self.requests.ephemeral__dash__storage)) &&
+                            isQuantity(string(self.limits.ephemeral__dash__storage))) ||
+                            quantity(string(self.requests.ephemeral__dash__storage)).compareTo(quantity(string(self.lim\
+                            its.ephemeral__dash__storage))) <= 0"
+                          message: must not request more ephemeral-storage than the limit; lower requests.ephemeral-storage or raise
+                            limits.ephemeral-storage
+                        - rule: "!(has(self.limits) && has(self.limits.memory) && isQuantity(string(self.limits.memory))) ||
+                            quantity(string(self.limits.memory)).compareTo(quantity('64Mi')) >= 0"
+                          message: must have limits.memory of at least 64Mi, such as 512Mi; is the unit missing?
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        requests:
+                          type: object
+                          description: Resources reserved for a shard.
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            cpu:
+                              description: CPUs.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 500m or 2
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 500m or 2
+                            memory:
+                              description: Memory in bytes.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 512Mi or 2Gi
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 512Mi or 2Gi
+                            ephemeral-storage:
+                              description: Ephemeral storage in bytes.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 1Gi
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 1Gi
+                        limits:
+                          type: object
+                          description: Resource limits of a shard.
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            cpu:
+                              description: CPUs.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 500m or 2
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 500m or 2
+                            memory:
+                              description: Memory in bytes.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 512Mi or 2Gi
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 512Mi or 2Gi
+                            ephemeral-storage:
+                              description: Ephemeral storage in bytes.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 1Gi
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 1Gi
                 security:
                   type: string
                   description: "Secure: TLS, client authentication and ACL authorization are on, unless a listener overrides them. Open:
@@ -1018,8 +1223,8 @@ spec:
                               message: must be a CIDR range, such as 10.0.0.0/8 or 192.0.2.7/32
                       networkPolicyPeers:
                         type: array
-                        description: Sources that may connect to the listener, besides the Cluster's brokers and console; [] admits no others.
-                          If omitted, all sources.
+                        description: Sources that may connect to the listener, besides the Cluster's brokers, console and mirror; [] admits no
+                          others. If omitted, all sources.
                         maxItems: 16
                         items:
                           type: object
@@ -1244,7 +1449,8 @@ spec:
                         Defaults to true.
                     networkPolicyPeers:
                       type: array
-                      description: Sources that may connect to the API, besides the Cluster's brokers; [] admits no others. If omitted, all.
+                      description: Sources that may connect to the API, besides the Cluster's brokers and mirror; [] admits no others. If
+                        omitted, all.
                       maxItems: 16
                       items:
                         type: object

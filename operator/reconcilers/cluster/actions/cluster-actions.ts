@@ -2,7 +2,7 @@ import type { ConfigChange } from "#contract/control.ts";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { hasPeers } from "../../../resources/network-peers.ts";
 import { httpApiPortOf, listenersOf } from "../../../specs/broker-json.ts";
-import { isConsoleObject } from "../../../specs/console.ts";
+import { COMPONENTS, isComponentObject } from "../../../specs/component.ts";
 import type { SpecContext } from "../../../specs/context.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { disruptionBudgetOf } from "../../../specs/disruption-budget.ts";
@@ -93,8 +93,10 @@ export function unwantedObjectActions(
     (object.kind === "NetworkPolicy" && networkPolicy?.enabled === false) ||
     (object.kind === "PodMonitor" && monitoring?.podMonitor?.enabled !== true && isOurs(object));
   const unwanted = [...services.filter(({ metadata }) => !wanted.has(metadata.name)), ...others.filter(isOff)];
-  // The console removes its own objects.
-  const ofBrokers = unwanted.filter((object) => !isConsoleObject(object, cluster.metadata.name));
+  // The console and the mirror remove their own objects.
+  const ofBrokers = unwanted.filter(
+    (object) => !COMPONENTS.some((component) => isComponentObject(object, { cluster, component })),
+  );
   return ofBrokers.map((object) => ({
     kind: "delete",
     key: `${object.kind} ${object.metadata.name}`,

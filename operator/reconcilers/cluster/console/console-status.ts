@@ -1,7 +1,8 @@
 import type { V1Deployment } from "@kubernetes/client-node";
 import type { ConsoleSettings } from "#contract/console-settings.ts";
 import { fieldsOf, type KubernetesObject } from "../../../ports/kubernetes.ts";
-import { consoleSelectorOf, consoleSettingsIn } from "../../../specs/console.ts";
+import { kubectlSelectorOf } from "../../../specs/component.ts";
+import { consoleSettingsIn } from "../../../specs/console.ts";
 import { consoleUrlOf } from "../../../specs/console-settings.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import type { CertificateState } from "../certificates/listener-certificates.ts";
@@ -31,8 +32,7 @@ export function availabilityOf(deployment: KubernetesObject): ConditionState {
   const progress = conditions.find(({ type }) => type === "Progressing");
   const isRolloutOver = progress?.status === "False" || progress?.reason === "NewReplicaSetAvailable";
   if (!isRolloutOver) return STARTING;
-  const labels = Object.entries(consoleSelectorOf(settings.cluster.name)).map(([key, value]) => `${key}=${value}`);
-  const next = `kubectl describe pod --namespace ${settings.cluster.namespace} --selector ${labels.join()}`;
+  const next = `kubectl describe pod ${kubectlSelectorOf("console", settings.cluster)}`;
   return condition("False", "ConsoleUnavailable", `The console's pod is not ready; see ${next}`);
 }
 

@@ -1,35 +1,33 @@
 import type { ConsoleSettings } from "#contract/console-settings.ts";
 import type { ClusterControl } from "../../../ports/cluster-control.ts";
-import { type KubernetesObject, objectNameOf } from "../../../ports/kubernetes.ts";
+import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import type { ConsoleSpec } from "../../../resources/console.ts";
 import { passwordIn } from "../../../specs/admin-user.ts";
 import { certificateInSecret } from "../../../specs/certificates.ts";
+import { componentAccountOf, isComponentObject } from "../../../specs/component.ts";
 import {
-  consoleAccountOf,
   consoleDeploymentOf,
   consolePolicyOf,
   consoleSecretOf,
   consoleServiceOf,
   consoleSettingsIn,
-  isConsoleObject,
-  REGISTRY_KEYS,
+  hasRegistryKeys,
 } from "../../../specs/console.ts";
 import { consoleEndpointOf, type DesiredConsole, desiredConsoleOf } from "../../../specs/console-settings.ts";
 import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
-import { SPEC_HASH_ANNOTATION } from "../../../specs/naming.ts";
-import { textIn } from "../../../specs/user-secret.ts";
+import { namesOf } from "../../../specs/naming.ts";
 import type { Caches } from "../../caches.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import type { ReconcilerPorts } from "../../ports.ts";
-import { ActionRunner } from "../actions/action-runner.ts";
-import { type Action, apply, identityOf } from "../actions/actions.ts";
-import { ApplyMemory, stamped } from "../actions/apply-memory.ts";
+import { apply } from "../actions/actions.ts";
 import type { SecretWriter } from "../certificates/secret-writer.ts";
+import { type ComponentObjects, ComponentReader } from "../components/component-reader.ts";
+import { ComponentUser } from "../components/component-user.ts";
+import { ComponentWriter, deletion, isApplied, type Pass } from "../components/component-writer.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
 import { ConsoleCertificate } from "./console-certificate.ts";
-import { type ConsoleObjects, ConsoleReader } from "./console-objects.ts";
 import { availabilityOf, type ConsoleStatus, STARTING } from "./console-status.ts";
-import { SamplerUser } from "./sampler-user.ts";
+import { samplerAcls } from "./sampler-user.ts";
 
 const NOT_APPLIED = condition("Unknown", "NotApplied", "The operator does not apply spec.console; see Progressing.");
 const NO_CERTIFICATE = condition(
@@ -38,28 +36,19 @@ const NO_CERTIFICATE = condition(
   "The console starts when it has a certificate; see CertificatesValid.",
 );
 
-/** One reconcile in which the operator may write. */
-interface Pass {
-  readonly observed: ClusterObserved;
-  readonly control: ClusterControl;
-  readonly found: ConsoleObjects["found"];
-}
-
 /** Reconciles `spec.console`. Its failures show in `ConsoleReady`, and never hold up the brokers. */
 export class ReconciledConsole {
   readonly #ports: ReconcilerPorts;
-  readonly #reader: ConsoleReader;
+  readonly #reader: ComponentReader;
   readonly #certificate: ConsoleCertificate;
-  readonly #sampler = new SamplerUser();
-  readonly #runner: ActionRunner;
-  /** Errors of rejected requests, by action key. */
-  readonly #refusals = new Map<string, string>();
+  readonly #sampler = new ComponentUser("console");
+  readonly #writer: ComponentWriter;
 
   constructor(ports: ReconcilerPorts, caches: Caches, writer: SecretWriter) {
     this.#ports = ports;
-    this.#reader = new ConsoleReader(ports, caches);
+    this.#reader = new ComponentReader(ports, caches);
     this.#certificate = new ConsoleCertificate(ports, caches, writer);
-    this.#runner = new ActionRunner(ports, caches, { applied: new ApplyMemory(), refusals: this.#refusals });
+    this.#writer = new ComponentWriter(ports, caches, STARTING);
   }
 
   /**
@@ -73,7 +62,7 @@ export class ReconciledConsole {
   ): Promise<ConsoleStatus | null> {
     const { cluster, services, hold, unread, settings } = observed;
     const spec = cluster.spec.console;
-    const service = services.find((one) => isConsoleObject(one, cluster.metadata.name));
+    const service = services.find((one) => isComponentObject(one, { cluster, component: "console" }));
     if (observed.status?.condition !== "active") this.#sampler.forget();
     if (control === null || isPaused(cluster)) {
       return spec === undefined && service === undefined ? null : this.#observe(cluster, NOT_APPLIED);
@@ -86,13 +75,13 @@ export class ReconciledConsole {
     const desired = spec === undefined ? null : desiredConsoleOf(served, spec, settings.domain);
     if (desired === null || "reason" in desired) {
       const pass: Pass = { observed, control, found: new Map() };
-      const failure = service === undefined ? null : await this.#run([deletion(service)], pass);
+      const failure = service === undefined ? null : await this.#writer.run([deletion(service)], pass);
       await this.#sampler.remove(control);
       if (failure !== null) return this.#observe(cluster, failure);
       const ready = desired === null ? null : condition("False", desired.reason, desired.message);
       return ready === null ? null : { ready, running: null, certificate: null };
     }
-    const { found, problem } = await this.#reader.objects(objectNameOf(cluster));
+    const { found, problem } = await this.#objects(cluster);
     const running = runningIn(found);
     const pass: Pass = { observed, control, found };
     if (problem === null) return { ...(await this.#apply(desired, pass)), running };
@@ -107,14 +96,18 @@ export class ReconciledConsole {
     pass: Pass,
   ): Promise<void> {
     if (service !== undefined && running !== null && allowsMore(running, spec)) {
-      await this.#run([deletion(service)], pass);
+      await this.#writer.run([deletion(service)], pass);
     }
     if (!enforcesAcls(pass.observed)) await this.#sampler.remove(pass.control);
   }
 
+  #objects(cluster: ClusterResource): Promise<ComponentObjects> {
+    return this.#reader.objects({ cluster, component: "console" }, [namesOf(cluster.metadata.name).console]);
+  }
+
   /** The status of a console that the operator cannot change. */
   async #observe(cluster: ClusterResource, ready: ConditionState): Promise<ConsoleStatus> {
-    const { found } = await this.#reader.objects(objectNameOf(cluster));
+    const { found } = await this.#objects(cluster);
     return { ready, running: runningIn(found), certificate: null };
   }
 
@@ -124,7 +117,7 @@ export class ReconciledConsole {
     const serviceAction = apply(consoleServiceOf(desired));
     if (service === undefined || service.metadata.deletionTimestamp !== undefined) {
       // The other objects need the Service's uid. Its watch triggers the next reconcile.
-      return { ready: (await this.#run([serviceAction], pass)) ?? STARTING, certificate: null };
+      return { ready: (await this.#writer.run([serviceAction], pass)) ?? STARTING, certificate: null };
     }
     const endpoint = consoleEndpointOf(desired.cluster);
     const chosen = endpoint && (await this.#certificate.choose(desired, endpoint, certificateInSecret(secret)));
@@ -133,14 +126,14 @@ export class ReconciledConsole {
     const password = hasSampler ? ((secret && passwordIn(secret)) ?? this.#ports.random.id()) : null;
     const desiredSecret = consoleSecretOf(desired, service, { certificate: chosen?.files ?? null, password });
     const policy = consolePolicyOf(desired, service);
-    const failure = await this.#run(
+    const failure = await this.#writer.run(
       [
         serviceAction,
         ...(policy === null ? [] : [apply(policy)]),
         ...(policy === null && oldPolicy !== undefined ? [deletion(oldPolicy)] : []),
         // The precondition keeps a password that an administrator has just written.
         { kind: "apply", key: "console Secret", object: desiredSecret, ifVersion: secret?.metadata.resourceVersion },
-        apply(consoleAccountOf(desired, service)),
+        apply(componentAccountOf({ cluster: desired.cluster, component: "console" }, service)),
       ],
       pass,
     );
@@ -168,8 +161,8 @@ export class ReconciledConsole {
       hasPlatformUser: observed.settings.brokerUser === "platform",
       replicas: blocker === null ? 1 : 0,
     });
-    const failure = await this.#run([apply(deployment)], pass);
-    const isCurrent = present !== undefined && specHashOf(present) === specHashOf(stamped(deployment));
+    const failure = await this.#writer.run([apply(deployment)], pass);
+    const isCurrent = present !== undefined && isApplied(deployment, present);
     if (!isCurrent && failure === null) this.#reader.forget();
     return blocker ?? failure ?? (isCurrent ? availabilityOf(present) : STARTING);
   }
@@ -180,7 +173,8 @@ export class ReconciledConsole {
       await this.#sampler.remove(control);
       return null;
     }
-    const problem = await this.#sampler.ensure(observed.cluster, { control, password, nowMs: observed.nowMs });
+    const { cluster, nowMs } = observed;
+    const problem = await this.#sampler.ensure(cluster, { control, password, acls: samplerAcls(), nowMs });
     return problem === null ? null : condition("False", "ObjectRefused", `${problem}.`);
   }
 
@@ -192,19 +186,7 @@ export class ReconciledConsole {
     const missing = (what: string): ConditionState =>
       condition("False", "SecretMissing", `Secret ${name} of the console's schema registry ${what}.`);
     if (outcome.kind !== "done") return outcome.kind === "notFound" ? missing("does not exist; create it") : null;
-    const keys = new Set(REGISTRY_KEYS.filter((key) => textIn(outcome.value, key) !== null));
-    const isComplete = keys.size > 0 && keys.has("username") === keys.has("password");
-    return isComplete ? null : missing("must have username and password, token, or ca.crt");
-  }
-
-  /** @returns null on success, STARTING after a temporary failure, or the first rejection. */
-  async #run(actions: readonly Action[], { observed, control, found }: Pass): Promise<ConditionState | null> {
-    const others = [...found.values()];
-    if (!(await this.#runner.run(actions, { cluster: observed.cluster, others }, control))) return null;
-    const key = actions.find((action) => this.#refusals.has(action.key))?.key;
-    if (key === undefined) return STARTING;
-    const next = "Correct the cause, such as a resource quota or a missing RBAC permission; the operator retries.";
-    return condition("False", "ObjectRefused", `${key}: ${this.#refusals.get(key)}. ${next}`);
+    return hasRegistryKeys(outcome.value) ? null : missing("must have username and password, token, or ca.crt");
   }
 }
 
@@ -214,16 +196,7 @@ const enforcesAcls = ({ hold }: ClusterObserved): boolean =>
 const allowsMore = ({ login, isReadOnly }: ConsoleSettings, { anonymous, readOnly }: ConsoleSpec): boolean =>
   (login === null && anonymous === undefined) || (!isReadOnly && (readOnly === true || anonymous === "ReadOnly"));
 
-const specHashOf = ({ metadata }: KubernetesObject): string | undefined => metadata.annotations?.[SPEC_HASH_ANNOTATION];
-
-function runningIn(found: ConsoleObjects["found"]): ConsoleStatus["running"] {
+function runningIn(found: ComponentObjects["found"]): ConsoleStatus["running"] {
   const deployment = found.get("Deployment");
   return deployment === undefined ? null : consoleSettingsIn(deployment);
 }
-
-const deletion = (object: KubernetesObject): Action => ({
-  kind: "delete",
-  key: `${object.kind} ${object.metadata.name}`,
-  object: identityOf(object),
-  says: `Deleted ${object.kind} ${object.metadata.name}, which the spec no longer requires.`,
-});

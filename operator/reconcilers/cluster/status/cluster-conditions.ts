@@ -398,8 +398,11 @@ function configOf(observed: ClusterObserved, facts: ClusterFacts): ConditionStat
   return condition("True", "Applied", "Every broker runs with this configuration.");
 }
 
-/** `console` is null for a Cluster without one. */
-type StatusFacts = ClusterFacts & { readonly console: ConsoleStatus | null };
+/** `console` and `mirroring` are null for a Cluster without them. */
+export type StatusFacts = ClusterFacts & {
+  readonly console: ConsoleStatus | null;
+  readonly mirroring: ConditionState | null;
+};
 
 function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): ConditionStates<ClusterConditionType> {
   const health = healthOf(activeControllerStatus(observed));
@@ -436,6 +439,7 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
     CertificatesValid: certificatesOf(certificates, observed.nowMs),
     Secured: securedWithConsole(secured, facts.console?.running ?? null),
     ...(facts.console && { ConsoleReady: facts.console.ready }),
+    ...(facts.mirroring && { Mirroring: facts.mirroring }),
     ...(facts.routes.conditionState && { RoutesReady: facts.routes.conditionState }),
     ...(objectStore && { ObjectStoreReady: objectStore }),
     ...(backup && { BackupReady: backup }),
@@ -447,11 +451,14 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
     ReconciliationPaused: paused,
   };
   const shown = withThrottles(states, status, observed.cluster.spec);
-  return { ...shown, ...summaryOf(shown.Ready, [observed.hold.conditionState, ...openOf(shown)]) };
+  return { ...shown, ...summaryOf(shown.Ready, [observed.hold.conditionState, ...openOf(shown, observed.cluster)]) };
 }
 
 /** The problems and pending changes of a serving Cluster, most important first. */
-function openOf(states: Readonly<Record<string, ConditionState | undefined>>): (ConditionState | null)[] {
+function openOf(
+  states: Readonly<Record<string, ConditionState | undefined>>,
+  { spec }: ClusterResource,
+): (ConditionState | null)[] {
   const unless = (type: string, isSettled: (conditionState: ConditionState) => boolean): ConditionState | null => {
     const conditionState = states[type];
     return conditionState === undefined || isSettled(conditionState) ? null : conditionState;
@@ -476,6 +483,7 @@ function openOf(states: Readonly<Record<string, ConditionState | undefined>>): (
     unless("Restored", ({ status }) => status !== "False"),
     unless("BackupReady", ({ status }) => status !== "False"),
     unless("ConsoleReady", ({ status }) => status === "True"),
+    unless("Mirroring", ({ status, reason }) => status === "True" || reason === "Promoted" || !spec.mirror),
   ];
 }
 

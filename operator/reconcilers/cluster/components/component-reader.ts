@@ -1,5 +1,5 @@
-import type { KubernetesObject, ObjectName, ObjectReference, Outcome } from "../../../ports/kubernetes.ts";
-import { isConsoleObject } from "../../../specs/console.ts";
+import { type KubernetesObject, type ObjectReference, type Outcome, objectNameOf } from "../../../ports/kubernetes.ts";
+import { type ComponentOf, isComponentObject } from "../../../specs/component.ts";
 import { namesOf } from "../../../specs/naming.ts";
 import type { Caches } from "../../caches.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
@@ -8,21 +8,20 @@ import type { ReconcilerPorts } from "../../ports.ts";
 /** Reconciles come in bursts, so a response of the API server is reused for this long. */
 const FRESH_MS = 1500;
 
-const KINDS = ["Service", "ServiceAccount", "NetworkPolicy", "Secret", "Deployment"] as const;
-type ConsoleKind = (typeof KINDS)[number];
+const KINDS = ["Service", "ServiceAccount", "NetworkPolicy", "Secret"] as const;
 
-export interface ConsoleObjects {
-  /** The objects that exist and belong to the console. */
-  readonly found: ReadonlyMap<ConsoleKind, KubernetesObject>;
+export interface ComponentObjects {
+  /** The objects that exist and belong to the component: by kind, and numbered Deployments by name. */
+  readonly found: ReadonlyMap<string, KubernetesObject>;
   /** Why the operator must not write them: an object cannot be read, or belongs to another application. */
   readonly problem: ConditionState | null;
 }
 
 /**
- * Reads the console's objects. Deployments are not watched, so that Clusters without a console need neither a watch
+ * Reads the objects of a console or a mirror. Deployments are not watched, so that other Clusters need neither a watch
  * nor the permission for it.
  */
-export class ConsoleReader {
+export class ComponentReader {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;
   readonly #responses = new Map<string, { readonly atMs: number; readonly outcome: Outcome<KubernetesObject> }>();
@@ -32,17 +31,23 @@ export class ConsoleReader {
     this.#caches = caches;
   }
 
-  async objects(cluster: ObjectName): Promise<ConsoleObjects> {
-    const name = { ...cluster, name: namesOf(cluster.name).console };
-    const found = new Map<ConsoleKind, KubernetesObject>();
+  /** @param deployments  the names of its Deployments. */
+  async objects(of: ComponentOf, deployments: readonly string[]): Promise<ComponentObjects> {
+    const { namespace, name } = objectNameOf(of.cluster);
+    const references: ObjectReference[] = [
+      ...KINDS.map((kind) => ({ kind, namespace, name: namesOf(name)[of.component] })),
+      ...deployments.map((one) => ({ kind: "Deployment" as const, namespace, name: one })),
+    ];
+    const found = new Map<string, KubernetesObject>();
     let problem: ConditionState | null = null;
-    for (const kind of KINDS) {
-      const cached = kind === "Deployment" ? null : this.#caches.get(kind, name);
+    for (const { kind, ...object } of references) {
+      const cached = kind === "Deployment" ? null : this.#caches.get(kind as (typeof KINDS)[number], object);
       // The caches show only objects with the operator's label.
       const outcome: Outcome<KubernetesObject> =
-        cached === null ? await this.get({ kind, ...name }) : { kind: "done", value: cached };
-      if (outcome.kind === "done" && isConsoleObject(outcome.value, cluster.name)) found.set(kind, outcome.value);
-      else problem ??= problemOf(`${kind} ${name.name}`, outcome);
+        cached === null ? await this.get({ kind, ...object }) : { kind: "done", value: cached };
+      const key = object.name === namesOf(name)[of.component] ? kind : object.name;
+      if (outcome.kind === "done" && isComponentObject(outcome.value, of)) found.set(key, outcome.value);
+      else problem ??= problemOf(`${kind} ${object.name}`, outcome);
     }
     return { found, problem };
   }
@@ -62,7 +67,7 @@ export class ConsoleReader {
   }
 }
 
-function problemOf(object: string, outcome: Outcome<KubernetesObject>): ConditionState | null {
+export function problemOf(object: string, outcome: Outcome<KubernetesObject>): ConditionState | null {
   if (outcome.kind === "notFound") return null;
   if (outcome.kind === "done") {
     return condition("False", "NameConflict", `${object} belongs to another application; delete or rename it.`);

@@ -1,0 +1,37 @@
+import { matchesAny, unmatchedPatterns } from "#contract/name-patterns.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { ControllerView } from "../../controller/view.ts";
+import type { MirrorOverview, MirrorSelection, Tally } from "../ports/cluster-overview.ts";
+
+const NAMES_MAX = 3;
+
+const tallyOf = (rows: readonly TopicRow[]): Tally => ({
+  count: rows.length,
+  names: rows.slice(0, NAMES_MAX).map(({ name }) => name),
+});
+
+/** Costs by the number of topics. */
+export function mirrorOverviewOf(view: ControllerView, selection: MirrorSelection | null): MirrorOverview {
+  const rows = [...view.topics()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const mirrored = rows.filter(({ mirror }) => mirror !== undefined);
+  const failed = mirrored.filter(({ mirror }) => mirror?.failure !== undefined);
+  const working = mirrored.filter(({ mirror }) => mirror?.failure === undefined);
+  const isPromoting = ({ mirror }: TopicRow): boolean => mirror?.state === "draining" || mirror?.state === "closing";
+  const promoted = new Set(Array.from(view.promotions.values(), ({ name }) => name));
+  const names = [...mirrored.map(({ name }) => name), ...promoted];
+  const isSelected = ({ name }: TopicRow): boolean => selection !== null && matchesAny(selection.topics, name);
+  const isLocal = ({ name, mirror }: TopicRow): boolean =>
+    mirror === undefined && !promoted.has(name) && !name.startsWith("_");
+  return {
+    copying: tallyOf(working.filter((row) => !isPromoting(row))),
+    promoting: tallyOf(working.filter(isPromoting)),
+    partitionCount: working.reduce((sum, row) => sum + (row.mirror?.state === "closing" ? 0 : row.partitionCount), 0),
+    failed: tallyOf(failed),
+    firstFailure: failed[0]?.mirror?.failure ?? null,
+    promotedCount: promoted.size,
+    unmatched: unmatchedPatterns(selection?.topics ?? [], names),
+    unmatchedPromote: unmatchedPatterns(selection?.promote ?? [], names),
+    unselected: tallyOf(selection === null ? [] : working.filter((row) => !isSelected(row))),
+    local: tallyOf(rows.filter((row) => isLocal(row) && isSelected(row))),
+  };
+}

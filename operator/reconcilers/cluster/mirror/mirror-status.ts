@@ -1,0 +1,115 @@
+import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
+import { listNames, type MirrorOverview } from "../../../ports/cluster-overview.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import { protectionOf } from "../../../specs/protection.ts";
+import { type ConditionState, condition } from "../../conditions.ts";
+import { logsCommandOf, type Processes, STARTING } from "./mirror-pods.ts";
+
+/** A working mirror sends a heartbeat for every partition, and finds every topic, in less time. */
+const SILENCE_MS = 30_000;
+/** The lag in time alone would not do: it starts from 0 with the first copy and with every new leader. */
+const CAUGHT_UP = { lagMs: 5000, lagRecords: 10_000 };
+
+export interface MirrorFacts {
+  readonly cluster: ClusterResource;
+  readonly topics: MirrorOverview;
+  readonly lag: MirrorLagSummary;
+  /** Null without `spec.mirror`: somebody else may run the mirror. */
+  readonly processes: Processes | null;
+}
+
+const counted = (count: number, noun: string): string =>
+  `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
+const seconds = (ms: number): string => `${Math.floor(ms / 1000)} s`;
+
+const followedBy = (state: ConditionState, sentences: readonly string[]): ConditionState => ({
+  ...state,
+  message: [state.message, ...sentences].join(" "),
+});
+
+/** The condition `Mirroring`; null if the Cluster has neither `spec.mirror` nor a mirrored topic. */
+export function mirroringOf(facts: MirrorFacts): ConditionState | null {
+  const { cluster, topics, processes } = facts;
+  const mirroredCount = topics.copying.count + topics.promoting.count + topics.failed.count;
+  if (processes === null && mirroredCount === 0) return null;
+  const problem = processProblemOf(facts);
+  const failures = topics.failed.count === 0 ? [] : [failuresOf(topics)];
+  if (mirroredCount === 0 && topics.promotedCount > 0 && topics.unmatched.length === 0) {
+    const promoted = `No topic is mirrored any more; ${counted(topics.promotedCount, "topic")} promoted.`;
+    const others = problem === null || problem === STARTING ? [] : [problem.message];
+    const next = "Remove spec.mirror, unless the source will get new topics.";
+    return followedBy(condition("False", "Promoted", `${promoted} ${next}`), [...notesOf(facts), ...others]);
+  }
+  if (problem !== null) return { ...problem, message: [...failures, problem.message].join(" ") };
+  if (mirroredCount === 0) return nothingMirrored(facts);
+  const progress = mirroredCount === topics.failed.count ? null : progressOf(facts);
+  const details = [...notesOf(facts), ...(progress === null ? [] : [progress.message])];
+  if (progress === null || failures.length > 0) {
+    return followedBy(condition("False", "TopicsFailed", failures.join()), details);
+  }
+  if (cluster.spec.mirror?.acls === true && protectionOf(cluster).authorization === "None") {
+    const message = "ACLs are not copied without authorization; set spec.authorization, or remove spec.mirror.acls.";
+    return followedBy(condition("False", "AuthorizationRequired", message), details);
+  }
+  return { ...progress, message: details.join(" ") };
+}
+
+/** A process that has restarted after an error counts as failing until it has proved otherwise. */
+function processProblemOf({ processes, topics, lag }: MirrorFacts): ConditionState | null {
+  if (processes === null) return null;
+  const { problem, lastExit, runningMs } = processes;
+  const isHeard = lag.partitionCount > 0 && lag.partitionCount >= topics.partitionCount;
+  const hasRecovered = runningMs > 2 * SILENCE_MS || (isHeard && lag.heartbeatAgeMs < runningMs);
+  return problem ?? (hasRecovered ? null : lastExit);
+}
+
+function failuresOf({ failed, firstFailure }: MirrorOverview): string {
+  const first = `${failed.names[0]}: ${firstFailure?.message.replace(/\.$/, "")}.`;
+  const next = "Promote a failed topic with tidemark mirror promote --force, or delete it to copy it again.";
+  return `Mirroring has failed for ${listNames(failed)}. ${first} ${next}`;
+}
+
+function nothingMirrored(facts: MirrorFacts): ConditionState {
+  if ((facts.processes?.runningMs ?? 0) < SILENCE_MS) return STARTING;
+  const sentences = [...notesOf(facts), `See ${logsCommandOf(facts.cluster)}`];
+  return followedBy(condition("False", "NoMatchingTopics", "No topic is mirrored."), sentences);
+}
+
+/** Where the spec selects something else than its author may expect. */
+function notesOf({ topics: { unmatched, unmatchedPromote, unselected, local } }: MirrorFacts): string[] {
+  const notes = [
+    unmatched.length > 0 &&
+      `Nothing is mirrored for ${unmatched.join(", ")}; correct spec.mirror.topics, or allow the source's user to ` +
+        "describe and read these topics.",
+    unmatchedPromote.length > 0 && `No mirrored topic matches ${unmatchedPromote.join(", ")} in spec.mirror.promote.`,
+    unselected.count > 0 && `spec.mirror.topics no longer selects ${listNames(unselected)}; promote or delete them.`,
+    local.count > 0 && `These selected topics are local, and not mirrored: ${listNames(local)}.`,
+  ];
+  return notes.filter((note) => note !== false);
+}
+
+function progressOf({ cluster, topics, lag, processes }: MirrorFacts): ConditionState {
+  const subject = counted(topics.copying.count + topics.promoting.count, "topic");
+  const unknownCount = Math.max(0, topics.partitionCount - lag.partitionCount);
+  const unknown = unknownCount === 0 ? "" : ` The lag of ${counted(unknownCount, "partition")} is unknown.`;
+  const behind = `${counted(lag.lagRecords, "record")} and ${seconds(lag.lagMs)}`;
+  if (lag.heartbeatAgeMs >= SILENCE_MS) {
+    if (processes !== null && processes.runningMs < SILENCE_MS) return STARTING;
+    const next =
+      processes === null
+        ? "Mirrored topics reject producers: add spec.mirror, or run tidemark mirror promote --force."
+        : `Check that the source is available, and see ${logsCommandOf(cluster)}`;
+    const silence = `The mirror has not reported some partitions for ${seconds(lag.heartbeatAgeMs)}`;
+    return condition("False", "MirrorStalled", `${silence}, so the lag is unknown. ${next}`);
+  }
+  const lagging = lag.partitionCount === 0 ? unknown : ` The lag is ${behind}.${unknown}`;
+  if (topics.promoting.count > 0) {
+    const waits = "The promotion waits until producers of the source have stopped and no transaction is open.";
+    return condition("True", "Promoting", `Promoting ${listNames(topics.promoting)}.${lagging} ${waits}`);
+  }
+  if (unknownCount > 0 || lag.lagMs >= CAUGHT_UP.lagMs || lag.lagRecords >= CAUGHT_UP.lagRecords) {
+    return condition("True", "Copying", `Copying ${subject}.${lagging}`);
+  }
+  const bound = `${counted(CAUGHT_UP.lagRecords, "record")} and ${seconds(CAUGHT_UP.lagMs)}`;
+  return condition("True", "CaughtUp", `Mirroring ${subject}, with a lag of less than ${bound}.`);
+}
