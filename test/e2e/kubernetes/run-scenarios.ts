@@ -75,6 +75,7 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "gateway",
     "closed",
     "metadata-lost",
+    "mirrored",
     "healed",
     "node-deleted",
     "hundred-brokers",
