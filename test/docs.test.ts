@@ -50,6 +50,12 @@ const noReasons = new Set([
   "Unschedulable",
   "ReplicaFailure",
   "NewReplicaSetAvailable",
+  // States of a mirror's pod.
+  "ContainerCreating",
+  "CrashLoopBackOff",
+  "OOMKilled",
+  "PodInitializing",
+  "PodScheduled",
 ]);
 
 test("docs/reference/conditions.md explains every reason of a condition or an Event that reconcilers can give", () => {
