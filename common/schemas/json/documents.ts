@@ -3,8 +3,15 @@ import { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "../j
 import { checkedName, reject } from "../limits.ts";
 import { checkKeywords, type Draft, draftOf, isSchema } from "./keywords.ts";
 
+/** The schema itself, whose name is "", or a registered reference. */
+export interface Document {
+  readonly name: string;
+  readonly json: JsonValue;
+}
+
 /** A document, or a subschema with its own `$id`: the scope of pointers and anchors. */
 interface Resource {
+  readonly document: Document;
   readonly uri: string;
   readonly json: JsonValue;
   readonly path: string;
@@ -27,6 +34,8 @@ const DEFAULT_BASE = "schema://registry/";
 
 /** A schema and its registered references. A `$ref` resolves within them or not at all: nothing is fetched. */
 export class Documents {
+  /** The documents that a `$ref` has resolved to. */
+  readonly used = new Set<Document>();
   readonly #byName = new Map<string, Resource>();
   readonly #byUri = new Map<string, Resource>();
   readonly #locations = new Map<JsonObject, Location>();
@@ -38,7 +47,8 @@ export class Documents {
     if (!isSchema(json)) reject(`${name === "" ? "it" : name} must be an object or a boolean`);
     const uri = absolute(name, DEFAULT_BASE) ?? DEFAULT_BASE;
     const draft = isJsonObject(json) ? draftOf(json.get("$schema")) : null;
-    const root = this.locate(json, path, { uri, json, path, draft, anchors: new Map(), siblings: new Map() });
+    const document = { name, json };
+    const root = this.locate(json, path, { document, uri, json, path, draft, anchors: new Map(), siblings: new Map() });
     this.#byName.set(name, root.resource);
     this.#register(uri, root.resource);
     return root;
@@ -82,6 +92,7 @@ export class Documents {
     const subject = `the reference ${JSON.stringify(reference.slice(0, 200))} at ${from.path}`;
     if (resource === undefined)
       reject(`${subject} names no known schema, and URLs are not fetched: register it, and list it in "references"`);
+    this.used.add(resource.document);
     const isPointer = fragment === "" || fragment.startsWith("/");
     const target = isPointer ? this.#follow(fragment, resource) : resource.anchors.get(fragment);
     return target ?? reject(`${subject} does not point to a schema`);

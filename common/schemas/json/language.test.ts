@@ -93,3 +93,15 @@ test("a change in a referenced schema is reported with the reference's name", ()
   const pair = { reader: version("null"), writer: version("string"), changed: "reader" } as const;
   expect(jsonSchema.incompatibilities(pair)).toMatchObject([{ rule: "TYPE_CHANGED", path: "a.json#/properties/b" }]);
 });
+
+test("the content of a used reference is part of a schema's identity", () => {
+  const normalized = (used: string, unused: string): string => {
+    const references = [
+      { name: "used.json", text: used },
+      { name: "unused.json", text: unused },
+    ];
+    return jsonSchema.canonical(jsonSchema.parse({ text: '{"$ref":"used.json"}', references })).normalized;
+  };
+  expect(normalized('{"type":"string"}', "{}")).toBe(normalized('{ "type": "string" }', "false"));
+  expect(normalized('{"type":"string"}', "{}")).not.toBe(normalized('{"type":"number"}', "{}"));
+});
