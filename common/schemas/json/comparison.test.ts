@@ -231,3 +231,12 @@ test("a comparison that takes exponential time is rejected", () => {
   expect(rules(writer, writer)).toBe("");
   expect(() => rules(writer, { required: ["p38", "p39"] })).toThrow("too complex to compare");
 });
+
+test("limits are compared with all digits of an integer", () => {
+  const parse = (maximum: bigint) => jsonSchema.parse({ text: `{"maximum":${maximum}}`, references: [] });
+  const [higher, lower] = [parse(2n ** 63n), parse(2n ** 63n - 1n)];
+  expect(jsonSchema.incompatibilities({ reader: higher, writer: lower, changed: "reader" })).toEqual([]);
+  expect(jsonSchema.incompatibilities({ reader: lower, writer: higher, changed: "reader" })).toMatchObject([
+    { rule: "MAXIMUM_DECREASED" },
+  ]);
+});

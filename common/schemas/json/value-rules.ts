@@ -98,8 +98,16 @@ function implies([writtenKeyword, written]: Limit, [keyword, limit]: Limit): boo
   const inclusive = (name: string): string => name.replace("exclusiveM", "m");
   if (inclusive(writtenKeyword) !== inclusive(keyword)) return false;
   if (keyword === "multipleOf") return isMultiple(written, limit);
-  if (written.value === limit.value) return writtenKeyword === keyword || keyword === inclusive(keyword);
-  return /max/i.test(keyword) ? written.value < limit.value : written.value > limit.value;
+  const [left, right] = comparable(written, limit);
+  if (left === right) return writtenKeyword === keyword || keyword === inclusive(keyword);
+  return /max/i.test(keyword) ? left < right : left > right;
+}
+
+/** Limits of 64-bit integers can differ although they round to the same double. */
+function comparable(...numbers: [JsonNumber, JsonNumber]): [bigint, bigint] | [number, number] {
+  const [first, second] = numbers;
+  const areIntegers = numbers.every((number) => number.isIntegerLiteral);
+  return areIntegers ? [BigInt(first.source), BigInt(second.source)] : [first.value, second.value];
 }
 
 /** Uses decimal arithmetic, in which 0.3 is a multiple of 0.1. */
