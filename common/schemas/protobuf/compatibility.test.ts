@@ -100,3 +100,12 @@ test("a message describes the change from the old schema to the new one, in both
   expect(compare(old, now, "reader")).toEqual([expected]);
   expect(compare(now, old, "writer")).toEqual([expected]);
 });
+
+test("a file that only has a public import is compared by the messages of that import", () => {
+  const wrapped = (body: string): SchemaSource => ({
+    text: 'syntax = "proto3"; import public "m.proto";',
+    references: [{ name: "m.proto", text: proto3(body) }],
+  });
+  expect(rules(wrapped("int32 a = 1;"), wrapped("string a = 1;"))).toBe(SCALAR);
+  expect(rules(proto3("int32 a = 1;"), wrapped("int64 a = 1;"))).toBe("");
+});

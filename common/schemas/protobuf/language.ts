@@ -3,6 +3,7 @@ import * as wkt from "@bufbuild/protobuf/wkt";
 import type { SchemaLanguage } from "../schema-language.ts";
 import { canonicalForm } from "./canonical.ts";
 import { protobufIncompatibilities } from "./compatibility.ts";
+import type { ProtobufSchema } from "./model.ts";
 import { printFile } from "./printer.ts";
 import { type LinkedSchema, parseProtobuf } from "./schema.ts";
 import { hasLegacyNames, violationOf } from "./validation.ts";
@@ -17,8 +18,17 @@ export const protobuf: SchemaLanguage<LinkedSchema> = {
       ? printFile(hasLegacyNames(root) ? withLegacyStyle(file) : file)
       : Buffer.from(toBinary(wkt.FileDescriptorProtoSchema, file)).toString("base64");
   },
-  incompatibilities: protobufIncompatibilities,
+  incompatibilities: ({ reader, writer, changed }) =>
+    protobufIncompatibilities({ reader: withRecordTypes(reader), writer: withRecordTypes(writer), changed }),
 };
+
+/** A file without messages stands for its only public import, whose messages are then the types of the records. */
+function withRecordTypes(schema: LinkedSchema): ProtobufSchema {
+  let { file } = schema;
+  while (file.messageType.length === 0 && file.publicDependency.length === 1)
+    file = schema.imports.get(file.dependency[file.publicDependency[0]!]!)!.proto;
+  return { file, types: schema.types };
+}
 
 /** Generated code omits this feature from its descriptors, but protoc requires it in the text. */
 function withLegacyStyle(file: wkt.FileDescriptorProto): wkt.FileDescriptorProto {
