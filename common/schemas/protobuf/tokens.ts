@@ -9,6 +9,8 @@ const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"|'[^'\\]*(?:\\.[^'\\]*)*'/;
 const TOKEN = `${SPACE.source}|(${NUMBER.source}|\\w+|${STRING.source}|(?!/\\*)[^"'])`;
 /** Each skipped statement is read twice, and costs an exception. */
 const SKIPPED_MAX = 10_000;
+/** Skipped statements can contain each other. This limits how often the text is read again in total. */
+const REREADS_MAX = 2;
 
 export function positionIn(text: string, offset: number): string {
   let [line, lineStart] = [1, 0];
@@ -29,6 +31,7 @@ export class Tokens {
   readonly #isLenient: boolean;
   readonly #pattern = new RegExp(TOKEN, "y");
   #skipped = 0;
+  #rereadLength = 0;
   #isSkippable = false;
 
   constructor(text: string, { isLenient }: { isLenient: boolean }) {
@@ -128,6 +131,8 @@ export class Tokens {
       parse();
     } catch (error) {
       if (!isTidemarkError(error) || ++this.#skipped > SKIPPED_MAX) throw error;
+      this.#rereadLength += this.offset - offset;
+      if (this.#rereadLength > REREADS_MAX * this.#text.length) throw error;
       this.#readFrom(offset);
       for (let depth = 0; depth > 0 || ends?.includes(this.next) !== true; ) {
         const token = this.take();
