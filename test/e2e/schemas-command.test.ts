@@ -157,6 +157,26 @@ describe("a copy", () => {
     const limited = await copySchemas({ source, target, subjects: ["clash", "harmless"] });
     expect(limited).toMatchObject({ importedCount: 1, problems: [{ subject: "clash", isConflict: true }] });
   });
+
+  test("skips a subject whose reference names another schema in the target", async () => {
+    await source.register("unit", avro(record("Unit", { name: "size", type: "int" })));
+    await target.register("unit", avro(record("Unit", { name: "size", type: "string" })));
+    const reference = { name: "Unit", subject: "unit", version: 1 };
+    const parcel = avro(record("Parcel", { name: "unit", type: "Unit" }), reference);
+    await source.setMode("parcel", "IMPORT");
+    await source.register("parcel", { ...parcel, id: 4000, version: 1 });
+    const { importedCount, problems } = await copySchemas({ source, target, subjects: ["parcel"] });
+    expect([importedCount, problems.at(-1)?.message]).toEqual([0, "it references unit version 1, which conflicts"]);
+  });
+
+  test("warns if the target has a version without its rules", async () => {
+    const version = { ...avro(record("Card")), id: 5000, version: 1 };
+    for (const registry of [source, target]) await registry.setMode("card", "IMPORT");
+    await source.register("card", { ...version, ruleSet: { domainRules: [{ name: "hide", type: "ENCRYPT" }] } });
+    await target.register("card", version);
+    const { warnings } = await copySchemas({ source, target, subjects: ["card"] });
+    expect(warnings).toContainEqual(expect.stringContaining("lacks the ruleSet of 1 of the versions, such as card"));
+  });
 });
 
 test("--cluster reaches the registry through the API server, with the Cluster's CA and admin user", async () => {

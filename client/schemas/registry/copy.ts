@@ -12,7 +12,7 @@ import {
   type StoredVersion,
   throwIfAborted,
 } from "./snapshot.ts";
-import { contextOf } from "../registered-schema.ts";
+import { contextOf, inContextOf } from "../registered-schema.ts";
 import { readEach } from "./read-each.ts";
 
 export interface CopyOptions {
@@ -97,23 +97,32 @@ export async function copySchemas(options: CopyOptions): Promise<CopyReport> {
     deletedCount: deletions.filter((version) => comparison.copyOf(version)?.isDeleted === true).length,
     verifiedIdCount: new Set(verified.map(({ subject, id }) => contextOf(subject) + id)).size,
     problems,
-    warnings: [...plan.warnings, ...guidWarnings(verified, comparison)],
+    warnings: [...plan.warnings, ...guidWarnings(verified, comparison), ...ruleWarnings(verified, comparison)],
   };
 }
 
+/** @param versions  In import order. */
 async function conflictsOf(
   versions: readonly StoredVersion[],
   comparison: Comparison,
   signal: AbortSignal | undefined,
 ): Promise<CopyProblem[]> {
-  const found = await readEach(versions, async (original) => {
+  const messages = await readEach(versions, (original) => {
     throwIfAborted(signal);
-    const message = await comparison.conflictOf(original);
-    return message === null
-      ? []
-      : [{ subject: original.subject, version: original.version, isConflict: true, message }];
+    return comparison.conflictOf(original);
   });
-  return found.flat();
+  const conflicts = new Map<string, CopyProblem>();
+  for (const [index, { subject, version, references }] of versions.entries()) {
+    // The target would resolve such a reference to its own schema, and the id would name something else there.
+    const referenced = references
+      .map((reference) => conflicts.get(keyOf({ ...reference, subject: inContextOf(subject, reference.subject) })))
+      .find((conflict) => conflict !== undefined);
+    const message =
+      messages[index] ??
+      (referenced && `it references ${referenced.subject} version ${referenced.version}, which conflicts`);
+    if (message) conflicts.set(keyOf({ subject, version }), { subject, version, isConflict: true, message });
+  }
+  return [...conflicts.values()];
 }
 
 async function settingsPlanOf(
@@ -231,4 +240,15 @@ function guidWarnings(versions: readonly StoredVersion[], comparison: Comparison
   const example = `${changed[0]!.subject} version ${changed[0]!.version}`;
   const effect = "records that name their schema by GUID cannot be decoded with the target";
   return [`the target has another GUID for ${changed.length} of the versions, such as ${example}; ${effect}`];
+}
+
+/** Some registries accept rules without storing them, and a version that the target already had may lack them. */
+function ruleWarnings(versions: readonly StoredVersion[], comparison: Comparison): string[] {
+  const hasRules = (one?: StoredVersion): boolean =>
+    Object.values(one?.ruleSet ?? {}).some((rules) => Array.isArray(rules) && rules.length > 0);
+  const changed = versions.filter((one) => hasRules(one) && !hasRules(comparison.copyOf(one)));
+  if (changed.length === 0) return [];
+  const example = `${changed[0]!.subject} version ${changed[0]!.version}`;
+  const effect = "serializers that use the target do not validate or encrypt their fields";
+  return [`the target lacks the ruleSet of ${changed.length} of the versions, such as ${example}; ${effect}`];
 }
