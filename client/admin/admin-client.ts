@@ -3,7 +3,7 @@ import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { Api } from "#protocol/api.ts";
 import type { Infer, Shape } from "#protocol/schema.ts";
 import type { BrokerAccess } from "../access.ts";
-import { denialIn, denialText, kafkaErrorIn, reasonOf, throwIfError, throwIfPermanent } from "../errors.ts";
+import { denialIn, denialText, KafkaError, kafkaErrorIn, reasonOf, throwIfError, throwIfPermanent } from "../errors.ts";
 import type { Address } from "../network/dial.ts";
 import { type ClusterMetadata, KafkaClient } from "../kafka-client.ts";
 import type { RequestBody } from "../messages.ts";
@@ -107,7 +107,8 @@ export class AdminClient {
     const { brokers, topics } = await this.call((kafka) => kafka.metadata(names));
     const denied = topics.find(({ errorCode }) => errorCode === kafkaErrors.TOPIC_AUTHORIZATION_FAILED);
     if (denied !== undefined) {
-      throw new TidemarkError("REFUSED", `topic ${denied.name}: ${denialText("TOPIC_AUTHORIZATION_FAILED")}`);
+      const cause = new KafkaError(denied.errorCode);
+      throw new TidemarkError("REFUSED", `topic ${denied.name}: ${denialText(cause.errorName)}`, { cause });
     }
     const known = topics.filter(({ errorCode, name }) => typeof name === "string" && !NO_TOPIC.includes(errorCode));
     return {

@@ -17,7 +17,8 @@ type Changes = RequestFields<typeof alterUserScramCredentials.request>;
 
 /** The users that have a password, sorted by name. */
 export async function usersOf(client: AdminClient): Promise<User[]> {
-  const { results } = await client.request(describeUserScramCredentials, { users: null });
+  // Null also means all users, but Kafka then does not respond to a client that lacks the permission.
+  const { results } = await client.request(describeUserScramCredentials, { users: [] });
   return results
     .map(({ user, credentialInfos }) => ({
       user,
