@@ -1,7 +1,7 @@
-import { Command, InvalidArgumentError } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import { TOPIC_PATTERN } from "#contract/name-patterns.ts";
 import type { Shard } from "../../mirror/settings.ts";
-import { adminCommand, clientCommand, integerIn, once } from "../terminal/command-options.ts";
+import { adminCommand, clientCommand, integerIn, once, withOutput } from "../terminal/command-options.ts";
 
 const SHARDS_MAX = 1000;
 
@@ -39,6 +39,17 @@ export const withSource = (command: Command): Command =>
     .option("--from-registry-auth-file <file>", "authenticate with this file's USER:PASSWORD or Bearer TOKEN")
     .option("--from-registry-ca-file <file>", "trust the CA certificates in this PEM file for --from-registry");
 
+const checkCommand = (): Command =>
+  withOutput(withSource(new Command("check").summary("report what a mirror would copy, and what blocks the move")))
+    .description(
+      "Reads a Kafka cluster, and changes nothing. Reports what would be copied, what differs in Tidemark, and which " +
+        "permissions are missing. Exits with 3 if something blocks the move.",
+    )
+    .addOption(
+      new Option("--manifests [cluster]", "print a Cluster of this name, with its Topics and Users").preset("tidemark"),
+    )
+    .action(async (options) => (await import("./check.ts")).check(options));
+
 const runCommand = (): Command =>
   withSource(clientCommand("run", "copy topics from another cluster continuously, with the same offsets"))
     .description(
@@ -73,6 +84,7 @@ const promoteCommand = (): Command =>
 export const mirrorCommand = (): Command =>
   new Command("mirror")
     .summary("copy topics from another cluster, and promote them")
+    .addCommand(checkCommand())
     .addCommand(runCommand())
     .addCommand(statusCommand())
     .addCommand(promoteCommand());

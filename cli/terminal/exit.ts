@@ -5,7 +5,7 @@ import { withoutControls } from "#base/printable.ts";
 export const FAILED = 1;
 /** The command was called wrongly. */
 export const USAGE = 2;
-/** `tidemark schemas` has found an incompatible schema. */
+/** `tidemark schemas` has found an incompatible schema, or `tidemark mirror check` a blocker. */
 export const INCOMPATIBLE = 3;
 /** Broken off by ctrl-C. */
 export const INTERRUPTED = 130;

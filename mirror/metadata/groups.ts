@@ -15,7 +15,7 @@ import { changedOffsets, hasMoved, limitedOffsets } from "./offset-plan.ts";
 type Group = Awaited<ReturnType<GroupAdmin["list"]>>[number];
 
 /** A source that is itself a mirror's target has these groups. */
-const OWN_GROUPS = "!tidemark-mirror-*";
+export const OWN_GROUPS = "!tidemark-mirror-*";
 
 const atCoordinator = <T>(client: AdminClient, id: string, send: (to: Connection) => Promise<T>): Promise<T> =>
   client.call((kafka) =>

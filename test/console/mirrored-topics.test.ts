@@ -41,6 +41,20 @@ test("commands name mirrored and failed topics", async () => {
   expect(await printed("mirror", "status")).toMatch(/^broken +1 +failed .*\norders +1 +copying +750 /m);
 });
 
+test("mirror check reports a missing topic with exit code 3, and creates no topic", async () => {
+  const names = async (): Promise<string[]> => [...(await site.admin.cluster(null)).topics.keys()].sort();
+  await site.write("plain", [{ value: "a" }, { value: "b" }]);
+  const before = await names();
+  const source = ["--from", site.access.brokers.join(), "--topics", "plain,missing"];
+  const { code, out } = await site.run(["mirror", "check", ...source, "--json"]).told();
+  expect({ code, ...JSON.parse(out) }).toMatchObject({
+    code: 3,
+    topics: [{ topic: "plain", records: 2, sizeBytes: expect.any(Number) }],
+    findings: [{ severity: "blocker", reason: "NoMatch", names: ["missing"] }],
+  });
+  expect(await names()).toEqual(before);
+});
+
 test("the console shows the lag and the failure of mirrored topics, and does not offer to produce", async () => {
   const page = await browser.open(await site.console(), { path: "topics" });
   await sendHeartbeat();

@@ -449,6 +449,12 @@ const cli: readonly Layer[] = [
     hint: "the mirror is an ordinary Kafka client of two clusters, and knows no options or terminal",
   },
   {
+    path: "mirror/check",
+    // It validates the manifests that it prints.
+    may: [base, contract, "common/protocol", "client", "mirror", "operator/resources"],
+    hint: "the check is an ordinary Kafka client of the source, and knows no options or terminal",
+  },
+  {
     path: "cli/mirror",
     may: [...commands, "common", "mirror"],
     hint: "the command selects two clusters, and mirror/ does the rest",
