@@ -101,7 +101,7 @@ test("unreadable ACLs block the move only if they are to be copied", () => {
 });
 
 function manifests(changes: Partial<Survey>): Resources & { readonly text: string } {
-  const source = { bootstrapServers: ["kafka:9092"], hasClientConfig: true, registryUrl: "https://registry.test" };
+  const source = { bootstrapServers: ["kafka:9092"], hasClientConfig: true, registryUrl: "https://schemas.test" };
   const text = manifestsOf(survey(changes), { clusterName: "new", selection: ALL, ...source });
   const rules = {
     Cluster: { names: [...brokerConfigKeys.keys()], validate: validateClusterConfig },

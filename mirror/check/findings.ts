@@ -126,8 +126,8 @@ function settingFindings({ name, config, nonDefaultConfig }: SurveyedTopic): Fin
     return difference("SettingNotCopied", message, [name]);
   });
   const tiering =
-    "tiered storage is not copied, and the size omits remote segments; enable tiering on the target, or provide disks " +
-    "for all records";
+    "tiered storage is not copied, and the size omits remote segments; enable tiering on the target, or provide " +
+    "disks for all records";
   return [
     ...copied.problems.flatMap((problem) => report("UnsupportedSetting", `${problem}; ${outcome}`, [name])),
     ...local,

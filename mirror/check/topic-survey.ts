@@ -138,7 +138,7 @@ const sumIfKnown = (values: readonly (number | null | undefined)[]): number | nu
 const countOf = (offsets: KnownOffsets | undefined): number | null =>
   offsets?.end == null || offsets.beginning === null ? null : Number(offsets.end - offsets.beginning);
 
-/** Reads one batch. Older formats can only precede format 2, and partitions that were added later have higher numbers. */
+/** Reads one batch. Older formats can only precede format 2, and partitions added later have higher numbers. */
 async function messageFormatOf(
   source: AdminClient,
   { name: topic, topicId, partitions }: ListedTopic,
