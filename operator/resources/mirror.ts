@@ -19,7 +19,7 @@ const groupPattern = Type.String({
   minLength: 1,
   maxLength: 250,
   description: "A group id in which * matches any text. A leading ! excludes.",
-  ...matching("^[^,]+$", "not contain a comma; write * in its place"),
+  ...matching("^!?[^,!]+$", "not contain a comma, or a ! after its start; write * in its place"),
 });
 
 const sourceSchema = closed(

@@ -170,7 +170,7 @@ function longest({ pattern = "" }: Schema, length: number): string {
   const candidates = [
     labelKey,
     rule,
-    ...["d", "ms", "-broker-pods"].map((suffix) => suffix.padStart(length, "1")),
+    ...["d", "ms", "-broker-pods", ":9092"].map((suffix) => suffix.padStart(length, "1")),
     ...beginnings.map((begin) => begin + "a".repeat(Math.max(0, length - begin.length))),
   ];
   const found = candidates.find((text) => text.length === length && new RegExp(pattern).test(text));

@@ -569,8 +569,8 @@ spec:
                         minLength: 1
                         maxLength: 250
                         x-kubernetes-validations:
-                          - rule: self.matches(r'^[^,]+$')
-                            message: must not contain a comma; write * in its place
+                          - rule: self.matches(r'^!?[^,!]+$')
+                            message: must not contain a comma, or a ! after its start; write * in its place
                     acls:
                       type: boolean
                       description: Copies the ACLs of the selected topics and groups. Requires authorization in this Cluster.
