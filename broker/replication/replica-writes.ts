@@ -172,11 +172,11 @@ export class ReplicaWrites {
 
   /** The topic's row may have changed. */
   onTopicRow(): void {
-    const { topic, mirror, leadership, mustClose } = this.#replica;
+    const { topic, mirror, leadership } = this.#replica;
     if (mirror !== null) this.mirror ??= new MirroredPartition(topic, this.#ports.clock);
     if (this.mirror !== null) this.mirror.row = mirror;
     if (this.mirror?.isObsolete === true) this.mirror = null;
-    if (leadership !== null && mustClose) this.#close(leadership);
+    if (leadership !== null && this.#replica.mustClose) this.#close(leadership);
   }
 
   /** The replica has begun to lead, and has appended nothing yet. */

@@ -23,7 +23,7 @@ import type { DeletionDone } from "./leader/record-deletion.ts";
 import { SyncedReport } from "./leader/synced-report.ts";
 import type { Term } from "./leader/term.ts";
 import type { StoredPartition } from "./log-store.ts";
-import { endsBeforeClosing } from "./producers/closing-markers.ts";
+import { endsBeforeClosing, isPartlyClosed } from "./producers/closing-markers.ts";
 import type { ProducerGate } from "./producers/producer-limit.ts";
 import type { RemoteTier } from "./remote-tier.ts";
 import type { ReadOptions, ReadResult } from "./replica-answers.ts";
@@ -201,7 +201,8 @@ export class Replica implements LogListener {
   get mustClose(): boolean {
     const closed = this.#host.cluster.topic(this.topicId)?.closedLogs?.[this.partition];
     // Only an election can discard the markers.
-    return closed !== undefined && closed.leaderEpoch < this.leaderEpoch && endsBeforeClosing(this.log, closed);
+    if (closed === undefined || closed.leaderEpoch >= this.leaderEpoch) return false;
+    return endsBeforeClosing(this.log, closed) || isPartlyClosed(this.log, closed);
   }
 
   get config(): LogConfig {

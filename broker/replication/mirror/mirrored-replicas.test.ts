@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, offset, plusRecords } from "#base/ids.ts";
+import { closingMarkers } from "../producers/closing-markers.ts";
 import type { Replica } from "../replica.ts";
 import { CompactedReplicas } from "../testing/compacted-replicas.ts";
 import { COPYING, copyTo, firstOf, sourceBatch, sourceMarker, transactionOf } from "../testing/source-log.ts";
@@ -99,4 +100,25 @@ test("a leader from a lossy election closes a promoted log that lacks its marker
   expect([produce(1), produce(2)]).toEqual(["appended", "appended"]);
   await cluster.elect(3, [3]);
   expect([leader().log.logEnd, produce(1)]).toEqual([6, "duplicate"]);
+});
+
+test("a leader finishes the closing of a promoted log that an earlier leader began after a lossy election", async () => {
+  await copy(sourceBatch(0, firstOf(1)), sourceBatch(1, transactionOf(2)), sourceBatch(2, transactionOf(3)));
+  await replicas.kill(3);
+  await promote();
+  const promoted = cluster.topicFields;
+  for (const id of [1, 2]) await cluster.kill(id);
+  // The log gets only the first marker, as after a crash.
+  cluster.topicFields = { mirror: { ...COPYING, state: "closing" } };
+  await cluster.elect(3, [3]);
+  await cluster.startBroker(3);
+  await replicas.wait(200);
+  const { log, leaderEpoch } = leader();
+  log.appendAsLeader(closingMarkers(log.producers, 0)[0]!, { leaderEpoch, nowMs: 0 });
+  cluster.topicFields = promoted;
+  await cluster.elect(3, [3]);
+  await replicas.wait(200);
+  expect([log.producers.hasOpenTransaction, produce(1), produce(2)]).toEqual([false, "appended", "appended"]);
+  await cluster.elect(3, [3]);
+  expect([log.logEnd, produce(1)]).toEqual([8, "duplicate"]);
 });

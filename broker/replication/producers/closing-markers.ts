@@ -1,3 +1,4 @@
+import { plusRecords } from "#base/ids.ts";
 import type { ClosedLog } from "#contract/mirror.ts";
 import { endMarker, FORGET_PRODUCERS_EPOCH } from "#protocol/records/end-marker.ts";
 import type { ProducerStates } from "../../storage/producers/producer-state.ts";
@@ -32,11 +33,28 @@ export const closingMarkers = (producers: ProducerStates, nowMs: number): Uint8A
 
 /**
  * Whether a log of a promoted topic ends before the position at which it was closed, as it may after a lossy election.
- * A log with a later leader epoch is closed, because every leader closes it before it appends anything else.
+ * A log with a later leader epoch does not, because every leader closes it before it appends anything else.
  */
 export function endsBeforeClosing(log: EpochLookup, closed: ClosedLog | undefined, end = log.logEnd): boolean {
   if (closed === undefined || end === 0) return false;
   const lastEpoch = epochBefore(log, end);
   if (lastEpoch < 0 || lastEpoch === closed.leaderEpoch) return end < closed.logEnd;
   return lastEpoch < closed.leaderEpoch;
+}
+
+/**
+ * Whether a log of a promoted topic remembers batches of the source, and no local one. A leader that closed the log
+ * again leaves it so if it fails between the markers: the first ones already have a later leader epoch.
+ */
+export function isPartlyClosed(log: EpochLookup & { readonly producers: ProducerStates }, closed: ClosedLog): boolean {
+  // Damaged records may hide the last marker and local batches.
+  if (log.producers.gap !== null) return false;
+  let hasMirroredBatch = false;
+  for (const { lastOffset } of log.producers.batches()) {
+    const end = plusRecords(lastOffset, 1);
+    if (epochBefore(log, end) < 0) continue;
+    if (!endsBeforeClosing(log, closed, end)) return false;
+    hasMirroredBatch = true;
+  }
+  return hasMirroredBatch;
 }
