@@ -1,9 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
-import { leaderEpoch, offset, type TopicId } from "#base/ids.ts";
+import { type LeaderEpoch, leaderEpoch, offset, type TopicId } from "#base/ids.ts";
 import type { BackedUpTopic } from "#contract/backup-metadata.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { contiguousBatches } from "../../replication/mirror/mirrored-batches.ts";
 import { batchOf } from "../../storage/testing/log-fixture.ts";
 import { stamped } from "../../remote/read/testing/stored-partition.ts";
 import { transactionRecord } from "../../transactions/transaction-records.ts";
@@ -48,6 +49,17 @@ test("a partition serves unchanged offsets and leader epochs, but only once the 
   expect([scene.leader.role, scene.leader.isReadyAsLeader]).toEqual(["leader", true]);
   expect(await scene.consumed()).toEqual(["1:b", "2:c", "3:d"]);
   expect([1, 2].map((at) => scene.leader.log.epochAt(offset(at)))).toEqual([1, 2]);
+});
+
+test.each([0, 2 ** 33])("a mirrored log with a gap of 2^33 offsets is restored from offset %d", async (logStart) => {
+  const [logEnd, leaderEpoch] = [offset(0), 1 as LeaderEpoch];
+  const gap = contiguousBatches({ records: new Uint8Array(0), gapEnd: offset(2 ** 33) }, { logEnd, leaderEpoch });
+  const { source } = scene;
+  await source.bundle(1, [{ ...chunkOf(["a"]), to: offset(2 ** 33), pieces: [gap as Uint8Array] }]);
+  await source.bundle(2, [chunkOf(["a"], { from: 2 ** 33 })]);
+  await scene.start(await source.point([entryOf([runOf([0, 2 ** 33 + 1], [1, 2])], { logStart })]));
+  await scene.serve();
+  expect([scene.bounds(), await scene.consumed()]).toEqual([thrice([logStart, 2 ** 33 + 1]), [`${2 ** 33}:a`]]);
 });
 
 test("history stays in the object store, and no follower leaves the ISR for lacking it", async () => {
