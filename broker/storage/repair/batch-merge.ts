@@ -7,6 +7,7 @@ import {
   lastOffsetDeltaOf,
   recordsCountOf,
   withBody,
+  isSourceGap,
 } from "#protocol/records/record-batch.ts";
 import { filterBatch, RecordCursor, withoutRecords } from "#protocol/records/record-filter.ts";
 import { unlessMalformed } from "../compaction/batch-rewrite.ts";
@@ -20,8 +21,9 @@ export interface Copy {
   readonly outcome: Outcome;
 }
 
-/** Compaction has removed records from the batch. */
-export const isReduced = (batch: Uint8Array): boolean => recordsCountOf(batch, 0) <= lastOffsetDeltaOf(batch, 0);
+/** Compaction has removed records from the batch. No replica ever had a record or marker in a source gap. */
+export const isReduced = (batch: Uint8Array): boolean =>
+  !isSourceGap(batch, 0) && recordsCountOf(batch, 0) <= lastOffsetDeltaOf(batch, 0);
 
 export const hasTransactionalRecords = (batch: Uint8Array): boolean =>
   isTransactional(batch, 0) && !isControl(batch, 0) && recordsCountOf(batch, 0) > 0;

@@ -1,6 +1,6 @@
 import { higherOffset, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
-import { baseOffsetOf, emptyBatch, isPlaceholder, leaderEpochOf } from "#protocol/records/record-batch.ts";
+import { baseOffsetOf, emptyBatch, isPlaceholder, isSourceGap, leaderEpochOf } from "#protocol/records/record-batch.ts";
 import type { RecordCursor } from "#protocol/records/record-filter.ts";
 import {
   type Copy,
@@ -164,6 +164,7 @@ const placeholderUpTo = (placeholder: Uint8Array, end: Offset): Uint8Array =>
     baseOffset: baseOffsetOf(placeholder, 0),
     lastOffset: plusRecords(end, -1),
     leaderEpoch: leaderEpochOf(placeholder, 0),
+    isSourceGap: isSourceGap(placeholder, 0),
   });
 
 function holeOf(found: readonly Found[], range: OffsetRange): Hole {

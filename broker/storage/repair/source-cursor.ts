@@ -8,6 +8,7 @@ import {
   isControl,
   isPlaceholder,
   isSkipped,
+  isSourceGap,
   isTransactional,
   lastOffsetDeltaOf,
   lastOffsetOf,
@@ -105,7 +106,7 @@ export class SourceCursor {
     const response = this.#response!;
     const end = lowerOffset(plusRecords(lastOffsetOf(stored, 0), 1), to);
     const place = { baseOffset: from, lastOffset: plusRecords(end, -1), leaderEpoch: leaderEpochOf(stored, 0) };
-    const batch = isPlaceholder(stored, 0) ? emptyBatch(place) : stored;
+    const batch = isPlaceholder(stored, 0) ? emptyBatch({ ...place, isSourceGap: isSourceGap(stored, 0) }) : stored;
     // The receiver's first segment may start at a log start offset that is inside a batch.
     const isAligned = baseOffsetOf(batch, 0) === from || from === this.#receiver.firstOffset;
     if (!isAligned || lastOffsetOf(batch, 0) >= to || !this.#isSameRecord(batch)) return { kind: "missing", end };
