@@ -24,6 +24,11 @@ const SHARES = [
   ["schemas", 0.02],
   ["schemas+outages", 0.02],
   ["schemas+backup", 0.01],
+  ["mirror", 0.0125],
+  ["mirror+damage", 0.0075],
+  ["mirror+outages", 0.01],
+  ["mirror+tiering", 0.01],
+  ["mirror+backup", 0.01],
 ] as const;
 
 async function main(): Promise<void> {

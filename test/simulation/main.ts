@@ -6,12 +6,12 @@ import type { RunResult } from "./run.ts";
 
 /*
  * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--plant NAME] [--trace]
- *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages|healing|schemas]
+ *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages|healing|schemas|mirror]
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and
  * `--with tiering` with an object store, and `--with backup` with backup and restores. `--with outages` takes all
- * brokers down repeatedly, and `--with healing` loses some for good. `--with schemas` adds the schema registry.
- * Repeat the option to combine modes.
+ * brokers down repeatedly, and `--with healing` loses some for good. `--with schemas` adds the schema registry,
+ * and `--with mirror` a mirrored topic. Repeat the option to combine modes.
  * `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
 
@@ -27,9 +27,6 @@ const { values } = parseArgs({
     "keep-going": { type: "boolean", default: false },
   },
 });
-
-/** The values of `--with` that change the form of every seed. The others select seeds. */
-const MODES = ["damage", "tiering", "backup", "outages", "healing", "schemas", "delayed-acks", "stale-coordinators"];
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -56,13 +53,28 @@ async function main(): Promise<void> {
   replaceModule("broker/transactions/transaction-state.ts", new URL("./world/worn-ids.ts", import.meta.url));
   const injected = values.plant === undefined ? null : (await import("./plants/hook.ts")).injectBug(values.plant);
   const needs = values.with ?? [injected?.needs ?? []].flat();
+  const hasMirror = needs.includes("mirror");
+  if (hasMirror) {
+    replaceModule(
+      "broker/replication/producers/producer-limit.ts",
+      new URL("./world/few-producers.ts", import.meta.url),
+    );
+  }
+  const { MODES, TRAITS, traitsOf } = await import("./plan.ts");
+  const known: readonly string[] = [...MODES, ...TRAITS];
+  const unknown = needs.find((kind) => !known.includes(kind));
+  if (unknown !== undefined) {
+    process.stderr.write(`unknown value "${unknown}" for --with; use one of: ${known.join(", ")}\n`);
+    process.exitCode = 2;
+    return;
+  }
   // A plant that does not need disk faults runs without them, so that nothing else can pass for the plant.
   const isBackedUp = needs.includes("backup");
   const isTiered = isBackedUp || needs.includes("tiering");
   const hasOutages = needs.includes("outages");
   const hasHealing = needs.includes("healing");
   const hasSchemas = needs.includes("schemas");
-  const isOrdinary = injected === null && !isTiered && !hasOutages && !hasHealing && !hasSchemas;
+  const isOrdinary = injected === null && !isTiered && !hasOutages && !hasHealing && !hasSchemas && !hasMirror;
   const damage = needs.includes("damage") ? "dense" : isOrdinary ? "some" : "none";
   const form = {
     damage,
@@ -71,11 +83,11 @@ async function main(): Promise<void> {
     hasOutages,
     hasHealing,
     hasSchemas,
+    hasMirror,
     hasDelayedAcks: needs.includes("delayed-acks"),
     hasStaleCoordinators: needs.includes("stale-coordinators"),
   } as const;
-  const wanted = needs.filter((kind) => !MODES.includes(kind));
-  const { traitsOf } = await import("./plan.ts");
+  const wanted = needs.filter((kind) => MODES.every((mode) => mode !== kind));
   const { runSeed } = await import("./run-seed.ts");
   const seeds = values.seed
     .split(",")

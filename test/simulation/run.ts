@@ -5,6 +5,7 @@ import { DamageFaults } from "./damage/damage-faults.ts";
 import { Faults } from "./faults.ts";
 import { classicGroups, newGroups, SimulatedGroups } from "./groups.ts";
 import { SimulatedHealing } from "./healing/simulated-healing.ts";
+import { SimulatedMirror } from "./mirror/simulated-mirror.ts";
 import { type Counters, Facts, type Violation } from "./oracle/facts.ts";
 import { checkAtEnd, notHealed } from "./oracle/at-end.ts";
 import { CoordinatorCommits } from "./oracle/coordinator-commits.ts";
@@ -34,7 +35,7 @@ const FAULTS_UNTIL_MS_MAX = 90_000;
 const ORDINARY = { runMs: 60_000, faultsUntilMs: 44_000, faults: 10, acked: 2_000 };
 /** A dense run is short, and has a disk fault about every second, or an outage every few seconds. */
 const DENSE = { runMs: 0, faultsUntilMs: 16_000, faults: 0, acked: 0 };
-/** A tiered run is short too, because records move to the store within seconds. So is a run with schemas. */
+/** A tiered run is short too, because records move to the store within seconds. So is one with schemas or a mirror. */
 const TIERED = { runMs: 0, faultsUntilMs: 22_000, faults: 0, acked: 0 };
 /** Producers continue for this long after the last fault. */
 const PRODUCE_AFTER_MS = 2_000;
@@ -60,7 +61,7 @@ export interface RunResult {
 }
 
 const polledTopicsOf = ({ workload, hasSharers, backup }: RunPlan): TopicPlan[] =>
-  workload.topics.filter(({ isOutput }) => isOutput || hasSharers || backup !== null);
+  workload.topics.filter(({ isOutput, isMirrored }) => isOutput || isMirrored || hasSharers || backup !== null);
 
 /** One seed: a cluster, its clients, its faults, and the oracle that watches them. */
 export class Run {
@@ -90,6 +91,8 @@ export class Run {
   readonly #healing: SimulatedHealing | null;
   /** Null: the schema registry is off. */
   readonly #schemas: SimulatedSchemas | null;
+  /** Null: no topic is mirrored. */
+  readonly #mirror: SimulatedMirror | null;
   /** False in half of the runs with outages or healing, which then have only their own faults. */
   readonly #hasFaults: boolean;
   readonly #plan: RunPlan;
@@ -101,7 +104,7 @@ export class Run {
     const random = new SeededRandom(seed, "run");
     this.#plan = planOf(random.split("plan"), options);
     const hasOwnFaults = options.hasOutages === true || options.hasHealing === true;
-    const isShort = options.isTiered || options.hasSchemas === true;
+    const isShort = options.isTiered || options.hasSchemas === true || options.hasMirror === true;
     this.#least = options.damage === "dense" || hasOwnFaults ? DENSE : isShort ? TIERED : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
     this.#scheduler = scheduler;
@@ -141,7 +144,7 @@ export class Run {
     const ofOutages = { client: this.#client, variant: this.#plan.outageVariant };
     this.#outages = options.hasOutages ? new Outages(this.#cluster, ofOutages, random.split("outages")) : null;
     this.#hasFaults = !hasOwnFaults || random.split("other faults").chance(0.5);
-    const { damage, tiering, healing, cluster } = this.#plan;
+    const { damage, tiering, healing, mirror, cluster } = this.#plan;
     const setting = { client: this.#client, hasReassignments: this.#reassignments.isActive || healing !== null };
     this.#healing =
       healing && new SimulatedHealing(this.#cluster, { ...setting, plan: healing }, random.split("healing"));
@@ -152,7 +155,9 @@ export class Run {
     this.#schemas = options.hasSchemas
       ? new SimulatedSchemas(this.#cluster, this.#client, random.split("schemas"))
       : null;
-    const ofBackup = { client: this.#client, tiering: this.#tiering, plan: this.#plan, schemaIds: this.#schemas?.ids };
+    this.#mirror = mirror && new SimulatedMirror(this.#cluster, { ...setting, plan: mirror }, random.split("mirror"));
+    const features = { tiering: this.#tiering, schemaIds: this.#schemas?.ids, mirror: this.#mirror };
+    const ofBackup = { client: this.#client, plan: this.#plan, ...features };
     this.#backup = this.#plan.backup && new SimulatedBackup(this.#cluster, ofBackup, random.split("backup"));
   }
 
@@ -178,6 +183,7 @@ export class Run {
     this.#sharers?.start();
     this.#backup?.start();
     this.#schemas?.start();
+    this.#mirror?.start();
     this.#scheduler.after(FAULTS_FROM_MS * 1000, null, () => {
       if (this.#hasFaults) this.#faults.start();
       this.#outages?.start();
@@ -236,6 +242,7 @@ export class Run {
     this.#groups.stopChanges();
     this.#copiers.stopChanges();
     this.#sharers?.stopChanges();
+    this.#mirror?.hurry();
     this.#healing?.settle((isDone) => this.#until(isDone, goOn));
     const healedMs = this.#nowMs;
     const isLongEnough = (): boolean =>
@@ -248,6 +255,7 @@ export class Run {
     this.#copiers.stop();
     this.#sharers?.stop();
     this.#schemas?.stop();
+    this.#mirror?.stop();
     this.#auditors = this.#plan.workload.topics.flatMap((topic) => this.#client.addConsumers(topic, "auditor"));
     const ofGroups = this.#groups.addAuditors();
     if (ofGroups.length === 0) ofGroups.push(...(this.#backup?.addAuditors() ?? []));
@@ -260,7 +268,7 @@ export class Run {
       if (this.#nowMs < checkedMs + 250) return false;
       checkedMs = this.#nowMs;
       const clients = { unacked: this.#client.unacked, auditors: this.#auditors };
-      why = this.#schemas?.notWhole() ?? notHealed(this.#facts, clients);
+      why = this.#schemas?.notWhole() ?? this.#mirror?.notWhole() ?? notHealed(this.#facts, clients);
       why ??= this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
       why ??= this.#tiering?.notWhole(this.#backup?.namedKeys) ?? this.#backup?.notWhole() ?? null;
       return why === null && this.#nowMs >= this.#least.runMs;

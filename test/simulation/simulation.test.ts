@@ -32,6 +32,10 @@ describe("the simulator", () => {
     expect(alone.seeds[0]?.counters).toEqual(seeds[1]?.counters);
   });
 
+  test("rejects an unknown value of --with before it runs a seed", async () => {
+    expect(await run(["--with", "mirrors"])).toMatchObject({ lines: [], exitCode: 2 });
+  });
+
   test("finds a planted bug by an invariant, and says so by its exit code", async () => {
     const { lines, exitCode } = await run(["--seed", "1", "--seeds", "20", "--plant", "ack-on-append"]);
     expect(lines.some((line) => /^seed \d+ breaks invariant [12] /.test(line))).toBe(true);

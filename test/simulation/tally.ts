@@ -97,6 +97,11 @@ const leastOfForms = {
   },
   "schemas+outages": { schemaIds: 30_000, outages: 2000 },
   "schemas+backup": { restoredSchemas: 100_000, repeatedRestores: 1000 },
+  mirror: { mirroredRecords: 200_000, mirroredOutcomes: 20_000, promotions: 2000, collidingProducers: 4000 },
+  "mirror+damage": { mirroredRecords: 100_000, diskFaults: 5000 },
+  "mirror+outages": { mirroredRecords: 100_000, outages: 2000 },
+  "mirror+tiering": { mirroredRecords: 100_000, remoteSegments: 20_000 },
+  "mirror+backup": { mirroredRecords: 100_000, restoredMirrors: 1000 },
 };
 type Form = keyof typeof leastOfForms;
 /** What each ordinary seed must have by itself. */

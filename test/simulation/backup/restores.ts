@@ -1,3 +1,10 @@
+import { MIRRORED_TOPIC } from "../mirror/mirror-plan.ts";
+import {
+  checkNewProducers,
+  checkRestoredOutcomes,
+  type MirrorHistory,
+  promoteRestored,
+} from "../mirror/restored-mirror.ts";
 import type { Counters } from "../oracle/facts.ts";
 import { type ExpectedLog } from "../oracle/invariant-23-restored-records.ts";
 import {
@@ -32,6 +39,8 @@ export interface RestoreWorld {
   readonly config: Readonly<Record<string, string>>;
   /** Undefined: the schema registry is off. */
   readonly schemaIds?: SchemaIds | undefined;
+  /** Null: no topic is mirrored. */
+  readonly mirror?: MirrorHistory | null;
   readonly trace: ((text: string) => void) | null;
 }
 
@@ -49,14 +58,17 @@ export class Restores {
 
   /** Throws RestoreViolation. */
   restore({ disasterMs, target, stored }: RestoreChoice, bucket: Bucket, random: SeededRandom): void {
-    const { source, schemaIds } = this.#world;
+    const { source, schemaIds, mirror } = this.#world;
     const counters = this.#counters;
     const expectation = expectationOf(source, stored);
     // New ids follow from the time, so a clock of the source that had jumped ahead prolongs the downtime.
     const jumpMs = schemaIds === undefined ? 0 : source.oracle.facts.clocks.aheadMs(disasterMs) - SKEW_MS_MAX;
     const from = { bucket: new Map(bucket), startMs: disasterMs + DOWNTIME_MS + jumpMs, target };
     const { restored, faults } = this.#start(from, random);
+    if (mirror && promoteRestored(restored, mirror, expectation)) counters.restoredMirrors++;
     const logs = readAndCompare(restored, expectation.logs, "leaders");
+    const mirrored = logs.filter(({ expected }) => expected.topic === MIRRORED_TOPIC);
+    if (mirror) checkRestoredOutcomes(mirror, mirrored);
     if (restored.point?.pointId !== stored.point.id) {
       throw new RestoreViolation(RESTORED_RECORDS, `the restore point ${restored.point?.pointId} was restored instead`);
     }
@@ -72,6 +84,7 @@ export class Restores {
     };
     const ids = ancestor && this.#checkSchemas(restored, [ancestor], random);
     this.#finish({ restored, faults }, expectation.logs, random);
+    if (mirror) checkNewProducers(restored, mirror, mirrored);
     counters.restores++;
     counters.restoredRecords += logs.reduce((sum, { read }) => sum + read.records.size, 0);
     if (expectation.isConsistent) counters.restoredTransactions += transactions.count;
@@ -150,6 +163,8 @@ export class Restores {
     }
     restored.untilInSync();
     readAndCompare(restored, logs, "replicas");
-    if (logs.length > 0) checkProducerState(restored, random.pick(logs));
+    // A promotion forgets the producers.
+    const local = logs.filter(({ topic }) => topic !== MIRRORED_TOPIC);
+    if (local.length > 0) checkProducerState(restored, random.pick(local));
   }
 }

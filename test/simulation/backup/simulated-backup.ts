@@ -4,8 +4,9 @@ import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { StoredBackup } from "../../../broker/backup/catalog/stored-backup.ts";
 import { commitHighWatermarks } from "../clients/committing-reader.ts";
 import type { SimulatedConsumer } from "../clients/consumer.ts";
+import type { MirrorHistory } from "../mirror/restored-mirror.ts";
 import { INTACT_POINTS, pointProblem } from "../oracle/invariant-28-intact-points.ts";
-import { keysNamedBy, NAMED_OBJECTS } from "../oracle/invariant-32-named-objects.ts";
+import { isOnlySpanned, keysNamedBy, NAMED_OBJECTS } from "../oracle/invariant-32-named-objects.ts";
 import { VERIFIED_POINTS, withUnnoticedLosses } from "../oracle/invariant-33-verified-points.ts";
 import type { SchemaIds } from "../oracle/invariant-34-schema-ids.ts";
 import { SourceLogs } from "../oracle/source-logs.ts";
@@ -40,6 +41,8 @@ export interface BackupSetting {
   readonly plan: RunPlan;
   /** Undefined: the schema registry is off. */
   readonly schemaIds: SchemaIds | undefined;
+  /** Null: no topic is mirrored. */
+  readonly mirror: MirrorHistory | null;
 }
 
 /** Watches the backup of a run, and restores some of its points afterwards. */
@@ -50,6 +53,8 @@ export class SimulatedBackup {
   readonly #store: SimulatedObjectStore;
   readonly #history = new BucketHistory();
   readonly #named = new Map<StoredPoint, ReadonlySet<string>>();
+  /** By key, also after their deletion. */
+  readonly #bundles = new Map<string, Uint8Array | undefined>();
   readonly #commits: ReaderCommit[] = [];
   readonly #source: SourceHistory;
   readonly #restores: Restores;
@@ -68,7 +73,8 @@ export class SimulatedBackup {
     const { name: input } = setting.plan.workload.topics[0] as TopicPlan;
     this.#source = { oracle, logs, commits: this.#commits, input };
     const { config } = setting.plan.cluster;
-    this.#restores = new Restores({ source: this.#source, config, trace, schemaIds: setting.schemaIds });
+    const { schemaIds, mirror } = setting;
+    this.#restores = new Restores({ source: this.#source, config, trace, schemaIds, mirror });
   }
 
   /** Of the restore that runs now; null before the first one. */
@@ -119,9 +125,11 @@ export class SimulatedBackup {
     this.#history.changed(key, { object: objects.get(key), atMs: facts.nowMs });
     const stored = this.#history.points.get(key);
     if (stored !== undefined && !this.#named.has(stored)) this.#named.set(stored, keysNamedBy(stored, objects));
+    if (objects.has(key) && key.includes("/bundles/")) this.#bundles.set(key, objects.get(key)?.bytes);
     if (objects.has(key)) return;
-    for (const [{ point, pin, deletedMs }, named] of this.#named) {
-      if (deletedMs < Infinity || !named.has(key)) continue;
+    for (const [one, named] of this.#named) {
+      const { point, pin, deletedMs } = one;
+      if (deletedMs < Infinity || !named.has(key) || isOnlySpanned(one, key, this.#bundles.get(key))) continue;
       facts.fail(NAMED_OBJECTS, `${key} was deleted, but the restore point or pin ${pin ?? point.id} names it`);
     }
   }
@@ -189,7 +197,9 @@ export class SimulatedBackup {
     const stored = random.pick(pins);
     const expectation = expectationOf(this.#source, stored);
     const name = `restore of a topic from point ${stored.point.id}`;
-    this.#attempt(name, () => restoreTopic(this.#cluster, { stored, expectation }, random));
+    this.#attempt(name, () =>
+      restoreTopic(this.#cluster, { stored, expectation, mirror: this.#setting.mirror }, random),
+    );
   }
 
   #restoreCluster(choice: RestoreChoice, place: number): void {

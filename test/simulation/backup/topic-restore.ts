@@ -1,6 +1,8 @@
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { NO_TIME } from "#protocol/apis/32006-describe-backup.ts";
 import { ALTER_OPERATIONS, alterBackup } from "#protocol/apis/32007-alter-backup.ts";
+import { MIRRORED_TOPIC } from "../mirror/mirror-plan.ts";
+import { checkNewProducers, checkRestoredOutcomes, type MirrorHistory } from "../mirror/restored-mirror.ts";
 import { nameOfLog } from "../oracle/invariant-23-restored-records.ts";
 import { RESTORED_TRANSACTIONS, RestoredTransactions } from "../oracle/invariant-24-restored-transactions.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
@@ -16,12 +18,13 @@ const NEW_NAME = "undone";
 /** Restores one topic of a pinned point into the cluster that was backed up, and checks it. Throws RestoreViolation. */
 export function restoreTopic(
   cluster: SimulatedCluster,
-  { stored, expectation }: { stored: StoredPoint; expectation: Expectation },
+  { stored, expectation, mirror }: { stored: StoredPoint; expectation: Expectation; mirror: MirrorHistory | null },
   random: SeededRandom,
 ): void {
   const topics = expectation.logs.filter(({ isInternal }) => !isInternal).map(({ topic }) => topic);
   if (topics.length === 0) return;
-  const topic = topics.includes("copies") && random.chance(0.6) ? "copies" : random.pick(topics);
+  const preferred = mirror === null ? "copies" : MIRRORED_TOPIC;
+  const topic = topics.includes(preferred) && random.chance(0.6) ? preferred : random.pick(topics);
   const originals = expectation.logs.filter((log) => log.topic === topic);
   const logs = originals.map((log) => ({ ...log, topic: NEW_NAME }));
   const driven = new DrivenCluster(cluster, random);
@@ -47,6 +50,10 @@ export function restoreTopic(
   });
   driven.untilInSync();
   readAndCompare(driven, logs, "leaders");
+  if (mirror !== null && topic === MIRRORED_TOPIC) {
+    checkRestoredOutcomes(mirror, restored);
+    checkNewProducers(driven, mirror, restored);
+  }
   appendRecords(driven, restored);
   cluster.oracle.facts.counters.topicRestores++;
 }

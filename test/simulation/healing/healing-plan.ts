@@ -5,7 +5,7 @@ export const COOLDOWN_MS = 6000;
 /** Of the seeds with outages and without an obstacle. */
 const LAST_COPY_SHARE = 0.7;
 
-const obstacles = [
+export const obstacles = [
   "disabled",
   "paused",
   "excluded",

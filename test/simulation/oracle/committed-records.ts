@@ -103,7 +103,8 @@ export function expectedFrom(partition: PartitionFacts, mirror: ReplicaMirror | 
   if (partition.remote !== null) {
     return mirror.files.length === 0 ? partition.goneTo : Math.min(mirror.start, partition.droppableTo);
   }
-  const committedEnd = Math.max(partition.committed.length, partition.deletedBeforeLoss);
+  let committedEnd = Math.max(partition.committed.length, partition.deletedBeforeLoss);
+  while (committedEnd < mirror.start && partition.sourceGaps?.has(committedEnd) === true) committedEnd++;
   const wasCommitted = mirror.start <= committedEnd || wasCommittedAt(partition, mirror.start - 1);
   return wasCommitted && mirror.start <= partition.goneTo ? mirror.start : 0;
 }

@@ -43,11 +43,11 @@ export function damageIsContained(facts: Facts): Invariant {
   };
 }
 
-const wasWritten = ({ names }: PartitionFacts, { leaderEpoch, baseOffset, ids }: ReadBatch): boolean => {
+const wasWritten = ({ names, sourceGaps }: PartitionFacts, { leaderEpoch, baseOffset, ids }: ReadBatch): boolean => {
   const written = names.get(leaderEpoch);
   return ids.every((id, place) => {
     const known = written?.[baseOffset + place];
-    return known === id || (id === GONE && known !== undefined);
+    return known === id || (id === GONE && (known !== undefined || sourceGaps?.has(baseOffset + place) === true));
   });
 };
 

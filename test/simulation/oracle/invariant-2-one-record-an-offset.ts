@@ -28,7 +28,7 @@ export function oneRecordAnOffset(facts: Facts): Invariant {
           if (known === id) continue;
           const name = `(epoch ${batch.leaderEpoch}, offset ${offset})`;
           if (id === GONE) {
-            if (known !== undefined) continue;
+            if (known !== undefined || partition.sourceGaps?.has(offset) === true) continue;
             facts.fail(2, `${partition.name} on broker ${mirror.broker}: ${name} is kept for what nobody wrote`);
           } else if (known === undefined) names[offset] = id;
           else facts.fail(2, `${partition.name} on broker ${mirror.broker}: ${name} is another record than elsewhere`);

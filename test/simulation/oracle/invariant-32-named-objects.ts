@@ -1,4 +1,5 @@
 import { BackupKeys } from "../../../broker/backup/format/backup-keys.ts";
+import { decodeTable } from "../../../broker/backup/format/bundle-codec.ts";
 import { decodeManifest } from "../../../broker/remote/format/manifest-codec.ts";
 import { ObjectKeys } from "../../../broker/remote/format/object-keys.ts";
 import type { StoredPoint } from "../backup/bucket-history.ts";
@@ -26,4 +27,18 @@ export function keysNamedBy({ backup, point }: Pick<StoredPoint, "backup" | "poi
       named.add(historyKeys.segment(entry, segment));
   }
   return named;
+}
+
+/**
+ * Whether the object is a bundle without any records of the point. When an idle partition gets a chunk, its run grows
+ * over the bundles in between, which may have expired already.
+ */
+export function isOnlySpanned({ backup, point }: StoredPoint, key: string, bytes: Uint8Array | undefined): boolean {
+  const name = new BackupKeys(backup).parseBundle(key);
+  const chunks = name && bytes && decodeTable(bytes, name);
+  if (!chunks) return false;
+  return !point.partitions.some(({ topicId, partition, tail }) => {
+    const own = chunks.filter((chunk) => chunk.topicId === topicId && chunk.partition === partition);
+    return tail.some((run) => own.some(({ from, to }) => from < run.to && to > run.from));
+  });
 }

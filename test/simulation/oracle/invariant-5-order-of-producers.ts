@@ -110,6 +110,8 @@ export function orderOfProducers(facts: Facts): Invariant {
   };
   return {
     read(partition, _reading, batches) {
+      // The order of a mirrored log is its source's, and new producers reuse the ids; see invariants 37 and 39.
+      if (partition.sourceGaps !== null) return;
       const state = progressOf(partition);
       for (const batch of batches) {
         // A delayed response may have lost records. The batches that replace them are checked instead.

@@ -13,6 +13,7 @@ import {
   recordsCountOf,
   sizeBytesOf,
 } from "#protocol/records/record-batch.ts";
+import { FORGET_PRODUCERS_EPOCH, readEndMarker } from "#protocol/records/end-marker.ts";
 import { commitOfMarker } from "../clients/committed-view.ts";
 
 export interface MirroredBatch {
@@ -27,6 +28,8 @@ export interface MirroredBatch {
   readonly isControl: boolean;
   /** Of one that says so: whether it was committed. Otherwise null. */
   readonly isCommit: boolean | null;
+  /** The marker that closes the log of a promoted or restored topic. */
+  readonly forgetsProducers: boolean;
   readonly baseSequence: number;
   readonly crc: number;
   readonly maxTimestampMs: number;
@@ -48,6 +51,7 @@ export const mirroredBatch = (bytes: Uint8Array, at: number): MirroredBatch => (
   isTransactional: isTransactional(bytes, at) && recordsCountOf(bytes, at) > 0,
   isControl: isControl(bytes, at),
   isCommit: commitOfMarker(bytes, at),
+  forgetsProducers: readEndMarker(bytes, at)?.coordinatorEpoch === FORGET_PRODUCERS_EPOCH,
   baseSequence: baseSequenceOf(bytes, at),
   crc: crcOf(bytes, at),
   maxTimestampMs: maxTimestampOf(bytes, at),

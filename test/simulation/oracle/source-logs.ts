@@ -44,7 +44,7 @@ export class SourceLog {
  * point also has records that were since deleted, compacted or lost.
  */
 export class SourceLogs {
-  /** The highest producer id in any log. */
+  /** The highest producer id in any log that is not mirrored. */
   producerIdMax = -1;
   readonly #facts: Facts;
   readonly #brokers: readonly BrokerSlot[];
@@ -67,7 +67,7 @@ export class SourceLogs {
       for (const { at, baseOffset, leaderEpoch, producerId, isIntact } of batches.slice(first)) {
         const records = entryIn(written, leaderEpoch, () => []);
         if (!isIntact || records[baseOffset] !== undefined) continue;
-        this.producerIdMax = Math.max(this.producerIdMax, producerId);
+        if (partition.sourceGaps === null) this.producerIdMax = Math.max(this.producerIdMax, producerId);
         for (const record of loggedRecordsOf(file.content, at)) records[record.offset] ??= record;
       }
     }

@@ -1,16 +1,6 @@
-import type { traitsOf } from "../plan.ts";
+import type { MODES, TRAITS } from "../plan.ts";
 
-type Trait = ReturnType<typeof traitsOf>[number];
-type Need =
-  | Trait
-  | "damage"
-  | "tiering"
-  | "backup"
-  | "outages"
-  | "healing"
-  | "schemas"
-  | "delayed-acks"
-  | "stale-coordinators";
+type Need = (typeof MODES | typeof TRAITS)[number];
 
 export interface InjectedBug {
   /** Also the name of the file beside this one. */

@@ -1,0 +1,3 @@
+export * from "#protocol/records/record-batch.ts";
+
+export const isSourceGap = (): boolean => false;
