@@ -106,7 +106,12 @@ async function writeForCoordinator(broker: BrokerContext, at: Target, txnMarker:
   const replica = broker.replicas.getByName(at.topic, at.partitionIndex);
   if (replica?.role !== "leader") return writeForClient(broker, at, txnMarker);
   const mirror = replica.writes.mirror?.row ?? null;
-  if (mirror !== null && mirror.state !== "checking") return { errorCode: 0 };
+  if (mirror !== null && mirror.state !== "checking") {
+    // If this broker's metadata is stale, its successor may have accepted records after a promotion.
+    return new Promise((resolve) =>
+      replica.checkLeader({ timeoutMs: SYNC_MS_MAX }, (errorCode) => resolve({ errorCode })),
+    );
+  }
   const { producerId } = txnMarker.end;
   if (replica.writes.isUnconfirmed(producerId)) {
     // The marker may belong to a later transaction than the open one. The coordinator retries.
