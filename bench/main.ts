@@ -61,6 +61,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   tiering: { program: "bench/tiering/main.ts", summary: "Measure tiered storage" },
   backup: { program: "bench/backup/main.ts", summary: "Measure backup and restore" },
   schemas: { program: "bench/schemas/main.ts", summary: "Measure the schema registry" },
+  mirror: { program: "bench/mirror/main.ts", summary: "Measure mirroring from Apache Kafka, beside MirrorMaker 2" },
   console: {
     program: "bench/console/main.ts",
     summary: "Measure the web console",

@@ -17,7 +17,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /**
  * A steady produce with acks=all and a consumer of it in one JVM, so that one clock tells how long a record takes from
  * the call that produces it until the poll that returns it. Usage: BOOTSTRAP TOPIC RATE RECORD-BYTES WARM-UP-SECONDS
- * SECONDS. Prints the percentiles of the records after the warm-up; fails unless each record came exactly once.
+ * SECONDS [CONSUMER-BOOTSTRAP]. Prints the percentiles of the records after the warm-up; fails unless each record came
+ * exactly once.
  */
 public class SteadyEndToEnd {
     private static final long PATIENCE_NANOS = 10_000_000_000L;
@@ -42,7 +43,7 @@ public class SteadyEndToEnd {
         int warmUp = rate * Integer.parseInt(args[4]);
         int records = warmUp + rate * Integer.parseInt(args[5]);
         SteadyEndToEnd run = new SteadyEndToEnd(args[0], args[1], records);
-        KafkaConsumer<byte[], byte[]> consumer = run.consumerAtEnd();
+        KafkaConsumer<byte[], byte[]> consumer = run.consumerAtEnd(args.length > 6 ? args[6] : args[0]);
         Thread reader = new Thread(() -> run.consume(consumer));
         reader.start();
         run.produce(rate, Integer.parseInt(args[3]));
@@ -62,9 +63,9 @@ public class SteadyEndToEnd {
         return sorted[Math.min(sorted.length - 1, (int) (sorted.length * part))] / 1000;
     }
 
-    private KafkaConsumer<byte[], byte[]> consumerAtEnd() {
+    private KafkaConsumer<byte[], byte[]> consumerAtEnd(String address) {
         KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
-                Map.of("bootstrap.servers", bootstrap), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+                Map.of("bootstrap.servers", address), new ByteArrayDeserializer(), new ByteArrayDeserializer());
         List<TopicPartition> partitions = consumer.partitionsFor(topic).stream()
                 .map(info -> new TopicPartition(topic, info.partition())).toList();
         consumer.assign(partitions);

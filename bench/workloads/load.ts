@@ -27,6 +27,8 @@ export interface WindowTimes {
 
 /** A produce of so many records a second. */
 export interface SteadyLoad {
+  /** For `measureSteadyEndToEnd`: the consumer reads this mirror of the cluster. */
+  readonly mirror?: Running;
   readonly topic: string;
   readonly recordBytes: number;
   readonly rate: number;
@@ -230,6 +232,7 @@ export async function measureEndToEnd(
 export async function measureSteadyEndToEnd(jars: string, running: Running, load: SteadyLoad): Promise<Latencies> {
   const { topic, rate, recordBytes, warmUpSeconds, seconds } = load;
   const args = [bootstrapOf(running), topic, rate, recordBytes, warmUpSeconds, seconds].map(String);
+  if (load.mirror !== undefined) args.push(bootstrapOf(load.mirror));
   const result = await run("java", [...javaArguments(jars, "512m"), javaSource("SteadyEndToEnd"), ...args]);
   const found = /^(\d+) records, microseconds: 50th = (\d+), 99th = (\d+), 99\.9th = (\d+)/m.exec(result.output);
   if (result.status !== 0 || Number(found?.[1]) !== rate * seconds) {
