@@ -15,7 +15,8 @@ IMAGE_FLAGS = --arch "$(ARCH)" --builder "$(BUILDER)" --base "$(BASE_IMAGE)"
 # These targets and the processes that they start use the compile cache that `make setup` fills. Benchmarks and checks
 # of the package and the image do not, because they must start processes as users do.
 CACHED := test test-integration test-all check compat compat-roll e2e histories chaos sim sim-store sim-smoke sim-ci \
-	conformance conformance-ci conformance-security dump-check test-crds test-crds-oldest panels-check drill
+	conformance conformance-ci conformance-mirroring conformance-security dump-check test-crds test-crds-oldest \
+	panels-check drill
 $(CACHED): export NODE_COMPILE_CACHE := $(CURDIR)/node_modules/.cache/tidemark
 JEST := $(NODE) --experimental-vm-modules --disable-warning=ExperimentalWarning node_modules/jest/bin/jest.js
 # The integration tests, as path prefixes: tests that start real clusters, build the image or the package, or take
@@ -203,9 +204,10 @@ conformance: setup ## Test third-party clients and write docs/reference/compatib
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts $(ARGS)
 
 .PHONY: conformance-ci
-conformance-ci: setup ## Run the three-minute subset of conformance that CI runs; every check must pass
+conformance-ci: setup ## Run the four-minute subset of conformance that CI runs; every check must pass
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts --ci
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts --ci --secure
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/mirroring/main.ts --ci
 
 .PHONY: conformance-security
 conformance-security: setup ## Compare authentication and ACLs of three users with a real Kafka (needs Java and Maven)
@@ -218,6 +220,10 @@ conformance-tiering: setup ## Compare tiered storage with a real Kafka, using Ka
 .PHONY: conformance-backup
 conformance-backup: setup ## Destroy and restore a cluster under an exactly-once Kafka Streams application (needs Maven)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/backup/main.ts $(ARGS)
+
+.PHONY: conformance-mirroring
+conformance-mirroring: setup ## Mirror a real Kafka under faults, and move Streams and Flink applications (needs Maven)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/mirroring/main.ts $(ARGS)
 
 .PHONY: client-config-check
 client-config-check: setup ## Check our properties files against Kafka's own classes (needs Java and Maven)
@@ -368,6 +374,10 @@ bench-backup: setup ## Measure backup and restore in 20 minutes (ARGS="loss comm
 .PHONY: bench-schemas
 bench-schemas: setup ## Measure the schema registry in ten minutes, beside Apicurio (ARGS="off lookups failover" selects parts)
 	@$(NODE) bench/main.ts schemas $(ARGS)
+
+.PHONY: bench-mirror
+bench-mirror: setup ## Measure mirroring from Kafka, beside MirrorMaker 2 (ARGS="cpu lag promotion memory" selects parts)
+	@$(NODE) bench/main.ts mirror $(ARGS)
 
 .PHONY: bench-console
 bench-console: setup ## Measure the web console in four minutes (ARGS="search idle" selects parts; --smoke tests the run)

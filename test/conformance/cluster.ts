@@ -61,7 +61,7 @@ export class Cluster {
     this.#admin = this.#kafka.admin();
     this.#producer = this.#kafka.producer({ idempotent: true });
     await Promise.all([this.#admin.connect(), this.#producer.connect()]);
-    await this.#command("configs", "set", `log.cleaner.backoff.ms=${CLEANER_BACKOFF_MS}`, "--broker", "all");
+    await this.command("configs", "set", `log.cleaner.backoff.ms=${CLEANER_BACKOFF_MS}`, "--broker", "all");
   }
 
   /** Null where nobody has to log in. */
@@ -190,7 +190,7 @@ export class Cluster {
   }
 
   /** Runs the project's own command to its good end; answers the lines that it printed. */
-  async #command(...args: readonly string[]): Promise<string[]> {
+  async command(...args: readonly string[]): Promise<string[]> {
     const run = this.#site.run([...args, "--data", this.#site.folder]);
     if ((await run.exit()) !== 0) throw new Error(`${args.join(" ")}: ${run.err}`);
     return run.out.split("\n").slice(0, -1);
@@ -198,12 +198,12 @@ export class Cluster {
 
   /** Imports another registry into the built-in one. */
   async copySchemasFrom(url: string): Promise<void> {
-    await this.#command("schemas", "copy", "--from", url);
+    await this.command("schemas", "copy", "--from", url);
   }
 
   /** Every value of a topic, partition by partition. */
   values(topic: string, ...options: readonly string[]): Promise<string[]> {
-    return this.#command("consume", topic, ...options);
+    return this.command("consume", topic, ...options);
   }
 
   /** Keys and values of a topic; null of a tombstone. */
@@ -213,7 +213,7 @@ export class Cluster {
 
   /** The committed records of a topic, up to the first transaction that is open. */
   async records(topic: string): Promise<JsonRecord[]> {
-    return (await this.#command("consume", topic, "--json")).map((line) => JSON.parse(line) as JsonRecord);
+    return (await this.command("consume", topic, "--json")).map((line) => JSON.parse(line) as JsonRecord);
   }
 
   /** Of every batch of partition 0 as it lies on the disk of its first replica, what `look` makes of it. */

@@ -29,7 +29,7 @@ public class WordCount {
         config.put(StreamsConfig.STATE_DIR_CONFIG, Path.of(args[4]).toString());
         config.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.String().getClass());
         config.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.String().getClass());
-        config.put(StreamsConfig.REPLICATION_FACTOR_CONFIG, 3);
+        config.putIfAbsent(StreamsConfig.REPLICATION_FACTOR_CONFIG, 3);
         config.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, args[5]);
         config.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, 200);
         config.put(StreamsConfig.consumerPrefix("auto.offset.reset"), "earliest");
