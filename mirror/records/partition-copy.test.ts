@@ -107,3 +107,13 @@ test("a compacted partition has caught up with the time at which the source had 
 test("the lag of a first copy counts from its first records", () => {
   expect(fetched(located(EMPTY, 1000), [batch(5, 6)], { atMs: 9000 })).toMatchObject({ end: 7 });
 });
+
+test.each([
+  ["is reported", false, { from: 10, to: 50 }],
+  ["fails an open transaction", true, { failure: { reason: "TransactionMarkerLost" } }],
+])("a log start that passes the records of a fetch while they are read %s", (_, hasOpenTransaction, finding) => {
+  const copy = located();
+  expect([fetched(copy, [LAST, batch(10, 11)], { start: 50, high: 60 }), copy.phase]).toEqual([null, "unlocated"]);
+  expect(copy.onLocated({ ...TARGET, hasOpenTransaction })).toMatchObject(finding);
+  expect(fetched(copy, [batch(50, 51)], { start: 50, high: 60 })).toMatchObject({ expectedLogEnd: 10, end: 52 });
+});

@@ -170,6 +170,13 @@ export class PartitionCopy {
       if (highWatermark < this.#end) this.#probeEnd();
       return null;
     }
+    // Retention may pass the records while they are read. Only `onLocated` decides whether offsets can be skipped.
+    const copiedEnd = next?.end ?? this.#end;
+    if (copiedEnd > 0 && logStartOffset > Math.max(copiedEnd, this.#sourceLogStart)) {
+      this.#sourceLogStart = logStartOffset;
+      this.#enter("unlocated");
+      return null;
+    }
     this.#check = null;
     this.#sourceHighWatermark = highWatermark;
     this.#sourceLogStart = logStartOffset;
