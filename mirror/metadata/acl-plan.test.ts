@@ -60,3 +60,18 @@ test("a revoked ACL is removed, but producers that were fenced in the source kee
 test("the ACLs of a promoted topic and of its consumers outlast those in the source", () => {
   expect(plan({ copied: [acl("moved"), ofGroup("shop-a-1")] }).removedAcls).toEqual([]);
 });
+
+test("a transactional id that every user may use is copied for the producers of mirrored topics", () => {
+  const ids = acl("tx-", { resourceType: "TRANSACTIONAL_ID", operation: "WRITE", principal: "User:*" });
+  const source = [acl("shop-", { operation: "WRITE" }), ids];
+  expect([plan({ source }).acls, plan({ source: [ids] }).acls]).toEqual([source, []]);
+});
+
+test("a Write grant that is kept stays limited by the Deny that was removed with it", () => {
+  const grant = acl("shop-", { operation: "WRITE", principal: "User:*" });
+  const denial = acl("shop-orders", { operation: "ALL", permission: "DENY" });
+  const limit: AclRow = { ...denial, operation: "WRITE" };
+  expect(plan({ copied: [grant, denial] })).toMatchObject({ acls: [limit], removedAcls: [denial] });
+  expect(plan({ copied: [grant, limit] })).toMatchObject({ acls: [], removedAcls: [] });
+  expect(plan({ source: [grant], copied: [grant, limit] }).removedAcls).toEqual([limit]);
+});

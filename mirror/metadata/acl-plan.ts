@@ -44,7 +44,8 @@ function isSelected(acl: AclRow, { topics, groups }: AclFacts, principals: Reado
     case "GROUP":
       return [acl.resourceName, ...groups.source].some((id) => matches(acl, id) && matchesAny(groups.patterns, id));
     case "TRANSACTIONAL_ID":
-      return [acl.principal, EVERY_USER].some((principal) => principals.has(principal));
+      if (acl.principal === EVERY_USER) return principals.size > 0;
+      return principals.has(acl.principal) || principals.has(EVERY_USER);
     default:
       return true;
   }
@@ -73,8 +74,11 @@ function denialsWithin(allows: readonly AclRow[], denial: AclRow): AclRow[] {
 const principalsOf = (acls: readonly AclRow[], topics: readonly string[]): Set<string> =>
   new Set(acls.filter((acl) => acl.resourceType === "TOPIC" && matchesSome(acl, topics)).map((acl) => acl.principal));
 
-const grantsWrite = ({ permission, operation, resourceType }: AclRow): boolean =>
-  permission === "ALLOW" && resourceType !== "GROUP" && (operation === "WRITE" || operation === "ALL");
+/** Those of `acls` that allow or deny Write, without their other operations. */
+const writesOf = (acls: readonly AclRow[], permission: AclRow["permission"]): AclRow[] =>
+  acls
+    .filter((acl) => acl.permission === permission && acl.resourceType !== "GROUP")
+    .flatMap((acl) => (acl.operation === "WRITE" || acl.operation === "ALL" ? [{ ...acl, operation: "WRITE" }] : []));
 
 /**
  * The changes that make the copied ACLs follow the source, with two exceptions. Users remove the source's Write grants
@@ -95,12 +99,14 @@ export function planAcls(facts: AclFacts): AclPlan {
     return !hasMoved && isSelected(acl, facts, principals);
   });
   const revoked = followed.filter((acl) => !sourceKeys.has(aclKey(acl)));
-  const kept = revoked.filter(grantsWrite).map((acl): AclRow => ({ ...acl, operation: "WRITE" }));
+  const kept = writesOf(revoked, "ALLOW");
+  // Without its Deny, a kept grant would allow what the source never did.
+  const keptDenials = writesOf(revoked, "DENY").filter((denial) => denialsWithin(kept, denial).length > 0);
 
   const allows = [...safe, ...copied].filter(({ permission }) => permission === "ALLOW");
   const denials = source.filter((acl) => acl.permission === "DENY" && !safe.has(acl));
   const narrowed = denials.flatMap((denial) => denialsWithin(allows, denial));
-  const wanted = new Map([...safe, ...kept, ...narrowed].map((acl) => [aclKey(acl), acl]));
+  const wanted = new Map([...safe, ...kept, ...keptDenials, ...narrowed].map((acl) => [aclKey(acl), acl]));
   const copiedKeys = new Set(copied.map(aclKey));
   return {
     acls: [...wanted].flatMap(([key, acl]) => (copiedKeys.has(key) ? [] : [acl])),
