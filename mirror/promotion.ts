@@ -3,7 +3,7 @@ import type { Logger } from "#base/logging.ts";
 import { matchesAny } from "#contract/name-patterns.ts";
 import { advanceMirrors } from "../client/admin/mirror-requests.ts";
 import type { MirroredTopic } from "../client/admin/mirror-status.ts";
-import { throwIfPermanent } from "../client/errors.ts";
+import { throwIfError, throwIfPermanent } from "../client/errors.ts";
 import { LATEST, offsetResultsOnLeader } from "../client/topic-metadata.ts";
 import { closeAndPromote } from "./closing.ts";
 import type { MirrorContext, MirrorTask } from "./context.ts";
@@ -52,7 +52,7 @@ export class Promoter implements MirrorTask {
     const declared = inState("copying").filter(
       ({ name, mirror }) => !mirror?.failure && matchesAny(settings.promote, name),
     );
-    if (declared.length > 0) await advanceMirrors(target, idsOf(declared), "draining");
+    if (declared.length > 0) throwIfError(await advanceMirrors(target, idsOf(declared), "draining"));
     for (const { name } of declared) logger.info("promotion waits until the source's topic is quiet", { topic: name });
     const drained = await this.#drained([...inState("draining"), ...declared]);
     const hasClosed = drained.length > 0 && (await this.#copiers.exclusive(() => this.#startClosing(drained)));
@@ -88,8 +88,9 @@ export class Promoter implements MirrorTask {
       (id) => copied.has(id) && before.get(id) === this.#quiet.get(id),
     );
     if (ready.length === 0) return false;
-    await advanceMirrors(this.#context.target, ready, "closing");
-    for (const id of ready) this.#verified.add(id);
+    const outcomes = await advanceMirrors(this.#context.target, ready, "closing");
+    for (const [at, id] of ready.entries()) if (outcomes[at]!.errorCode === 0) this.#verified.add(id);
+    throwIfError(outcomes);
     return true;
   }
 

@@ -152,8 +152,9 @@ async function forced(target: AdminClient, topics: readonly MirroredTopic[]): Pr
   const results = new Map<string, Result>(
     topics.map((one) => [one.name, { topic: one.name, problem: null, ...lossOf(one), abortedTransactions: 0 }]),
   );
-  const deadlineMs = nodeClock.monotonic() + CLOSING_BUDGET_MS;
   let left = await remaining(target, topics, results);
+  // Starts only now, because a topic without an attempt has no problem, and would be reported as promoted.
+  const deadlineMs = nodeClock.monotonic() + CLOSING_BUDGET_MS;
   while (left.length > 0 && nodeClock.monotonic() < deadlineMs) {
     for (const { topic, problem, abortedTransactions } of await closeAndPromote(target, left, { isForced: true })) {
       const result = results.get(topic.name)!;
