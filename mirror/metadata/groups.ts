@@ -10,7 +10,15 @@ import { readEach } from "../../client/schemas/registry/read-each.ts";
 import { topicPartitionKey } from "../../client/topic-partition.ts";
 import type { MirrorContext } from "../context.ts";
 import { copiedTopics, sourceTopics, warningOnce } from "./clusters.ts";
-import { changedOffsets, hasMoved, limitedOffsets } from "./offset-plan.ts";
+import {
+  type Commits,
+  changedOffsets,
+  hasFinalEnds,
+  hasMoved,
+  limitedOffsets,
+  withOffsets,
+  writtenOffsets,
+} from "./offset-plan.ts";
 
 type Group = Awaited<ReturnType<GroupAdmin["list"]>>[number];
 
@@ -41,8 +49,8 @@ async function offsetsOf(client: AdminClient, group: Group, stableTopics?: Reado
 export class GroupCopier {
   readonly #context: MirrorContext;
   readonly #warn: Logger["warn"];
-  /** By group: `GroupOffsets.written`. */
-  readonly #written = new Map<string, ReadonlyMap<string, bigint>>();
+  /** By group. */
+  readonly #commits = new Map<string, Commits>();
 
   constructor(context: MirrorContext) {
     this.#context = context;
@@ -69,9 +77,12 @@ export class GroupCopier {
     const originals = await readEach(groups, (group) => attempt(group, offsetsOf(source, group, closing)));
 
     // Read after the offsets, so that none of them belongs to a topic that the source has re-created.
-    const ends = await this.#highWatermarks();
+    const ends = await this.#highWatermarks(closing);
     const locals = new Map((await new GroupAdmin(target).list()).map((group) => [group.id, group]));
-    for (const id of this.#written.keys()) if (!locals.has(id)) this.#written.delete(id);
+    // The list omits the groups of an offline coordinator.
+    if ((await new GroupAdmin(target).offlineCoordinatorCount()) === 0) {
+      for (const id of this.#commits.keys()) if (!locals.has(id)) this.#commits.delete(id);
+    }
     await readEach([...groups.entries()], async ([index, group]) => {
       const offsets = (originals[index] ?? []).filter((one) => ends.has(topicPartitionKey(one)));
       if (offsets.length > 0) await attempt(group, this.#commit(group, locals.get(group.id), { offsets, ends }));
@@ -86,9 +97,14 @@ export class GroupCopier {
     return null;
   }
 
-  async #highWatermarks(): Promise<Map<string, bigint>> {
+  async #highWatermarks(closing: ReadonlySet<string> = new Set()): Promise<Map<string, bigint>> {
     const ids = new Map((await sourceTopics(this.#context, null)).map((one) => [one.name, one.sourceTopicId]));
     const topics = (await copiedTopics(this.#context)).filter((one) => ids.get(one.name) === one.mirror?.sourceTopicId);
+    const ready = new Set(topics.filter(hasFinalEnds).map(({ name }) => name));
+    const unready = [...closing].find((name) => !ready.has(name));
+    if (unready !== undefined) {
+      throw new TidemarkError("PEER_UNREACHABLE", `the end offsets of topic ${unready} are unknown; check its leaders`);
+    }
     return new Map(
       topics.flatMap(({ name: topic, partitions }) =>
         partitions.map((one) => [topicPartitionKey({ topic, ...one }), BigInt(one.highWatermark)] as const),
@@ -108,22 +124,27 @@ export class GroupCopier {
       return skip(`the target has a ${local.kind} group of that name`);
     }
     if (local !== undefined && !["Empty", "Dead"].includes(local.state)) return skip("it has members in the target");
+    const currents = await offsetsOf(target, group);
+    // Its coordinator was offline, so it is unknown whether the group has had members.
+    if (local === undefined && currents.length > 0) {
+      throw new TidemarkError("PEER_UNREACHABLE", `the target has offsets of group ${id}, but has not listed it`);
+    }
+    const written = writtenOffsets(this.#commits.get(id) ?? { written: new Map(), uncertain: [] }, currents);
     const state = {
       source: offsets,
-      target: (await offsetsOf(target, group)).filter((one) => ends.has(topicPartitionKey(one))),
-      written: this.#written.get(id) ?? new Map<string, bigint>(),
+      target: currents.filter((one) => ends.has(topicPartitionKey(one))),
+      written,
       hadMembers: kind !== "share" && (local?.protocolType ?? "") !== "",
     };
     if (hasMoved(state)) return skip("it has committed in the target; to copy its offsets again, delete it there");
     const wanted = limitedOffsets(offsets, ends);
     const changed = changedOffsets(wanted, state);
-    // A commit that fails may still have been applied.
-    this.#written.delete(id);
+    this.#commits.set(id, { written, uncertain: changed });
     if (changed.length > 0 && kind === "share") await new GroupAdmin(target).commit(id, kind, changed);
     else if (changed.length > 0) {
       const administrator = { groupId: id, generationId: -1, memberId: "" };
       await atCoordinator(target, id, (to) => commitOffsets(to, administrator, changed));
     }
-    this.#written.set(id, new Map(wanted.map((one) => [topicPartitionKey(one), one.offset])));
+    this.#commits.set(id, { written: withOffsets(written, wanted), uncertain: [] });
   }
 }

@@ -1,6 +1,14 @@
 import { expect, test } from "@jest/globals";
 import type { Committed } from "../../client/group-offsets.ts";
-import { changedOffsets, type GroupOffsets, hasMoved, limitedOffsets } from "./offset-plan.ts";
+import { drainedTopic } from "../testing/drained-topic.ts";
+import {
+  changedOffsets,
+  type GroupOffsets,
+  hasFinalEnds,
+  hasMoved,
+  limitedOffsets,
+  writtenOffsets,
+} from "./offset-plan.ts";
 
 const at = (offset: number, more: Partial<Committed> = {}): Committed => ({
   topic: "orders",
@@ -43,4 +51,17 @@ test("after a restart, a leader epoch or an earlier member shows that a group ha
 
 test("a low high watermark never rewinds an offset that the mirror did not write", () => {
   expect(changedOffsets(limitedOffsets([at(9)], of(3)), group(9, 5))).toEqual([]);
+});
+
+test("a reset in the source is followed after a failed commit, whether or not that commit was applied", () => {
+  for (const current of [9, 2]) {
+    const written = writtenOffsets({ written: of(9), uncertain: [at(2)] }, [at(current)]);
+    const state = { ...group(3, current), written };
+    expect([hasMoved(state), changedOffsets(state.source, state)]).toEqual([false, [at(3)]]);
+  }
+});
+
+test("the last copy waits for a partition without a leader, or with a high watermark below its log end", () => {
+  const topics = [drainedTopic(), { ...drainedTopic(), partitions: [] }, drainedTopic({ highWatermark: 9 })];
+  expect(topics.map(hasFinalEnds)).toEqual([true, false, false]);
 });

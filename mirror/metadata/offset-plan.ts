@@ -1,3 +1,4 @@
+import type { MirroredTopic } from "../../client/admin/mirror-status.ts";
 import type { Committed } from "../../client/group-offsets.ts";
 import { topicPartitionKey } from "../../client/topic-partition.ts";
 
@@ -42,3 +43,24 @@ export function changedOffsets(wanted: readonly Committed[], { target, written }
     return (one.metadata ?? "") !== (current.metadata ?? "");
   });
 }
+
+/** What this process has committed for a group, by `topicPartitionKey`. */
+export interface Commits {
+  readonly written: ReadonlyMap<string, bigint>;
+  /** The offsets of a commit that has failed, and may still have been applied. */
+  readonly uncertain: readonly Committed[];
+}
+
+export const withOffsets = (written: Commits["written"], offsets: readonly Committed[]): Map<string, bigint> =>
+  new Map([...written, ...offsets.map((one) => [topicPartitionKey(one), one.offset] as const)]);
+
+/** `GroupOffsets.written`. The target's offsets show whether a failed commit was applied. */
+export function writtenOffsets({ written, uncertain }: Commits, target: readonly Committed[]): Map<string, bigint> {
+  const currents = withOffsets(new Map(), target);
+  const applied = uncertain.filter((one) => currents.get(topicPartitionKey(one)) === one.offset);
+  return withOffsets(written, applied);
+}
+
+/** Whether the topic's high watermarks omit no offset and lower none, as the last copy before a promotion requires. */
+export const hasFinalEnds = ({ partitions, partitionCount }: MirroredTopic): boolean =>
+  partitions.length === partitionCount && partitions.every(({ highWatermark, logEnd }) => highWatermark === logEnd);
