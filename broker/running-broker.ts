@@ -172,10 +172,7 @@ export class RunningBroker {
     this.replicas = replicas;
     const copies = { quarantine: logs.quarantine, stranded: this.setAside.pending };
     this.repair = new RepairService(ports, { ...copies, tasks: this.#tasks, replicas, cluster: image, onBug });
-    addDamageMetrics(metrics, replicas, this.repair.figures);
-    addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
-    addMirrorMetrics(metrics, { topics: () => image.topics(), copies: () => copiesOf(replicas.replicas()) });
-    addStableOffsetMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
+    this.#addReplicaMetrics();
     const parts: BrokerParts = {
       brokerId: setup.brokerId,
       clusterId: () => session.clusterId,
@@ -363,6 +360,15 @@ export class RunningBroker {
       newCompactor: () => this.#newCompactor(),
       isShortOfSpace: () => this.replicas.isShortOfSpace,
     };
+  }
+
+  #addReplicaMetrics(): void {
+    const { replicas } = this;
+    const { metrics, image, ports } = this.#base;
+    addDamageMetrics(metrics, replicas, this.repair.figures);
+    addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
+    addMirrorMetrics(metrics, { topics: () => image.topics(), copies: () => copiesOf(replicas.replicas()) });
+    addStableOffsetMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => ports.clock.monotonic() });
   }
 
   #newSetAside(): SetAsideRecords {

@@ -40,9 +40,10 @@ export async function closeAndPromote(
     );
     const closed = results.filter((result) => typeof result === "object");
     const open = results.findIndex((result) => typeof result !== "object");
+    const cause = results.find((result) => typeof result !== "object") ?? "it has no leader";
     return {
       topic,
-      problem: open < 0 ? null : `partition ${open} is not closed: ${results[open] ?? "it has no leader"}`,
+      problem: open < 0 ? null : `partition ${open} is not closed: ${cause}`,
       abortedTransactions: closed.reduce((sum, log) => sum + log.abortedTransactions, 0),
       closedLogs: closed.map(({ leaderEpoch, logEnd }) => ({ leaderEpoch, logEnd })),
     };

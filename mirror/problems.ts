@@ -20,7 +20,7 @@ export function withoutRepeats(logger: Logger, clock: Clock): Logger {
     info: (message, fields) => logger.info(message, fields),
     error: (message, fields) => logger.error(message, fields),
     warn(message, fields) {
-      const key = `${message} ${fields?.["error"] ?? JSON.stringify(fields)}`;
+      const key = `${message} ${JSON.stringify(fields?.["error"] ?? fields)}`;
       if (seen.has(key)) return;
       seen.add(key);
       clock.after(REPEAT_MS, () => seen.delete(key));

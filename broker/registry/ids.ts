@@ -9,7 +9,8 @@ import { reject } from "./rejection.ts";
  */
 
 const FIRST_CLOCK_ID = 2 ** 24;
-const FIRST_CLOCK_ID_MS = Date.UTC(2025, 0, 1);
+/** 2025-01-01T00:00:00Z */
+const FIRST_CLOCK_ID_MS = 1_735_689_600_000;
 /** At this rate, 31 bits last until 2058. */
 const MS_PER_ID = 500;
 /** An id that is further ahead of the clock shows that this clock is wrong, or that an earlier leader's clock was. */

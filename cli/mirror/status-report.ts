@@ -69,7 +69,7 @@ export function reportOf(status: MirrorStatus, earlier: EarlierLag | null = null
 }
 
 function remainingSeconds(lagRecords: number | null, earlier: EarlierLag | null): number | null {
-  if (lagRecords === null || earlier?.lagRecords == null || earlier.lagRecords <= lagRecords) return null;
+  if (lagRecords === null || typeof earlier?.lagRecords !== "number" || earlier.lagRecords <= lagRecords) return null;
   return Math.ceil((lagRecords / (earlier.lagRecords - lagRecords)) * (earlier.agoMs / 1000));
 }
 

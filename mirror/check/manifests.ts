@@ -32,7 +32,7 @@ export const isClusterName = (name: string): boolean =>
 
 function topicConfigOf({ name, ownConfig, replicationFactor }: SurveyedTopic, omitted: string[]): object {
   const config: Record<string, string> = {};
-  for (const [key, value] of Object.entries(ownConfig).sort()) {
+  for (const [key, value] of Object.entries(ownConfig).sort(([a], [b]) => (a < b ? -1 : 1))) {
     if (isThrottleKey(key)) continue;
     const problem = isTieringKey(key) ? "it needs spec.objectStore" : validateTopicConfig({ ...config, [key]: value });
     if (problem !== null) omitted.push(`${key} of topic ${name}: ${problem}`);

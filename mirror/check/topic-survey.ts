@@ -136,7 +136,9 @@ const sumIfKnown = (values: readonly (number | null | undefined)[]): number | nu
   values.every((value) => typeof value === "number") ? values.reduce((sum, value) => sum + value, 0) : null;
 
 const countOf = (offsets: KnownOffsets | undefined): number | null =>
-  offsets?.end == null || offsets.beginning === null ? null : Number(offsets.end - offsets.beginning);
+  offsets === undefined || offsets.end === null || offsets.beginning === null
+    ? null
+    : Number(offsets.end - offsets.beginning);
 
 /** Reads one batch. Older formats can only precede format 2, and partitions added later have higher numbers. */
 async function messageFormatOf(

@@ -86,6 +86,6 @@ for (const [at, pair] of pairs.entries()) {
   }
 }
 if (count === 1) console.log([pairs[0]!.reference, ...pairs[0]!.texts].join("\n").replace(/\n +/g, " "));
-const summary = [...agreements].sort().map(([name, number]) => `${number} ${name}`);
+const summary = [...agreements.keys()].sort().map((name) => `${agreements.get(name)} ${name}`);
 console.log(`avro check: ${count} pairs, ${summary.join(", ")}, ${differences} differences`);
 process.exitCode = differences === 0 ? 0 : 1;

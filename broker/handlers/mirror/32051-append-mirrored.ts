@@ -42,7 +42,7 @@ async function append(operation: Operation): Promise<void> {
   }
   const topics: Promise<AppendMirroredResponse["topics"][number]>[] = [];
   for (const topic of request.topics) {
-    const results: (Result | Promise<Result>)[] = [];
+    const results: Promise<Result>[] = [];
     for (const partition of topic.partitions) {
       if (broker.slices.isUsedUp) await broker.slices.wait();
       let outcome = denial === null ? attempt(operation, topic, partition) : rejected(partition, denial);
@@ -50,7 +50,7 @@ async function append(operation: Operation): Promise<void> {
         await outcome.released;
         outcome = attempt(operation, topic, partition);
       }
-      results.push(outcome);
+      results.push(Promise.resolve(outcome));
     }
     topics.push(Promise.all(results).then((partitions) => ({ name: topic.name, partitions })));
   }

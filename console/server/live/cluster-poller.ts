@@ -117,7 +117,7 @@ export class ClusterPoller {
         })),
         connection.supports(describeCluster) ? described(connection) : null,
         also(connection),
-        connection.supports(describeSchemas),
+        Promise.resolve(connection.supports(describeSchemas)),
       ]);
     });
     const [found, description, result, hasSchemas] = await asked.catch((error: unknown) => {

@@ -256,17 +256,8 @@ export class FakeControl implements ClusterControl {
     switch (request.kind) {
       case "createTopics":
         return { kind: "createTopics", topics: request.topics.map((topic) => ({ ...this.#create(topic), ...fine })) };
-      case "deleteTopics": {
-        const ids = request.topics.map((one) => one.topicId);
-        this.set({
-          topics: topics.filter((row) => !ids.includes(row.topicId)),
-          partitions: this.#status.partitions.filter((row) => !ids.includes(row.topicId)),
-        });
-        return {
-          kind: "deleteTopics",
-          topics: request.topics.map((one) => ({ name: one.name, topicId: one.topicId!, ...fine })),
-        };
-      }
+      case "deleteTopics":
+        return this.#delete(request);
       case "ownTopics": {
         const owners = new Map(request.topics.map((one) => [one.topicId, one.owner]));
         const owned = topics.map((row): TopicRow => {
@@ -320,6 +311,17 @@ export class FakeControl implements ClusterControl {
       case "setRacks":
         return this.#setRacks(request);
     }
+  }
+
+  #delete(request: Extract<AdminRequest, { kind: "deleteTopics" }>): AdminResponse {
+    const ids = request.topics.map((one) => one.topicId);
+    this.set({
+      topics: this.#status.topics.filter((row) => !ids.includes(row.topicId)),
+      partitions: this.#status.partitions.filter((row) => !ids.includes(row.topicId)),
+    });
+    const fine = { errorCode: 0, errorMessage: null };
+    const topics = request.topics.map((one) => ({ name: one.name, topicId: one.topicId!, ...fine }));
+    return { kind: "deleteTopics", topics };
   }
 
   #grow(request: Extract<AdminRequest, { kind: "createPartitions" }>): AdminResponse {

@@ -42,13 +42,14 @@ export class RegistryClient {
     const { life } = slot;
     const { promise, resolve } = Promise.withResolvers<RegistryResponse | null>();
     const timer = this.#clock.after(life === null ? 1 : TIMEOUT_MS, () => resolve(null));
-    life?.process.clock.soon(async () => {
-      const registry = life.broker.isServing ? life.broker.gateway?.broker.registry : undefined;
+    const send = async ({ broker }: NonNullable<typeof life>): Promise<void> => {
+      const registry = broker.isServing ? broker.gateway?.broker.registry : undefined;
       const response = (await registry?.ask(request, CALLER)) ?? null;
       this.#cluster.say(`${slot.name} schemas ${JSON.stringify(request)}: ${JSON.stringify(response)}`);
       timer.cancel();
       this.#clock.soon(() => resolve(response));
-    });
+    };
+    life?.process.clock.soon(() => void send(life));
     return promise;
   }
 

@@ -104,13 +104,14 @@ export class SimulatedSchemas {
   }
 
   #repeat(meanMs: number, step: () => Promise<void>): void {
-    this.#clock.soon(async () => {
+    const loop = async (): Promise<void> => {
       for (;;) {
         await sleep(this.#clock, this.#random.between(1, 2 * meanMs));
         if (this.#isOver) return;
         await step();
       }
-    });
+    };
+    this.#clock.soon(() => void loop());
   }
 
   #newSchema(subject: string): NamedSchema {

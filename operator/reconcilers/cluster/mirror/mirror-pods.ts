@@ -1,4 +1,5 @@
 import type { V1Deployment, V1Pod } from "@kubernetes/client-node";
+import { instantMs } from "#base/instant.ts";
 import { fieldsOf, type KubernetesObject, objectNameOf } from "../../../ports/kubernetes.ts";
 import { kubectlSelectorOf } from "../../../specs/component.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
@@ -59,7 +60,8 @@ function processOf(cluster: ClusterResource, pod: KubernetesObject, nowMs: numbe
   const exit = state.terminated ?? lastState.terminated;
   const lastExit = exit === undefined || exit.exitCode === 0 ? null : exitOf(cluster, exit);
   if (state.running !== undefined) {
-    return { problem: null, lastExit, runningMs: Math.max(0, nowMs - Date.parse(state.running.startedAt ?? "")) || 0 };
+    const startedMs = instantMs(state.running.startedAt ?? "") ?? nowMs;
+    return { problem: null, lastExit, runningMs: Math.max(0, nowMs - startedMs) };
   }
   const unscheduled = conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
   const obstacle = unscheduled ?? state.waiting;
