@@ -36,7 +36,8 @@ const tidemark = (...args: readonly string[]): Run => {
 async function startCluster(): Promise<string> {
   const data = path.join(folder, "data");
   const store = ["--store", path.join(folder, "store"), "--backup"];
-  await tidemark("up", "--data", data, ...store, "--brokers", "3", "--port", "0", "--http-port", "0").ready();
+  const http = ["--http-port", "0", "--schemas"];
+  await tidemark("up", "--data", data, ...store, "--brokers", "3", "--port", "0", ...http).ready();
   return data;
 }
 
@@ -61,6 +62,7 @@ async function use(data: string): Promise<void> {
     const body = JSON.stringify({ records: [{ value: "over HTTP" }] });
     await (await fetch(`${api}/topics/panels`, { method: "POST", headers, body })).text();
     await (await fetch(`${api}/topics/panels/records?limit=10`)).text();
+    await (await fetch(`${api}/schemas/ids/1`)).text();
   }
 }
 

@@ -22,6 +22,7 @@ const ABSENT = Object.values({
   stalledResource: ["stalled_resources"],
   quotas: ["throttles_total", "throttled_seconds_total"],
   httpApi: ["http_"],
+  schemaRegistry: ["schema_"],
   objectStore: ["tiering_", "object_store_"],
   backup: ["backup_", "cluster_backup_waiting", "cluster_newer_backup_exists"],
   mirror: ["mirror_", "partition_mirror_"],
