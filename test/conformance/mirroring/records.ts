@@ -96,6 +96,8 @@ async function truncateSource(setup: Setup): Promise<void> {
   for (const value of OLD_VALUES) await ask(`send source truncated new-${value}`);
   assert.match(await ask("read source truncated"), /2=new-a/);
   await untilSourceInSync(setup);
+  // Kafka checkpoints log starts once a minute, so the kill may have undone the last DeleteRecords.
+  await ask("trim trimmed 37");
 }
 
 async function mustHaveFailed({ ask, cluster }: Setup, failing: readonly string[]): Promise<void> {

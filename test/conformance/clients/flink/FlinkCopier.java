@@ -19,8 +19,8 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /**
  * A job of Flink's that copies one topic to another exactly once, from its last checkpoint on. Usage: BOOTSTRAP INPUT
- * OUTPUT, the folder of the checkpoints, and a file with settings where it has to log in. A line of input stops it with a
- * savepoint. The system property `sink` gives the sink a new uid and transactional prefix, for a move to a mirror.
+ * OUTPUT, the folder of the checkpoints, and a file with settings where it has to log in. A line of input stops it with
+ * a savepoint. The system property `sink` gives the sink a new uid and transactional prefix, for a move to a mirror.
  */
 public class FlinkCopier {
     public static void main(String[] args) throws Exception {
