@@ -68,7 +68,7 @@ const specs: readonly [Kind, Value][] = [
 /** Fields of a Cluster that rules relate to each other. The remaining fields form one more group. */
 const GROUPS: readonly (readonly string[])[] = [
   Object.keys(podAdditionFields),
-  ["listeners", "http", "security", "authorization"],
+  ["listeners", "http", "security", "authorization", "mirror"],
   ["monitoring", "networkPolicy"],
   ["affinity", "tolerations", "topologySpreadConstraints"],
 ];
