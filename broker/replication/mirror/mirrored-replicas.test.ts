@@ -102,7 +102,7 @@ test("a leader from a lossy election closes a promoted log that lacks its marker
   expect([leader().log.logEnd, produce(1)]).toEqual([6, "duplicate"]);
 });
 
-test("a leader finishes the closing of a promoted log that an earlier leader began after a lossy election", async () => {
+test("a leader finishes closing a promoted log if an earlier leader began it after a lossy election", async () => {
   await copy(sourceBatch(0, firstOf(1)), sourceBatch(1, transactionOf(2)), sourceBatch(2, transactionOf(3)));
   await replicas.kill(3);
   await promote();
