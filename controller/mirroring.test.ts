@@ -134,6 +134,14 @@ describe("starting", () => {
     expect(await cluster.mirror()).toBe(errorCode);
   });
 
+  test("a topic whose promotion might not fit into its row is neither created nor grown", async () => {
+    const cluster = await started();
+    expect(await cluster.mirror({ partitionCount: 5001 })).toBe(kafkaErrors.INVALID_PARTITIONS);
+    expect(await cluster.mirror()).toBe(0);
+    expect(await cluster.mirror({ partitionCount: 5001 })).toBe(kafkaErrors.INVALID_PARTITIONS);
+    expect(cluster.orders.partitionCount).toBe(2);
+  });
+
   test("internal topics, local settings, more partitions and another source are rejected", async () => {
     const cluster = await started();
     expect(await cluster.mirror({ name: "__consumer_offsets" })).toBe(INVALID_REQUEST);

@@ -14,6 +14,9 @@ import type { ResourceOwner } from "./resource-owner.ts";
 export const MIRROR_STATES = ["checking", "copying", "draining", "closing"] as const;
 export type MirrorState = (typeof MIRROR_STATES)[number];
 
+/** A promotion adds up to 57 bytes for each partition to the topic's row, which must fit into 400 kB on Kubernetes. */
+export const MIRRORED_PARTITIONS_MAX = 5000;
+
 export interface MirrorSource {
   readonly sourceClusterId: string;
   /** `NO_TOPIC_ID` if the source has no topic ids. */

@@ -72,6 +72,7 @@ test.each<[Partial<Survey>, string[]]>([
   [{}, []],
   [{ topics: [] }, ["blocker NoMatch *"]],
   [{ topics: [topic("a", {}, { messageFormat: 1 })] }, ["blocker OldMessageFormat a"]],
+  [{ topics: [topic("a", {}, { partitionCount: 5001 })] }, ["blocker TooManyPartitions a"]],
   [{ topics: [topic("a", {}, { records: null })] }, ["blocker PartitionUnavailable a"]],
   [{ topics: [topic("a", {}, { deniedOperations: ["READ"] })] }, ["blocker MissingPermission a"]],
   [{ topics: [topic("a", { "cleanup.policy": "archive" })] }, ["blocker UnsupportedSetting a"]],

@@ -1,6 +1,7 @@
 import { topicConfigKeys } from "#contract/config-keys.ts";
 import { isTrue } from "#contract/config-text.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
+import { MIRRORED_PARTITIONS_MAX } from "#contract/mirror.ts";
 import { FIXED_KEYS, isIgnoredSetting } from "#contract/ignored-keys.ts";
 import { unmatchedPatterns } from "#contract/name-patterns.ts";
 import { copiedConfigOf, DESCRIBED_KEYS } from "../metadata/topic-plan.ts";
@@ -97,6 +98,11 @@ function recordFindings(survey: Survey, selection: Selection): Finding[] {
       "OldMessageFormat",
       "Tidemark cannot store message formats 0 and 1; wait until such records expire, or use MirrorMaker 2",
       namesOf(topics, hasOldFormat),
+    ),
+    ...blocker(
+      "TooManyPartitions",
+      `a mirrored topic can have at most ${MIRRORED_PARTITIONS_MAX} partitions; use MirrorMaker 2`,
+      namesOf(topics, ({ partitionCount }) => partitionCount > MIRRORED_PARTITIONS_MAX),
     ),
     ...blocker("HangingTransaction", `no coordinator lists an open transaction; ${abort}`, transactions(true)),
     ...difference(

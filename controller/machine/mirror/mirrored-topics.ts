@@ -4,6 +4,7 @@ import type { TopicId } from "#base/ids.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import {
+  MIRRORED_PARTITIONS_MAX,
   type MirrorOutcome,
   type MirrorState,
   promotionKey,
@@ -87,6 +88,12 @@ function sourceProblem({ promotions }: State, source: SourceTopic): MirrorOutcom
     return rejected(kafkaErrors.POLICY_VIOLATION, `Topic ${name} was promoted, and is never mirrored again.`);
   }
   if (partitionCount < 1) return rejected(kafkaErrors.INVALID_PARTITIONS, "A topic must have at least one partition.");
+  if (partitionCount > MIRRORED_PARTITIONS_MAX) {
+    const message =
+      `A mirrored topic can have at most ${MIRRORED_PARTITIONS_MAX} partitions, but the source's topic ${name} has ` +
+      `${partitionCount}; copy it with MirrorMaker 2.`;
+    return rejected(kafkaErrors.INVALID_PARTITIONS, message);
+  }
   const local = LOCAL_KEYS.find((key) => key in config);
   const problem = local === undefined ? validateTopicConfig(config) : `${local} cannot be copied from the source`;
   return problem === null ? null : rejected(kafkaErrors.INVALID_CONFIG, problem);
