@@ -11,6 +11,7 @@ import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
 import { addPartitionsToTxn } from "#protocol/apis/24-add-partitions-to-txn.ts";
 import { endTxn } from "#protocol/apis/26-end-txn.ts";
 import { writeTxnMarkers } from "#protocol/apis/27-write-txn-markers.ts";
+import { describeTransactions } from "#protocol/apis/65-describe-transactions.ts";
 import { appendMirrored } from "#protocol/apis/32051-append-mirrored.ts";
 import { describeMirror } from "#protocol/apis/32052-describe-mirror.ts";
 import { emptyBatch, stampLogAppendTime, withBody } from "#protocol/records/record-batch.ts";
@@ -236,7 +237,7 @@ describe("the local transaction coordinator", () => {
     expect(replica().lastStableOffset).toBe(2);
   });
 
-  test("ends a transaction that has added the mirrored partition, without a marker in it", async () => {
+  async function abortWithMirroredPartition(): Promise<void> {
     const { producerId, producerEpoch } = await init();
     const added = {
       v3AndBelowTransactionalId: transactionalId,
@@ -246,7 +247,29 @@ describe("the local transaction coordinator", () => {
     await settled(alone.client.request(addPartitionsToTxn, 3, { ...added, ...ids, transactions: [] }));
     const end = { transactionalId, producerId, producerEpoch, committed: false };
     expect((await settled(alone.client.request(endTxn, 3, end))).errorCode).toBe(0);
+  }
+
+  test("ends a transaction that has added the mirrored partition, without a marker in it", async () => {
+    await abortWithMirroredPartition();
     expect([(await init()).errorCode, replica().log.logEnd]).toEqual([0, 1]);
+  });
+
+  test("does not end such a transaction while the partition may have another leader", async () => {
+    const setIsr = (isr: number[], partitionEpoch: number): void => {
+      const partitions = [{ ...replica().row, ...({ replicas: [1, 2], isr, partitionEpoch } as object) }];
+      alone.broker.apply({ brokers: [brokerRow(2)], partitions });
+      alone.manager.applyRows({ ...EMPTY, partitions });
+    };
+    setIsr([1, 2], 200);
+    await abortWithMirroredPartition();
+    const state = async (): Promise<string> => {
+      const request = alone.client.request(describeTransactions, 0, { transactionalIds: [transactionalId] });
+      return (await settled(request)).transactionStates[0]!.transactionState;
+    };
+    expect(await state()).toBe("PrepareAbort");
+    setIsr([1], 201);
+    await pass(100);
+    expect(await state()).toBe("CompleteAbort");
   });
 
   test.each([3, 5])("never acknowledges the commit of the source's transaction, in version %d", async (version) => {
