@@ -66,8 +66,34 @@ export async function submit(execution: Execution, subject: string, submitted: S
     subject,
     content: { context, type, references, metadata, ruleSet, ...canonical },
     source,
-    violation: deleted === undefined ? violation : missingReference(deleted),
+    violation:
+      deleted === undefined ? (ambiguityOf(state, { context, references }) ?? violation) : missingReference(deleted),
   };
+}
+
+/** `sourceOf` keeps one schema for each name, so a change in another schema of that name would not be compared. */
+function ambiguityOf(state: RegistryState, root: Pick<Schema, "context" | "references">): string | null {
+  const byName = new Map<string, { readonly fingerprint: string; readonly place: string }>();
+  // The iteration includes the schemas that are added during it.
+  const referrers = new Set([root]);
+  for (const { context, references } of referrers) {
+    for (const reference of references) {
+      const version = state.referenced(context, reference);
+      const schema = version && state.byId(contextOf(version.subject), version.id);
+      if (schema === undefined) continue;
+      const place = `version ${reference.version} of subject '${reference.subject}'`;
+      const first = byName.get(reference.name) ?? { fingerprint: schema.fingerprint, place };
+      if (first.fingerprint !== schema.fingerprint) {
+        return (
+          `Invalid schema: its direct and indirect references use the name '${reference.name}' for two different ` +
+          `schemas, ${first.place} and ${place}; reference the same version everywhere, or rename one.`
+        );
+      }
+      byName.set(reference.name, first);
+      if (schema.kind === "schema") referrers.add(schema);
+    }
+  }
+  return null;
 }
 
 function resolve(execution: Execution, context: string, reference: SchemaReference): SchemaReference {
