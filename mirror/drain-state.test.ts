@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { isDrained, observed, QUIET_MS } from "./drain-state.ts";
+import { isDrained, observed, QUIET_MS, sourceObstacle } from "./drain-state.ts";
 import { drainedTopic } from "./testing/drained-topic.ts";
 
 const quiet = observed(undefined, [10], 0);
@@ -27,4 +27,15 @@ test.each([
 test("a topic is not drained while it lacks a leader, or a partition of the source", () => {
   expect(isDrained({ ...drainedTopic(), partitions: [] }, quiet, QUIET_MS)).toBe(false);
   expect(isDrained(drainedTopic(), observed(undefined, [10, 0], 0), QUIET_MS)).toBe(false);
+});
+
+test.each<[(number | null)[], unknown]>([
+  [[10], null],
+  [[11], null],
+  [[], expect.stringContaining("topic id")],
+  [[null], expect.stringContaining("leader")],
+  [[10, 0], expect.stringContaining("number of partitions")],
+  [[9], expect.stringContaining("high watermark")],
+])("a promotion that waits for the source, with the end offsets %j, has a reason", (ends, reason) => {
+  expect(sourceObstacle(drainedTopic(), ends)).toEqual(reason);
 });

@@ -31,3 +31,12 @@ export function isDrained({ partitions, partitionCount }: MirroredTopic, quiet: 
     },
   );
 }
+
+/** Why `ends` cannot show that the topic is drained, however quiet the source is; otherwise null. */
+export function sourceObstacle({ partitions, partitionCount }: MirroredTopic, ends: SourceEnds): string | null {
+  if (ends.length === 0) return "the source lacks the topic, or its topic id has changed; promote it with --force";
+  if (ends.includes(null)) return "a leader in the source does not report its end offset; check the source's brokers";
+  if (ends.length !== partitionCount) return "the source's topic has another number of partitions";
+  const isAhead = partitions.some(({ partition, logEnd }) => logEnd > ends[partition]!);
+  return isAhead ? "a high watermark in the source is below the copied offsets; check its in-sync replicas" : null;
+}

@@ -7,7 +7,7 @@ import { throwIfError, throwIfPermanent } from "../client/errors.ts";
 import { LATEST, offsetResultsOnLeader } from "../client/topic-metadata.ts";
 import { closeAndPromote } from "./closing.ts";
 import type { MirrorContext, MirrorTask } from "./context.ts";
-import { isDrained, observed, type Quiet, type SourceEnds } from "./drain-state.ts";
+import { isDrained, observed, type Quiet, type SourceEnds, sourceObstacle } from "./drain-state.ts";
 import { type Exclusive, isOwnTopic, targetStatus, warningOnce } from "./metadata/clusters.ts";
 
 const IDLE_PERIOD_MS = 1000;
@@ -67,11 +67,15 @@ export class Promoter implements MirrorTask {
 
   /** Reads the source's end offsets, and returns those of `topics` that can be closed. */
   async #drained(topics: readonly MirroredTopic[]): Promise<MirroredTopic[]> {
-    const { clock } = this.#context;
+    const { clock, logger } = this.#context;
     const healthy = topics.filter(({ mirror }) => !mirror?.failure);
     // The offsets were equal at some time after `startMs`, and were first seen before `sinceMs`.
     const startMs = clock.monotonic();
     const ends = healthy.length === 0 ? [] : await sourceEnds(this.#context, healthy);
+    for (const [at, topic] of healthy.entries()) {
+      const error = sourceObstacle(topic, ends[at]!);
+      if (error !== null) logger.warn("promotion waits for the source", { topic: topic.name, error });
+    }
     const quiets = healthy.map(({ topicId }, at) => observed(this.#quiet.get(topicId), ends[at]!, clock.monotonic()));
     this.#quiet = new Map(healthy.map(({ topicId }, at) => [topicId, quiets[at]!]));
     return healthy.filter((topic, at) => isDrained(topic, quiets[at]!, startMs));

@@ -1,8 +1,8 @@
 import { expect, test } from "@jest/globals";
-import type { TopicId } from "#base/ids.ts";
+import { NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import type { SourceTopic, TopicMirror } from "#contract/mirror.ts";
 import type { MirroredTopic } from "../../client/admin/mirror-status.ts";
-import { copiedConfigOf, followedTopics, isSelectedTopic, isUpToDate } from "./topic-plan.ts";
+import { copiedConfigOf, followedTopics, hasGainedTopicId, isSelectedTopic, isUpToDate } from "./topic-plan.ts";
 
 const config = { "cleanup.policy": "delete", "retention.bytes": "-1", "retention.ms": "-1" };
 const origin = { sourceClusterId: "old", sourceTopicId: "first" as TopicId };
@@ -60,4 +60,11 @@ test("only a new topic, added partitions or changed settings need a request", ()
   expect(isUpToDate(source, local({ state: "checking" }))).toBe(false);
   expect(isUpToDate({ ...source, partitionCount: 3 }, local())).toBe(false);
   expect(isUpToDate({ ...source, config: { ...config, "retention.ms": "5" } }, local())).toBe(false);
+});
+
+test("a source that gains topic ids is told from one that never has or always had them", () => {
+  const withoutId = { sourceTopicId: NO_TOPIC_ID };
+  expect(hasGainedTopicId(source, local(withoutId))).toBe(true);
+  expect(hasGainedTopicId({ ...source, ...withoutId }, local(withoutId))).toBe(false);
+  expect([hasGainedTopicId(source, local()), hasGainedTopicId(source, undefined)]).toEqual([false, false]);
 });

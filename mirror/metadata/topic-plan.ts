@@ -1,3 +1,4 @@
+import { NO_TOPIC_ID } from "#base/ids.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import { isReservedTopic } from "#contract/internal-topics.ts";
@@ -69,6 +70,12 @@ export function followedTopics<T extends Identity>(sources: readonly T[], status
     return mirror.sourceTopicId === source.sourceTopicId && mirror.state !== "closing" && !mirror.failure;
   });
 }
+
+/** The source had no topic ids when mirroring started. Records are still copied then, so the topic does not fail. */
+export const hasGainedTopicId = (source: Identity, local: MirroredTopic | undefined): boolean =>
+  local?.mirror?.sourceClusterId === source.sourceClusterId &&
+  local.mirror.sourceTopicId === NO_TOPIC_ID &&
+  source.sourceTopicId !== NO_TOPIC_ID;
 
 /** Whether mirroring `source` again would change nothing. */
 export function isUpToDate(source: SourceTopic, local: MirroredTopic | undefined): boolean {

@@ -7,10 +7,12 @@ import { mirrorTopics } from "../../client/admin/mirror-requests.ts";
 import { KafkaError } from "../../client/errors.ts";
 import type { MirrorContext } from "../context.ts";
 import { chunksOf, type ListedTopic, sourceTopics, targetStatus, warningOnce } from "./clusters.ts";
-import { copiedConfigOf, DESCRIBED_KEYS, followedTopics, isUpToDate } from "./topic-plan.ts";
+import { copiedConfigOf, DESCRIBED_KEYS, followedTopics, hasGainedTopicId, isUpToDate } from "./topic-plan.ts";
 
 const TOPICS_PER_REQUEST = 200;
 const NOT_MIRRORED = "topic is not mirrored";
+const GAINED_TOPIC_ID =
+  "the source's topic has gained a topic id; delete the target's topic to copy it again, or promote it with --force";
 
 /** Creates the source's topics in the target, and follows their partition counts and settings. */
 export class TopicCopier {
@@ -33,6 +35,9 @@ export class TopicCopier {
     const listed = await sourceTopics(this.#context, names);
     const status = await targetStatus(target, names);
     const mirrored = new Map(status.topics.map((topic) => [topic.name, topic]));
+    for (const { name: topic } of listed.filter((source) => hasGainedTopicId(source, mirrored.get(source.name)))) {
+      this.#warn("group offsets, settings and new partitions are no longer copied", { topic, reason: GAINED_TOPIC_ID });
+    }
     for (const chunk of chunksOf(followedTopics(listed, status), TOPICS_PER_REQUEST)) {
       const changed = (await this.#withConfigs(chunk)).filter((topic) => !isUpToDate(topic, mirrored.get(topic.name)));
       if (changed.length > 0) await this.#mirror(changed, (name) => !mirrored.has(name));

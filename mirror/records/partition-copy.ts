@@ -91,6 +91,11 @@ export class PartitionCopy {
     return Math.max(this.#end, this.#sourceLogStart);
   }
 
+  /** Whether offsets at or above this high watermark of the source have been copied. */
+  isAheadOf(highWatermark: number): boolean {
+    return highWatermark < this.#end;
+  }
+
   /** The partition continues in `phase` after a backoff. */
   retry(phase: "unlocated" | "located" | "outOfRange", nowMs: number): void {
     this.#enter(phase);

@@ -131,6 +131,7 @@ export class SourceFetcher {
         if (fetched.errorCode === kafkaErrors.OFFSET_OUT_OF_RANGE) copy.onOutOfRange();
         else if (fetched.errorCode !== 0) this.#context.retry(copy, "source", new KafkaError(fetched.errorCode));
         const append = fetched.errorCode === 0 ? copy.onFetched(fetched, sent) : null;
+        if (fetched.errorCode === 0 && copy.isAheadOf(fetched.highWatermark)) this.#logWait(copy);
         if (append === null) continue;
         appends.set(copy, append);
         if (append.records.length === 0) continue;
@@ -146,6 +147,12 @@ export class SourceFetcher {
       void this.#context.appenderOf(leader).send(ofLeader, bytes);
     }
     return isBehind || bytes >= this.#maxBytes() / 2;
+  }
+
+  #logWait({ topic, partition }: PartitionCopy): void {
+    const error = "it is below the copied offsets; if this lasts, check the in-sync replicas of the source's partition";
+    const fields = { topic: topic.name, partition, broker: this.#nodeId, error };
+    this.#context.logger.warn("copying waits for the source's high watermark", fields);
   }
 
   #addHeartbeats(appends: Map<PartitionCopy, Append>, sent: SendTime): void {
