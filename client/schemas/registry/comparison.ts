@@ -19,6 +19,10 @@ export class Comparison {
     return this.#versions.get(keyOf(original));
   }
 
+  hasSameMetadata(original: SchemaVersion): boolean {
+    return isDeepStrictEqual(metadataOf(original), metadataOf(this.copyOf(original)));
+  }
+
   /** Why the target can never have this version with this id; null if it has it, or can import it. */
   async conflictOf(original: StoredVersion): Promise<string | null> {
     const { id, subject } = original;
@@ -55,4 +59,10 @@ export class Comparison {
 function contentOf({ subject, schema, schemaType, references }: Schema & { readonly subject: string }): unknown {
   const referenced = references.map((one) => `${one.version} ${inContextOf(subject, one.subject)} ${one.name}`);
   return { schema, schemaType, references: referenced.sort() };
+}
+
+/** Registries differ in whether they return the fields that are null or empty. */
+function metadataOf(version: SchemaVersion | undefined): unknown {
+  const isEmpty = (value: unknown): boolean => typeof value === "object" && Object.keys(value ?? {}).length === 0;
+  return Object.fromEntries(Object.entries(version?.metadata ?? {}).filter(([, value]) => !isEmpty(value)));
 }

@@ -97,7 +97,10 @@ export async function copySchemas(options: CopyOptions): Promise<CopyReport> {
     deletedCount: deletions.filter((version) => comparison.copyOf(version)?.isDeleted === true).length,
     verifiedIdCount: new Set(verified.map(({ subject, id }) => contextOf(subject) + id)).size,
     problems,
-    warnings: [...plan.warnings, ...guidWarnings(verified, comparison), ...ruleWarnings(verified, comparison)],
+    warnings: [
+      ...plan.warnings,
+      ...[guidWarnings, ruleWarnings, metadataWarnings].flatMap((of) => of(verified, comparison)),
+    ],
   };
 }
 
@@ -251,4 +254,12 @@ function ruleWarnings(versions: readonly StoredVersion[], comparison: Comparison
   const example = `${changed[0]!.subject} version ${changed[0]!.version}`;
   const effect = "serializers that use the target do not validate or encrypt their fields";
   return [`the target lacks the ruleSet of ${changed.length} of the versions, such as ${example}; ${effect}`];
+}
+
+function metadataWarnings(versions: readonly StoredVersion[], comparison: Comparison): string[] {
+  const changed = versions.filter((one) => !comparison.hasSameMetadata(one));
+  if (changed.length === 0) return [];
+  const example = `${changed[0]!.subject} version ${changed[0]!.version}`;
+  const effect = "clients that select a version or its fields by properties or tags may behave differently";
+  return [`the target has other metadata for ${changed.length} of the versions, such as ${example}; ${effect}`];
 }
