@@ -1,6 +1,7 @@
 import { parseArgs } from "node:util";
 import { counterNames, noCounts } from "./oracle/facts.ts";
 import { describeLostRecords, lossCauses, noLostRecords } from "./oracle/ledger.ts";
+import type { RunForm } from "./plan.ts";
 import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
 
@@ -49,12 +50,33 @@ function verdict({ seed, violation, bugs, misbehaviours }: RunResult): string | 
   return misbehaviours.length > 0 ? `seed ${seed}: ${misbehaviours[0]}` : null;
 }
 
+/** A plant that does not need disk faults runs without them, so that nothing else can pass for the plant. */
+function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boolean }): RunForm {
+  const isBackedUp = needs.includes("backup");
+  const isTiered = isBackedUp || needs.includes("tiering");
+  const hasOutages = needs.includes("outages");
+  const hasHealing = needs.includes("healing");
+  const hasSchemas = needs.includes("schemas");
+  const hasMirror = needs.includes("mirror");
+  const isOrdinary = !hasPlant && !isTiered && !hasOutages && !hasHealing && !hasSchemas && !hasMirror;
+  return {
+    damage: needs.includes("damage") ? "dense" : isOrdinary ? "some" : "none",
+    isTiered,
+    isBackedUp,
+    hasOutages,
+    hasHealing,
+    hasSchemas,
+    hasMirror,
+    hasDelayedAcks: needs.includes("delayed-acks"),
+    hasStaleCoordinators: needs.includes("stale-coordinators"),
+  };
+}
+
 async function main(): Promise<void> {
   replaceModule("broker/transactions/transaction-state.ts", new URL("./world/worn-ids.ts", import.meta.url));
   const injected = values.plant === undefined ? null : (await import("./plants/hook.ts")).injectBug(values.plant);
   const needs = values.with ?? [injected?.needs ?? []].flat();
-  const hasMirror = needs.includes("mirror");
-  if (hasMirror) {
+  if (needs.includes("mirror")) {
     replaceModule(
       "broker/replication/producers/producer-limit.ts",
       new URL("./world/few-producers.ts", import.meta.url),
@@ -68,25 +90,7 @@ async function main(): Promise<void> {
     process.exitCode = 2;
     return;
   }
-  // A plant that does not need disk faults runs without them, so that nothing else can pass for the plant.
-  const isBackedUp = needs.includes("backup");
-  const isTiered = isBackedUp || needs.includes("tiering");
-  const hasOutages = needs.includes("outages");
-  const hasHealing = needs.includes("healing");
-  const hasSchemas = needs.includes("schemas");
-  const isOrdinary = injected === null && !isTiered && !hasOutages && !hasHealing && !hasSchemas && !hasMirror;
-  const damage = needs.includes("damage") ? "dense" : isOrdinary ? "some" : "none";
-  const form = {
-    damage,
-    isTiered,
-    isBackedUp,
-    hasOutages,
-    hasHealing,
-    hasSchemas,
-    hasMirror,
-    hasDelayedAcks: needs.includes("delayed-acks"),
-    hasStaleCoordinators: needs.includes("stale-coordinators"),
-  } as const;
+  const form = formOf(needs, { hasPlant: injected !== null });
   const wanted = needs.filter((kind) => MODES.every((mode) => mode !== kind));
   const { runSeed } = await import("./run-seed.ts");
   const seeds = values.seed
