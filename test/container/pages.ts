@@ -38,12 +38,13 @@ function shellIn(directory: string, name: string): Shell {
 function run(text: string, shell: Shell): Promise<string> {
   const variable = /^(?:export )?(\w+)=/.exec(text)?.[1];
   const script = variable === undefined ? text : `${text}\ndeclare -p ${variable} >>"$BASH_ENV"`;
-  return outputOf(["bash", "-euo", "pipefail", "-c", script], shell);
+  // Without --norc, a top-level Bash whose input is a socket reads .bashrc instead of BASH_ENV.
+  return outputOf(["bash", "--norc", "-euo", "pipefail", "-c", script], shell);
 }
 
 /** Waits until the command is ready. Returns its output so far, and a function that presses Ctrl-C. */
 async function runInTerminal(text: string, { cwd, env }: Shell): Promise<[string, () => Promise<void>]> {
-  const child = spawn("bash", ["-uc", text], { cwd, env: { ...process.env, ...env }, detached: true });
+  const child = spawn("bash", ["--norc", "-uc", text], { cwd, env: { ...process.env, ...env }, detached: true });
   const closed = once(child, "close");
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
   const interrupt = (): void => void (isRunning() && process.kill(-child.pid!, "SIGINT"));
