@@ -23,7 +23,7 @@ export interface BrokerPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly disk: Disk;
-  /** Left out: logs keep at most about a thousand files open. */
+  /** If omitted, logs keep at most about a thousand files open. */
   readonly fileRoom?: FileRoom;
   readonly network: Network;
   readonly logger: Logger;

@@ -12,13 +12,13 @@ export interface Load {
   readonly batchBytes: number;
   readonly lingerMs: number;
   readonly producers: number;
-  /** Left out: none. */
+  /** If omitted, records are not compressed. */
   readonly compression?: "lz4";
 }
 
 /** When a load is measured. */
 export interface WindowTimes {
-  /** Left out; 0: the window begins with the client. */
+  /** Excluded from the measurement. With 0, the window begins when the client starts. */
   readonly warmUpMs: number;
   readonly windowMs: number;
   /** Counts what the brokers' processes have used since they were started, not only in the window. */

@@ -50,7 +50,7 @@ interface ConfigsAsked {
   readonly resources: readonly { readonly configs: readonly { readonly name: string }[] }[];
 }
 
-/** Names of keys only: nobody knows what a client sends as the value of a key that does not exist. */
+/** Only the names of keys are logged: the value of an unknown key may be a secret. */
 const configChanges = (
   { validateOnly, resources }: ConfigsAsked,
   { responses }: { readonly responses: readonly ResourceAnswer[] },

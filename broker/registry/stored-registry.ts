@@ -5,7 +5,7 @@ import { RegistryState } from "./registry-state.ts";
 /** The state that results from replaying `__tidemark_schemas`. */
 export class StoredRegistry extends KeyedRecords {
   readonly state = new RegistryState();
-  /** The records with a key, whoever wrote them. */
+  /** The number of records with a key, including those of another application. */
   recordCount = 0;
   foreignCount = 0;
 

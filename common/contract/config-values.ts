@@ -325,7 +325,7 @@ export function topicValue(name: string, topic: ConfigMap, layers: BrokerConfigL
   return topic[name] ?? (key.synonyms.length > 0 ? firstSynonym(key, layers) : (key.defaultValue ?? ""));
 }
 
-/** The value in force for a broker's key. */
+/** The effective value of a broker's key. */
 export function brokerValue(name: string, layers: BrokerConfigLayers): string {
   const key = brokerConfigKeys.get(name);
   assert(key !== undefined, `broker key ${name} exists`);

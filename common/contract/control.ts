@@ -196,7 +196,7 @@ export interface CopyProgress {
   readonly delays?: readonly ThrottleDelay[];
 }
 
-/** A leader reports whether `flush.messages=1` is in force and all ISR members have synced their whole logs. */
+/** A leader reports whether `flush.messages=1` applies and all ISR members have synced their whole logs. */
 export interface SyncedReport extends PartitionName {
   readonly type: "synced";
   readonly leaderEpoch: LeaderEpoch;

@@ -76,7 +76,7 @@ export interface PartitionRow {
   readonly missedDeletion?: { readonly leaderEpoch: LeaderEpoch; readonly logStart: Offset } | undefined;
   /** The effective `min.insync.replicas`, at most the size of the target assignment (controller/machine/min-isr.ts). */
   readonly minIsr: number;
-  /** `flush.messages=1` is in force, and every ISR member has synced its whole log. */
+  /** `flush.messages=1` applies, and every ISR member has synced its whole log. */
   readonly synced: boolean;
   /** The replicas that have reported damage. Absent: none. */
   readonly damaged?: readonly DamagedReplica[] | undefined;

@@ -85,7 +85,7 @@ const httpApiOf = (cluster: ClusterResource): { readonly api?: object } => {
   return port === null ? {} : { api };
 };
 
-/** The operator puts the broker's address into the certificate, unless somebody else makes it. */
+/** The operator puts the broker's address into the certificate, unless another issuer signs it. */
 const tlsJson = ({ tls }: Listener) => {
   const isGiven = tls?.secretName !== undefined && tls.issuerRef === undefined;
   return tls && { tls: isGiven ? {} : { awaitsHost: true } };

@@ -64,7 +64,7 @@ export class Cluster {
     await this.command("configs", "set", `log.cleaner.backoff.ms=${CLEANER_BACKOFF_MS}`, "--broker", "all");
   }
 
-  /** Null where nobody has to log in. */
+  /** Null if the cluster requires no authentication. */
   loginsOf(subject: Subject): Logins | null {
     return this.#users.length === 0 ? null : loginsIn(this.#site.folder, subject);
   }

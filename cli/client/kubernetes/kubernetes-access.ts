@@ -175,7 +175,7 @@ function refusalOf({ status, message }: ApiAnswer, config: KubeConfig, context: 
 /** The URL of a server as it may be shown: a name and a password in it are for the server alone. */
 const withoutUser = (url: string | undefined): string => (url ?? "").replace(/\/\/[^/]*@/, "//");
 
-/** The first listener for outside that somebody answers at, with its bootstrap addresses; null without one. */
+/** The first external listener that responds, with its bootstrap addresses; null if none does. */
 async function reachedFromHere(cluster: ClusterResource): Promise<{ listener: Listener; brokers: string[] } | null> {
   const { listeners = [] } = (cluster.status ?? {}) as { listeners?: { name: string; bootstrap: string }[] };
   for (const listener of listenersOf(cluster).filter(isExternal)) {

@@ -85,7 +85,7 @@ export function unwantedObjectActions(
     ...(httpApiPortOf(served) === null ? [] : [names.http]),
     ...outside.map(({ metadata }) => metadata.name),
   ]);
-  // All others were found by the operator's labels. A PodMonitor was looked up by name, and may be somebody else's.
+  // All others were found by the operator's labels. A PodMonitor was looked up by name, and may have another owner.
   const isOurs = ({ metadata }: KubernetesObject): boolean =>
     metadata.labels?.[CLUSTER_LABEL] === cluster.metadata.name;
   const isOff = (object: KubernetesObject): boolean =>

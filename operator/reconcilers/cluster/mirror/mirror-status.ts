@@ -14,7 +14,7 @@ export interface MirrorFacts {
   readonly cluster: ClusterResource;
   readonly topics: MirrorOverview;
   readonly lag: MirrorLagSummary;
-  /** Null without `spec.mirror`: somebody else may run the mirror. */
+  /** Null without `spec.mirror`: the mirror may then run outside the operator. */
   readonly processes: Processes | null;
 }
 
