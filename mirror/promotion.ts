@@ -1,5 +1,6 @@
 import type { TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import type { Semaphore } from "#base/semaphore.ts";
 import { matchesAny } from "#contract/name-patterns.ts";
 import { advanceMirrors } from "../client/admin/mirror-requests.ts";
 import type { MirroredTopic } from "../client/admin/mirror-status.ts";
@@ -8,7 +9,7 @@ import { LATEST, offsetResultsOnLeader } from "../client/topic-metadata.ts";
 import { closeAndPromote } from "./closing.ts";
 import type { MirrorContext, MirrorTask } from "./context.ts";
 import { isDrained, observed, type Quiet, type SourceEnds, sourceObstacle } from "./drain-state.ts";
-import { type Exclusive, isOwnTopic, targetStatus, warningOnce } from "./metadata/clusters.ts";
+import { isOwnTopic, targetStatus, warningOnce } from "./metadata/clusters.ts";
 
 const IDLE_PERIOD_MS = 1000;
 const BUSY_PERIOD_MS = 250;
@@ -16,7 +17,7 @@ const BUSY_PERIOD_MS = 250;
 const TAKEOVER_MS = 10_000;
 
 interface Copiers {
-  readonly exclusive: Exclusive;
+  readonly exclusive: Semaphore;
   /** Copies everything except records once more. Returns the names of the topics that must wait. */
   copyLast(topics: readonly MirroredTopic[]): Promise<ReadonlySet<string>>;
 }
@@ -55,7 +56,7 @@ export class Promoter implements MirrorTask {
     if (declared.length > 0) throwIfError(await advanceMirrors(target, idsOf(declared), "draining"));
     for (const { name } of declared) logger.info("promotion waits until the source's topic is quiet", { topic: name });
     const drained = await this.#drained([...inState("draining"), ...declared]);
-    const hasClosed = drained.length > 0 && (await this.#copiers.exclusive(() => this.#startClosing(drained)));
+    const hasClosed = drained.length > 0 && (await this.#copiers.exclusive.pass(() => this.#startClosing(drained)));
     // A promotion that waits for its schemas does not copy them four times a second.
     const isBusy = drained.length > 0 ? hasClosed : this.#quiet.size + this.#verified.size > 0;
     if (isBusy) this.periodMs = BUSY_PERIOD_MS;

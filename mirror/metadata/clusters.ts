@@ -40,18 +40,6 @@ export const copiedTopics = async (context: MirrorContext): Promise<MirroredTopi
       isOwnTopic(context, topic) && !topic.mirror!.failure && ["copying", "draining"].includes(topic.mirror!.state),
   );
 
-/** Starts `work` when all earlier work has ended. */
-export type Exclusive = <T>(work: () => Promise<T>) => Promise<T>;
-
-export function oneAtATime(): Exclusive {
-  let last: Promise<unknown> = Promise.resolve();
-  return (work) => {
-    const result = last.then(work);
-    last = result.catch(() => {});
-    return result;
-  };
-}
-
 export const chunksOf = <T>(items: readonly T[], size: number): T[][] => [
   ...Map.groupBy(items, (_, index) => Math.floor(index / size)).values(),
 ];

@@ -1,10 +1,11 @@
+import type { Semaphore } from "#base/semaphore.ts";
 import { sleep } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import { failMirrors } from "../../client/admin/mirror-requests.ts";
 import type { MirroredTopic } from "../../client/admin/mirror-status.ts";
 import { copySchemas } from "../../client/schemas/registry/copy.ts";
 import type { MirrorContext } from "../context.ts";
-import { chunksOf, copiedTopics, type Exclusive, isOwnTopic, targetStatus, warningOnce } from "./clusters.ts";
+import { chunksOf, copiedTopics, isOwnTopic, targetStatus, warningOnce } from "./clusters.ts";
 import { endImportMode, subjectsOf, topicOf } from "./subjects.ts";
 
 /** Every copy reads all versions from both registries, so a round pauses after this many subjects. */
@@ -25,16 +26,16 @@ export class SchemaCopier {
     this.#warn = warningOnce(context);
   }
 
-  async copy(exclusive: Exclusive): Promise<void> {
+  async copy(exclusive: Semaphore): Promise<void> {
     const { registries, clock } = this.#context;
-    if (registries === null || (await exclusive(() => copiedTopics(this.#context))).length === 0) return;
+    if (registries === null || (await exclusive.pass(() => copiedTopics(this.#context))).length === 0) return;
     const all = await this.#allTopics();
     for (const [index, chunk] of chunksOf(
       await registries.source.subjects({ deleted: true }),
       SUBJECTS_PER_COPY,
     ).entries()) {
       if (index > 0) await sleep(clock, PAUSE_MS);
-      await exclusive(async () => {
+      await exclusive.pass(async () => {
         const topics = await copiedTopics(this.#context);
         const subjects = subjectsOf(chunk, { all, selected: namesOf(topics), includesShared: topics.length > 0 });
         await this.#copy(subjects, { all, topics, keepsImportMode: true });

@@ -1,7 +1,7 @@
+import { Semaphore } from "#base/semaphore.ts";
 import type { MirrorContext, MirrorTask } from "../context.ts";
 import { Promoter } from "../promotion.ts";
 import { AclCopier } from "./acls.ts";
-import { oneAtATime } from "./clusters.ts";
 import { GroupCopier } from "./groups.ts";
 import { SchemaCopier } from "./schemas.ts";
 import { TopicCopier } from "./topics.ts";
@@ -13,7 +13,7 @@ export function metadataTasks(context: MirrorContext): MirrorTask[] {
   const acls = new AclCopier(context);
   const schemas = new SchemaCopier(context);
   // No periodic copy may land between a topic's last copy and its closing. And at the start, topics come first.
-  const exclusive = oneAtATime();
+  const exclusive = new Semaphore(1);
   const promoter = new Promoter(context, {
     exclusive,
     async copyLast(closing) {
@@ -26,9 +26,9 @@ export function metadataTasks(context: MirrorContext): MirrorTask[] {
     },
   });
   return [
-    { name: "copying topics", periodMs: 10_000, step: () => exclusive(() => topics.copy(null)) },
-    { name: "copying group offsets", periodMs: 5000, step: () => exclusive(() => groups.copy()) },
-    { name: "copying ACLs", periodMs: 10_000, step: () => exclusive(() => acls.copy()) },
+    { name: "copying topics", periodMs: 10_000, step: () => exclusive.pass(() => topics.copy(null)) },
+    { name: "copying group offsets", periodMs: 5000, step: () => exclusive.pass(() => groups.copy()) },
+    { name: "copying ACLs", periodMs: 10_000, step: () => exclusive.pass(() => acls.copy()) },
     { name: "copying schemas", periodMs: 10_000, step: () => schemas.copy(exclusive) },
     promoter,
   ];
