@@ -27,6 +27,7 @@ const DIRECTORY = path.join(root, ".cache", "bench", `against-${process.pid}`);
 interface Options {
   readonly pairs: number;
   readonly slices: number;
+  readonly unmeasured?: number;
   readonly plant?: number;
   readonly pin: boolean;
 }
@@ -45,15 +46,16 @@ function report(title: string, pairs: readonly Costs[]): boolean {
 }
 
 /** Two processes of the same code differ too, so every pair has new clusters, and counts as one observation. */
-async function compare(name: LoadName, base: string, { pairs, slices, plant }: Options): Promise<boolean> {
+async function compare(name: LoadName, base: string, { pairs, slices, unmeasured, plant }: Options): Promise<boolean> {
   const [measured, planted]: [Costs[], Costs[]] = [[], []];
   const measurePair = async (number: number): Promise<void> => {
     const options = { checkouts: { base, here: root }, directory: DIRECTORY, number, maySlowDown: plant !== undefined };
-    await using pair = new ClusterPair(options);
+    await using pair = new ClusterPair({ ...options, unmeasuredSlices: unmeasured });
     await pair.start(LOADS[name]);
     const costs = await pair.measure(slices);
     measured[number] = costs;
-    say(`${name}, pair ${number + 1}: ${costs.base.toFixed(1)} µs there, ${costs.here.toFixed(1)} here`);
+    const ratios = `${(costs.here / costs.base).toFixed(3)} ×, ${costs.totalRatio.toFixed(3)} × in total`;
+    say(`${name}, pair ${number + 1}: ${costs.base.toFixed(1)} µs there, ${costs.here.toFixed(1)} here: ${ratios}`);
     if (plant === undefined) return;
     await pair.slowDown(plant);
     planted.push(await pair.measure(slices));
@@ -65,6 +67,8 @@ async function compare(name: LoadName, base: string, { pairs, slices, plant }: O
       ({ message }) => say(`${name}, pair ${number + 1}: discarded, because a leader changed: ${message}`),
     );
   }
+  // One pair has no confidence interval, and so no verdict.
+  if (pairs === 1) return false;
   const isSlower = report(LOADS[name].description, measured);
   if (plant !== undefined) report(`with a planted slowdown of ${plant} %`, planted);
   return isSlower;
@@ -77,13 +81,14 @@ const command: Command = new Command("make bench-against")
   )
   .option("--pairs <count>", "start this many pairs of clusters for each load (PAIRS)", positive, 4)
   .option("--slices <count>", "measure this many slices on each cluster", positive, 400)
+  .option("--unmeasured <count>", "run this many slices first (default: depends on the load)", positive)
   .option("--plant <percent>", "measure each pair again with this checkout slowed down, to test the method", positive)
   .option("--no-pin", "do not pin free memory")
   .parse();
 const options = command.opts<Options>();
 const [revision, ...loads] = command.args;
-const usage = "name a commit of this clone and at least two pairs, as in: make bench-against BASE=main PAIRS=4";
-if (!Number.isInteger(options.pairs) || options.pairs < 2) command.error(usage, { exitCode: 2 });
+const usage = "name a commit of this clone and a number of pairs, as in: make bench-against BASE=main PAIRS=4";
+if (!Number.isInteger(options.pairs)) command.error(usage, { exitCode: 2 });
 killStartedAtExit();
 const checkout = baseCheckout(revision, { usage });
 const held = options.pin ? await holdMemory(DIRECTORY) : null;

@@ -25,6 +25,8 @@ export interface PairOptions {
   readonly number: number;
   /** Allows `slowDown`. */
   readonly maySlowDown: boolean;
+  /** Replaces the load's own number. */
+  readonly unmeasuredSlices: number | undefined;
 }
 
 interface Cluster {
@@ -70,7 +72,8 @@ export class ClusterPair implements AsyncDisposable {
   }
 
   async #settle(): Promise<void> {
-    await this.measure(this.#clusters.get("here")!.driver.unmeasuredSlices ?? UNMEASURED_SLICES);
+    const { driver } = this.#clusters.get("here")!;
+    await this.measure(this.#options.unmeasuredSlices ?? driver.unmeasuredSlices ?? UNMEASURED_SLICES);
   }
 
   #slowdownFile(side: Side): string {

@@ -6,6 +6,7 @@ import { makeTopic, produceSurely, type Running, type StartOptions } from "../sy
 import { fill } from "../workloads/backlog.ts";
 import { reassign } from "../workloads/reassignment.ts";
 import { closeAll, type Lane, openLanes } from "../workloads/node-load.ts";
+import { JAVA_CLIENT, LIBRDKAFKA, Mix, type MixClient } from "./mix.ts";
 
 export interface Driver {
   /** Sends the requests of one slice, and resolves to their number when all have a response. */
@@ -40,6 +41,9 @@ const FETCH_BYTES = 1024 * 1024;
 /** More than a leader keeps in memory, so that the fetches read the segment. */
 const BACKLOG_BYTES = 64 * 1024 * 1024;
 const CATCH_UP_RECORDS = 250_000;
+const MIX_RECORDS = { warmUp: 3000, slice: 60 };
+/** The rest of the warm-up, which a quick comparison can shorten. */
+const MIX_UNMEASURED_SLICES = 250;
 
 /** Idempotent producers, one for each lane. */
 export class Producers {
@@ -144,6 +148,22 @@ const tailing =
     return { slice: () => fetches(50), close: () => closeAll(lanes) };
   };
 
+/** A request is one record, with its share of the consumers' fetches. */
+const mixing =
+  (client: MixClient): CostLoad["start"] =>
+  async (running, topic) => {
+    const mix = new Mix(topic, client);
+    try {
+      await mix.start(running);
+      await mix.send(MIX_RECORDS.warmUp);
+    } catch (error) {
+      mix.close();
+      throw error;
+    }
+    const slice = (): Promise<number> => mix.send(MIX_RECORDS.slice);
+    return { slice, close: () => mix.close(), unmeasuredSlices: MIX_UNMEASURED_SLICES };
+  };
+
 const readingBacklog =
   (batches: Batches): CostLoad["start"] =>
   async (running, topic) => {
@@ -206,6 +226,8 @@ export const LOADS = {
     description: "produce one 128 KiB batch at a time",
     start: producing({ ...ALONE, batches: LARGE, warmUp: MEDIUM, requests: 5 }),
   },
+  mix: { description: "one record of the mix, as librdkafka sends it", start: mixing(LIBRDKAFKA) },
+  "mix-sessions": { description: "one record of the mix, as the Java client sends it", start: mixing(JAVA_CLIENT) },
   tail: { description: "10 consumers at the tail", start: tailing(10) },
   backlog: {
     description: "fetch 1 MiB of a backlog in 16 KiB batches",
