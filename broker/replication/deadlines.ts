@@ -5,27 +5,85 @@ export interface Deadline {
   cancel(): void;
 }
 
-interface Entry extends Deadline {
-  bucket: Bucket | null;
-  index: number;
-  readonly onDue: () => void;
-}
-
-interface Bucket {
-  readonly dueMs: number;
-  readonly entries: Entry[];
-}
-
-/** Deadlines are rounded up to a multiple of this; longer waits more coarsely. */
+/** Deadlines are rounded up to a multiple of this, so that they share wake-ups; longer waits more coarsely. */
 const GRAIN_MS = 5;
 
+class Entry implements Deadline {
+  readonly dueMs: number;
+  readonly sequence: number;
+  /** Null once the deadline is cancelled. */
+  onDue: (() => void) | null;
+  /** The position in the heap; −1 outside of it. */
+  index = -1;
+  readonly #heap: EntryHeap;
+
+  constructor(heap: EntryHeap, dueMs: number, onDue: () => void) {
+    this.#heap = heap;
+    this.dueMs = dueMs;
+    this.sequence = heap.addedCount;
+    this.onDue = onDue;
+  }
+
+  cancel(): void {
+    this.onDue = null;
+    if (this.index >= 0) this.#heap.remove(this);
+  }
+}
+
+const isBefore = (a: Entry, b: Entry): boolean => (a.dueMs === b.dueMs ? a.sequence < b.sequence : a.dueMs < b.dueMs);
+
+/** A binary min-heap. Entries know their positions, so removing one needs no search. */
+class EntryHeap {
+  addedCount = 0;
+  /** Slots from `#size` on are empty. V8 would free the memory of an array whenever it is popped to length 0. */
+  readonly #entries: (Entry | undefined)[] = [];
+  #size = 0;
+
+  get first(): Entry | undefined {
+    return this.#entries[0];
+  }
+
+  add(entry: Entry): void {
+    this.addedCount++;
+    this.#place(entry, this.#size++);
+  }
+
+  remove(entry: Entry): void {
+    const last = this.#entries[--this.#size]!;
+    this.#entries[this.#size] = undefined;
+    if (last !== entry) this.#place(last, entry.index);
+    entry.index = -1;
+  }
+
+  /** Moves the free slot at `index` up or down to where `entry` belongs. */
+  #place(entry: Entry, index: number): void {
+    const entries = this.#entries;
+    while (index > 0 && isBefore(entry, entries[(index - 1) >> 1]!)) index = this.#move((index - 1) >> 1, index);
+    for (let child = 2 * index + 1; child < this.#size; child = 2 * index + 1) {
+      if (child + 1 < this.#size && isBefore(entries[child + 1]!, entries[child]!)) child++;
+      if (isBefore(entry, entries[child]!)) break;
+      index = this.#move(child, index);
+    }
+    entries[index] = entry;
+    entry.index = index;
+  }
+
+  /** Returns the slot that has become free. */
+  #move(from: number, to: number): number {
+    const entry = this.#entries[from]!;
+    this.#entries[to] = entry;
+    entry.index = to;
+    return from;
+  }
+}
+
 /**
- * Tens of thousands of waits with one timer: entries due in the same few milliseconds share a bucket, and setting or
- * cancelling one costs a constant. A wait ends late by at most 5 ms or 2 % of its length, never early.
+ * Tens of thousands of waits with one timer. Nearly every request sets a deadline and cancels it, which leaves the
+ * timer alone. A wait ends late by at most 5 ms or a tenth of its length, never early.
  */
 export class Deadlines {
   readonly #clock: Clock;
-  readonly #buckets = new Map<number, Bucket>();
+  readonly #heap = new EntryHeap();
   #timer: Timer | null = null;
   #armedForMs = Number.POSITIVE_INFINITY;
   #isStopped = false;
@@ -36,15 +94,9 @@ export class Deadlines {
 
   /** Calls `onDue` once, `delayMs` ≥ 0 from now. */
   after(delayMs: number, onDue: () => void): Deadline {
-    const dueMs = this.#round(delayMs);
-    let bucket = this.#buckets.get(dueMs);
-    if (bucket === undefined) {
-      bucket = { dueMs, entries: [] };
-      this.#buckets.set(dueMs, bucket);
-    }
-    const entry: Entry = { bucket, index: bucket.entries.length, onDue, cancel: () => this.#remove(entry) };
-    bucket.entries.push(entry);
-    if (dueMs < this.#armedForMs) this.#arm(dueMs);
+    const entry = new Entry(this.#heap, this.#round(delayMs), onDue);
+    this.#heap.add(entry);
+    this.#arm(entry.dueMs);
     return entry;
   }
 
@@ -52,7 +104,7 @@ export class Deadlines {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    this.#buckets.clear();
+    this.#takeDue(Number.POSITIVE_INFINITY);
   }
 
   #round(delayMs: number): number {
@@ -60,20 +112,9 @@ export class Deadlines {
     return Math.ceil((this.#clock.monotonic() + delayMs) / grainMs) * grainMs;
   }
 
-  #remove(entry: Entry): void {
-    const { bucket } = entry;
-    if (bucket === null) return;
-    entry.bucket = null;
-    const last = bucket.entries.pop();
-    if (last !== undefined && last !== entry) {
-      bucket.entries[entry.index] = last;
-      last.index = entry.index;
-    }
-    if (bucket.entries.length === 0 && this.#buckets.get(bucket.dueMs) === bucket) this.#buckets.delete(bucket.dueMs);
-  }
-
+  /** Makes the timer fire at `dueMs` or earlier. */
   #arm(dueMs: number): void {
-    if (this.#isStopped) return;
+    if (dueMs >= this.#armedForMs || this.#isStopped) return;
     this.#timer?.cancel();
     this.#armedForMs = dueMs;
     const delayMs = Math.max(0, dueMs - this.#clock.monotonic());
@@ -81,22 +122,19 @@ export class Deadlines {
   }
 
   #fire(): void {
-    const nowMs = this.#clock.monotonic();
     this.#armedForMs = Number.POSITIVE_INFINITY;
     this.#timer = null;
-    const due = [...this.#buckets.values()].filter((bucket) => bucket.dueMs <= nowMs).sort((a, b) => a.dueMs - b.dueMs);
-    for (const bucket of due) this.#buckets.delete(bucket.dueMs);
-    for (const bucket of due) this.#ring(bucket);
-    let next = Number.POSITIVE_INFINITY;
-    for (const dueMs of this.#buckets.keys()) if (dueMs < next) next = dueMs;
-    if (next < this.#armedForMs) this.#arm(next);
+    // A deadline that one of these calls sets waits for the next timer, even if it is due already.
+    for (const entry of this.#takeDue(this.#clock.monotonic())) entry.onDue?.();
+    this.#arm(this.#heap.first?.dueMs ?? Number.POSITIVE_INFINITY);
   }
 
-  #ring(bucket: Bucket): void {
-    for (const entry of [...bucket.entries]) {
-      if (entry.bucket === null) continue;
-      entry.bucket = null;
-      entry.onDue();
+  #takeDue(nowMs: number): Entry[] {
+    const due: Entry[] = [];
+    for (let entry = this.#heap.first; entry !== undefined && entry.dueMs <= nowMs; entry = this.#heap.first) {
+      this.#heap.remove(entry);
+      due.push(entry);
     }
+    return due;
   }
 }

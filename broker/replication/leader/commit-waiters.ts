@@ -10,6 +10,7 @@ interface Waiter {
   readonly done: (errorCode: number) => void;
   deadline: Deadline | null;
   isDone: boolean;
+  next: Waiter | null;
 }
 
 /**
@@ -18,9 +19,9 @@ interface Waiter {
  */
 export class CommitWaiters {
   readonly #deadlines: Deadlines;
-  /** Sorted by offset from index `#first`; earlier entries are complete. */
-  #waiters: Waiter[] = [];
-  #first = 0;
+  /** The ends of a list that is sorted by offset. */
+  #first: Waiter | null = null;
+  #last: Waiter | null = null;
 
   constructor(deadlines: Deadlines) {
     this.#deadlines = deadlines;
@@ -28,61 +29,61 @@ export class CommitWaiters {
 
   get size(): number {
     let size = 0;
-    for (let at = this.#first; at < this.#waiters.length; at++) if (this.#waiters[at]?.isDone === false) size++;
+    for (let waiter = this.#first; waiter !== null; waiter = waiter.next) if (!waiter.isDone) size++;
     return size;
   }
 
   /** `done` is called with 0 once `passed` is called with an offset above `lastOffset`. */
   add(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
-    const waiter: Waiter = { lastOffset, done, deadline: null, isDone: false };
-    waiter.deadline = this.#deadlines.after(options.timeoutMs, () => this.#end(waiter, REQUEST_TIMED_OUT));
-    let at = this.#waiters.length;
-    // Almost always the last position: only a retried request waits for an earlier offset.
-    while (at > this.#first && (this.#waiters[at - 1]?.lastOffset ?? -1) > lastOffset) at--;
-    if (at === this.#waiters.length) this.#waiters.push(waiter);
-    else this.#waiters.splice(at, 0, waiter);
+    const waiter: Waiter = { lastOffset, done, deadline: null, isDone: false, next: null };
+    waiter.deadline = this.#deadlines.after(options.timeoutMs, () => this.#timeOut(waiter));
+    const previous = this.#lastUpTo(lastOffset);
+    waiter.next = previous === null ? this.#first : previous.next;
+    if (previous === null) this.#first = waiter;
+    else previous.next = waiter;
+    if (waiter.next === null) this.#last = waiter;
+  }
+
+  /** Almost always the last waiter: only a retried request waits for an earlier offset. */
+  #lastUpTo(offset: Offset): Waiter | null {
+    if (this.#last === null || this.#last.lastOffset <= offset) return this.#last;
+    let found: Waiter | null = null;
+    for (let waiter = this.#first!; waiter.lastOffset <= offset; waiter = waiter.next!) found = waiter;
+    return found;
   }
 
   /** Completes the waits for all offsets below `end`. */
   passed(end: Offset): void {
-    for (;;) {
-      const waiter = this.#waiters[this.#first];
-      if (waiter === undefined || waiter.lastOffset >= end) break;
-      this.#first++;
-      this.#end(waiter, NONE);
-    }
-    this.#compact();
+    while (this.#first !== null && this.#first.lastOffset < end) complete(this.#shift(), NONE);
   }
 
   /** Fails every wait with the same error. */
   fail(errorCode: number): void {
-    const waiters = this.#waiters.slice(this.#first);
-    this.#waiters = [];
-    this.#first = 0;
-    for (const waiter of waiters) this.#end(waiter, errorCode);
+    const first = this.#first;
+    this.#first = null;
+    this.#last = null;
+    for (let waiter = first; waiter !== null; waiter = waiter.next) complete(waiter, errorCode);
   }
 
-  #end(waiter: Waiter, errorCode: number): void {
-    if (waiter.isDone) return;
-    waiter.isDone = true;
-    waiter.deadline?.cancel();
-    waiter.done(errorCode);
-    if (errorCode === REQUEST_TIMED_OUT) this.#dropDone();
+  #timeOut(waiter: Waiter): void {
+    complete(waiter, REQUEST_TIMED_OUT);
+    // While the high watermark does not advance, only timeouts free waiters.
+    while (this.#first?.isDone === true) this.#shift();
   }
 
-  /** While the high watermark does not advance, only timeouts free entries. */
-  #dropDone(): void {
-    while (this.#waiters[this.#first]?.isDone === true) this.#first++;
-    this.#compact();
+  #shift(): Waiter {
+    const waiter = this.#first!;
+    this.#first = waiter.next;
+    if (this.#first === null) this.#last = null;
+    // A dead waiter in V8's old generation would keep all later waiters alive until a full collection.
+    waiter.next = null;
+    return waiter;
   }
+}
 
-  #compact(): void {
-    if (this.#first === this.#waiters.length) {
-      this.#waiters = [];
-      this.#first = 0;
-    } else if (this.#first > 64 && this.#first * 2 > this.#waiters.length) {
-      this.#waiters = this.#waiters.slice(this.#first);
-      this.#first = 0;
-    }
-  }
+function complete(waiter: Waiter, errorCode: number): void {
+  if (waiter.isDone) return;
+  waiter.isDone = true;
+  waiter.deadline?.cancel();
+  waiter.done(errorCode);
 }

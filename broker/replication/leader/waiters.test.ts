@@ -27,18 +27,28 @@ describe("deadlines", () => {
     const clock = new FakeClock();
     const deadlines = new Deadlines(clock);
     const due: string[] = [];
-    const second = { cancel: (): void => {} };
     deadlines.after(10, () => {
       due.push("first");
       second.cancel();
     });
-    second.cancel = (({ cancel }) => cancel)(deadlines.after(10, () => due.push("second")));
+    const second = deadlines.after(10, () => due.push("second"));
     const third = deadlines.after(10, () => due.push("third"));
     deadlines.after(10, () => due.push("fourth"));
     third.cancel();
     third.cancel();
     await clock.advance(100);
     expect(due).toEqual(["first", "fourth"]);
+  });
+
+  test("keep their order when any of them are cancelled", async () => {
+    const clock = new FakeClock();
+    const deadlines = new Deadlines(clock);
+    const delays = Array.from({ length: 100 }, (_, index) => 5 * ((index * 37) % 100));
+    const due: number[] = [];
+    const all = delays.map((delayMs) => deadlines.after(delayMs, () => due.push(delayMs)));
+    for (const deadline of all.filter((_, index) => index % 3 === 0)) deadline.cancel();
+    await clock.advance(600);
+    expect(due).toEqual(delays.filter((_, index) => index % 3 !== 0).sort((a, b) => a - b));
   });
 
   test("set while others fall due are met, too", async () => {
@@ -67,13 +77,13 @@ describe("requests that wait for an offset", () => {
   test("are answered when it is passed, in order, a repeated request among them", async () => {
     outcomes.length = 0;
     const waiters = new CommitWaiters(new Deadlines(new FakeClock()));
-    for (const offset of [3, 5, 9, 4]) wait(waiters, offset);
+    for (const offset of [4, 5, 9, 3, 4]) wait(waiters, offset);
     waiters.passed(at(3));
     expect(outcomes).toEqual([]);
     waiters.passed(at(6));
-    expect(outcomes).toEqual(["3:0", "4:0", "5:0"]);
+    expect(outcomes).toEqual(["3:0", "4:0", "4:0", "5:0"]);
     waiters.fail(6);
-    expect(outcomes).toEqual(["3:0", "4:0", "5:0", "9:6"]);
+    expect(outcomes).toEqual(["3:0", "4:0", "4:0", "5:0", "9:6"]);
     expect(waiters.size).toBe(0);
   });
 
