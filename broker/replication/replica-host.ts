@@ -19,8 +19,6 @@ export interface ReplicaHost<Replica> extends LeaderPorts {
   /** Copies from the leader from now on, until `unfollow`. */
   follow(following: Following): void;
   unfollow(following: Following): void;
-  /** Tells the leader how much of a follower's log may be acknowledged. */
-  ackLogEnd(following: Following): void;
   /** Tells the leader that a follower has removed old records, so that it sends no consumer there for them. */
   reportLogStart(following: Following): void;
   /** Makes the replica's high watermark, which was just lowered, the one that a restart begins with. */

@@ -255,10 +255,6 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     return this.#options.logs.checkpoint([replica]);
   }
 
-  ackLogEnd(following: Following): void {
-    this.#linksToLeaders.get(following.leader)?.ackLogEnd(following);
-  }
-
   reportLogStart(following: Following): void {
     this.#linksToLeaders.get(following.leader)?.reportLogStart(following);
   }

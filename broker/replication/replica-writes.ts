@@ -297,11 +297,10 @@ export class ReplicaWrites {
     this.#commitWaiters?.passed(highWatermark);
   }
 
-  /** The log has written or synced more records, which may also commit them. */
+  /** The log has written or synced more records. */
   onAckable(): void {
     const { log } = this.#replica;
     this.#writeWaiters?.passed(log.ackableEnd);
-    this.#replica.leadership?.advance();
     if (log.unwrittenBytes < UNWRITTEN_BYTES_MAX / 2) this.#hold.open("unwritten");
   }
 

@@ -303,8 +303,13 @@ export class Replica implements LogListener {
   }
 
   notify(): void {
-    if (this.#listeners === null || this.#listeners.size === 0) return;
-    for (const listener of [...this.#listeners]) listener.onReplicaChange();
+    if (this.#listeners === null) return;
+    // A listener that stops listening and starts again moves to the end of the set.
+    let left = this.#listeners.size;
+    for (const listener of this.#listeners) {
+      if (left-- === 0) return;
+      listener.onReplicaChange();
+    }
   }
 
   /** The controller sent a row of this partition. A late or repeated row changes nothing. */
@@ -358,6 +363,7 @@ export class Replica implements LogListener {
     this.#reportIfSynced();
   }
 
+  /** Completes the produce requests below `to`, and wakes the waiting fetches. */
   raiseHighWatermark(to: Offset): void {
     assert(this.following === null, "a follower takes its high watermark from the leader");
     assert(to > this.#highWatermark, "the high watermark never decreases");
@@ -365,7 +371,6 @@ export class Replica implements LogListener {
     this.#highWatermark = to;
     this.log.producers.committed(to);
     this.writes.onCommitted(to);
-    this.leadership?.pushMark();
     this.notify();
   }
 
@@ -417,8 +422,10 @@ export class Replica implements LogListener {
   }
 
   onAckable(): void {
+    const { leadership, following } = this;
+    if (following !== null) return following.ackSoon?.();
+    leadership?.advance();
     this.writes.onAckable();
-    if (this.following !== null) this.#host.ackLogEnd(this.following);
     this.#reportIfSynced();
   }
 
@@ -479,7 +486,7 @@ export class Replica implements LogListener {
       this.#reportIfSynced();
       isSettled = leadership.isSettled && this.row.synced === mustSync(this.#config);
     } else if (following !== null) {
-      if (following.hasOtherSync) this.#host.ackLogEnd(following);
+      if (following.hasOtherSync) following.ackSoon?.();
       isSettled = following.isSettled;
     }
     this.#isTicking = !isSettled;

@@ -63,6 +63,8 @@ export class Following {
   readonly partition: FollowedPartition;
   readonly leader: BrokerId;
   readonly epoch: LeaderEpoch;
+  /** Sends an ack at the end of this event loop turn. The link to the leader sets it for each aligned channel. */
+  ackSoon: (() => void) | null = null;
   readonly #ports: FollowerPorts;
   /** Created when the logs differ. */
   #guard: TruncationGuard | null = null;

@@ -45,23 +45,24 @@ describe("the ISR as its leader sees it", () => {
 });
 
 describe("the high watermark", () => {
-  const input = { previous: at(10), leaderEnd: at(50), followerEnds: [at(40), at(30)], isrSize: 3, minIsr: 2 };
+  const input = { previous: at(10), members: ids(0, 1, 2), isrSize: 3, minIsr: 2 };
+  const acked = (...ends: (number | null)[]) => ({ ackedEndOf: (broker: BrokerId) => ends[broker] as Offset | null });
 
-  test("is the lowest log end", () => {
-    expect(nextHighWatermark(input)).toBe(30);
-    expect(nextHighWatermark({ ...input, leaderEnd: at(20) })).toBe(20);
-    expect(nextHighWatermark({ ...input, followerEnds: [] })).toBe(50);
+  test("is the lowest log end of the members", () => {
+    expect(nextHighWatermark(input, acked(50, 40, 30, 20))).toBe(30);
+    expect(nextHighWatermark(input, acked(20, 40, 30))).toBe(20);
+    expect(nextHighWatermark({ ...input, members: ids(0) }, acked(50, 40, 30))).toBe(50);
   });
 
   test("never decreases", () => {
-    expect(nextHighWatermark({ ...input, previous: at(35) })).toBe(35);
+    expect(nextHighWatermark({ ...input, previous: at(35) }, acked(50, 40, 30))).toBe(35);
   });
 
   test("waits for a member that has sent no ack in this epoch", () => {
-    expect(nextHighWatermark({ ...input, followerEnds: [at(40), null] })).toBe(10);
+    expect(nextHighWatermark(input, acked(50, 40, null))).toBe(10);
   });
 
   test("does not advance while the ISR is below minIsr", () => {
-    expect(nextHighWatermark({ ...input, isrSize: 1 })).toBe(10);
+    expect(nextHighWatermark({ ...input, isrSize: 1 }, acked(50, 40, 30))).toBe(10);
   });
 });

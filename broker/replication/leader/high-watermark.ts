@@ -12,12 +12,15 @@ export function highWatermarkMembers(state: IsrState, joining: readonly BrokerId
   return joining.length === 0 ? members : [...members, ...joining.filter((broker) => !members.includes(broker))];
 }
 
+interface AckedEnds {
+  /** The log end that a replica has acknowledged in this leader epoch; null if it has acknowledged none. */
+  ackedEndOf(broker: BrokerId): Offset | null;
+}
+
 export interface HighWatermarkInput {
   readonly previous: Offset;
-  /** The leader's own log end, as far as it may be acknowledged. */
-  readonly leaderEnd: Offset;
-  /** Log ends of the other members (`highWatermarkMembers`); null for one without an ack in this leader epoch. */
-  readonly followerEnds: readonly (Offset | null)[];
+  /** See `highWatermarkMembers`. */
+  readonly members: readonly BrokerId[];
   /** Size of the committed ISR, and the row's minIsr. */
   readonly isrSize: number;
   readonly minIsr: number;
@@ -29,12 +32,13 @@ export interface HighWatermarkInput {
  *
  * @returns offset, exclusive; never below `previous`. Source: KIP-497, KIP-966.
  */
-export function nextHighWatermark(input: HighWatermarkInput): Offset {
+export function nextHighWatermark(input: HighWatermarkInput, ends: AckedEnds): Offset {
   if (input.isrSize < input.minIsr) return input.previous;
-  let least = input.leaderEnd;
-  for (const end of input.followerEnds) {
-    if (end === null) return input.previous;
-    if (end < least) least = end;
+  let least: Offset | null = null;
+  for (const broker of input.members) {
+    const end = ends.ackedEndOf(broker);
+    if (end === null || end <= input.previous) return input.previous;
+    if (least === null || end < least) least = end;
   }
-  return least > input.previous ? least : input.previous;
+  return least ?? input.previous;
 }

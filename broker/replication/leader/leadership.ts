@@ -23,15 +23,14 @@ import { epochBefore } from "../leader-epochs.ts";
 import { historyStart } from "../log-history.ts";
 import type { FollowerEnd, LeaderPorts, LedPartition, PushTarget } from "./leader-ports.ts";
 import {
-  afterClose,
-  afterLogEnd,
-  afterOpen,
-  afterQuiet,
   countsLogEnd,
   type FollowerProgress,
   type FollowerAck,
   lagMs,
   newProgress,
+  noteAck,
+  noteOpen,
+  noteQuiet,
 } from "./progress.ts";
 import { type DeletionDone, RecordDeletion } from "./record-deletion.ts";
 import { SyncWaiters } from "./sync-waiters.ts";
@@ -39,7 +38,7 @@ import { Verification } from "../producers/verification-state.ts";
 
 /** Another replica of the partition. */
 interface Follower {
-  progress: FollowerProgress;
+  readonly progress: FollowerProgress;
   /** The follower's newest channel; null while it has none. */
   target: PushTarget | null;
   /** An ack from a process that is not in the metadata yet. It applies once the process is. */
@@ -164,11 +163,6 @@ export class Leadership {
     for (const { target } of this.#followers) target?.wake();
   }
 
-  /** Wakes the followers' channels for a new high watermark. */
-  pushMark(): void {
-    for (const { target } of this.#followers) target?.wakeMark();
-  }
-
   /** Sends the log start to the followers. Those of a tiered partition apply no retention by themselves. */
   pushStart(): void {
     for (const { target } of this.#followers) target?.wakeStart();
@@ -195,6 +189,11 @@ export class Leadership {
 
   progressOf(broker: BrokerId): FollowerProgress | undefined {
     return this.#follower(broker)?.progress;
+  }
+
+  /** The log end that a replica, also the leader, has acked in this epoch. Null before a follower's first ack. */
+  ackedEndOf(broker: BrokerId): Offset | null {
+    return broker === this.#ports.me ? this.#partition.log.ackableEnd : (this.progressOf(broker)?.logEnd ?? null);
   }
 
   #follower(broker: BrokerId): Follower | undefined {
@@ -249,9 +248,7 @@ export class Leadership {
    * unnoticed, until its in-sync followers have compared their logs with it (docs/adr/0043).
    */
   get isEndConfirmed(): boolean {
-    this.#isEndConfirmed ||= this.#partition.row.isr.every(
-      (broker) => broker === this.#ports.me || (this.progressOf(broker)?.logEnd ?? null) !== null,
-    );
+    this.#isEndConfirmed ||= this.#partition.row.isr.every((broker) => this.ackedEndOf(broker) !== null);
     return this.#isEndConfirmed;
   }
 
@@ -285,12 +282,11 @@ export class Leadership {
     const { row, highWatermark, isRestoring } = this.#partition;
     // The followers of a partition that is being restored start in the ISR, with empty logs.
     const lacksCommitted = logEnd < highWatermark && row.isr.includes(broker) && !isRestoring;
-    const after = afterOpen(follower.progress, { brokerEpoch, logEnd, isAligned, lacksCommitted });
-    follower.progress = after.progress;
+    const outcome = noteOpen(follower.progress, { brokerEpoch, logEnd, isAligned, lacksCommitted });
     follower.earlyAck = null;
     follower.target?.end();
     follower.target = target;
-    if (after.hasLostWrites) this.#reportLostWrites(broker, logEnd);
+    if (outcome === "lostWrites") this.#reportLostWrites(broker, logEnd);
     this.deletion.reopened(broker);
     return alignment;
   }
@@ -321,7 +317,7 @@ export class Leadership {
    */
   setPaused(broker: BrokerId, target: PushTarget, { isPaused }: { isPaused: boolean }): void {
     const follower = this.#follower(broker);
-    if (follower?.target === target) follower.progress = { ...follower.progress, isAligned: !isPaused };
+    if (follower?.target === target) follower.progress.isAligned = !isPaused;
   }
 
   /** The follower's stream broke or it closed the partition. */
@@ -329,7 +325,9 @@ export class Leadership {
     const follower = this.#follower(broker);
     if (follower?.target !== target) return;
     follower.target = null;
-    follower.progress = afterClose(afterQuiet(follower.progress, this.#view()));
+    noteQuiet(follower.progress, this.#view());
+    // Earlier acks still apply, but later acks do not until a channel opens again.
+    follower.progress.isAligned = false;
   }
 
   /**
@@ -354,23 +352,17 @@ export class Leadership {
     this.pushStart();
   }
 
-  /** Raises the high watermark as far as the leader's log and the followers' acks allow. */
+  /**
+   * Raises the high watermark as far as the leader's log and the followers' acks allow. Every commit goes this way:
+   * from a write or an ack to this method, and on to the replica's waiting requests.
+   */
   advance(): void {
     const { row, log, highWatermark } = this.#partition;
     assert(log.logEnd >= this.epochStart, "a leader keeps the records of earlier leader epochs");
     const joining = this.#proposals.joining();
     const members = highWatermarkMembers(this.#proposals.state, joining);
-    const followerEnds: (Offset | null)[] = [];
-    for (const broker of members) {
-      if (broker !== this.#ports.me) followerEnds.push(this.progressOf(broker)?.logEnd ?? null);
-    }
-    const next = nextHighWatermark({
-      previous: highWatermark,
-      leaderEnd: log.ackableEnd,
-      followerEnds,
-      isrSize: row.isr.length,
-      minIsr: row.minIsr,
-    });
+    const input = { previous: highWatermark, members, isrSize: row.isr.length, minIsr: row.minIsr };
+    const next = nextHighWatermark(input, this);
     if (next !== highWatermark) this.#commit(next);
     this.#syncs?.review(joining);
   }
@@ -384,6 +376,7 @@ export class Leadership {
       assert((progress.logEnd ?? -1) >= end || !row.isr.includes(progress.broker), "the whole ISR has acked a commit");
     }
     this.#partition.raiseHighWatermark(end);
+    for (const { target } of this.#followers) target?.wakeMark();
   }
 
   /** Applies a newer row of the same leader epoch. */
@@ -439,14 +432,15 @@ export class Leadership {
 
   /** Records that the followers which have every record are caught up at this moment. */
   noteCaughtUp(): void {
-    for (const follower of this.#followers) follower.progress = afterQuiet(follower.progress, this.#view());
+    const view = this.#view();
+    for (const { progress } of this.#followers) noteQuiet(progress, view);
   }
 
   /** Called a few times a second unless `isSettled`, because followers fall behind as time passes. */
   tick(): void {
     // Records are pushed before they are written. A follower does not lag by records that its leader has yet to write.
     const written = { nowMs: this.#ports.clock.monotonic(), logEnd: this.#partition.log.writtenEnd };
-    for (const follower of this.#followers) follower.progress = afterQuiet(follower.progress, written);
+    for (const { progress } of this.#followers) noteQuiet(progress, written);
     this.#proposals.resendIfOverdue();
     this.#proposals.propose();
     this.advance();
@@ -513,13 +507,11 @@ export class Leadership {
     }
     assert(logEnd <= log.logEnd, "an accepted ack does not exceed the leader's log end offset");
     assert((progress.logEnd ?? 0) <= log.logEnd, "a leader keeps every record that a follower has acked");
-    const after = afterLogEnd(progress, ack, this.#view());
-    assert(after.hasLostWrites || logEnd >= (progress.logEnd ?? logEnd), "a decreasing ack is reported as lost writes");
-    follower.progress = after.progress;
-    if (after.hasLostWrites) this.#reportLostWrites(broker, logEnd);
+    const isFirst = progress.logEnd === null;
+    if (noteAck(progress, ack, this.#view()) === "lostWrites") this.#reportLostWrites(broker, logEnd);
     this.advance();
     const isMember = this.#proposals.state.isr.includes(broker) && !isUncompared(this.#partition.row, broker);
-    if (progress.logEnd === null || !isMember) this.#proposals.propose();
+    if (isFirst || !isMember) this.#proposals.propose();
     this.#partition.onProgress();
   }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
 import { mayJoinIsr } from "./isr-state.ts";
-import { afterClose, afterLogEnd, afterOpen, countsLogEnd, type FollowerAck, lagMs, newProgress } from "./progress.ts";
+import { countsLogEnd, type FollowerAck, lagMs, newProgress, noteAck, noteOpen } from "./progress.ts";
 
 const at = (value: number): Offset => value as Offset;
 const view = (nowMs: number, logEnd: number) => ({ nowMs, logEnd: at(logEnd) });
@@ -15,7 +15,8 @@ const ack = (logEnd: number, other: Partial<FollowerAck> = {}): FollowerAck => (
 });
 const opened = (isInIsr: boolean) => {
   const progress = newProgress(2 as BrokerId, { ...view(1000, 100), isInIsr });
-  return afterOpen(progress, { brokerEpoch: 40 as BrokerEpoch, logEnd: at(50), isAligned: true }).progress;
+  noteOpen(progress, { brokerEpoch: 40 as BrokerEpoch, logEnd: at(50), isAligned: true });
+  return progress;
 };
 
 describe("a follower's progress", () => {
@@ -31,41 +32,37 @@ describe("a follower's progress", () => {
   });
 
   test("whoever has all that the leader has does not lag, however long nothing is said", () => {
-    const { progress } = afterLogEnd(opened(false), ack(100), view(2000, 100));
+    const progress = opened(false);
+    noteAck(progress, ack(100), view(2000, 100));
     expect(lagMs(progress, view(900_000, 100))).toBe(0);
     expect(lagMs(progress, view(900_000, 101))).toBe(898_000);
   });
 
   test("who never reaches the end but reaches where it was lags by the age of that", () => {
-    let progress = afterLogEnd(opened(false), ack(100), view(2000, 200)).progress;
+    const progress = opened(false);
+    noteAck(progress, ack(100), view(2000, 200));
     expect(progress.sampleEnd).toBe(200);
-    progress = afterLogEnd(progress, ack(200), view(3000, 300)).progress;
+    noteAck(progress, ack(200), view(3000, 300));
     expect(lagMs(progress, view(3000, 300))).toBe(1000);
-    progress = afterLogEnd(progress, ack(250), view(9000, 400)).progress;
+    noteAck(progress, ack(250), view(9000, 400));
     expect(lagMs(progress, view(9000, 400))).toBe(7000);
   });
 
   test("a log end below one given before in the same epoch is lost writes, out of sync at once", () => {
-    const before = afterLogEnd(opened(true), ack(100), view(2000, 120)).progress;
-    const after = afterLogEnd(before, ack(99), view(2001, 120));
-    expect(after.hasLostWrites).toBe(true);
-    expect(after.progress.logEnd).toBe(99);
-    expect(lagMs(after.progress, view(2001, 120))).toBe(Number.POSITIVE_INFINITY);
+    const progress = opened(true);
+    expect(noteAck(progress, ack(100), view(2000, 120))).toBe("intact");
+    expect(noteAck(progress, ack(99), view(2001, 120))).toBe("lostWrites");
+    expect(progress.logEnd).toBe(99);
+    expect(lagMs(progress, view(2001, 120))).toBe(Number.POSITIVE_INFINITY);
   });
 
   test("a channel opened below an acked log end means lost writes too, and voids the ack", () => {
-    const before = afterLogEnd(opened(true), ack(100), view(2000, 120)).progress;
-    const channel = { brokerEpoch: 41 as BrokerEpoch, logEnd: at(99), isAligned: true };
-    const after = afterOpen(before, channel);
-    expect(after.hasLostWrites).toBe(true);
-    expect(after.progress.logEnd).toBeNull();
-    expect(afterOpen(before, { ...channel, logEnd: at(100) }).hasLostWrites).toBe(false);
-  });
-
-  test("a closed follower keeps what it gave, and gives nothing new", () => {
-    const progress = afterClose(afterLogEnd(opened(true), ack(100), view(2000, 120)).progress);
-    expect(progress.logEnd).toBe(100);
-    expect(progress.isAligned).toBe(false);
+    const progress = opened(true);
+    noteAck(progress, ack(100), view(2000, 120));
+    const channel = { brokerEpoch: 41 as BrokerEpoch, logEnd: at(100), isAligned: true };
+    expect(noteOpen(progress, channel)).toBe("intact");
+    expect(noteOpen(progress, { ...channel, logEnd: at(99) })).toBe("lostWrites");
+    expect(progress.logEnd).toBeNull();
   });
 });
 

@@ -1,21 +1,21 @@
 import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
 
-/** What a leader knows about one follower, within one leader epoch. Never changed in place. */
+/** What a leader knows about one follower, within one leader epoch. */
 export interface FollowerProgress {
   readonly broker: BrokerId;
   /** Broker epoch of the process that opened the newest channel; −1 before the first channel of this leader epoch. */
-  readonly brokerEpoch: BrokerEpoch;
+  brokerEpoch: BrokerEpoch;
   /** When the newest channel was opened, the follower's log was a prefix of the leader's. Log ends count only then. */
-  readonly isAligned: boolean;
+  isAligned: boolean;
   /** The follower's log end as it counts; null until the follower acked one in this leader epoch. */
-  readonly logEnd: Offset | null;
+  logEnd: Offset | null;
   /** The follower has synced everything below `logEnd`, and `flush.messages=1` is in force there. */
-  readonly isSynced: boolean;
+  isSynced: boolean;
   /** Monotonic time at which the follower last had everything that the leader had. */
-  readonly caughtUpAtMs: number;
+  caughtUpAtMs: number;
   /** A log end of the leader, and when it was taken: a follower that reaches it was caught up at that time. */
-  readonly sampleEnd: Offset;
-  readonly sampledAtMs: number;
+  sampleEnd: Offset;
+  sampledAtMs: number;
 }
 
 /** A follower's ack: "all below `logEnd` is in my log, and its last record is of `lastEpoch`". */
@@ -60,27 +60,18 @@ export interface ChannelStart {
 }
 
 /**
- * After the follower opened a channel. A log end below one that the follower acked earlier in this epoch, or below the
+ * The follower has opened a channel. A log end below one that the follower acked earlier in this epoch, or below the
  * high watermark of an ISR member, means that it lost writes: the earlier ack no longer applies, and the follower
  * is out of sync at once.
  */
-export function afterOpen(
-  progress: FollowerProgress,
-  channel: ChannelStart,
-): { progress: FollowerProgress; hasLostWrites: boolean } {
-  const hasLostWrites =
-    channel.lacksCommitted === true || (progress.logEnd !== null && channel.logEnd < progress.logEnd);
-  return {
-    progress: {
-      ...progress,
-      brokerEpoch: channel.brokerEpoch,
-      isAligned: channel.isAligned,
-      logEnd: hasLostWrites ? null : progress.logEnd,
-      isSynced: false,
-      caughtUpAtMs: hasLostWrites ? Number.NEGATIVE_INFINITY : progress.caughtUpAtMs,
-    },
-    hasLostWrites,
-  };
+export function noteOpen(progress: FollowerProgress, channel: ChannelStart): "lostWrites" | "intact" {
+  progress.brokerEpoch = channel.brokerEpoch;
+  progress.isAligned = channel.isAligned;
+  progress.isSynced = false;
+  if (channel.lacksCommitted !== true && channel.logEnd >= (progress.logEnd ?? channel.logEnd)) return "intact";
+  progress.logEnd = null;
+  progress.caughtUpAtMs = Number.NEGATIVE_INFINITY;
+  return "lostWrites";
 }
 
 /** What the leader checks a follower's ack against. */
@@ -114,54 +105,36 @@ export function countsLogEnd(ack: FollowerAck, context: CountingContext): boolea
   return ack.lastEpoch === context.epochBefore;
 }
 
-/** After a log end that counts (`countsLogEnd`). One below the last means that the follower lost writes. */
-export function afterLogEnd(
-  progress: FollowerProgress,
-  ack: FollowerAck,
-  leader: LeaderView,
-): { progress: FollowerProgress; hasLostWrites: boolean } {
-  const { logEnd, isSynced } = ack;
-  if (progress.logEnd !== null && logEnd < progress.logEnd) {
-    return {
-      progress: { ...progress, logEnd, isSynced, caughtUpAtMs: Number.NEGATIVE_INFINITY },
-      hasLostWrites: true,
-    };
+/** Applies an ack that is valid (`countsLogEnd`). An ack below the previous one means that the follower lost writes. */
+export function noteAck(progress: FollowerProgress, ack: FollowerAck, leader: LeaderView): "lostWrites" | "intact" {
+  const { logEnd } = ack;
+  const hasLostWrites = progress.logEnd !== null && logEnd < progress.logEnd;
+  progress.logEnd = logEnd;
+  progress.isSynced = ack.isSynced;
+  if (hasLostWrites) {
+    progress.caughtUpAtMs = Number.NEGATIVE_INFINITY;
+    return "lostWrites";
   }
-  const caughtUpAtMs =
-    logEnd >= leader.logEnd
-      ? leader.nowMs
-      : logEnd >= progress.sampleEnd
-        ? progress.sampledAtMs
-        : progress.caughtUpAtMs;
-  const isSampleReached = logEnd >= progress.sampleEnd;
-  return {
-    progress: {
-      broker: progress.broker,
-      brokerEpoch: progress.brokerEpoch,
-      isAligned: progress.isAligned,
-      logEnd,
-      isSynced,
-      caughtUpAtMs: caughtUpAtMs > progress.caughtUpAtMs ? caughtUpAtMs : progress.caughtUpAtMs,
-      sampleEnd: isSampleReached ? leader.logEnd : progress.sampleEnd,
-      sampledAtMs: isSampleReached ? leader.nowMs : progress.sampledAtMs,
-    },
-    hasLostWrites: false,
-  };
+  if (logEnd >= progress.sampleEnd) {
+    progress.caughtUpAtMs = Math.max(progress.caughtUpAtMs, progress.sampledAtMs);
+    progress.sampleEnd = leader.logEnd;
+    progress.sampledAtMs = leader.nowMs;
+  }
+  if (logEnd >= leader.logEnd) progress.caughtUpAtMs = leader.nowMs;
+  return "intact";
 }
 
 /**
  * Time has passed. A follower that has everything states nothing, and stays caught up while its channel is open.
  * Otherwise the first record after a pause would find it behind for as long as the pause was.
  */
-export const afterQuiet = (progress: FollowerProgress, leader: LeaderView): FollowerProgress =>
-  progress.isAligned && hasAll(progress, leader) ? { ...progress, caughtUpAtMs: leader.nowMs } : progress;
+export function noteQuiet(progress: FollowerProgress, leader: LeaderView): void {
+  if (progress.isAligned && hasAll(progress, leader)) progress.caughtUpAtMs = leader.nowMs;
+}
 
 /** The follower has acked the leader's own log end. */
 export const hasAll = ({ logEnd }: FollowerProgress, leader: Pick<LeaderView, "logEnd">): boolean =>
   logEnd !== null && logEnd >= leader.logEnd;
-
-/** After the channel ended. Earlier acks still apply, but later acks do not until the channel opens again. */
-export const afterClose = (progress: FollowerProgress): FollowerProgress => ({ ...progress, isAligned: false });
 
 /** Milliseconds since the follower last had everything; 0 while it has. */
 export function lagMs(progress: FollowerProgress, leader: LeaderView): number {

@@ -9,7 +9,7 @@ const IDLE_BYTES_MAX = 8 * 1024 * 1024;
  * the garbage collector busy.
  */
 export class FrameBuffers {
-  readonly #idle: Uint8Array[][] = Array.from({ length: SIZE_BITS_MAX + 1 }, () => []);
+  readonly #idle: ArrayBufferLike[][] = Array.from({ length: SIZE_BITS_MAX + 1 }, () => []);
   #idleBytes = 0;
 
   get idleBytes(): number {
@@ -19,20 +19,18 @@ export class FrameBuffers {
   /** `sizeBytes` ≥ 1 of memory with any content, at least half of what it stands in. */
   take(sizeBytes: number): Uint8Array {
     const bits = bitsFor(sizeBytes);
-    if (bits > SIZE_BITS_MAX) return allocate(sizeBytes);
+    if (bits > SIZE_BITS_MAX) return new Uint8Array(allocate(sizeBytes));
     const whole = this.#idle[bits]?.pop();
-    if (whole === undefined) return allocate(2 ** bits).subarray(0, sizeBytes);
-    this.#idleBytes -= whole.length;
-    return whole.subarray(0, sizeBytes);
+    if (whole !== undefined) this.#idleBytes -= 1 << bits;
+    return new Uint8Array(whole ?? allocate(1 << bits), 0, sizeBytes);
   }
 
   /** Takes back a buffer from `take`. The caller must not use it after that. */
   giveBack(buffer: Uint8Array): void {
-    const sizeBytes = buffer.buffer.byteLength;
-    const bits = bitsFor(sizeBytes);
-    if (bits > SIZE_BITS_MAX || this.#idleBytes + sizeBytes > IDLE_BYTES_MAX) return;
-    this.#idle[bits]?.push(new Uint8Array(buffer.buffer));
-    this.#idleBytes += sizeBytes;
+    const bits = bitsFor(buffer.length);
+    if (bits > SIZE_BITS_MAX || this.#idleBytes + (1 << bits) > IDLE_BYTES_MAX) return;
+    this.#idle[bits]?.push(buffer.buffer);
+    this.#idleBytes += 1 << bits;
   }
 }
 
@@ -41,4 +39,4 @@ function bitsFor(sizeBytes: number): number {
   return bits < SIZE_BITS_MIN ? SIZE_BITS_MIN : bits;
 }
 
-const allocate = (sizeBytes: number): Uint8Array => new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer);
+const allocate = (sizeBytes: number): ArrayBufferLike => Buffer.allocUnsafeSlow(sizeBytes).buffer;

@@ -1,4 +1,5 @@
 import type { Timer } from "#base/clock.ts";
+import { Fifo } from "#base/fifo.ts";
 import { FIRST_OFFSET, NO_OFFSET, type Offset } from "#base/ids.ts";
 import type { PushTarget } from "../leader/leader-ports.ts";
 import type { Leadership } from "../leader/leadership.ts";
@@ -38,15 +39,16 @@ export class Channel implements PushTarget {
   retry: Timer | null = null;
   /** Where the next push starts. */
   pushedEnd: Offset;
+  /** See MarkedChannel. */
   sentMark = NO_OFFSET;
+  pendingMark = NO_OFFSET;
   /** From the follower's last `synced` frame. One `sync` frame is in flight at a time. */
   syncedEnd = FIRST_OFFSET;
   isSyncing = false;
   unackedBytes = 0;
   /** Null unless the channel is the paced copy of an automatic move. */
   paced: PacedCopy | null = null;
-  unacked: Pushed[] = [];
-  firstUnacked = 0;
+  readonly #unacked = new Fifo<Pushed>();
 
   constructor(link: ChannelLink, frame: OpenFrame, replica: Replica) {
     this.link = link;
@@ -57,6 +59,21 @@ export class Channel implements PushTarget {
 
   get isLive(): boolean {
     return this.isAligned && this.leadership !== null && this.replica.leadership === this.leadership;
+  }
+
+  notePush(end: Offset, bytes: number): void {
+    this.pushedEnd = end;
+    this.#unacked.push({ end, bytes });
+    this.unackedBytes += bytes;
+  }
+
+  /** Removes the pushes up to `logEnd` from the window of unacked bytes. Returns their bytes. */
+  release(logEnd: Offset): number {
+    const unacked = this.#unacked;
+    let bytes = 0;
+    while (unacked.first !== undefined && unacked.first.end <= logEnd) bytes += unacked.shift().bytes;
+    this.unackedBytes -= bytes;
+    return bytes;
   }
 
   wake(): void {

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
+import { Fifo } from "#base/fifo.ts";
 import { type BrokerId, type Offset, type PartitionIndex, type TopicId, NO_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { writeAndRelease } from "#base/memory-pool.ts";
@@ -33,6 +34,7 @@ import {
   type SyncedFrame,
   type AckFrame,
 } from "./frames.ts";
+import { PendingMarks } from "./pending-marks.ts";
 import { leaderEpochStanding } from "../leader-epochs.ts";
 import type { Replica } from "../replica.ts";
 import { RestartPoints, type RestartPointsHost, skipsRemoteRecords } from "../tiered/restart-points.ts";
@@ -50,10 +52,6 @@ const DISK_READ_BYTES = 1024 * 1024;
 const DISK_READS_MAX = 2;
 const READ_AGAIN_MS = 250;
 const RESTART_POINT_AGAIN_MS = 1000;
-/** How long a high watermark update may wait to be sent with records: a separate frame costs the follower a wake-up. */
-const MARK_DELAY_MS = 100;
-/** The same delay when consumers that fetch from followers may be waiting for the high watermark. */
-const MARK_DELAY_FOR_READERS_MS = 10;
 const PING_INTERVAL_MS = 2000;
 const SILENCE_MS_MAX = 10_000;
 
@@ -82,13 +80,12 @@ export class LinkToFollower {
   /** By partition: a follower has one channel at a time. */
   readonly #newest = new Map<Replica, Channel>();
   /** Channels that may have records to push, served round-robin. */
-  #queue: Channel[] = [];
-  readonly #marks = new Set<Channel>();
+  readonly #queue = new Fifo<Channel>();
+  readonly #marks: PendingMarks<Channel>;
   /** Follower log end offsets that fall inside a batch. An empty follower must restart at this log's start. */
   readonly #misaligned = new WeakMap<Replica, Offset>();
   /** The leases of the push in progress. */
   readonly #leases: Lease[] = [];
-  #markTimer: Timer | null = null;
   /** Runs while a channel waits for the replication throttle. */
   #budgetTimer: Timer | null = null;
   #restartPoints: RestartPoints | null = null;
@@ -107,6 +104,7 @@ export class LinkToFollower {
     this.#stream = stream;
     this.#onClosed = onClosed;
     this.#heardAtMs = host.clock.monotonic();
+    this.#marks = new PendingMarks(host, (channels) => this.#sendMarks(channels));
     this.#decoder = new FrameDecoder({ allocate: null }, (frame) => this.#onFrame(frame));
     stream.onData = (chunk) => this.#onData(chunk);
     stream.onDrain = () => this.#scheduleFlush();
@@ -142,13 +140,7 @@ export class LinkToFollower {
   }
 
   queueMark(channel: Channel): void {
-    if (this.#isClosed) return;
-    this.#marks.add(channel);
-    this.#markTimer ??= this.#host.clock.after(this.#markDelayMs, () => this.#flushMarks());
-  }
-
-  get #markDelayMs(): number {
-    return this.#host.followersServeReads() ? MARK_DELAY_FOR_READERS_MS : MARK_DELAY_MS;
+    if (!this.#isClosed) this.#marks.add(channel);
   }
 
   sendStart(channel: Channel): void {
@@ -291,7 +283,8 @@ export class LinkToFollower {
   #onAck(frame: AckFrame): void {
     const channel = this.#channels.get(frame.handle);
     if (channel === undefined) return;
-    this.#release(channel, frame.logEnd);
+    this.#unackedBytes -= channel.release(frame.logEnd);
+    if (this.#queue.size > 0) this.#scheduleFlush();
     if (channel.paced !== null) this.#host.copyThrottle.pacer.onAck(channel.paced, frame.logEnd);
     const { leaderEpoch, brokerEpoch } = channel.frame;
     const { lastEpoch, logEnd, isSynced } = frame;
@@ -333,62 +326,36 @@ export class LinkToFollower {
   #forget(channel: Channel): void {
     channel.isAligned = false;
     channel.retry?.cancel();
-    this.#marks.delete(channel);
-    this.#unackedBytes -= channel.unackedBytes;
-    channel.unackedBytes = 0;
+    this.#unackedBytes -= channel.release(channel.pushedEnd);
     channel.leadership?.closed(this.follower, channel);
-  }
-
-  /** The follower has these records, so they leave the window of unacked bytes. */
-  #release(channel: Channel, logEnd: Offset): void {
-    const { unacked } = channel;
-    for (;;) {
-      const pushed = unacked[channel.firstUnacked];
-      if (pushed === undefined || pushed.end > logEnd) break;
-      channel.firstUnacked++;
-      channel.unackedBytes -= pushed.bytes;
-      this.#unackedBytes -= pushed.bytes;
-    }
-    if (channel.firstUnacked === unacked.length) {
-      channel.unacked = [];
-      channel.firstUnacked = 0;
-    } else if (channel.firstUnacked > 256) {
-      channel.unacked = unacked.slice(channel.firstUnacked);
-      channel.firstUnacked = 0;
-    }
-    if (this.#queue.length > 0) this.#scheduleFlush();
   }
 
   #scheduleFlush(): void {
     if (this.#isFlushQueued || this.#isClosed) return;
     this.#isFlushQueued = true;
-    this.#host.clock.soon(() => {
-      this.#isFlushQueued = false;
-      this.#flush();
-    });
+    this.#host.clock.soon(this.#flush);
   }
 
   /** Pushes one frame per channel, round-robin, until nothing is left or the limits on bytes in flight are reached. */
-  #flush(): void {
-    if (this.#isClosed || this.#queue.length === 0) return;
+  readonly #flush = (): void => {
+    this.#isFlushQueued = false;
+    if (this.#isClosed || this.#queue.size === 0) return;
     this.#stream.cork();
     const blocked: Channel[] = [];
-    while (this.#queue.length > 0 && this.#hasRoom()) {
-      const turn = this.#queue;
-      this.#queue = [];
-      for (const channel of turn) {
-        channel.isQueued = false;
-        const outcome = this.#hasRoom() ? this.#push(channel) : "blocked";
-        if (outcome === "done") continue;
-        channel.isQueued = true;
-        (outcome === "more" ? this.#queue : blocked).push(channel);
-      }
+    while (this.#queue.size > 0 && this.#hasRoom()) {
+      const channel = this.#queue.shift();
+      channel.isQueued = false;
+      const outcome = this.#push(channel);
+      if (outcome === "done") continue;
+      channel.isQueued = true;
+      if (outcome === "more") this.#queue.push(channel);
+      else blocked.push(channel);
     }
     for (const channel of blocked) this.#queue.push(channel);
     const hadRoom = this.#hasRoom();
     this.#stream.uncork();
     if (!hadRoom && this.#hasRoom()) this.#scheduleFlush();
-  }
+  };
 
   #hasRoom(): boolean {
     return this.#unackedBytes < LINK_WINDOW_BYTES && this.#stream.pendingBytes < PENDING_BYTES_MAX;
@@ -501,26 +468,20 @@ export class LinkToFollower {
     const { handle } = channel.frame;
     this.#write(encodeDataHeader({ handle, highWatermark, logStart: start.propagated }, bytes));
     for (const chunk of chunks) writeAndRelease(this.#stream, chunk);
-    channel.pushedEnd = offsetAfter(last);
+    channel.notePush(offsetAfter(last), bytes);
     if (channel.paced !== null) this.#host.copyThrottle.pacer.onSent(channel.paced, { bytes, end: channel.pushedEnd });
     channel.sentMark = highWatermark;
-    channel.unacked.push({ end: channel.pushedEnd, bytes });
-    channel.unackedBytes += bytes;
     this.#unackedBytes += bytes;
   }
 
   /** Sends the high watermarks that could not be sent together with records. */
-  #flushMarks(): void {
-    this.#markTimer = null;
-    if (this.#isClosed) return;
+  #sendMarks(channels: readonly Channel[]): void {
     this.#stream.cork();
-    for (const channel of this.#marks) {
+    for (const channel of channels) {
       const { highWatermark, start } = channel.replica;
-      if (!channel.isLive || channel.sentMark >= highWatermark) continue;
       channel.sentMark = highWatermark;
       this.#write(encodeMarks({ handle: channel.frame.handle, highWatermark, logStart: start.propagated }));
     }
-    this.#marks.clear();
     this.#stream.uncork();
   }
 
@@ -548,9 +509,9 @@ export class LinkToFollower {
     this.#isClosed = true;
     this.#decoder.stop();
     this.#pinger.cancel();
-    this.#markTimer?.cancel();
+    this.#marks.stop();
     this.#budgetTimer?.cancel();
-    this.#queue = [];
+    this.#queue.clear();
     for (const channel of this.#channels.values()) this.#forget(channel);
     this.#channels.clear();
     this.#newest.clear();

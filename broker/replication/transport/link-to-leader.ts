@@ -1,6 +1,7 @@
 import { Backoff, backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
+import { Fifo } from "#base/fifo.ts";
 import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
@@ -76,11 +77,12 @@ interface Channel {
   readonly handle: number;
   readonly following: Following;
   /** `asked`: awaits the leader's response. `closing`: closed by this follower, awaits the leader's confirmation. */
-  state: "asked" | "aligned" | "closing";
+  state: "asked" | "aligned" | "closing" | "closed";
+  isAckQueued: boolean;
   /** The log start offset that the leader waits for this follower to reach; null if the leader is not waiting. */
   wantedStart: Offset | null;
   /** Buffers of the records that are not written to the log file yet, in offset order. */
-  unwritten: { readonly end: Offset; readonly buffer: Uint8Array }[];
+  readonly unwritten: Fifo<{ readonly end: Offset; readonly buffer: Uint8Array }>;
 }
 
 /** A partition that is replicated over this link. */
@@ -101,7 +103,7 @@ export class LinkToLeader {
   readonly #copies = new Map<Following, Copy>();
   readonly #channels = new Map<number, Channel>();
   /** Channels whose log end is to be acked. */
-  readonly #moved = new Set<Channel>();
+  readonly #acks = new Fifo<Channel>();
   readonly #buffers = new FrameBuffers();
   #stream: ByteStream | null = null;
   #dialled: Address | null = null;
@@ -112,7 +114,6 @@ export class LinkToLeader {
    * connect, and would block acks=all until it leaves the ISR.
    */
   readonly #timeout: AdaptiveTimeout;
-  #isFlushQueued = false;
   #isStopped = false;
   readonly #redialBackoff = new Backoff(BACKOFF);
   readonly #redials = new RetryStreak();
@@ -149,16 +150,6 @@ export class LinkToLeader {
     copy.retry?.cancel();
     this.#copies.delete(following);
     if (copy.channel !== null) this.#closeChannel(copy.channel);
-  }
-
-  /** The follower can acknowledge more records. The ack is sent at the end of this event loop turn. */
-  ackLogEnd(following: Following): void {
-    const channel = this.#copies.get(following)?.channel;
-    if (channel?.state !== "aligned") return;
-    this.#moved.add(channel);
-    if (this.#isFlushQueued) return;
-    this.#isFlushQueued = true;
-    this.#host.clock.soon(() => this.#flush());
   }
 
   /** This follower has removed records that the leader still has, so it reports its log start to the leader. */
@@ -257,10 +248,8 @@ export class LinkToLeader {
   #disconnected(): void {
     this.#stream = null;
     this.#ticker?.cancel();
-    this.#channels.clear();
-    this.#moved.clear();
+    for (const channel of this.#channels.values()) this.#drop(channel);
     for (const copy of this.#copies.values()) {
-      copy.channel = null;
       copy.retry?.cancel();
       copy.retry = null;
     }
@@ -277,7 +266,14 @@ export class LinkToLeader {
     if (this.#host.copySpace?.staysPaused(following) === true) return this.#openLater(following, PAUSED_COPY_RETRY_MS);
     const { topicId, partition } = following.partition;
     const handle = this.#nextHandle++;
-    const channel: Channel = { handle, following, state: "asked", wantedStart: null, unwritten: [] };
+    const channel: Channel = {
+      handle,
+      following,
+      state: "asked",
+      isAckQueued: false,
+      wantedStart: null,
+      unwritten: new Fifo(),
+    };
     copy.channel = channel;
     this.#channels.set(handle, channel);
     const brokerEpoch = this.#host.brokerEpoch();
@@ -313,7 +309,6 @@ export class LinkToLeader {
   #closeChannel(channel: Channel): void {
     if (channel.state === "closing" || this.#channels.get(channel.handle) !== channel) return;
     channel.state = "closing";
-    this.#moved.delete(channel);
     this.#write(encodeClose(channel.handle));
   }
 
@@ -371,14 +366,15 @@ export class LinkToLeader {
     const channel = this.#channels.get(frame.handle);
     if (channel === undefined) return;
     if (channel.state !== "asked") {
-      if (frame.outcome !== "aligned") this.#channels.delete(frame.handle);
+      if (frame.outcome !== "aligned") this.#drop(channel);
       return;
     }
     const { following } = channel;
     if (frame.outcome === "aligned") {
       channel.state = "aligned";
       if (following.isCopying) following.onAligned(frame);
-      this.ackLogEnd(following);
+      following.ackSoon = () => this.#queueAck(channel);
+      following.ackSoon();
       if (following.partition.log.logStart > frame.logStart) this.reportLogStart(following);
       return;
     }
@@ -507,24 +503,31 @@ export class LinkToLeader {
 
   #drop(channel: Channel): void {
     this.#channels.delete(channel.handle);
-    this.#moved.delete(channel);
+    channel.state = "closed";
     const copy = this.#copies.get(channel.following);
     if (copy?.channel === channel) copy.channel = null;
   }
 
-  #flush(): void {
-    this.#isFlushQueued = false;
+  #queueAck(channel: Channel): void {
+    if (channel.state !== "aligned" || channel.isAckQueued) return;
+    channel.isAckQueued = true;
+    this.#acks.push(channel);
+    if (this.#acks.size === 1) this.#host.clock.soon(this.#sendAcks);
+  }
+
+  readonly #sendAcks = (): void => {
     const stream = this.#stream;
-    if (stream === null || this.#moved.size === 0) return;
-    stream.cork();
-    for (const channel of this.#moved) {
+    stream?.cork();
+    while (this.#acks.size > 0) {
+      const channel = this.#acks.shift();
+      channel.isAckQueued = false;
+      if (channel.state !== "aligned") continue;
       this.#reuseBuffers(channel);
       const { lastEpoch, logEnd, isSynced } = channel.following.ack();
       this.#write(encodeAck({ handle: channel.handle, lastEpoch, logEnd, isSynced }));
     }
-    this.#moved.clear();
-    stream.uncork();
-  }
+    stream?.uncork();
+  };
 
   /**
    * Reuses the memory of written records: a follower's log caches none for readers. If the replica has changed its
@@ -533,13 +536,9 @@ export class LinkToLeader {
   #reuseBuffers({ following, unwritten }: Channel): void {
     if (!following.isCopying) return;
     const { writtenEnd } = following.partition.log;
-    let count = 0;
-    for (const { end, buffer } of unwritten) {
-      if (end > writtenEnd) break;
-      this.#buffers.giveBack(buffer);
-      count++;
+    while (unwritten.first !== undefined && unwritten.first.end <= writtenEnd) {
+      this.#buffers.giveBack(unwritten.shift().buffer);
     }
-    unwritten.splice(0, count);
   }
 
   #tick(): void {
