@@ -22,6 +22,7 @@ import type { CleanedWriter } from "./cleaned-writer.ts";
 import type { KeyMap } from "./key-map.ts";
 import type { RunTransactions } from "./run-transactions.ts";
 import type { SupersededOffsets } from "./superseded-offsets.ts";
+import type { Span, VerifiedSpans } from "./verified-spans.ts";
 
 /** Never: against anything later no record's time can be told. */
 const HORIZON_MS_MAX = Number.MAX_SAFE_INTEGER - 1;
@@ -30,6 +31,7 @@ const HORIZON_MS_MAX = Number.MAX_SAFE_INTEGER - 1;
 export interface FoundKeys {
   readonly map: KeyMap;
   readonly superseded: SupersededOffsets;
+  readonly spans: VerifiedSpans;
   readonly endOffset: Offset;
   readonly transactions: RunTransactions;
 }
@@ -91,6 +93,21 @@ export class BatchRewrite {
     this.hasChanged = true;
     if (left.kind === "rewritten") this.#addRecords(left.bytes);
     else this.#addEmpty(withoutRecords(batch, 0));
+  }
+
+  /**
+   * Whether `take` would leave only a placeholder of every batch of the span. Markers, aborted records and empty
+   * batches are never superseded, so a span with one of them is read.
+   */
+  isObsolete({ baseOffset, lastOffset, producerIds }: Span): boolean {
+    if (producerIds.some((producerId) => this.#isRemembered(producerId, lastOffset))) return false;
+    return this.#keys.superseded.hasAll({ first: baseOffset, last: lastOffset });
+  }
+
+  /** In place of `take`, for all batches of an obsolete span. */
+  drop(span: Span): void {
+    this.hasChanged = true;
+    this.#writer.addGapOver(span);
   }
 
   #leftOf(batch: Uint8Array): FilteredBatch | null {
@@ -157,10 +174,14 @@ export class BatchRewrite {
 
   /** A batch without records stays as one for the sake of its producer only, which may send it again. */
   #addEmpty(batch: Uint8Array): void {
-    const oldest = this.#job.rememberedOfProducers.get(producerIdOf(batch, 0)) ?? -1;
-    const isRemembered = oldest >= 0 && lastOffsetOf(batch, 0) >= oldest;
+    const isRemembered = this.#isRemembered(producerIdOf(batch, 0), lastOffsetOf(batch, 0));
     if (isRemembered || isPlaceholder(batch, 0)) return this.#writer.add(batch);
     this.hasChanged = true;
     this.#writer.addGap(batch);
+  }
+
+  #isRemembered(producerId: number, lastOffset: Offset): boolean {
+    const oldest = this.#job.rememberedOfProducers.get(producerId) ?? -1;
+    return oldest >= 0 && lastOffset >= oldest;
   }
 }

@@ -29,6 +29,13 @@ export interface CleanedSegment {
   readonly timeIndex: IndexSummary;
 }
 
+/** The offsets of a placeholder. */
+interface Gap {
+  readonly baseOffset: Offset;
+  lastOffset: Offset;
+  readonly leaderEpoch: LeaderEpoch;
+}
+
 const summaryOf = ({ file }: { file: IndexFile }): IndexSummary => [file.count, file.checksum![1]];
 
 /**
@@ -44,7 +51,7 @@ export class CleanedWriter {
   #chunkBytes = 0;
   #writtenBytes = 0;
   #unsyncedBytes = 0;
-  #gap: { readonly baseOffset: Offset; lastOffset: Offset; readonly leaderEpoch: LeaderEpoch } | null = null;
+  #gap: Gap | null = null;
   /** Whether two placeholders became one. */
   hasMerged = false;
 
@@ -90,7 +97,12 @@ export class CleanedWriter {
 
   /** Adds the place of a batch whose records are gone. */
   addGap(batch: Uint8Array): void {
-    const [lastOffset, leaderEpoch] = [lastOffsetOf(batch, 0), leaderEpochOf(batch, 0)];
+    const [baseOffset, lastOffset] = [baseOffsetOf(batch, 0), lastOffsetOf(batch, 0)];
+    this.addGapOver({ baseOffset, lastOffset, leaderEpoch: leaderEpochOf(batch, 0) });
+  }
+
+  /** Adds the place of consecutive batches whose records are gone. */
+  addGapOver({ baseOffset, lastOffset, leaderEpoch }: Gap): void {
     const open = this.#gap;
     if (open !== null && open.leaderEpoch === leaderEpoch && lastOffset - open.baseOffset <= OFFSET_DELTA_MAX) {
       open.lastOffset = lastOffset;
@@ -98,7 +110,7 @@ export class CleanedWriter {
       return;
     }
     this.#endGap();
-    this.#gap = { baseOffset: baseOffsetOf(batch, 0), lastOffset, leaderEpoch };
+    this.#gap = { baseOffset, lastOffset, leaderEpoch };
   }
 
   #endGap(): void {

@@ -51,3 +51,16 @@ test("a run does not rest for the time before it resumes", async () => {
   pace.resume();
   await expect(pace.spend(1000)).resolves.toBeUndefined();
 });
+
+test("a run does not rest while another CPU is idle, nor later for that work", async () => {
+  const clock = new FakeClock();
+  let hasIdleCpu = true;
+  const pace = new CompactionPace(clock, Number.MAX_SAFE_INTEGER, () => hasIdleCpu);
+  await clock.advance(20);
+  await pace.spend(1000);
+  hasIdleCpu = false;
+  await clock.advance(1);
+  const spending = pace.spend(1000);
+  await clock.advance(1);
+  await expect(spending).resolves.toBeUndefined();
+});

@@ -11,16 +11,18 @@ const TURN_MS = 1;
 const REST_MS_MAX = 100;
 
 /**
- * Throttles one compaction run to an average byte rate, and to half a core: it pauses for as long as it has worked.
- * A thread priority is not enough, because it applies only within a process. On a machine with few cores, other
- * brokers and clients would wait for the rest of the run's time slice.
+ * Throttles one compaction run to an average byte rate. Unless another CPU is idle, the run also pauses for as long as
+ * it has worked. A thread priority is not enough, because it applies only within a process. On a machine with few
+ * cores, other brokers and clients would wait for the rest of the run's time slice.
  */
 export class CompactionPace {
   readonly #clock: Clock;
   readonly #limiter: RateLimiter;
+  readonly #hasIdleCpu: () => boolean;
   #restedMs: number;
 
-  constructor(clock: Clock, bytesPerSecond: number) {
+  constructor(clock: Clock, bytesPerSecond: number, hasIdleCpu = (): boolean => false) {
+    this.#hasIdleCpu = hasIdleCpu;
     this.#clock = clock;
     this.#limiter = new RateLimiter(clock, bytesPerSecond, { keepsCredit: true });
     this.#restedMs = clock.monotonic();
@@ -35,11 +37,17 @@ export class CompactionPace {
   async spend(bytes: number): Promise<void> {
     this.#limiter.charge(bytes);
     const { debtMs } = this.#limiter;
-    const workedMs = this.#clock.monotonic() - this.#restedMs;
-    const restMs = workedMs >= TURN_MS ? Math.min(workedMs, REST_MS_MAX) : 0;
-    const pauseMs = Math.max(restMs, debtMs >= PAUSE_MS_MIN ? debtMs : 0);
+    const pauseMs = Math.max(this.#restMs(), debtMs >= PAUSE_MS_MIN ? debtMs : 0);
     if (pauseMs === 0) return;
     await sleep(this.#clock, Math.min(pauseMs, PAUSE_MS_MAX));
     this.resume();
+  }
+
+  #restMs(): number {
+    const workedMs = this.#clock.monotonic() - this.#restedMs;
+    if (workedMs < TURN_MS) return 0;
+    if (!this.#hasIdleCpu()) return Math.min(workedMs, REST_MS_MAX);
+    this.resume();
+    return 0;
   }
 }

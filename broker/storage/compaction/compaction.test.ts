@@ -270,6 +270,41 @@ test("what is compacted is read once for its keys, and once to be written anew",
   expect(asked.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(1.1 * readBytes);
 });
 
+describe("batches whose records are all superseded", () => {
+  const large = { ...small, segmentBytes: 4_000_000 };
+  const value = "x".repeat(20_000);
+
+  test("are read only once, and leave one placeholder for each leader epoch", async () => {
+    const fixture = await opened(large);
+    const asked = sizesOfReads(fixture.disk, "0.log");
+    for (let index = 0; fixture.log.segmentCount === 1; index++) {
+      const producer = { id: 7, epoch: 0, baseSequence: index };
+      fixture.appendKeyed([[index === 50 ? "once" : "a", value]], { producer, epoch: index < 100 ? 0 : 1 });
+    }
+    await fixture.log.flush();
+    const last = fixture.log.logEnd - 1;
+    asked.length = 0;
+    await fixture.compact();
+    expect(asked.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(1.3 * large.segmentBytes);
+    expect(await batchesIn(fixture)).toEqual([
+      [0, 49, 0],
+      [50, 50, 1],
+      [51, 99, 0],
+      [100, last - 5, 0],
+      ...[4, 3, 2, 1, 0].map((back) => [last - back, last - back, back < 2 ? 1 : 0]),
+    ]);
+  });
+
+  test("keep their headers if their producer may retry them", async () => {
+    const fixture = await opened(large);
+    fixture.appendKeyed([["a", value]], { producer: { id: 7, epoch: 0, baseSequence: 0 } });
+    while (fixture.log.segmentCount === 1) fixture.appendKeyed([["a", value]]);
+    await fixture.written();
+    await fixture.compact();
+    expect((await batchesIn(fixture))[0]).toEqual([0, 0, 0]);
+  });
+});
+
 test("a tombstone that is to stay for ever keeps its time", async () => {
   const fixture = await opened({ ...small, deleteRetentionMs: Number.MAX_SAFE_INTEGER });
   fixture.appendKeyed([["a", "1"]], { timestamp: 1000 });

@@ -86,7 +86,8 @@ export class KeyMap {
   }
 
   #slotOfHash(): number {
-    let slot = this.#hash.words[0]! % this.#slots;
+    // With all 32 bits, V8 would divide floating-point numbers.
+    let slot = (this.#hash.words[0]! >>> 1) % (this.#slots | 0);
     while (this.#ends[endAt(slot)] !== 0 && !this.#isAt(slot)) slot = slot + 1 === this.#slots ? 0 : slot + 1;
     return slot;
   }

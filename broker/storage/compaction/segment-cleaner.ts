@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
-import type { Offset } from "#base/ids.ts";
+import { type Offset, plusRecords } from "#base/ids.ts";
 import type { Compactor, KeyJob, KeyResult, RewriteJob, RewriteResult, SourceSegment } from "#ports/compactor.ts";
 import type { Disk } from "#ports/disk.ts";
 import {
@@ -13,7 +13,7 @@ import {
   recordsCountOf,
 } from "#protocol/records/record-batch.ts";
 import { BatchRewrite, type FoundKeys, noteKeys } from "./batch-rewrite.ts";
-import { ScanBlock } from "../read/batch-scan.ts";
+import { type BatchVisitor, ScanBlock } from "../read/batch-scan.ts";
 import { CleanedWriter } from "./cleaned-writer.ts";
 import { CompactionPace } from "./compaction-pace.ts";
 import { logName } from "../files/file-names.ts";
@@ -21,6 +21,7 @@ import { KeyMap } from "./key-map.ts";
 import { RunTransactions } from "./run-transactions.ts";
 import { SharedStorage } from "../shared-storage.ts";
 import { SupersededOffsets } from "./superseded-offsets.ts";
+import { type Span, VerifiedSpans } from "./verified-spans.ts";
 
 /**
  * What is looked at, and what is gathered for the disk, in one step: a fraction of a millisecond of work. After each,
@@ -30,8 +31,10 @@ const STEP_BYTES = 256 * 1024;
 
 /** What is done with the batches of a segment, step by step. */
 interface Steps {
-  /** Takes the batch of `sizeBytes` at `at`; false when it is too much for this step. */
-  take(bytes: Uint8Array, at: number, sizeBytes: number): boolean;
+  /** Takes the batch at `at`; false when it is too much for this step. */
+  take: BatchVisitor;
+  /** Takes the span that starts here without its bytes, if it can. Null if the next batch has to be read. */
+  skip?(baseOffset: Offset, position: number): Span | null;
   /** Ends a step in which `readBytes` were taken; false when no more is wanted. */
   end(readBytes: number): Promise<boolean>;
 }
@@ -43,24 +46,28 @@ interface Steps {
 export class SegmentCleaner implements Compactor {
   readonly #shared: SharedStorage;
   readonly #clock: Clock;
+  readonly #hasIdleCpu: () => boolean;
   /** What a step has seen of it is written, or forgotten, when the step ends. */
   readonly #block = new ScanBlock(STEP_BYTES);
   #pace: CompactionPace | null = null;
   #keys: FoundKeys | null = null;
 
-  constructor(disk: Disk, clock: Clock) {
+  /** `hasIdleCpu`: see CompactionPace. */
+  constructor(disk: Disk, clock: Clock, hasIdleCpu = (): boolean => false) {
     this.#shared = new SharedStorage(disk);
     this.#clock = clock;
+    this.#hasIdleCpu = hasIdleCpu;
   }
 
   async findKeys(job: KeyJob): Promise<KeyResult> {
     const { from } = job;
     const logEnd = job.sources.at(-1)?.endOffset ?? from;
     const keys = job.continues === true ? this.#continue(job) : this.#begin(job, job.to ?? logEnd);
-    const { map, transactions } = keys;
+    const { map, spans, transactions } = keys;
     let fullAt: typeof from | null = null;
     const steps: Steps = {
-      take: (bytes, at) => {
+      take: (bytes, at, place) => {
+        spans.add(bytes, at, place);
         if (isControl(bytes, at)) transactions.noteMarker(bytes, at);
         if (lastOffsetOf(bytes, at) < from || isControl(bytes, at) || transactions.isAborted(bytes, at)) return true;
         if (map.count + recordsCountOf(bytes, at) > map.countMax) {
@@ -71,6 +78,7 @@ export class SegmentCleaner implements Compactor {
         return true;
       },
       end: async (readBytes) => {
+        spans.end();
         await this.#pace?.spend(readBytes);
         return fullAt === null;
       },
@@ -83,10 +91,10 @@ export class SegmentCleaner implements Compactor {
   }
 
   #begin(job: KeyJob, to: Offset): Omit<FoundKeys, "endOffset"> {
-    this.#pace = new CompactionPace(this.#clock, job.bytesPerSecond);
+    this.#pace = new CompactionPace(this.#clock, job.bytesPerSecond, this.#hasIdleCpu);
     const map = new KeyMap({ bytesMax: job.keyBytesMax, keysMax: to - job.from, hashKey: job.hashKey });
     const superseded = new SupersededOffsets({ from: job.from, to });
-    return { map, superseded, transactions: new RunTransactions(job.aborted) };
+    return { map, superseded, spans: new VerifiedSpans(), transactions: new RunTransactions(job.aborted) };
   }
 
   #continue(job: KeyJob): FoundKeys {
@@ -108,7 +116,7 @@ export class SegmentCleaner implements Compactor {
     try {
       let readBytes = 0;
       for (const source of job.sources) {
-        readBytes += await this.#walk(folder, source, this.#rewriteSteps(rewrite, writer));
+        readBytes += await this.#walk(folder, source, this.#rewriteSteps({ rewrite, writer, spans: keys.spans }));
       }
       const hasChanged = rewrite.hasChanged || writer.hasMerged || job.sources.length > 1;
       if (hasChanged) return { kind: "rewritten", readBytes, ...(await writer.finish()) };
@@ -123,12 +131,29 @@ export class SegmentCleaner implements Compactor {
     }
   }
 
-  #rewriteSteps(rewrite: BatchRewrite, writer: CleanedWriter): Steps {
+  #rewriteSteps({
+    rewrite,
+    writer,
+    spans,
+  }: {
+    rewrite: BatchRewrite;
+    writer: CleanedWriter;
+    spans: VerifiedSpans;
+  }): Steps {
+    const obsoleteAt = (baseOffset: Offset, position: number): Span | null => {
+      const span = spans.startingAt(baseOffset, position);
+      return span !== null && rewrite.isObsolete(span) ? span : null;
+    };
     return {
-      take: (bytes, at, sizeBytes) => {
-        if (writer.pendingBytes >= STEP_BYTES) return false;
+      take: (bytes, at, { position, sizeBytes }) => {
+        if (writer.pendingBytes >= STEP_BYTES || obsoleteAt(baseOffsetOf(bytes, at), position) !== null) return false;
         rewrite.take(bytes.subarray(at, at + sizeBytes));
         return true;
+      },
+      skip: (baseOffset, position) => {
+        const span = obsoleteAt(baseOffset, position);
+        if (span !== null) rewrite.drop(span);
+        return span;
       },
       end: async (readBytes) => {
         await this.#pace?.spend(readBytes + writer.pendingBytes);
@@ -138,10 +163,11 @@ export class SegmentCleaner implements Compactor {
     };
   }
 
-  /** Walks the batches of a segment, each verified. Resolves to the bytes taken. */
+  /** Walks the batches of a segment, each verified. Resolves to the bytes read. */
   async #walk(folder: string, source: SourceSegment, steps: Steps): Promise<number> {
     const path = `${folder}/${logName(source.baseOffset)}`;
     let position = 0;
+    let skippedBytes = 0;
     let next = source.baseOffset;
     let epochIndex = -1;
     const visit = (bytes: Uint8Array, at: number, place: { position: number; sizeBytes: number }): boolean => {
@@ -150,13 +176,21 @@ export class SegmentCleaner implements Compactor {
       while ((source.epochs[epochIndex + 1]?.[1] ?? Number.POSITIVE_INFINITY) <= next) epochIndex++;
       const epoch = source.epochs[epochIndex]?.[0] ?? leaderEpochOf(bytes, at);
       if (epoch !== leaderEpochOf(bytes, at)) throw damaged(path, place.position);
-      if (!steps.take(bytes, at, place.sizeBytes)) return false;
+      if (!steps.take(bytes, at, place)) return false;
       next = (lastOffsetOf(bytes, at) + 1) as typeof next;
       return true;
     };
     try {
       await this.#shared.files.useExisting(path, async (file) => {
         while (position < source.sizeBytes && next < source.endOffset) {
+          const skipped = steps.skip?.(next, position) ?? null;
+          if (skipped !== null) {
+            next = plusRecords(skipped.lastOffset, 1);
+            position += skipped.sizeBytes;
+            skippedBytes += skipped.sizeBytes;
+            await steps.end(0);
+            continue;
+          }
           const end = await this.#block.scan(file, { from: position, to: source.sizeBytes }, visit);
           // Cut meanwhile between two batches, the file ends before it should: nothing more would ever come.
           const isCutOff = end.kind === "end" && end.position < source.sizeBytes;
@@ -172,7 +206,7 @@ export class SegmentCleaner implements Compactor {
     } finally {
       await this.#shared.files.forget(path);
     }
-    return position;
+    return position - skippedBytes;
   }
 
   release(): void {
