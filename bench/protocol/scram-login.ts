@@ -19,20 +19,20 @@ interface Keys {
  * own hashing would be what is measured otherwise.
  */
 export class ScramUser {
-  readonly #name: string;
-  readonly #password: string;
+  readonly name: string;
+  readonly password: string;
   readonly #keys = new Map<string, Keys>();
   #logins = 0;
 
   constructor(name: string, password: string) {
-    this.#name = name;
-    this.#password = password;
+    this.name = name;
+    this.password = password;
   }
 
   /** @throws Error when the broker does not let the user in. */
   async logIn(connection: Connection): Promise<void> {
     await ask(connection, saslHandshake, 1, { mechanism: MECHANISM });
-    const first = `n=${this.#name},r=bench${++this.#logins}`;
+    const first = `n=${this.name},r=bench${++this.#logins}`;
     const question = await this.#send(connection, `n,,${first}`);
     const [, nonce = "", salt = "", iterations = ""] = /^r=([^,]*),s=([^,]*),i=(\d+)$/.exec(question) ?? [];
     const { client, stored } = this.#keysFor(salt, Number(iterations));
@@ -51,7 +51,7 @@ export class ScramUser {
   #keysFor(salt: string, iterations: number): Keys {
     let keys = this.#keys.get(salt);
     if (keys === undefined) {
-      const salted = pbkdf2Sync(this.#password, Buffer.from(salt, "base64"), iterations, 32, HASH);
+      const salted = pbkdf2Sync(this.password, Buffer.from(salt, "base64"), iterations, 32, HASH);
       const client = keyed(salted, "Client Key");
       keys = { client, stored: createHash(HASH).update(client).digest() };
       this.#keys.set(salt, keys);

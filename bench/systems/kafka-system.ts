@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from "node:fs";
 import { KAFKA_HOST, KafkaServer, type KafkaSettings, tieringSettings } from "#testing/kafka.ts";
 import type { Access } from "../protocol/access.ts";
 import { javaArguments, run } from "./jars.ts";
-import { type KafkaTls, kafkaTls } from "./kafka-tls.ts";
+import { type KafkaTls, kafkaTls, withScram } from "./kafka-tls.ts";
 import { nowMs } from "../measurement/machine.ts";
 import {
   brokerCountOf,
@@ -27,8 +27,13 @@ function settingsOf(options: StartOptions, tls: KafkaTls | undefined): KafkaSett
   };
 }
 
-/** Both the name of the only listener and its security protocol. */
+/** Both the name of the inter-broker listener and its security protocol. */
 const listenerOf = (tls: KafkaTls | undefined): string => (tls === undefined ? "PLAINTEXT" : "SSL");
+
+function tlsOf(folder: string, { hasTls, hasScram }: StartOptions): KafkaTls | undefined {
+  if (hasTls !== true) return undefined;
+  return hasScram === true ? withScram(kafkaTls(folder)) : kafkaTls(folder);
+}
 
 /** What kafka-server-start.sh gives a broker: 1 GiB of heap and these settings of the collector. */
 const brokerArguments = (jars: string): string[] => [
@@ -64,13 +69,14 @@ export const kafkaSystem = (jars: string): System => ({
   async start(folder, startOptions = {}): Promise<Running> {
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
-    const tls = startOptions.hasTls === true ? kafkaTls(folder) : undefined;
-    const listener = listenerOf(tls);
+    const tls = tlsOf(folder, startOptions);
+    const listener = tls?.listener ?? "PLAINTEXT";
     const tool = { file: "java", args: javaArguments(jars, "256m") };
     const servers = await KafkaServer.format(tool, {
       directory: folder,
       servers: brokerCountOf(startOptions),
-      listeners: { [listener]: listener },
+      listeners: { [listenerOf(tls)]: listenerOf(tls), [listener]: listener },
+      formatArguments: tls?.formatArguments ?? [],
       settings: settingsOf(startOptions, tls),
     });
     const start = (server: KafkaServer): number => server.start({ file: "java", args: brokerArguments(jars) }).pid!;

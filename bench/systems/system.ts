@@ -28,6 +28,8 @@ export interface StartOptions {
   readonly servesHttp?: boolean;
   /** Clients and processes speak TLS. */
   readonly hasTls?: boolean;
+  /** With `hasTls`: Kafka's clients authenticate with SCRAM, as Tidemark's always do. */
+  readonly hasScram?: boolean;
   /** One broker in the place of three, for what a single process costs. Tidemark then runs as it is packaged. */
   readonly isAlone?: boolean;
   /** The object store: a directory, or for Tidemark also a URL. */

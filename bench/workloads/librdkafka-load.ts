@@ -10,8 +10,8 @@ const requirements = path.join(sources, "requirements.txt");
 /** The pinned version of confluent-kafka, whose wheel contains librdkafka. */
 export const librdkafkaBinding = (): string => readFileSync(requirements, "utf8").trim().replace("==", " ");
 
-/** A producer that uses librdkafka. Installs it under `.cache/` once. @throws Error without Python 3 and pip */
-export async function librdkafkaLoad(): Promise<Client["load"]> {
+/** A script of bench/librdkafka. Installs librdkafka under `.cache/` once. @throws Error without Python 3 and pip */
+export async function librdkafkaProgram(name: string): Promise<{ python: string; script: string }> {
   const directory = path.join(root, ".cache", librdkafkaBinding().replace(" ", "-"));
   const [python, installed] = [path.join(directory, "bin", "python"), path.join(directory, "installed")];
   if (!existsSync(installed)) {
@@ -20,9 +20,15 @@ export async function librdkafkaLoad(): Promise<Client["load"]> {
     if (result.status !== 0) throw new Error(`librdkafka needs Python 3 with venv and pip: ${result.output}`);
     writeFileSync(installed, "");
   }
+  return { python, script: path.join(sources, name) };
+}
+
+/** A producer that uses librdkafka. */
+export async function librdkafkaLoad(): Promise<Client["load"]> {
+  const { python, script } = await librdkafkaProgram("produce.py");
   return (running, load, times) => {
     const { topic, recordBytes, batchBytes, lingerMs } = load;
-    const args = [path.join(sources, "produce.py"), bootstrapOf(running), topic, recordBytes, batchBytes, lingerMs];
+    const args = [script, bootstrapOf(running), topic, recordBytes, batchBytes, lingerMs];
     return measureProducer(
       { name: "librdkafka", program: python, args: args.map(String), recordBytes },
       running,

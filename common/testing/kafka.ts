@@ -18,6 +18,8 @@ export interface KafkaOptions {
   readonly listeners: Readonly<Record<string, string>>;
   /** Overrides Kafka's defaults. */
   readonly settings: KafkaSettings;
+  /** Further arguments of `kafka-storage format`. */
+  readonly formatArguments?: readonly string[];
 }
 
 export const propertiesOf = (settings: KafkaSettings): string =>
@@ -58,7 +60,8 @@ export class KafkaServer {
       const file = server.#path("server.properties");
       mkdirSync(server.#directory, { recursive: true });
       writeFileSync(file, propertiesOf(server.#settings(servers, options)));
-      await runToSuccess(java, ["kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", file]);
+      const format = ["format", "-t", CLUSTER_ID, "-c", file, ...(options.formatArguments ?? [])];
+      await runToSuccess(java, ["kafka.tools.StorageTool", ...format]);
     }
     return servers;
   }
