@@ -4,14 +4,6 @@ import { type AddressInfo, createServer } from "node:net";
 import { describe, expect, test } from "@jest/globals";
 import { heartbeat } from "#protocol/apis/12-heartbeat.ts";
 import { decodeRequest, encodeResponse, SIZE_BYTES } from "#protocol/frame.ts";
-import {
-  FURTHER_RESULT,
-  HEADLINE_CHART,
-  HEADLINE_RESULT,
-  headlineChartOf,
-  withFigures,
-} from "../bench/headlines/render.ts";
-import type { Result } from "../bench/headlines/result.ts";
 import { ask } from "../bench/protocol/ask.ts";
 import { Connection } from "../bench/protocol/connection.ts";
 import { regionOf } from "../bench/report/document.ts";
@@ -54,13 +46,6 @@ describe("a row of the table", () => {
 describe("docs/reference/benchmarks.md", () => {
   const read = (name: string): string => readFileSync(new URL(`../docs/reference/${name}`, import.meta.url), "utf8");
   const page = read("benchmarks.md");
-
-  test("has the tables and the chart of its result files", () => {
-    const headlines = JSON.parse(read(HEADLINE_RESULT)) as Result;
-    const further = JSON.parse(read(FURTHER_RESULT)) as Result;
-    expect(withFigures(page, { headlines, further })).toBe(page);
-    expect(headlineChartOf(headlines)).toBe(read(HEADLINE_CHART));
-  });
 
   test("has no two details of the same name", () => {
     const names = regionOf(page, "details").match(/^\| (?!\*\*|figure |warm-up )[^|]+/gm) ?? [];

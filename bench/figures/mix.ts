@@ -9,13 +9,13 @@ import { deletingAfterAll } from "./topics.ts";
 import { alternate, warmTurns, warmUp } from "./turns.ts";
 
 /** Records per second. Both systems keep up with this rate on two cores, which they share with the clients. */
-export const MIX_RATE = 1000;
+export const MIX_RATE = 500;
 const PARTITIONS = 200;
 /** A system has kept up if this share of the records has arrived when the round's time is over. */
 const ARRIVED_SHARE_MIN = 0.95;
 const P99_MS_MAX = 100;
-/** Six bisections of this range of rates have a resolution of 9 %. */
-const SEARCH = { lowest: 125, highest: 32_000, steps: 6 };
+/** Six bisections of this range of rates have a resolution of 7 %. */
+const SEARCH = { lowest: 125, highest: 8000, steps: 6 };
 
 export interface MixLatencies {
   readonly p50Ms: number;

@@ -12,7 +12,8 @@ import { largeBatchRuns, lz4Runs, smallRecordRuns } from "../figures/throughput.
 import { promptDeletion } from "../figures/topics.ts";
 import { tidemarkSystem } from "../systems/tidemark-system.ts";
 import type { FigureId } from "./result.ts";
-import { megabytesOfConnections, type Stage, type StageContext } from "./stages.ts";
+import type { Stage, StageContext } from "./stage.ts";
+import { megabytesOfConnections } from "./stages.ts";
 
 const JAVA_CLIENT = { clientWarmUpMs: 10_000, windowMs: 10_000 };
 const NODE_CLIENT = { clientWarmUpMs: 0, windowMs: 10_000 };

@@ -14,6 +14,8 @@ const absolute = (limit: number): Aim => ({ limit, isRelative: false });
 
 /** In the order of the table. A figure with `null` is shown for comparison. */
 export const AIMS: Readonly<Partial<Record<FigureId, Aim | null>>> = {
+  mixLibrdkafkaCpu: timesKafka(0.4),
+  mixLibrdkafkaP99: timesKafka(1),
   produceJava: timesKafka(2.3),
   produceLibrdkafka: timesKafka(2.8),
   produceFloor: absolute(0.55),
@@ -29,7 +31,7 @@ export const AIMS: Readonly<Partial<Record<FigureId, Aim | null>>> = {
   oldBacklogEvicted: timesKafka(1),
   catchUp: timesKafka(1.3),
   compactionCpu: timesKafka(1),
-  compaction: timesKafka(2),
+  compaction: timesKafka(1.2),
   compactionLatency: absolute(1.5),
   packagedIdle: absolute(70),
   packagedConnections: absolute(30),

@@ -2,7 +2,7 @@ import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { javaClient } from "../workloads/client.ts";
-import { BENCHMARKS_PAGE, describeSetup, today } from "../report/document.ts";
+import { describeSetup, today } from "../report/document.ts";
 import { messagesOf, say } from "../figures/context.ts";
 import { requiredJars, root, run } from "../systems/jars.ts";
 import { kafkaSystem } from "../systems/kafka-system.ts";
@@ -10,61 +10,62 @@ import { librdkafkaBinding } from "../workloads/librdkafka-load.ts";
 import { requireDiskSpace } from "../measurement/disk-space.ts";
 import { nowMs } from "../measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
-import { warmUpTableOf } from "../report/report.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { packagedTidemark } from "../systems/tidemark-system.ts";
 import { AIM_STAGES } from "./aim-stages.ts";
+import { headlineChartOf } from "./chart.ts";
 import { jsonOf, publish, readResult } from "./publish.ts";
-import { aimsOf, comparisonOf, headlineChartOf, headlinesOf } from "./render.ts";
-import { noMeasurements, type Result, UNPUBLISHED } from "./result.ts";
+import { reportOf } from "./render.ts";
+import { noMeasurements, type Result } from "./result.ts";
 import { FIRST_WARM_UP_MS, HeadlineRun } from "./run.ts";
-import { type Stage, STAGES } from "./stages.ts";
+import type { Stage } from "./stage.ts";
+import { PRODUCE_STAGES, STAGES } from "./stages.ts";
 
 const namesOf = (stages: readonly Stage[]): string[] => stages.map(({ name }) => name);
-const HELP = `Usage: node bench/main.ts headlines [--aims | --further] [--smoke] [--stages LIST] [--resume FILE]
+const HELP = `Usage: node bench/main.ts headlines [--produce | --aims | --further] [--smoke] [--stages LIST]
+                                    [--minutes N] [--resume FILE]
        node bench/main.ts headlines --publish FILE
-Measure the headline figures of Tidemark and Apache Kafka, in about two hours.
+Measure the headline figures of Tidemark and Apache Kafka, in about three hours.
+  --produce        measure only the mix, and batched produce on one pair of clusters, in about an hour
   --aims           also measure the figures of all performance aims, in another 80 minutes
   --further        measure only the figures that --aims adds
   --smoke          test the benchmark with very short rounds; its figures are not results
   --stages LIST    run only these stages (default: ${namesOf(STAGES).join()};
+                   with --produce ${namesOf(PRODUCE_STAGES).join()};
                    with --aims also ${namesOf(AIM_STAGES).join()})
+  --minutes N      omit the stages that do not fit into N minutes
   --resume FILE    run only the stages that the JSON file of an earlier run lacks, on the same machine
-  --publish FILE   measure nothing; write the table and chart of a run's JSON file to docs/
+  --publish FILE   measure nothing; write the figures of a run's JSON file to docs/ and README.md
 Every stage is saved to .cache/bench/headlines-*.json. A complete run without failures is published.`;
 
 const cache = path.join(root, ".cache", "bench");
 
-type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims" | "omitsHeadlines">>;
+type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims" | "omitsHeadlines" | "isProduceOnly">>;
 
-function stagesOf({ hasAims, omitsHeadlines }: Mode): readonly Stage[] {
+function stagesOf({ hasAims, omitsHeadlines, isProduceOnly }: Mode): readonly Stage[] {
+  if (isProduceOnly) return PRODUCE_STAGES;
   if (!omitsHeadlines) return hasAims ? [...STAGES, ...AIM_STAGES] : STAGES;
   // No headline stage has warmed up the clusters.
   const warmUpSeconds = FIRST_WARM_UP_MS / 1000;
   return AIM_STAGES.map((stage, index) => (index === 0 ? { ...stage, seconds: stage.seconds + warmUpSeconds } : stage));
 }
 
-function reportOf(result: Result, chart: string): string {
-  const headlines = result.omitsHeadlines === true ? [] : [headlinesOf(result, chart)];
-  const aims = result.hasAims === true ? [aimsOf(result)] : [];
-  const unpublished = comparisonOf(
-    result,
-    UNPUBLISHED.filter((id) => id in result.figures),
-  );
-  return `${[...headlines, unpublished, ...aims, warmUpTableOf(result.warmUps)].join("\n\n")}\n`;
-}
-
 function publishToDocs(result: Result): void {
-  publish(result, BENCHMARKS_PAGE);
-  say(`written: ${BENCHMARKS_PAGE} and its result files; run make format before you commit them`);
+  publish(result, root);
+  say("written: README.md, docs/reference/benchmarks.md and its result files; run make format before you commit them");
 }
 
 /** Writes `base`.json atomically, and the table and chart beside it. */
 function save(result: Result, base: string): void {
   writeFileSync(`${base}.part`, jsonOf(result));
   renameSync(`${base}.part`, `${base}.json`);
-  writeFileSync(`${base}.md`, reportOf(result, `${path.basename(base)}.svg`));
-  writeFileSync(`${base}.svg`, headlineChartOf(result));
+  writeFileSync(`${base}.md`, reportOf(result));
+  writeFileSync(`${base}.svg`, headlineChartOf({ produce: result, headlines: result, further: result }));
+}
+
+function commandOf({ hasAims, omitsHeadlines, isProduceOnly }: Mode): string {
+  if (hasAims) return `make bench-aims${omitsHeadlines ? " ARGS=--further" : ""}`;
+  return `make bench-headlines${isProduceOnly ? " ARGS=--produce" : ""}`;
 }
 
 async function newResult(mode: Mode, memory: string): Promise<Required<Result>> {
@@ -72,8 +73,8 @@ async function newResult(mode: Mode, memory: string): Promise<Required<Result>> 
   const java = /version "([^"]+)"/.exec((await run("java", ["-version"])).output)?.[1];
   return {
     ...mode,
-    isFinished: false,
-    command: `make bench-${mode.hasAims ? "aims" : "headlines"}${mode.omitsHeadlines ? " ARGS=--further" : ""}`,
+    omittedStages: [],
+    command: commandOf(mode),
     date: today(),
     commit: git.status === 0 ? git.output.trim() : "unknown",
     setup: `${describeSetup()} on Java ${java}, librdkafka of ${librdkafkaBinding()}`,
@@ -89,15 +90,21 @@ async function newResult(mode: Mode, memory: string): Promise<Required<Result>> 
 /** `result` with the stages that the run of `file` has completed. */
 function resumed(result: Required<Result>, file: string): Required<Result> {
   const earlier = readResult(file);
-  for (const key of ["setup", "commit", "isSmokeTest", "memory"] as const) {
+  for (const key of ["setup", "commit", "isSmokeTest", "isProduceOnly", "memory"] as const) {
     if (earlier[key] === result[key]) continue;
     throw new Error(`cannot resume ${file}: its ${key} is ${earlier[key]}, not ${result[key]}`);
   }
   const { hasAims, omitsHeadlines, command } = result;
-  return { ...result, ...earlier, hasAims, omitsHeadlines, command, isFinished: false, failures: [] };
+  return { ...result, ...earlier, hasAims, omitsHeadlines, command, failures: [] };
 }
 
-async function measure(mode: Mode, names: readonly string[], resumedFile: string | undefined): Promise<number> {
+interface Selection {
+  readonly names: readonly string[];
+  readonly minutes: number;
+  readonly resumedFile: string | undefined;
+}
+
+async function measure(mode: Mode, { names, minutes, resumedFile }: Selection): Promise<number> {
   const { isSmokeTest } = mode;
   const stages = stagesOf(mode);
   mkdirSync(cache, { recursive: true });
@@ -111,11 +118,12 @@ async function measure(mode: Mode, names: readonly string[], resumedFile: string
   const base = path.join(cache, `headlines-${isSmokeTest ? "SMOKE-TEST-" : ""}${stamp}`);
   say(`${result.setup}; ${result.memory}; saving to ${base}.json`);
   const earlierSeconds = result.seconds;
+  const lacking = (): Stage[] => stages.filter(({ name }) => !result.stages.includes(name));
   const saveNow = (): void => {
+    result.omittedStages = namesOf(lacking());
     result.seconds = earlierSeconds + Math.round(nowMs() / 1000);
     save(result, base);
   };
-  const lacking = (): Stage[] => stages.filter(({ name }) => !result.stages.includes(name));
   // A callback of a failed stage must not end the run. The failure is noted, so the run is not published.
   process.on("uncaughtException", (error) => {
     console.error(error);
@@ -123,38 +131,45 @@ async function measure(mode: Mode, names: readonly string[], resumedFile: string
   });
   const systems = [packagedTidemark, kafkaSystem(jars)];
   const headlineRun = new HeadlineRun({ systems, client: javaClient(jars) }, result, saveNow);
-  await headlineRun.measure(lacking().filter(({ name }) => names.includes(name))).finally(() => held?.release());
-  result.isFinished = lacking().length === 0;
+  const selected = lacking().filter(({ name }) => names.includes(name));
+  await headlineRun.measure(selected, minutes * 60_000).finally(() => held?.release());
   saveNow();
-  console.log(`\n${reportOf(result, `${base}.svg`)}`);
+  console.log(`\n${reportOf(result)}`);
   if (result.failures.length > 0) {
     console.error(`bench: failed: ${result.failures.map(({ stage }) => stage).join(", ")}; see ${base}.json`);
     return 1;
   }
-  if (!isSmokeTest && result.isFinished) publishToDocs(result);
+  if (isSmokeTest) return 0;
+  if (lacking().length === 0) publishToDocs(result);
+  else say(`the run lacks stages; complete it with --resume ${base}.json, or publish it with --publish ${base}.json`);
   return 0;
 }
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
+      produce: { type: "boolean", default: false },
       aims: { type: "boolean", default: false },
       further: { type: "boolean", default: false },
       smoke: { type: "boolean", default: false },
       stages: { type: "string" },
+      minutes: { type: "string", default: "Infinity" },
       resume: { type: "string" },
       publish: { type: "string" },
       help: { type: "boolean", default: false },
     },
   });
-  const mode = { isSmokeTest: values.smoke, hasAims: values.aims || values.further, omitsHeadlines: values.further };
+  const [hasAims, minutes] = [values.aims || values.further, Number(values.minutes)];
+  if (hasAims && values.produce) throw new Error("--produce cannot be combined with --aims or --further");
+  if (!(minutes > 0)) throw new Error("--minutes must be a positive number");
+  const mode = { isSmokeTest: values.smoke, hasAims, omitsHeadlines: values.further, isProduceOnly: values.produce };
   const known = namesOf(stagesOf(mode));
   const names = values.stages?.split(",") ?? known;
   if (values.help || !names.every((name) => known.includes(name))) {
     console.log(HELP);
     return values.help ? 0 : 1;
   }
-  if (values.publish === undefined) return await measure(mode, names, values.resume);
+  if (values.publish === undefined) return await measure(mode, { names, minutes, resumedFile: values.resume });
   publishToDocs(readResult(values.publish));
   return 0;
 }

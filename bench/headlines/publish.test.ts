@@ -1,24 +1,37 @@
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
-import { BENCHMARKS_PAGE } from "../report/document.ts";
-import { publish, readResult } from "./publish.ts";
-import { FURTHER_RESULT, HEADLINE_RESULT } from "./render.ts";
+import { root } from "../systems/jars.ts";
+import { pagesOf, publish, readPublished } from "./publish.ts";
 
-const directory = mkdtempSync(path.join(tmpdir(), "tidemark-publish-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const checkout = mkdtempSync(path.join(tmpdir(), "tidemark-publish-"));
+for (const name of ["README.md", "docs/reference"]) {
+  cpSync(path.join(root, name), path.join(checkout, name), { recursive: true });
+}
+afterAll(() => rmSync(checkout, { recursive: true }));
+
+const result = readPublished(root).headlines;
+const [OLD, NEW] = ["2030-01-01", "2030-02-02"];
+
+test("the benchmarks page, its chart and the README have the figures of the result files", () => {
+  for (const [file, text] of pagesOf(root, readPublished(root))) expect(readFileSync(file, "utf8")).toBe(text);
+});
 
 test.each([
-  { hasAims: false, omitsHeadlines: false, dates: ["2030-02-02", "2030-01-01"] },
-  { hasAims: true, omitsHeadlines: true, dates: ["2030-01-01", "2030-02-02"] },
-  { hasAims: true, omitsHeadlines: false, dates: ["2030-02-02", "2030-02-02"] },
+  { hasAims: false, isProduceOnly: true, dates: [NEW, OLD, OLD] },
+  { hasAims: false, dates: [NEW, NEW, OLD] },
+  { hasAims: true, omitsHeadlines: true, dates: [OLD, OLD, NEW] },
+  { hasAims: true, dates: [NEW, NEW, NEW] },
 ])("a run replaces only the tables that it has measured: %j", ({ dates, ...mode }) => {
-  const page = path.join(directory, "page.md");
-  copyFileSync(BENCHMARKS_PAGE, page);
-  const result = readResult(path.join(path.dirname(BENCHMARKS_PAGE), HEADLINE_RESULT));
-  publish({ ...result, hasAims: true, date: "2030-01-01" }, page);
-  publish({ ...result, ...mode, date: "2030-02-02" }, page);
-  expect(readFileSync(page, "utf8").match(/2030-\d\d-\d\d/g)).toEqual(dates);
-  expect([HEADLINE_RESULT, FURTHER_RESULT].map((name) => readResult(path.join(directory, name)).date)).toEqual(dates);
+  publish({ ...result, hasAims: true, date: OLD }, checkout);
+  publish({ ...result, hasAims: false, isProduceOnly: true, date: OLD }, checkout);
+  publish({ ...result, ...mode, date: NEW }, checkout);
+  const runs = readPublished(checkout);
+  expect([runs.produce, runs.headlines, runs.further].map(({ date }) => date)).toEqual(dates);
+  for (const [file, text] of pagesOf(checkout, runs)) expect(readFileSync(file, "utf8")).toBe(text);
+});
+
+test("a smoke test cannot be published", () => {
+  expect(() => publish({ ...result, isSmokeTest: true }, checkout)).toThrow("cannot be published");
 });

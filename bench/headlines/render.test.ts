@@ -1,14 +1,15 @@
 import { expect, test } from "@jest/globals";
-import { aimsOf, headlineChartOf, headlinesOf, withFigures } from "./render.ts";
+import { headlineChartOf } from "./chart.ts";
+import type { Published } from "./lines.ts";
+import { reportOf, withFigures, withReadmeFigures } from "./render.ts";
 import { noMeasurements, type Result } from "./result.ts";
 
 const result: Result = {
   isSmokeTest: false,
-  isFinished: true,
   command: "make bench-headlines",
   date: "2026-01-01",
   commit: "0000000",
-  setup: "a machine",
+  setup: "2 × CPU, 8 GiB, Tidemark 1.0.0, Apache Kafka 4.4.0 on Java 17",
   memory: "pinned",
   seconds: 600,
   figures: {
@@ -21,88 +22,104 @@ const result: Result = {
   warmUps: [{ workload: "latency", system: "Apache Kafka", rounds: [1, 2, 3], seconds: 95, isSettled: false }],
   failures: [{ stage: "backlog", error: "a fetch failed" }],
 };
-const runs = { headlines: result, further: result };
-const page = ["headlines", "further"].map((name) => `text\n<!-- ${name} -->\nold\n\n<!-- /${name} -->\n`).join("");
+const produce: Result = {
+  ...result,
+  ...noMeasurements(),
+  setup: result.setup.replace("1.0.0", "2.0.0"),
+  figures: { mixLibrdkafkaCpu: { Tidemark: [400], "Apache Kafka": [1200] } },
+  workloads: { mixLibrdkafkaCpu: "mix" },
+  omittedStages: ["java"],
+};
+const runsOf = (run: Result): Published => ({ produce: run, headlines: run, further: run });
+const regions = ["produce", "headlines", "further", "figures"];
+const page = regions.map((name) => `text\n<!-- ${name} -->\nold\n\n<!-- /${name} -->\n`).join("");
+const pageOf = (changes: Partial<Result> = {}): string => withFigures(page, runsOf({ ...result, ...changes }));
 
 test("the table names the better system, for losses too", () => {
-  expect(headlinesOf(result)).toContain("Java client | 200 MB (190 … 210) | 100 MB | Tidemark, 2.0 × |");
-  expect(headlinesOf(result)).toContain("| 8.00 s | 2.00 s | Kafka, 4.0 × |");
+  expect(pageOf()).toContain("| 200 MB (190 … 210) | 100 MB | Tidemark, 2.0 × |");
+  expect(pageOf()).toContain("| 8.00 s | 2.00 s | Kafka, 4.0 × |");
 });
 
-test("table and chart disclose an unsettled warm-up and overlapping ranges", () => {
-  expect(headlinesOf(result)).toContain("1.2 × (ranges overlap) | Apache Kafka not settled |");
-  expect(headlineChartOf(result)).toContain("2,000 records/s (Apache Kafka not settled)");
-  expect(headlineChartOf(result)).toContain("1.2 × (ranges overlap)");
+test("table and chart disclose an unsettled warm-up and overlapping ranges, in a column of their own", () => {
+  expect(pageOf()).toContain("| Tidemark, 1.2 × | ranges overlap; Apache Kafka not settled |");
+  expect(headlineChartOf(runsOf(result))).toContain(">ranges overlap; Apache Kafka not settled<");
 });
 
 test("the caveat says so if both systems are not settled", () => {
   const warmUps = [...result.warmUps, { ...result.warmUps[0]!, system: "Tidemark" as const }];
-  expect(headlinesOf({ ...result, warmUps })).toContain("| both systems not settled |");
+  expect(pageOf({ warmUps })).toContain("; both systems not settled |");
 });
 
-test("of several pairs of clusters, the one with the lowest ratio is published", () => {
+test("the caveat names a system that did not keep up", () => {
+  const overloads = [{ workload: "mix", system: "Tidemark" }];
+  expect(pageOf({ ...produce, overloads })).toContain("| 400 µs | 1,200 µs | Tidemark, 3.0 × | Tidemark fell behind |");
+});
+
+test("of several pairs of clusters, the one with the lowest ratio is published, and the caption counts them", () => {
   const pair = (tidemark: number, kafka: number) => ({
     ...noMeasurements(),
     figures: { produceJava: { Tidemark: [tidemark], "Apache Kafka": [kafka] } },
   });
-  const table = headlinesOf({ ...result, otherPairs: [pair(300, 200), pair(150, 50)] });
-  expect(table).toContain("Java client | 300 MB | 200 MB | Tidemark, 1.5 × |");
+  const table = pageOf({ otherPairs: [pair(300, 200), pair(150, 50)] });
+  expect(table).toContain("| 300 MB | 200 MB | Tidemark, 1.5 × |");
   expect(table).toContain("| 8.00 s | 2.00 s | Kafka, 4.0 × |");
+  expect(table).toContain("worst of 3 pairs of clusters");
+  expect(pageOf()).toContain("one pair of clusters");
 });
 
 test("a figure is marked as disturbed only if its repetition was disturbed too", () => {
   const repeatedWith = (figure: number) => {
     const attempts = [{ Tidemark: [50] }, { Tidemark: [figure] }] as const;
-    return headlinesOf({ ...result, disturbances: [{ workload: "latency", warmUp: { Tidemark: [100] }, attempts }] });
+    return pageOf({ disturbances: [{ workload: "latency", warmUp: { Tidemark: [100] }, attempts }] });
   };
-  expect(repeatedWith(60)).toContain("| Apache Kafka not settled; disturbed |");
+  expect(repeatedWith(60)).toContain("not settled; disturbed |");
   expect(repeatedWith(90)).not.toContain("disturbed");
 });
 
-test("a failed stage leaves its row in the table, without a ratio", () => {
-  expect(headlinesOf(result)).toContain("| backlog read per leader CPU-second | 1,000 MB | – | – |");
-  expect(headlinesOf(result)).toContain("The stage `backlog` failed");
+test("the caption names failed and omitted stages", () => {
+  expect(pageOf()).toContain("The stage `backlog` failed");
+  expect(pageOf(produce)).toContain("Stages without figures: `java`.");
 });
 
 test("publishing replaces only the generated regions, and can be repeated", () => {
-  const published = withFigures(page, runs);
+  const published = withReadmeFigures(pageOf(), runsOf(result));
   expect(published).not.toMatch(/^old$/m);
-  expect(published.match(/^text$/gm)).toHaveLength(2);
-  expect(withFigures(published, runs)).toBe(published);
+  expect(published.match(/^text$/gm)).toHaveLength(regions.length);
+  expect(withFigures(published, runsOf(result))).toBe(published);
 });
 
 test("an aim is a minimum or a maximum, for the ratio to Kafka or for Tidemark's own median", () => {
   const figures = { ...result.figures, produceFloor: { Tidemark: [0.6] }, partitionsStop: { Tidemark: [3, 4, 9] } };
-  const table = aimsOf({ ...result, figures });
+  const table = reportOf({ ...result, figures });
   expect(table).toContain("| 2.00 × | ≥ 2.3 × Kafka: **missed** |");
-  expect(table).toContain("| 4.00 × | ≤ 2 × Kafka: **missed** |");
+  expect(table).toContain("| 4.00 × | ≤ 1.2 × Kafka: **missed** |");
   expect(table).toContain("| ≥ 0.55 ×: met |");
   expect(table).toContain("| ≤ 10 s: met |");
   expect(table).toContain("| 1,000 MB | – | – | ≥ 1.3 × Kafka: **not measured** |");
 });
 
 test("the page gets each figure once, without aims, verdicts or commits", () => {
-  const published = withFigures(page, runs);
-  expect(published.match(/^\| time to compact/gm)).toHaveLength(1);
-  expect(published.match(/^\| resident memory.*idle/gm)).toHaveLength(1);
-  expect(published).not.toMatch(/\baim\b|missed|0000000/);
+  expect(pageOf().match(/^\| batched produce/gm)).toHaveLength(1);
+  expect(pageOf()).not.toMatch(/\baim\b|missed|0000000/);
 });
 
-test("the further figures come from their own run, except those of compaction", () => {
-  const runOf = (value: number) => ({
-    ...result,
-    figures: { catchUp: { Tidemark: [value] }, compactionCpu: { Tidemark: [value] } },
-  });
-  const published = withFigures(page, { headlines: runOf(1), further: { ...runOf(2), isFinished: false } });
-  expect(published).toContain("catches up, per broker CPU-second | 2.00 MB |");
-  expect(published).toContain("including the produce load | 1.00 s |");
-  expect(published).toContain("The run did not finish");
+test("a figure that the produce run lacks stays in the table of the headline run", () => {
+  const runs = { ...runsOf(result), produce };
+  const order = ["Tidemark 2.0.0", "mix, librdkafka", "Tidemark 1.0.0", "batched produce"];
+  for (const text of [withFigures(page, runs), headlineChartOf(runs)]) {
+    expect(text.match(new RegExp(order.join("|"), "g"))?.slice(0, order.length)).toEqual(order);
+  }
 });
 
-test("a smoke test is labelled in table and chart, and cannot be published", () => {
+test("the README starts with the mix, and names the version of each figure", () => {
+  const rows = withReadmeFigures(page, { ...runsOf(result), produce }).match(/^\| .*/gm);
+  expect(rows?.[0]).toContain("| on 2 × CPU | Tidemark | Apache Kafka 4.4.0 |");
+  expect(rows?.[1]).toContain("| **400 µs** | 1,200 µs | 2.0.0 |");
+  expect(rows?.at(-1)).toBe("| time to compact 1 GB | 8.00 s | **2.00 s** | 1.0.0 |");
+});
+
+test("a smoke test is labelled in report and chart", () => {
   const smoke = { ...result, isSmokeTest: true };
-  expect(headlinesOf(smoke)).toContain("| SMOKE TEST, NOT A RESULT |");
-  expect(headlineChartOf(smoke)).toContain("SMOKE TEST, NOT A RESULT");
-  expect(() => withFigures(page, { ...runs, headlines: smoke })).toThrow("cannot be published");
-  expect(() => withFigures(page, { ...runs, further: smoke })).toThrow("cannot be published");
+  expect(reportOf(smoke)).toContain("SMOKE TEST, NOT A RESULT");
+  expect(headlineChartOf(runsOf(smoke))).toContain("SMOKE TEST, NOT A RESULT");
 });

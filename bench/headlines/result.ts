@@ -11,16 +11,43 @@ interface Figure {
 const less = (name: string, unit: string): Figure => ({ name, unit, better: "less" });
 const more = (name: string, unit: string): Figure => ({ name, unit, better: "more" });
 
-/** The headline figures, in the order of the table. Losses belong here as much as wins. */
+export const MIX_VARIANTS = {
+  mixLibrdkafka: "mix, librdkafka",
+  mixJava: "mix, Java clients",
+  mixTlsLibrdkafka: "mix with TLS and SCRAM, librdkafka",
+  mixTlsJava: "mix with TLS and SCRAM, Java clients",
+} as const;
+
+export type MixVariant = keyof typeof MIX_VARIANTS;
+
+const mixFigures = <Variant extends MixVariant>(variant: Variant) =>
+  ({
+    [`${variant}Cpu`]: less(`${MIX_VARIANTS[variant]}: broker CPU time per record`, "µs"),
+    [`${variant}P50`]: less(`${MIX_VARIANTS[variant]}: end-to-end p50`, "ms"),
+    [`${variant}P99`]: less(`${MIX_VARIANTS[variant]}: end-to-end p99`, "ms"),
+  }) as Record<`${Variant}${"Cpu" | "P50" | "P99"}`, Figure>;
+
+/** The headline figures that `--produce` measures, in the order of their table. */
+export const PRODUCE = {
+  ...mixFigures("mixLibrdkafka"),
+  mixRate: more("mix, librdkafka: highest rate with p99 under 100 ms", "records/s"),
+  ...mixFigures("mixJava"),
+  ...mixFigures("mixTlsLibrdkafka"),
+  ...mixFigures("mixTlsJava"),
+  produceJava: more("batched produce, Java client: per broker CPU-second", "MB"),
+  throughputJava: more("batched produce, Java client: maximum throughput", "MB/s"),
+  produceLibrdkafka: more("batched produce, librdkafka: per broker CPU-second", "MB"),
+  throughputLibrdkafka: more("batched produce, librdkafka: maximum throughput", "MB/s"),
+} as const;
+
+/** All headline figures, in the order of the tables. Losses belong here as much as wins. */
 export const HEADLINES = {
-  produceJava: more("produce per broker CPU-second, Java client", "MB"),
-  produceLibrdkafka: more("produce per broker CPU-second, librdkafka", "MB"),
-  produceCold: more("produce per broker CPU-second, Java client, cold", "MB"),
-  throughputJava: more("maximum produce throughput, Java client", "MB/s"),
-  throughputLibrdkafka: more("maximum produce throughput, librdkafka", "MB/s"),
+  ...PRODUCE,
+  produceCold: more("batched produce, Java client: per broker CPU-second, cold", "MB"),
   latency: less("end-to-end p99 latency at 2,000 records/s", "ms"),
   backlog: more("backlog read per leader CPU-second", "MB"),
   compaction: less("time to compact 1 GB under produce load", "s"),
+  compactionCpu: less("broker CPU time to compact 1 GB, including the produce load", "s"),
   failoverKill: less("failover time after kill -9 of a leader, cold", "ms"),
   failoverPause: less("failover time after SIGSTOP of a leader, cold", "ms"),
   startup: less("startup of three brokers, until the first acknowledged record", "ms"),
@@ -43,7 +70,6 @@ export const FIGURES = {
   oldBacklogCached: more("old backlog read without evicting it from the page cache, per leader CPU-second", "MB"),
   oldBacklogEvicted: more("old backlog read from disk, per leader CPU-second", "MB"),
   catchUp: more("a follower catches up, per broker CPU-second", "MB"),
-  compactionCpu: less("broker CPU time to compact 1 GB, including the produce load", "s"),
   compactionLatency: less("produce p99 latency during compaction, relative to before", "×"),
   packagedIdle: less("resident memory of a single packaged broker, idle, cold", "MB"),
   packagedConnections: less("memory added to a single packaged broker by 10,000 idle connections, cold", "MB"),
@@ -53,8 +79,17 @@ export const FIGURES = {
 
 export type FigureId = keyof typeof FIGURES;
 
-/** Figures that only the console shows. The page has the memory of a single broker instead. */
-export const UNPUBLISHED: readonly FigureId[] = ["memoryIdle", "memoryConnections"];
+/**
+ * Figures that only the console shows. The page has the memory of a single broker instead, and the range of the latency
+ * during compaction supports no conclusion.
+ */
+export const UNPUBLISHED: readonly FigureId[] = ["memoryIdle", "memoryConnections", "compactionLatency"];
+
+/** A measured round in which a system did not keep up with the offered rate. */
+export interface Overload {
+  readonly workload: string;
+  readonly system: string;
+}
 
 export interface Measurements {
   /** The value of every round that counts. */
@@ -63,6 +98,7 @@ export interface Measurements {
   readonly workloads: Partial<Record<FigureId, string>>;
   readonly warmUps: WarmUp[];
   readonly disturbances?: Disturbance[];
+  readonly overloads?: Overload[];
 }
 
 export const noMeasurements = (): Required<Measurements> => ({
@@ -70,6 +106,7 @@ export const noMeasurements = (): Required<Measurements> => ({
   workloads: {},
   warmUps: [],
   disturbances: [],
+  overloads: [],
 });
 
 /** The JSON file of a run. Table and chart derive from it alone. */
@@ -80,8 +117,10 @@ export interface Result extends Measurements {
   readonly hasAims?: boolean;
   /** True if it includes only those stages. */
   readonly omitsHeadlines?: boolean;
-  /** False while the run lacks a stage. */
-  isFinished: boolean;
+  /** True if it includes only the mix and batched produce. */
+  readonly isProduceOnly?: boolean;
+  /** The stages that the run still lacks. */
+  omittedStages?: string[];
   readonly command: string;
   readonly date: string;
   readonly commit: string;

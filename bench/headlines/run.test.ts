@@ -1,8 +1,9 @@
 import { expect, jest, test } from "@jest/globals";
+import { nowMs } from "../measurement/machine.ts";
 import type { Client } from "../workloads/client.ts";
 import { noMeasurements, type Result } from "./result.ts";
 import { HeadlineRun } from "./run.ts";
-import type { Stage } from "./stages.ts";
+import type { Stage } from "./stage.ts";
 
 test("a stage during which a background task failed is left for a resumed run", async () => {
   const log = jest.spyOn(console, "log").mockReturnValue();
@@ -15,4 +16,14 @@ test("a stage during which a background task failed is left for a resumed run", 
   ]);
   log.mockRestore();
   expect(result.stages).toEqual(["second"]);
+});
+
+test("a run with a time limit ends before the first stage that does not fit", async () => {
+  const log = jest.spyOn(console, "log").mockReturnValue();
+  const result = { ...noMeasurements(), stages: [], failures: [] } as unknown as Required<Result>;
+  const plan = { measuredSeconds: 0, times: { clientWarmUpMs: 0, windowMs: 0 }, run: () => Promise.resolve() };
+  const stages = [1, 7200, 2].map((seconds) => ({ ...plan, name: `${seconds} s`, seconds }));
+  await new HeadlineRun({ systems: [], client: {} as Client }, result, () => {}).measure(stages, nowMs() + 3_600_000);
+  log.mockRestore();
+  expect(result).toMatchObject({ stages: ["1 s"], failures: [] });
 });

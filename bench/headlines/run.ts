@@ -7,7 +7,7 @@ import { digits } from "../report/report.ts";
 import { isAlive, killClients, type Running, type System } from "../systems/system.ts";
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { FIGURES, type Measurements, noMeasurements, type Result } from "./result.ts";
-import type { Stage, StageContext } from "./stages.ts";
+import type { Stage, StageContext } from "./stage.ts";
 
 /** The minimum warm-up of a new pair of clusters. */
 export const FIRST_WARM_UP_MS = FULL_WARM_UP.kafkaMinimumMs + FULL_WARM_UP.tidemarkMinimumMs;
@@ -31,8 +31,8 @@ export class HeadlineRun {
   readonly #result: Required<Result>;
   readonly #save: () => void;
   readonly #clusters = new Map<System, Running>();
-  /** The `pair` of the stage that used the clusters last. */
-  #pair: number | undefined;
+  /** The stage that used the clusters last. */
+  #last: Stage | undefined;
   #stageEndsAtMs = 0;
 
   constructor(base: Pick<Context, "systems" | "client">, result: Required<Result>, save: () => void) {
@@ -41,12 +41,16 @@ export class HeadlineRun {
     this.#save = save;
   }
 
-  /** A stage that fails or hangs is noted in the result, and the next stage runs. */
-  async measure(stages: readonly Stage[]): Promise<void> {
+  /**
+   * A stage that fails or hangs is noted in the result, and the next stage runs. The run ends before the first stage
+   * whose planned duration would pass `untilMs`, and abandons a stage that still runs at that time.
+   */
+  async measure(stages: readonly Stage[], untilMs = Number.POSITIVE_INFINITY): Promise<void> {
     try {
       for (const stage of stages) {
+        if (nowMs() + stage.seconds * 1000 > untilMs) return say(`no time is left for stage ${stage.name}`);
         say(`stage ${stage.name} starts at ${Math.round(nowMs() / 1000)} s`);
-        await this.#stage(stage).catch((error: unknown) => this.#fail(stage, error));
+        await this.#stage(stage, untilMs).catch((error: unknown) => this.#fail(stage, error));
       }
     } finally {
       await this.#stopClusters();
@@ -65,14 +69,16 @@ export class HeadlineRun {
     this.#save();
   }
 
-  async #stage(stage: Stage): Promise<void> {
+  async #stage(stage: Stage, untilMs: number): Promise<void> {
     this.#stageEndsAtMs = Math.max(this.#stageEndsAtMs, nowMs()) + stage.seconds * 1000;
     // A disturbed workload repeats its measured rounds.
-    const limitMs = this.#stageEndsAtMs - nowMs() + stage.measuredSeconds * 1000 + OVERRUN_MS_MAX;
+    const hangsAtMs = this.#stageEndsAtMs + stage.measuredSeconds * 1000 + OVERRUN_MS_MAX;
+    const limitMs = Math.min(hangsAtMs, untilMs) - nowMs();
     const signal = AbortSignal.timeout(Math.round(limitMs));
-    if (stage.hasOwnClusters || stage.pair !== this.#pair) await this.#stopClusters();
-    this.#pair = stage.pair;
-    const pairs = stage.hasOwnClusters ? [] : await this.#pairs();
+    const keepsClusters = stage.pair === this.#last?.pair && stage.clusters === this.#last?.clusters;
+    if (stage.hasOwnClusters || !keepsClusters) await this.#stopClusters();
+    this.#last = stage;
+    const pairs = stage.hasOwnClusters ? [] : await this.#pairs(stage);
     const measured = noMeasurements();
     const failureCount = this.#result.failures.length;
     const work = stage.run(this.#contextOf(stage, signal, measured), pairs);
@@ -84,6 +90,7 @@ export class HeadlineRun {
     }
     killClients();
     await Promise.race([work.catch(() => undefined), sleep(CLEAN_UP_MS_MAX)]);
+    if (untilMs < hangsAtMs) return say(`no time is left to finish stage ${stage.name}`);
     throw new Error(`it did not end within ${Math.round(limitMs / 1000)} s`);
   }
 
@@ -95,19 +102,21 @@ export class HeadlineRun {
       Object.assign(result.workloads, measured.workloads);
       result.warmUps.push(...measured.warmUps);
       result.disturbances.push(...measured.disturbances);
+      result.overloads.push(...measured.overloads);
     } else result.otherPairs.push(measured);
     result.stages.push(name);
     this.#save();
   }
 
   /** The shared clusters. A cluster that has lost a process is replaced, and its warm-up starts again. */
-  async #pairs(): Promise<Pair[]> {
+  async #pairs(stage: Stage): Promise<Pair[]> {
+    const options = stage.clusters ?? { config: { ...compactionConfig, ...promptDeletion } };
     const pairs: Pair[] = [];
     for (const system of this.#base.systems) {
       let running = this.#clusters.get(system);
       if (running?.pids.every(isAlive) !== true) {
         await running?.stop();
-        running = await system.start(folderOf(system), { config: { ...compactionConfig, ...promptDeletion } });
+        running = await system.start(folderOf(system, options), options);
         this.#clusters.set(system, running);
       }
       pairs.push({ system, running });
@@ -129,6 +138,7 @@ export class HeadlineRun {
         measured.warmUps.push(warmUp);
       },
       onDisturbance: (disturbance) => void measured.disturbances.push(disturbance),
+      onOverload: (overload) => void measured.overloads.push(overload),
       record: (id, { system }, value) => {
         if (signal.aborted) return;
         const { name, unit } = FIGURES[id];

@@ -2,34 +2,16 @@
 import { Crowd } from "../workloads/crowd.ts";
 import { backlogRuns, withBacklogs } from "../figures/backlog.ts";
 import { compactionRuns } from "../figures/compaction.ts";
-import { type Context, type Extent, type Pair, withSystem } from "../figures/context.ts";
+import { type Context, type Pair, withSystem } from "../figures/context.ts";
 import { endToEndRuns } from "../figures/end-to-end.ts";
 import { gapAfterKill, gapAfterPause } from "../figures/failover.ts";
 import { idleMegabytes } from "../figures/start.ts";
 import { largeBatchRuns, megabytesOf } from "../figures/throughput.ts";
 import { librdkafkaLoad } from "../workloads/librdkafka-load.ts";
 import { residentBytes } from "../measurement/machine.ts";
-import { end, type RunningBroker, type System } from "../systems/system.ts";
-import type { FigureId } from "./result.ts";
-
-export interface StageContext extends Context {
-  /** Stores the value of one round. */
-  readonly record: (id: FigureId, of: { readonly system: Pick<System, "name"> }, value: number) => void;
-}
-
-export interface Stage {
-  readonly name: string;
-  /** The stage starts clusters itself, and the shared clusters are stopped before it. */
-  readonly hasOwnClusters?: true;
-  /** The stage shares its clusters only with the stages that have the same number. */
-  readonly pair?: number;
-  /** The planned duration. Time that a stage does not use goes to the next one. */
-  readonly seconds: number;
-  /** The part of the stage's time that is kept for its measured rounds. */
-  readonly measuredSeconds: number;
-  readonly times: Pick<Extent, "clientWarmUpMs" | "windowMs">;
-  run(context: StageContext, pairs: readonly Pair[]): Promise<void>;
-}
+import { end, type RunningBroker } from "../systems/system.ts";
+import { MIX_CLUSTERS, MIX_RATE_STAGE, MIX_STAGES, MIX_TLS_STAGES } from "./mix-stages.ts";
+import type { Stage, StageContext } from "./stage.ts";
 
 const CONNECTIONS = 10_000;
 
@@ -64,16 +46,21 @@ async function cold({ systems, extent, record, signal }: StageContext): Promise<
 
 function produceWithJava(context: StageContext, pairs: readonly Pair[]): Promise<void> {
   const { record } = context;
-  const onWarmUp: Context["onWarmUp"] = (warmUp) => {
-    context.onWarmUp(warmUp);
-    // This stage is the first load on the clusters, so its first round is the cold figure.
-    record("produceCold", pairs.find(({ system }) => system.name === warmUp.system)!, megabytesOf(warmUp.rounds[0]!));
-  };
-  return largeBatchRuns({ ...context, onWarmUp }, pairs, "produce, Java client", (pair, round) => {
+  return largeBatchRuns(context, pairs, "produce, Java client", (pair, round) => {
     record("produceJava", pair, round.megabytesPerCpuSecond);
     record("throughputJava", pair, round.megabytesPerSecond);
     record("memoryLoaded", pair, round.residentMegabytes);
   });
+}
+
+/** The first load on new clusters, whose first round is the cold figure. */
+function produceFromCold(context: StageContext, pairs: readonly Pair[]): Promise<void> {
+  const onWarmUp: Context["onWarmUp"] = (warmUp) => {
+    context.onWarmUp(warmUp);
+    const pair = pairs.find(({ system }) => system.name === warmUp.system)!;
+    context.record("produceCold", pair, megabytesOf(warmUp.rounds[0]!));
+  };
+  return produceWithJava({ ...context, onWarmUp }, pairs);
 }
 
 async function produceWithLibrdkafka(context: StageContext, pairs: readonly Pair[]): Promise<void> {
@@ -89,7 +76,7 @@ const JAVA: Stage = {
   seconds: 1000,
   measuredSeconds: 280,
   times: { clientWarmUpMs: 10_000, windowMs: 15_000 },
-  run: produceWithJava,
+  run: produceFromCold,
 };
 
 const LIBRDKAFKA: Stage = {
@@ -105,6 +92,22 @@ const LIBRDKAFKA: Stage = {
 const repetition = (pair: number): Stage[] =>
   [JAVA, LIBRDKAFKA].map((stage) => ({ ...stage, name: `${stage.name}-${pair}`, pair }));
 
+/** A stage of batched produce on the clusters of the mix, with rounds of 10 s. */
+const afterMix = (stage: Stage): Stage => ({
+  ...stage,
+  clusters: MIX_CLUSTERS,
+  times: { ...stage.times, windowMs: 10_000 },
+});
+
+/** The stages of `--produce`, the most important first. */
+export const PRODUCE_STAGES: readonly Stage[] = [
+  ...MIX_STAGES,
+  afterMix({ ...JAVA, seconds: 510, measuredSeconds: 230, run: produceWithJava }),
+  MIX_RATE_STAGE,
+  afterMix({ ...LIBRDKAFKA, seconds: 380, measuredSeconds: 160 }),
+  ...MIX_TLS_STAGES,
+];
+
 /** Stages share one cluster per system where they can, so that Kafka's JVMs stay warm. */
 export const STAGES: readonly Stage[] = [
   {
@@ -115,6 +118,9 @@ export const STAGES: readonly Stage[] = [
     times: { clientWarmUpMs: 0, windowMs: 0 },
     run: cold,
   },
+  ...MIX_STAGES,
+  MIX_RATE_STAGE,
+  ...MIX_TLS_STAGES,
   ...repetition(1),
   ...repetition(2),
   JAVA,

@@ -15,7 +15,7 @@ export const BENCHMARKS_PAGE = path.join(root, "docs/reference/benchmarks.md");
 function boundsOf(page: string, name: string): { start: number; end: number } {
   const opening = `<!-- ${name} -->\n`;
   const [start, end] = [page.indexOf(opening), page.indexOf(`\n\n<!-- /${name} -->`)];
-  if (start < 0 || end < start) throw new Error(`docs/reference/benchmarks.md has no region "${name}"`);
+  if (start < 0 || end < start) throw new Error(`the page has no region "${name}"`);
   return { start: start + opening.length, end };
 }
 

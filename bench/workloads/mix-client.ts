@@ -22,7 +22,8 @@ export class MixClient implements Disposable {
   constructor(program: string, args: readonly string[]) {
     this.#child = spawn(program, args);
     endsWithBench(this.#child);
-    const keep = (output: Buffer | Error): void => void (this.#errors = `${this.#errors}${String(output)}`.slice(-4000));
+    const keep = (output: Buffer | Error): void =>
+      void (this.#errors = `${this.#errors}${String(output)}`.slice(-4000));
     this.#child.stderr.on("data", keep);
     // The next round reports these errors, because the program's output has ended.
     for (const emitter of [this.#child, this.#child.stdin]) emitter.on("error", keep);
