@@ -22,7 +22,7 @@ import { requiredJars, root } from "../systems/jars.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { packagedTidemark } from "../systems/tidemark-system.ts";
 import { javaClient } from "../workloads/client.ts";
-import { sizingSectionOf } from "./section.ts";
+import { type Mark, sizingSectionOf } from "./section.ts";
 
 const ROUNDS = { runs: 5, windowMs: 10_000, clientWarmUpMs: 10_000, warmUp: FULL_WARM_UP };
 
@@ -49,25 +49,25 @@ async function main(): Promise<void> {
   const client = javaClient(await requiredJars());
   const held = await holdMemory(cache);
   say(held.says);
-  const remarks = held.pages === 0 ? [`Memory: ${held.says}.`] : [];
+  const marks: Mark[] = [];
   const rows = await measure({
     systems: [packagedTidemark],
     client,
     extent: { ...ROUNDS, coldWindowMs: 0, backlogRecords: 0, oldBacklogMs: 0 },
     onWarmUp: ({ workload, isSettled }) => {
-      if (!isSettled) remarks.push(`The warm-up of "${workload}" did not settle.`);
+      if (!isSettled) marks.push({ workload, caveat: "not settled" });
     },
     onDisturbance: (disturbance) => {
-      if (persists(disturbance)) remarks.push(`The rounds of "${disturbance.workload}" were disturbed.`);
+      if (persists(disturbance)) marks.push({ workload: disturbance.workload, caveat: "disturbed" });
     },
   }).finally(held.release);
   console.log(`\n${tableOf(rows)}\n`);
   const origin = [
     `Measured by \`make bench-sizing\` on ${today()}: ${describeTidemarkSetup()}.`,
     "The operator's brokers are simulated, and hold no records.",
-    ...remarks,
+    ...(held.pages === 0 ? ["Free memory is not pinned."] : []),
   ];
-  publishDetails(sizingSectionOf(rows, origin.join(" ")), "renew");
+  publishDetails(sizingSectionOf(rows, origin.join(" "), marks), "renew");
 }
 
 killStartedAtExit();

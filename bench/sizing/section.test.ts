@@ -15,3 +15,9 @@ test("the section of a new run replaces the earlier section", () => {
 test("a run that lacks a figure is rejected", () => {
   expect(() => sizingSectionOf(rowsOf(1).slice(1), "")).toThrow('the run did not measure "produce unbatched');
 });
+
+test("a workload's caveat is in a column of its figure's row", () => {
+  const section = sizingSectionOf(rowsOf(1), "", [{ workload: "produce to 6 partitions", caveat: "not settled" }]);
+  expect(section).toContain("relative to 6 partitions | 1.00 MB | not settled |");
+  expect(section).toContain("| 100 Clusters: operator memory | 1.00 MB | – |");
+});
