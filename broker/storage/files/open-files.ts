@@ -6,6 +6,8 @@ import type { FileRoom } from "#ports/file-room.ts";
 const LOOKED_AT_MAX = 32;
 /** This part of the files is kept free, so that opening one seldom waits until another is synced and closed. */
 const SPARE_PART = 8;
+/** The newest files, up to this part of the limit, are far from being closed. Reordering them would only cost time. */
+const NEWEST_PART = 4;
 
 interface OpenFile {
   readonly path: string;
@@ -13,6 +15,8 @@ interface OpenFile {
   /** Set once opened. */
   file: DiskFile | null;
   users: number;
+  /** The value of `#moves` when the file became the newest. */
+  movedAt: number;
   /** It was used since the last `closeUnused` began. */
   isRecent: boolean;
   /** Forgotten while in use: the last user closes it. */
@@ -37,11 +41,11 @@ export class OpenFiles {
   onFailure: (error: unknown, path: string) => void = () => undefined;
   readonly #disk: Disk;
   readonly #room: FileRoom;
-  /** In order of use, oldest first. */
+  /** Oldest first, in order of use, except that a use does not move a file that is among the newest. */
   readonly #open = new Map<string, OpenFile>();
   /** Those of them that were opened to be read, and not written since. */
   readonly #onlyRead = new Set<OpenFile>();
-  #lastUsed: OpenFile | null = null;
+  #moves = 0;
   /** Being synced and closed. */
   readonly #closing = new Map<string, Promise<void>>();
   /** Failures to sync a file before it was closed, by path: the next use of the file gets the error. */
@@ -182,7 +186,15 @@ export class OpenFiles {
     let entry = this.#open.get(path);
     const isWrite = options.create || options.isWrite === true;
     const isOnlyRead = (entry === undefined || this.#onlyRead.delete(entry)) && !isWrite;
-    entry ??= { path, opened: this.#openFile(path, options), file: null, users: 0, isRecent: true, isForgotten: false };
+    entry ??= {
+      path,
+      opened: this.#openFile(path, options),
+      file: null,
+      users: 0,
+      movedAt: Number.NEGATIVE_INFINITY,
+      isRecent: true,
+      isForgotten: false,
+    };
     this.#markUsed(entry);
     if (isOnlyRead) this.#onlyRead.add(entry);
     entry.users++;
@@ -191,8 +203,8 @@ export class OpenFiles {
 
   #markUsed(entry: OpenFile): void {
     entry.isRecent = true;
-    if (entry === this.#lastUsed) return;
-    this.#lastUsed = entry;
+    if (this.#moves - entry.movedAt < this.#room.logFilesMax / NEWEST_PART) return;
+    entry.movedAt = ++this.#moves;
     this.#open.delete(entry.path);
     this.#open.set(entry.path, entry);
   }
