@@ -17,13 +17,12 @@ import {
   baseOffsetOf,
   lastOffsetDeltaOf,
   leaderEpochOf,
-  newestTimestampOf,
   stampLogAppendTime,
   stampPosition,
 } from "#protocol/records/record-batch.ts";
 import type { AbortedTransactions } from "./producers/aborted-transactions.ts";
 import { type VerifiedSegment, type VerifyHooks, verifySegment } from "./damage/segment-verification.ts";
-import { faultOfRun, type FollowerAppend, type Run, splitRuns } from "./write/follower-run.ts";
+import { faultOfRun, type FollowerAppend, placeOf, runEnd } from "./write/follower-run.ts";
 import type { EpochEnd } from "./leader-epoch-cache.ts";
 import { LogCompaction } from "./compaction/log-compaction.ts";
 import { type LogConfig, mustSync } from "./log-config.ts";
@@ -52,6 +51,8 @@ import { hideExpired } from "./retention/segment-expiry.ts";
 import { type Segment, segmentHolding } from "./segment.ts";
 import { SegmentRemover } from "./retention/segment-remover.ts";
 import { SharedStorage } from "./shared-storage.ts";
+
+const APPENDED: FollowerAppend = { kind: "appended" };
 
 /**
  * One partition's log. Batches are appended in memory immediately, written by group commit, synced on request, and
@@ -269,14 +270,12 @@ export class PartitionLog {
     stampPosition(batch, 0, { baseOffset, leaderEpoch: stamp.leaderEpoch });
     const isBrokerTime = this.#core.config.timestampType === "LogAppendTime";
     if (isBrokerTime) stampLogAppendTime(batch, 0, stamp.nowMs as TimestampMs);
-    this.startEpoch(stamp.leaderEpoch);
-    const place = { lastOffset, maxTimestampMs: newestTimestampOf(batch, 0), sizeBytes: batch.length };
-    const limits = { limits: this.#core.config, nowMs: stamp.nowMs, pendingBytes: 0 };
-    if (this.#core.active.mustRollFor(place, limits)) this.#core.roll();
-    this.#core.tail.addOne(batch, { segment: this.#core.active, baseOffset, lastOffset });
-    this.#core.active.note(place, this.#core.config.indexIntervalBytes);
-    this.aborted.note(this.#core.active, this.#core.producers.update(batch, 0, { lastOffset, nowMs: stamp.nowMs }));
-    this.#moveEnd(plusRecords(lastOffset, 1));
+    const core = this.#core;
+    if (core.active.mustRollFor(placeOf(batch, 0), { limits: core.config, nowMs: stamp.nowMs, pendingBytes: 0 })) {
+      core.roll();
+    }
+    core.tail.addOne(batch, core.active);
+    this.#noteAppended(batch, stamp.nowMs);
     return { baseOffset, lastOffset, logAppendTimeMs: isBrokerTime ? stamp.nowMs : -1 };
   }
 
@@ -288,35 +287,36 @@ export class PartitionLog {
     this.#beforeAppend();
     const fault = faultOfRun(bytes, { logEnd: this.#ends.logEnd, epoch: this.#core.epochs.latest });
     if (fault !== null) return fault;
-    const nowMs = this.#core.clock.now();
-    splitRuns(bytes, {
-      mustRoll: (place, pendingBytes) =>
-        this.#core.active.mustRollFor(place, { limits: this.#core.config, nowMs, pendingBytes }),
-      roll: () => this.#core.roll(),
-      append: (run) => this.#appendRun(run, nowMs),
-    });
-    return { kind: "appended" };
+    const core = this.#core;
+    const nowMs = core.clock.now();
+    for (let start = 0; start < bytes.length; ) {
+      const end = runEnd(bytes, { start, segment: core.active, limits: core.config, nowMs });
+      if (end > start) {
+        const run = end - start === bytes.length ? bytes : bytes.subarray(start, end);
+        core.tail.addRun(run, core.active);
+        this.#noteAppended(run, nowMs);
+      }
+      if (end < bytes.length) core.roll();
+      start = end;
+    }
+    return APPENDED;
   }
 
-  /** Appends checked batches, all into the active segment. */
-  #appendRun({ bytes, ends, lastOffsets }: Run, nowMs: number): void {
-    const segment = this.#core.active;
-    this.#core.tail.add(bytes, { segment, baseOffset: this.logEnd, ends, lastOffsets });
-    let at = 0;
-    for (let index = 0; index < ends.length; index++) {
-      const end = ends[index]!;
-      const lastOffset = lastOffsets[index]!;
+  /** Updates epochs, indexes and producer state for batches that were added to the tail, and starts their write. */
+  #noteAppended(bytes: Uint8Array, nowMs: number): void {
+    const { active, epochs, producers, aborted, config, writer } = this.#core;
+    for (let at = 0; at < bytes.length; ) {
+      const place = placeOf(bytes, at);
       const epoch = leaderEpochOf(bytes, at);
-      if (epoch > this.#core.epochs.latest) this.#core.epochs.assign(epoch, baseOffsetOf(bytes, at));
-      assert(epoch === this.#core.epochs.latest, "a follower appends no batch of an outdated leader epoch");
-      segment.note(
-        { lastOffset, maxTimestampMs: newestTimestampOf(bytes, at), sizeBytes: end - at },
-        this.#core.config.indexIntervalBytes,
-      );
-      this.aborted.note(segment, this.#core.producers.update(bytes, at, { lastOffset, nowMs }));
-      at = end;
+      epochs.assign(epoch, baseOffsetOf(bytes, at));
+      assert(epoch === epochs.latest, "no batch of an outdated leader epoch is appended");
+      active.note(place, config.indexIntervalBytes);
+      aborted.note(active, producers.update(bytes, at, { lastOffset: place.lastOffset, nowMs }));
+      at += place.sizeBytes;
     }
-    this.#moveEnd(plusRecords(lastOffsets.at(-1)!, 1));
+    this.#ends.appended(active.endOffset);
+    this.#rests = 0;
+    writer.kick();
   }
 
   #beforeAppend(): void {
@@ -331,12 +331,6 @@ export class PartitionLog {
     firstTimestampOf(this.#core, active)
       .then((timestampMs) => (active.firstTimestampMs ??= timestampMs))
       .catch((error: unknown) => this.#core.fail(error));
-  }
-
-  #moveEnd(end: Offset): void {
-    this.#ends.appended(end);
-    this.#rests = 0;
-    this.#core.writer.kick();
   }
 
   /** Records that leader epoch `epoch` starts at the log end, unless it has already started. */

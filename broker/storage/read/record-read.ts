@@ -24,7 +24,7 @@ interface Bounds {
  * Replicas put together as placeholders what suits each of them, and a copy of a log goes on exactly where it ends.
  */
 export function beginningAt(views: Uint8Array[], from: Offset): Uint8Array[] {
-  const [first, ...others] = views;
+  const first = views[0];
   if (first === undefined || baseOffsetOf(first, 0) >= from || !isPlaceholder(first, 0)) return views;
   const leaderEpoch = leaderEpochOf(first, 0);
   const head = emptyBatch({
@@ -34,6 +34,7 @@ export function beginningAt(views: Uint8Array[], from: Offset): Uint8Array[] {
     isSkipped: isSkipped(first, 0),
   });
   const rest = first.subarray(BATCH_HEADER_BYTES);
+  const others = views.slice(1);
   return rest.length === 0 ? [head, ...others] : [head, rest, ...others];
 }
 

@@ -13,9 +13,11 @@ interface Mark {
  * second look until ten minutes are over (docs/adr/0020). Positions are bytes, times those of a monotonic clock.
  */
 export class VerifiedRange {
-  /** Oldest first, at most one a minute. */
+  /** Oldest first, one for each minute and each cut. */
   #marks: Mark[] = [];
   #end = 0;
+  /** Before this time, bytes that follow `#end` need no new mark. */
+  #nextMarkMs = Number.NEGATIVE_INFINITY;
 
   /** Whether all of `from` … `to` was verified within the last ten minutes. */
   holds(from: number, to: number, nowMs: number): boolean {
@@ -25,14 +27,19 @@ export class VerifiedRange {
 
   /** `from` … `to` is verified. Where it does not continue what is known, that is forgotten. */
   extend(from: number, to: number, nowMs: number): void {
-    const start = this.#startAt(nowMs);
-    if (start === null || from < start || from > this.#end) {
-      this.#marks = [{ position: from, atMs: nowMs }];
+    if (from === this.#end && nowMs < this.#nextMarkMs) {
       this.#end = to;
       return;
     }
-    if (to <= this.#end) return;
-    if (nowMs - this.#marks.at(-1)!.atMs >= MARK_MS) this.#marks.push({ position: this.#end, atMs: nowMs });
+    const start = this.#startAt(nowMs);
+    if (start === null || from < start || from > this.#end) {
+      this.#marks = [{ position: from, atMs: nowMs }];
+      this.#nextMarkMs = nowMs + MARK_MS;
+    } else if (to <= this.#end) return;
+    else if (nowMs >= this.#nextMarkMs) {
+      this.#marks.push({ position: this.#end, atMs: nowMs });
+      this.#nextMarkMs = nowMs + MARK_MS;
+    }
     this.#end = to;
   }
 
@@ -41,6 +48,7 @@ export class VerifiedRange {
     if (position >= this.#end) return;
     this.#marks = this.#marks.filter((mark) => mark.position < position);
     this.#end = position;
+    this.#nextMarkMs = Number.NEGATIVE_INFINITY;
   }
 
   #startAt(nowMs: number): number | null {

@@ -9,54 +9,33 @@ import {
   MAGIC_V2,
   magicOf,
   newestTimestampOf,
+  sizeBytesOf,
 } from "#protocol/records/record-batch.ts";
-import type { BatchPlace } from "../segment.ts";
+import type { BatchPlace, RollLimits, Segment } from "../segment.ts";
 
 export type FollowerAppend =
   | { readonly kind: "appended" }
   | { readonly kind: "corrupt"; readonly reason: string }
   | { readonly kind: "gap" };
 
-/** Consecutive batches of one piece of memory that go into one segment. */
-export interface Run {
-  readonly bytes: Uint8Array;
-  /** Where each batch ends. */
-  readonly ends: number[];
-  readonly lastOffsets: Offset[];
-}
+export const placeOf = (bytes: Uint8Array, at: number): BatchPlace => ({
+  lastOffset: lastOffsetOf(bytes, at),
+  maxTimestampMs: newestTimestampOf(bytes, at),
+  sizeBytes: sizeBytesOf(bytes, at),
+});
 
-/** Hands the batches of `bytes`, which are whole, to `append` in runs, with a `roll` between two of them. */
-export function splitRuns(
+/** The end of the whole batches from `start` on that `segment` can take. The log must roll for the next batch. */
+export function runEnd(
   bytes: Uint8Array,
-  log: {
-    mustRoll(batch: BatchPlace, pendingBytes: number): boolean;
-    roll(): void;
-    append(run: Run): void;
-  },
-): void {
-  let start = 0;
-  let ends: number[] = [];
-  let lastOffsets: Offset[] = [];
-  const append = (end: number): void => {
-    if (ends.length === 0) return;
-    log.append({ bytes: end - start === bytes.length ? bytes : bytes.subarray(start, end), ends, lastOffsets });
-  };
-  for (let at = 0; at < bytes.length; ) {
-    const end = batchEnd(bytes, at, bytes.length);
-    const lastOffset = lastOffsetOf(bytes, at);
-    const place = { lastOffset, maxTimestampMs: newestTimestampOf(bytes, at), sizeBytes: end - at };
-    if (log.mustRoll(place, at - start)) {
-      append(at);
-      log.roll();
-      start = at;
-      ends = [];
-      lastOffsets = [];
-    }
-    ends.push(end - start);
-    lastOffsets.push(lastOffset);
-    at = end;
+  { start, segment, limits, nowMs }: { start: number; segment: Segment; limits: RollLimits; nowMs: number },
+): number {
+  let at = start;
+  while (at < bytes.length) {
+    const place = placeOf(bytes, at);
+    if (segment.mustRollFor(place, { limits, nowMs, pendingBytes: at - start })) break;
+    at += place.sizeBytes;
   }
-  append(bytes.length);
+  return at;
 }
 
 /** What is wrong with batches from a leader for a log that ends at `logEnd` in epoch `epoch`; null when nothing is. */

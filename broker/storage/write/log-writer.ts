@@ -1,5 +1,6 @@
 import type { Clock } from "#base/clock.ts";
 import type { Offset } from "#base/ids.ts";
+import type { DiskFile } from "#ports/disk.ts";
 import { topicOfFolder } from "../directory/checkpoint-format.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { Segment } from "../segment.ts";
@@ -97,16 +98,17 @@ export class LogWriter {
     const { segment, chunks, position, sizeBytes } = write;
     if (!segment.isOnDisk || sizeBytes > WRITE_NOW_BYTES_MAX) return false;
     if (segment.mustPersistIndexes || this.#log.persistence.mustCopyEpochs) return false;
-    if (folder.shared.files.held(segment.path)?.writeNow?.(chunks, position) !== true) return false;
-    this.#wrote(write);
+    const file = folder.shared.files.held(segment.path);
+    if (file?.writeNow?.(chunks, position) !== true) return false;
+    this.#wrote(write, file);
     return tail.unwrittenBytes === 0;
   }
 
-  #wrote(write: TailWrite): void {
+  #wrote(write: TailWrite, file: DiskFile | null): void {
     this.#log.tail.wrote(write);
     const { segment, position, sizeBytes } = write;
     segment.writtenBytes = position + sizeBytes;
-    this.#log.folder.shared.files.peek(segment.path)?.reserveSpace?.(this.#log.config.segmentBytes);
+    file?.reserveSpace?.(this.#log.config.segmentBytes);
     // Batches are verified before they are appended.
     segment.verifiedAtWrite ??= new VerifiedRange();
     segment.verifiedAtWrite.extend(position, segment.writtenBytes, this.#log.clock.monotonic());
@@ -132,7 +134,7 @@ export class LogWriter {
     // Creating a deleted file again would hide the loss of its records, and no sync would make its name durable.
     const { files } = folder.shared;
     await files.useExisting(segment.path, (file) => file.write(write.chunks, write.position), { isWrite: true });
-    this.#wrote(write);
+    this.#wrote(write, files.peek(segment.path));
     if (segment.mustPersistIndexes) await segment.persistIndexes();
     return true;
   }

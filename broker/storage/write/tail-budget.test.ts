@@ -5,7 +5,10 @@ test("a buffer counts once and in full while a batch stands in it, and the oldes
   const budget = new TailBudget(2500);
   const held = new Set<string>();
   const hold = (name: string, bytes: Uint8Array): Droppable => {
-    const stretch: Droppable = { bytes, drop: () => void (held.delete(name) && budget.release(stretch)) };
+    const stretch: Droppable = {
+      memory: bytes.buffer,
+      drop: () => void (held.delete(name) && budget.release(stretch)),
+    };
     held.add(name);
     budget.hold(stretch);
     return stretch;
@@ -20,8 +23,8 @@ test("a buffer counts once and in full while a batch stands in it, and the oldes
 
 test("a follower's unwritten bytes evict cached batches, and count until they are released", () => {
   const budget = new TailBudget(1500);
-  const cached: Droppable = { bytes: new Uint8Array(1000), drop: () => budget.release(cached) };
-  const unwritten: Droppable = { bytes: new Uint8Array(800).subarray(0, 1), isTransient: true, drop: () => undefined };
+  const cached: Droppable = { memory: new ArrayBuffer(1000), drop: () => budget.release(cached) };
+  const unwritten: Droppable = { memory: new ArrayBuffer(800), isTransient: true, drop: () => undefined };
   budget.hold(cached);
   budget.hold(unwritten);
   expect(budget.heldBytes).toBe(800);

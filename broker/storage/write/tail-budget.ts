@@ -7,9 +7,8 @@ const SHARED_BYTES_MAX = 16 * 1024;
 
 /** Memory that can be given back: a stretch of a log's tail. */
 export interface Droppable {
-  readonly bytes: Uint8Array;
-  /** The slab that the bytes arrived in. It counts in place of their buffer. */
-  readonly slab?: Slab | undefined;
+  /** The slab that holds the bytes, or else their buffer. It counts in full. */
+  readonly memory: ArrayBufferLike | Slab;
   /** It is released once written, as on a follower. The budget only counts it: it cannot be dropped any sooner. */
   readonly isTransient?: boolean;
   /** Gives the memory back, unless it is still needed (its write has not returned). */
@@ -59,7 +58,7 @@ export class TailBudget {
   }
 
   hold(stretch: Droppable): void {
-    const buffer = stretch.slab ?? stretch.bytes.buffer;
+    const buffer = stretch.memory;
     if (stretch.isTransient === true) return this.#count(buffer.byteLength);
     const holders = this.#holdersOf.get(buffer);
     if (holders !== undefined) {
@@ -79,8 +78,7 @@ export class TailBudget {
   }
 
   /** To be called once for each `hold`. */
-  release({ bytes, slab, isTransient }: Droppable): void {
-    const buffer = slab ?? bytes.buffer;
+  release({ memory: buffer, isTransient }: Droppable): void {
     if (isTransient !== true) {
       const holders = this.#holdersOf.get(buffer)!;
       if (--holders.left > 0) return;

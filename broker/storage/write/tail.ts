@@ -26,12 +26,12 @@ export interface TailWrite {
   readonly endOffset: Offset;
 }
 
-/** Whole batches that stand one behind the other in memory and in one segment. Bytes once put in never change. */
+/** Consecutive whole batches in one piece of memory and in one segment. Bytes that were added never change. */
 class Chunk implements Droppable {
   bytes: Uint8Array;
   /** Null unless `bytes` is in a slab. */
   lease: Lease | null;
-  readonly slab: Slab | undefined;
+  readonly memory: ArrayBufferLike | Slab;
   length = 0;
   writtenLength = 0;
   isTransient = false;
@@ -41,41 +41,62 @@ class Chunk implements Droppable {
   readonly baseOffset: Offset;
   endOffset: Offset;
   readonly capacityBytes: number;
+  older: Chunk | null = null;
+  newer: Chunk | null = null;
   readonly #tail: Tail;
-  /** Some batch boundaries, rising, so that a search walks few headers. */
-  readonly #markOffsets: number[];
-  readonly #markPositions = [0];
+  /** The newest batch, which followers and consumers at the log end ask for. */
+  #newestOffset: Offset;
+  #newestPosition = 0;
+  /** Some batch boundaries, rising, so that a search walks few headers. Null while the chunk is short. */
+  #marks: { readonly offsets: number[]; readonly positions: number[] } | null = null;
+  #markedPosition = 0;
+  /** The last result of `slice`: the writer, the followers and the consumers usually ask for the same bytes. */
+  #slice: Uint8Array = NO_BYTES;
+  #sliceStart = 0;
 
-  constructor(tail: Tail, options: { bytes: Uint8Array; segment: Segment; position: number; baseOffset: Offset }) {
+  constructor(tail: Tail, options: { bytes: Uint8Array; segment: Segment }) {
+    const { bytes, segment } = options;
     this.#tail = tail;
-    this.bytes = options.bytes;
-    this.lease = leaseOf(options.bytes);
-    this.slab = this.lease?.slab;
-    this.capacityBytes = options.bytes.length;
-    this.segment = options.segment;
-    this.position = options.position;
-    this.baseOffset = options.baseOffset;
-    this.endOffset = options.baseOffset;
-    this.#markOffsets = [options.baseOffset];
+    this.bytes = bytes;
+    this.lease = leaseOf(bytes);
+    this.memory = this.lease?.slab ?? bytes.buffer;
+    this.capacityBytes = bytes.length;
+    this.segment = segment;
+    this.position = segment.sizeBytes;
+    this.baseOffset = segment.endOffset;
+    this.endOffset = segment.endOffset;
+    this.#newestOffset = segment.endOffset;
   }
 
   get isWritten(): boolean {
     return this.writtenLength === this.length;
   }
 
-  /** Notes the batch that starts at `length`. */
-  note(sizeBytes: number, lastOffset: Offset): void {
-    if (this.length - this.#markPositions.at(-1)! >= MARK_BYTES) {
-      this.#markOffsets.push(this.endOffset);
-      this.#markPositions.push(this.length);
+  /** Notes the batches that `bytes` holds from `length` up to `end`. */
+  extendTo(end: number): void {
+    while (this.length < end) {
+      const at = this.length;
+      if (at - this.#markedPosition >= MARK_BYTES) this.#mark();
+      this.#newestOffset = this.endOffset;
+      this.#newestPosition = at;
+      this.length += sizeBytesOf(this.bytes, at);
+      this.endOffset = plusRecords(lastOffsetOf(this.bytes, at), 1);
     }
-    this.length += sizeBytes;
-    this.endOffset = plusRecords(lastOffset, 1);
+    assert(this.length === end, "a tail holds whole batches");
+  }
+
+  #mark(): void {
+    this.#marks ??= { offsets: [this.baseOffset], positions: [0] };
+    this.#marks.offsets.push(this.endOffset);
+    this.#marks.positions.push(this.length);
+    this.#markedPosition = this.length;
   }
 
   /** Position of the batch that holds `target`. */
   positionOf(target: Offset): number {
-    let at = this.#markPositions[lastAtMost(this.#markOffsets, target)]!;
+    if (target >= this.#newestOffset) return this.#newestPosition;
+    const marks = this.#marks;
+    let at = marks === null ? 0 : marks.positions[lastAtMost(marks.offsets, target)]!;
     while (lastOffsetOf(this.bytes, at) < target) at += sizeBytesOf(this.bytes, at);
     return at;
   }
@@ -84,26 +105,35 @@ class Chunk implements Droppable {
   cut(from: number, limits: { endOffset: Offset; bytesMax: number; atLeastOne: boolean }): number {
     const end = limits.endOffset >= this.endOffset ? this.length : this.positionOf(limits.endOffset);
     if (end - from <= limits.bytesMax) return end;
-    let at = from;
-    const mark = this.#markPositions[lastAtMost(this.#markPositions, from + limits.bytesMax)]!;
-    if (mark > at) at = mark;
+    const positions = this.#marks?.positions ?? [0];
+    let at = Math.max(from, positions[lastAtMost(positions, from + limits.bytesMax)]!);
     if (at === from && limits.atLeastOne) at += sizeBytesOf(this.bytes, at);
     while (at < end && at + sizeBytesOf(this.bytes, at) - from <= limits.bytesMax) at += sizeBytesOf(this.bytes, at);
     return at;
   }
 
+  slice(start: number, end: number): Uint8Array {
+    if (end - start === this.capacityBytes) return this.bytes;
+    if (start !== this.#sliceStart || end - start !== this.#slice.length) {
+      this.#slice = this.bytes.subarray(start, end);
+      this.#sliceStart = start;
+    }
+    return this.#slice;
+  }
+
   /** Bytes for a reader; see ReadLimits. Readers without leases share one copy, which replaces the slab. */
   view(start: number, end: number, leases: Lease[] | undefined): Uint8Array {
-    if (this.lease === null) return this.bytes.subarray(start, end);
+    if (this.lease === null) return this.slice(start, end);
     if (leases !== undefined) leases.push(new Lease(this.lease.slab, this.bytes));
     else if (this.isWritten) this.replaceBytes(new Uint8Array(this.bytes));
     // The disk may be reading the slab.
-    else return new Uint8Array(this.bytes.subarray(start, end));
-    return this.bytes.subarray(start, end);
+    else return new Uint8Array(this.slice(start, end));
+    return this.slice(start, end);
   }
 
   replaceBytes(bytes: Uint8Array): void {
     this.bytes = bytes;
+    this.#slice = NO_BYTES;
     this.lease?.release();
     this.lease = null;
   }
@@ -120,12 +150,14 @@ class Chunk implements Droppable {
  */
 export class Tail {
   readonly #budget: TailBudget;
-  #chunks: Chunk[] = [];
+  /** The ends of a linked list. Appends, writes and most reads use its newest chunks only. */
+  #oldest: Chunk | null = null;
+  #newest: Chunk | null = null;
+  /** The oldest chunk with something to write. */
+  #unwritten: Chunk | null = null;
   #bytesMax: number;
   #heldBytes = 0;
   #unwrittenBytes = 0;
-  /** Index of the first chunk with something to write. */
-  #cursor = 0;
   #nextChunkBytes = CHUNK_BYTES_FIRST;
   #isOpen = false;
 
@@ -140,7 +172,7 @@ export class Tail {
 
   /** The first offset that is in memory; null when none is. */
   get startOffset(): Offset | null {
-    return this.#chunks[0]?.baseOffset ?? null;
+    return this.#oldest?.baseOffset ?? null;
   }
 
   /** What is kept beyond this is dropped once written. */
@@ -149,52 +181,45 @@ export class Tail {
     this.#trim();
   }
 
-  /** Adds one batch, which the tail may keep as it is from 16 KiB on. `segment.sizeBytes` is where it goes. */
-  addOne(batch: Uint8Array, place: { segment: Segment; baseOffset: Offset; lastOffset: Offset }): void {
-    this.#take(batch, place, slabBytesMinOf(batch) ?? ADOPT_BYTES_MIN).note(batch.length, place.lastOffset);
+  /** Adds a leader's batch at the end of `segment`. The tail may keep its memory from 16 KiB on. */
+  addOne(batch: Uint8Array, segment: Segment): void {
+    this.#add(batch, segment, slabBytesMinOf(batch) ?? ADOPT_BYTES_MIN);
   }
 
-  /** Adds batches in one piece of memory, which the tail may keep: `ends` and `lastOffsets` have one entry a batch. */
-  add(
-    bytes: Uint8Array,
-    place: { segment: Segment; baseOffset: Offset; ends: readonly number[]; lastOffsets: readonly Offset[] },
-  ): void {
+  /** Adds whole batches at the end of `segment`. The tail may keep their memory. */
+  addRun(bytes: Uint8Array, segment: Segment): void {
     // A tail that keeps nothing beyond its write gains nothing by a copy.
-    const chunk = this.#take(bytes, place, this.#bytesMax === 0 ? 0 : ADOPT_RUN_BYTES_MIN);
-    let start = 0;
-    for (let index = 0; index < place.ends.length; index++) {
-      const end = place.ends[index]!;
-      chunk.note(end - start, place.lastOffsets[index]!);
-      start = end;
-    }
-    assert(start === bytes.length, "the batches of a run fill it");
+    this.#add(bytes, segment, this.#bytesMax === 0 ? 0 : ADOPT_RUN_BYTES_MIN);
   }
 
-  /** The chunk that holds `bytes` from its `length` on: a common one, or one of their own. */
-  #take(bytes: Uint8Array, place: { segment: Segment; baseOffset: Offset }, adoptBytesMin: number): Chunk {
+  #add(bytes: Uint8Array, segment: Segment, adoptBytesMin: number): void {
+    const isAdopted = bytes.length >= adoptBytesMin;
+    const chunk = isAdopted ? this.#push(bytes, segment, { isOpen: false }) : this.#chunkFor(bytes.length, segment);
+    if (!isAdopted) chunk.bytes.set(bytes, chunk.length);
+    chunk.extendTo(chunk.length + bytes.length);
+    this.#unwritten ??= chunk;
     this.#unwrittenBytes += bytes.length;
-    if (bytes.length >= adoptBytesMin) return this.#push(bytes, place, { isOpen: false });
-    const chunk = this.#chunkFor(bytes.length, place);
-    chunk.bytes.set(bytes, chunk.length);
-    return chunk;
   }
 
-  #chunkFor(sizeBytes: number, place: { segment: Segment; baseOffset: Offset }): Chunk {
-    const last = this.#chunks.at(-1);
-    if (last !== undefined && this.#isOpen && last.segment === place.segment) {
-      if (last.length + sizeBytes <= last.bytes.length) return last;
-      this.#nextChunkBytes = Math.min(CHUNK_BYTES_MAX, last.bytes.length * 2);
+  #chunkFor(sizeBytes: number, segment: Segment): Chunk {
+    const last = this.#newest;
+    if (last !== null && this.#isOpen && last.segment === segment) {
+      if (last.length + sizeBytes <= last.capacityBytes) return last;
+      this.#nextChunkBytes = Math.min(CHUNK_BYTES_MAX, last.capacityBytes * 2);
     }
     const capacityBytes = Math.max(this.#nextChunkBytes, sizeBytes);
-    return this.#push(this.#budget.allocate(capacityBytes), place, { isOpen: true });
+    return this.#push(this.#budget.allocate(capacityBytes), segment, { isOpen: true });
   }
 
-  #push(bytes: Uint8Array, place: { segment: Segment; baseOffset: Offset }, { isOpen }: { isOpen: boolean }): Chunk {
-    const { segment, baseOffset } = place;
-    assert(baseOffset === (this.#chunks.at(-1)?.endOffset ?? baseOffset), "the batches in memory have no gap");
-    const chunk = new Chunk(this, { bytes, segment, position: segment.sizeBytes, baseOffset });
+  #push(bytes: Uint8Array, segment: Segment, { isOpen }: { isOpen: boolean }): Chunk {
+    const older = this.#newest;
+    assert(older === null || older.endOffset === segment.endOffset, "the batches in memory have no gap");
+    const chunk = new Chunk(this, { bytes, segment });
     chunk.isTransient = this.#bytesMax === 0 && !isOpen;
-    this.#chunks.push(chunk);
+    chunk.older = older;
+    if (older === null) this.#oldest = chunk;
+    else older.newer = chunk;
+    this.#newest = chunk;
     this.#isOpen = isOpen;
     this.#heldBytes += chunk.capacityBytes;
     this.#trim();
@@ -204,29 +229,28 @@ export class Tail {
 
   /** The next bytes to write, of one segment and about `bytesMax` at most; null when all is written. */
   nextWrite(bytesMax: number): TailWrite | null {
-    while (this.#cursor < this.#chunks.length - 1 && this.#chunks[this.#cursor]!.isWritten) this.#cursor++;
-    const first = this.#chunks[this.#cursor];
-    if (first === undefined || first.isWritten) return null;
-    const chunks: Uint8Array[] = [];
-    let sizeBytes = 0;
-    let endOffset = first.baseOffset;
-    for (let index = this.#cursor; index < this.#chunks.length; index++) {
-      const chunk = this.#chunks[index]!;
-      if (chunk.segment !== first.segment || (sizeBytes > 0 && sizeBytes + chunk.length > bytesMax)) break;
-      chunks.push(chunk.bytes.subarray(chunk.writtenLength, chunk.length));
-      sizeBytes += chunk.length - chunk.writtenLength;
+    const first = this.#unwritten;
+    if (first === null) return null;
+    const { segment, writtenLength } = first;
+    const chunks = [first.slice(writtenLength, first.length)];
+    let sizeBytes = first.length - writtenLength;
+    let { endOffset } = first;
+    for (let chunk = first.newer; chunk !== null; chunk = chunk.newer) {
+      if (chunk.segment !== segment || sizeBytes + chunk.length > bytesMax) break;
+      chunks.push(chunk.slice(0, chunk.length));
+      sizeBytes += chunk.length;
       endOffset = chunk.endOffset;
     }
-    return { segment: first.segment, position: first.position + first.writtenLength, chunks, sizeBytes, endOffset };
+    return { segment, position: first.position + writtenLength, chunks, sizeBytes, endOffset };
   }
 
   /** Notes that `write` is done. */
   wrote(write: TailWrite): void {
     this.#unwrittenBytes -= write.sizeBytes;
     for (const part of write.chunks) {
-      const chunk = this.#chunks[this.#cursor]!;
+      const chunk = this.#unwritten!;
       chunk.writtenLength += part.length;
-      if (chunk.isWritten && this.#cursor < this.#chunks.length - 1) this.#cursor++;
+      if (chunk.isWritten) this.#unwritten = chunk.newer;
     }
     this.#trim();
   }
@@ -234,60 +258,57 @@ export class Tail {
   /** See PartitionLog.readTail. */
   read(
     from: Offset,
-    options: { endOffset: Offset; maxBytes: number; leases?: Lease[] | undefined },
+    { endOffset, maxBytes, leases }: { endOffset: Offset; maxBytes: number; leases?: Lease[] | undefined },
   ): Uint8Array[] | null {
-    if (from >= options.endOffset) return [];
-    let index = this.#indexOf(from);
-    if (index < 0) return null;
-    const views: Uint8Array[] = [];
-    let bytesLeft = options.maxBytes;
-    let at = this.#chunks[index]!.positionOf(from);
-    for (; index < this.#chunks.length; index++, at = 0) {
-      const chunk = this.#chunks[index]!;
-      if (chunk.baseOffset >= options.endOffset) break;
-      const atLeastOne = views.length === 0;
-      const end = chunk.cut(at, { endOffset: options.endOffset, bytesMax: bytesLeft, atLeastOne });
-      if (end > at) views.push(chunk.view(at, end, options.leases));
-      bytesLeft -= end - at;
-      if (end < chunk.length) break;
+    if (from >= endOffset) return [];
+    const first = this.#chunkHolding(from);
+    if (first === null) return null;
+    const start = first.positionOf(from);
+    let end = first.cut(start, { endOffset, bytesMax: maxBytes, atLeastOne: true });
+    if (end === start) return [];
+    const views = [first.view(start, end, leases)];
+    let bytesLeft = maxBytes - (end - start);
+    for (let chunk = first; end === chunk.length && chunk.endOffset < endOffset && chunk.newer !== null; ) {
+      chunk = chunk.newer;
+      end = chunk.cut(0, { endOffset, bytesMax: bytesLeft, atLeastOne: false });
+      if (end > 0) views.push(chunk.view(0, end, leases));
+      bytesLeft -= end;
     }
     return views;
   }
 
-  /** Index of the chunk that holds `target`; −1 when it is not in memory. */
-  #indexOf(target: Offset): number {
-    let low = 0;
-    let high = this.#chunks.length - 1;
-    if (high >= 0 && target >= this.#chunks[high]!.endOffset) return -1;
-    while (low <= high) {
-      const middle = (low + high) >>> 1;
-      if (this.#chunks[middle]!.baseOffset <= target) low = middle + 1;
-      else high = middle - 1;
-    }
-    return high;
+  /** Null when `target` is not in memory. */
+  #chunkHolding(target: Offset): Chunk | null {
+    let chunk = this.#newest;
+    if (chunk === null || target >= chunk.endOffset) return null;
+    if (target < chunk.baseOffset && target < this.#oldest!.baseOffset) return null;
+    while (target < chunk.baseOffset) chunk = chunk.older!;
+    return chunk;
   }
 
   #trim(): void {
-    while (this.#heldBytes > this.#bytesMax) {
-      const first = this.#chunks[0];
-      if (first === undefined || !this.#dropFirst()) return;
-    }
+    while (this.#heldBytes > this.#bytesMax) if (!this.#dropOldest()) return;
   }
 
   /** Drops the oldest chunks up to and including `chunk`, as far as they are written. */
   dropThrough(chunk: Chunk): void {
-    while (chunk.bytes !== NO_BYTES) if (!this.#dropFirst()) return;
+    while (chunk.bytes !== NO_BYTES) if (!this.#dropOldest()) return;
   }
 
-  #dropFirst(): boolean {
-    const first = this.#chunks[0]!;
-    if (!first.isWritten || first.length === 0) return false;
-    this.#chunks.shift();
-    if (this.#chunks.length === 0) this.#isOpen = false;
-    // Dropped before it was filled, as when thousands of logs share the budget: the next one need not be as large.
-    const isMostlyEmpty = this.#chunks.length === 0 && first.length * 2 < first.capacityBytes;
-    if (isMostlyEmpty) this.#nextChunkBytes = Math.max(CHUNK_BYTES_FIRST, this.#nextChunkBytes / 2);
-    if (this.#cursor > 0) this.#cursor--;
+  #dropOldest(): boolean {
+    const first = this.#oldest;
+    if (first === null || !first.isWritten || first.length === 0) return false;
+    const { newer } = first;
+    this.#oldest = newer;
+    // The budget may still refer to the dropped chunk, which must not keep the others alive.
+    first.newer = null;
+    if (newer !== null) newer.older = null;
+    else {
+      this.#newest = null;
+      // Dropped before it was filled, as when thousands of logs share the budget: the next one need not be as large.
+      const isMostlyEmpty = first.length * 2 < first.capacityBytes;
+      if (isMostlyEmpty) this.#nextChunkBytes = Math.max(CHUNK_BYTES_FIRST, this.#nextChunkBytes / 2);
+    }
     this.#heldBytes -= first.capacityBytes;
     this.#budget.release(first);
     first.replaceBytes(NO_BYTES);
@@ -299,21 +320,24 @@ export class Tail {
    * All of them are written.
    */
   forget(segments: readonly Segment[]): void {
-    let index = this.#chunks.findLastIndex(({ segment }) => segments.includes(segment));
-    for (; index >= 0; index--) assert(this.#dropFirst(), "a segment is fully written before its file is replaced");
+    let last = this.#newest;
+    while (last !== null && !segments.includes(last.segment)) last = last.older;
+    if (last === null) return;
+    this.dropThrough(last);
+    assert(last.bytes === NO_BYTES, "a segment is fully written before its file is replaced");
   }
 
   /** Gives back the memory of all that is written. */
   dropWritten(): void {
-    if (this.#chunks.length === 0) return;
-    while (this.#chunks.length > 0) if (!this.#dropFirst()) return;
-    this.#chunks = [];
+    if (this.#oldest === null) return;
+    while (this.#oldest !== null) if (!this.#dropOldest()) return;
     this.#nextChunkBytes = CHUNK_BYTES_FIRST;
   }
 
   /** Forgets everything of a log that has failed. No write may be in flight. */
   discard(): void {
-    for (const chunk of this.#chunks) chunk.writtenLength = chunk.length;
+    for (let chunk = this.#unwritten; chunk !== null; chunk = chunk.newer) chunk.writtenLength = chunk.length;
+    this.#unwritten = null;
     this.#unwrittenBytes = 0;
     this.clear();
   }
@@ -322,7 +346,7 @@ export class Tail {
   clear(): void {
     assert(this.#unwrittenBytes === 0, "a tail is cleared only when written");
     this.dropWritten();
-    assert(this.#chunks.length === 0, "a written chunk can be dropped");
+    assert(this.#oldest === null, "a written chunk can be dropped");
   }
 }
 
