@@ -55,6 +55,17 @@ describe("a file", () => {
     await Promise.all([file.close(), other?.close()]);
   });
 
+  test("has a small first write at once, but leaves an overwrite to the thread pool", async () => {
+    const file = await create("f");
+    const first = file.write([bytes("ab")], 0);
+    expect(file.sizeBytes).toBe(2);
+    await first;
+    const second = file.write([bytes("abc")], 0);
+    expect(file.sizeBytes).toBe(2);
+    await second;
+    await file.close();
+  });
+
   test("is not written in the event loop during a read that bypasses the page cache", async () => {
     const file = await create("f");
     const reading = file.readUncached?.(new Uint8Array(4096), 0);

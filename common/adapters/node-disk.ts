@@ -27,6 +27,7 @@ import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { backoffMs } from "../base/backoff.ts";
+import { NO_ITEMS } from "../base/empty.ts";
 import { isTidemarkError, TidemarkError } from "../base/errors.ts";
 import type { CachedPart, Disk, DiskFile } from "../ports/disk.ts";
 import { BacklogReads, DIRECT_BYTES_MAX } from "./backlog-reads.ts";
@@ -53,6 +54,8 @@ const closing = promisify(close);
 
 /** The most chunks that `writev` accepts in one call on every system. */
 const WRITE_PARTS_MAX = 1024;
+/** Most of a log's state files are smaller. The thread pool would cost more than writing or closing such a file. */
+const SMALL_FILE_BYTES = 4096;
 /** Codes for "too many open files": in this process (EMFILE), in the whole machine (ENFILE). */
 const SHORT = new Set(["EMFILE", "ENFILE"]);
 const SHORTAGE_BACKOFF = { minMs: 10, maxMs: 1000 };
@@ -415,7 +418,7 @@ class NodeFile implements DiskFile, GrowingFile {
   /** Null if the disk is full, but `write` may free reserved space. */
   #writeSomeNow(chunks: readonly Uint8Array[], position: number): number | null {
     try {
-      const [first] = chunks;
+      const first = chunks[0];
       if (first === undefined || chunks.length > 1) return writevSync(this.#descriptor, chunks, position);
       return writeSync(this.#descriptor, first, 0, first.length, position);
     } catch (error) {
@@ -425,7 +428,9 @@ class NodeFile implements DiskFile, GrowingFile {
   }
 
   async write(chunks: readonly Uint8Array[], position: number): Promise<void> {
-    if (this.#blocking.isAllowed && this.writeNow(chunks, position)) return;
+    // An overwrite may have to read its page first.
+    const isSmallAndNew = this.#sizeBytes === 0 && chunks.length === 1 && chunks[0]!.length <= SMALL_FILE_BYTES;
+    if ((isSmallAndNew || this.#blocking.isAllowed) && this.writeNow(chunks, position)) return;
     await withSpace(this.#reservations, () => this.exclusively(() => this.#writeInPool(chunks, position)));
   }
 
@@ -496,8 +501,8 @@ class NodeFile implements DiskFile, GrowingFile {
     if (this.#changes !== null) await this.#changes;
     this.#cached?.detachFrom(this.#descriptor);
     // A network file system writes back before it closes, and the last close of a removed file frees its blocks.
-    const mayBlock = this.#blocking.groupSync !== null || (this.#blocking.isAllowed && !this.isUnsynced);
-    if (!mayBlock) return await failing(this.#path, closing(this.#descriptor));
+    const isQuick = !this.isUnsynced && (this.#blocking.isAllowed || this.#sizeBytes <= SMALL_FILE_BYTES);
+    if (!isQuick && this.#blocking.groupSync === null) return await failing(this.#path, closing(this.#descriptor));
     try {
       closeSync(this.#descriptor);
     } catch (error) {
@@ -509,11 +514,12 @@ class NodeFile implements DiskFile, GrowingFile {
 /** The bytes of `chunks` that follow the first `count` bytes. */
 function without(chunks: readonly Uint8Array[], count: number): readonly Uint8Array[] {
   let skipped = 0;
-  for (const [index, chunk] of chunks.entries()) {
+  for (let index = 0; index < chunks.length; index++) {
+    const chunk = chunks[index]!;
     if (skipped + chunk.length > count) return [chunk.subarray(count - skipped), ...chunks.slice(index + 1)];
     skipped += chunk.length;
   }
-  return [];
+  return NO_ITEMS;
 }
 
 const FULL = new Set(["ENOSPC", "EDQUOT"]);
