@@ -139,12 +139,10 @@ export class FetchSession implements PartitionOwner {
       const answer = answers[at]!;
       if (!partition.isQueued) continue;
       if (partition.isQuietAfter(answer)) partition.isQueued = false;
-      else {
-        partition.unwatch();
-        (answer.records.length > 0 ? served : unserved).push(partition);
-      }
+      else (answer.records.length > 0 ? served : unserved).push(partition);
     }
-    this.#queue = unserved.concat(this.#queue.slice(answers.length), served);
+    const isAllServed = unserved.length === 0 && answers.length === this.#queue.length;
+    this.#queue = isAllServed ? served : unserved.concat(this.#queue.slice(answers.length), served);
   }
 
   /** When the isolation level changes, the client sees other records, so every partition is polled again. */

@@ -4,6 +4,7 @@ import { below, type Random } from "#base/random.ts";
 import type { StatePool } from "../client-state/state-pool.ts";
 import { FetchSession, type SessionChange, type SessionUser, sessionBytes } from "./fetch-session.ts";
 import type { FetchedPartition } from "./fetched-partition.ts";
+import { LastFetches } from "./last-fetch.ts";
 
 /** Any new session may evict a session unused for this long. A larger one may evict a session of this age. */
 const PROTECTED_MS = 120_000;
@@ -31,15 +32,17 @@ export class FetchSessions {
   /** Partitions in all sessions. */
   partitionCount = 0;
   memoryBytes = 0;
+  /** For clients without a session. */
+  readonly lastFetches: LastFetches;
   readonly #pool: StatePool;
   readonly #options: FetchSessionsOptions;
-  /** Sessions by id, least recently used first. */
   readonly #sessions = new Map<number, FetchSession>();
 
   constructor(options: FetchSessionsOptions) {
     this.#options = options;
     this.#pool = options.memory;
     this.#pool.add(this);
+    this.lastFetches = new LastFetches(this.#pool);
   }
 
   get size(): number {
@@ -55,6 +58,7 @@ export class FetchSessions {
     const nowMs = this.#options.clock.monotonic();
     if (!this.#makeRoom({ size: partitions.length, bytes: sessionBytes(partitions) }, nowMs)) return null;
     const session = new FetchSession({ id: this.#freeId(), hasTopicIds, nowMs }, partitions);
+    this.lastFetches.makeRoom(session.memoryBytes);
     this.#sessions.set(session.id, session);
     this.#count(session, 1);
     return session;
@@ -62,8 +66,6 @@ export class FetchSessions {
 
   /** Assigns a session to a request that has its current epoch. */
   use(session: FetchSession, user: SessionUser): void {
-    this.#sessions.delete(session.id);
-    this.#sessions.set(session.id, session);
     session.use(user, this.#options.clock.monotonic());
   }
 
@@ -72,6 +74,7 @@ export class FetchSessions {
     const { memoryBytes: bytesBefore } = session;
     this.#count(session, -1);
     session.update(request);
+    if (session.memoryBytes > bytesBefore) this.lastFetches.makeRoom(session.memoryBytes);
     const hasMemory = session.memoryBytes <= bytesBefore || this.#pool.admitsToLimit(session.memoryBytes);
     this.#count(session, 1);
     const outcome = session.size === 0 ? "empty" : hasMemory ? "kept" : "full";
@@ -105,7 +108,10 @@ export class FetchSessions {
   }
 
   #stalest(nowMs: number): FetchSession | undefined {
-    const [oldest] = this.#sessions.values();
+    let oldest: FetchSession | undefined;
+    for (const session of this.#sessions.values()) {
+      if (oldest === undefined || session.lastUsedAtMs < oldest.lastUsedAtMs) oldest = session;
+    }
     return oldest !== undefined && nowMs - oldest.lastUsedAtMs > PROTECTED_MS ? oldest : undefined;
   }
 

@@ -7,6 +7,8 @@ import type { HostedReplica } from "../replication/hosted-replica.ts";
 
 type Topic = FetchRequest["topics"][number];
 type RequestedPartition = Topic["partitions"][number];
+/** A topic as a request identifies it. */
+export type TopicName = Readonly<Pick<Topic, "topic" | "topicId">>;
 
 /** The response for one partition. */
 export interface PartitionAnswer {
@@ -30,7 +32,7 @@ export const isObstacle = (answer: PartitionAnswer): boolean =>
 
 /** A request, or the session that it belongs to. */
 export interface PartitionOwner {
-  /** The partition has changed since its last poll. Called once after each poll. */
+  /** The partition has changed since its last poll. Called at least once after each poll. */
   onPartitionChange(partition: FetchedPartition): void;
 }
 
@@ -38,8 +40,8 @@ const NOTHING_TOLD = -1 as Offset;
 
 /**
  * One partition that a client fetches: the client's offset, and in a session also the state that the client last
- * received. It listens to the replica only until the first change, so a client that never returns adds no cost to a
- * busy partition.
+ * received. It listens to the replica until two changes occur without a poll between them: a client that keeps up
+ * stays registered, and a client that never returns adds no cost to a busy partition.
  */
 export class FetchedPartition implements ReplicaListener {
   /** "" when the client identifies topics by id. */
@@ -60,7 +62,7 @@ export class FetchedPartition implements ReplicaListener {
   #sentLogStart = NOTHING_TOLD;
   #watched: HostedReplica | null = null;
 
-  constructor(topic: Pick<Topic, "topic" | "topicId">, requested: RequestedPartition, owner: PartitionOwner) {
+  constructor(topic: TopicName, requested: RequestedPartition, owner: PartitionOwner) {
     this.topic = topic.topic;
     this.topicId = topic.topicId;
     this.index = requested.partition;
@@ -69,6 +71,16 @@ export class FetchedPartition implements ReplicaListener {
     this.fetchOffset = requested.fetchOffset;
     this.lastFetchedEpoch = requested.lastFetchedEpoch;
     this.bytesMax = requested.partitionMaxBytes;
+  }
+
+  /** Whether the client has listed the partition exactly as before. */
+  isAt(requested: RequestedPartition): boolean {
+    return (
+      this.fetchOffset === requested.fetchOffset &&
+      this.leaderEpoch === requested.currentLeaderEpoch &&
+      this.lastFetchedEpoch === requested.lastFetchedEpoch &&
+      this.bytesMax === requested.partitionMaxBytes
+    );
   }
 
   /** The client has listed the partition again, with another offset. */
@@ -94,7 +106,7 @@ export class FetchedPartition implements ReplicaListener {
   }
 
   onReplicaChange(): void {
-    this.unwatch();
+    if (this.hasChanged) this.unwatch();
     this.hasChanged = true;
     this.owner.onPartitionChange(this);
   }

@@ -5,6 +5,7 @@ import type { Draft, Infer, Shape } from "#protocol/schema.ts";
 import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
 import type { SaslSession } from "../security/sasl-session.ts";
 import type { BrokerContext } from "../context/context.ts";
+import type { FetchingConnection } from "../fetch-sessions/last-fetch.ts";
 
 /** An inclusive range of versions. */
 export interface Versions {
@@ -14,6 +15,9 @@ export interface Versions {
 
 /** The listener name of inter-broker requests: no addresses are advertised on it. */
 export const NO_LISTENER = "";
+
+/** The state that handlers keep for a connection. */
+export type ConnectionState = FetchingConnection;
 
 /**
  * One request in flight. The handler calls one of `answer`, `answerLast`, `answerNothing`, `close` and `fail`, once,
@@ -44,6 +48,8 @@ export interface Call<Response> {
   sees(operation: Operation, type: ResourceType, name: string): boolean;
   /** Callbacks that run once when the client's connection closes, for state that outlives a request. */
   readonly atDisconnect: Set<() => void>;
+  /** Absent if the request did not arrive on a connection. */
+  readonly connection?: ConnectionState;
   /** Whether the response may contain file ranges. */
   readonly acceptsRanges: boolean;
   /** The response may have views on slabs: `answer` leases or copies them before it returns. */

@@ -66,6 +66,7 @@ export class Connection implements RequestOwner {
   readonly remoteHost: string;
   /** Null if the listener does not require SASL authentication. */
   readonly session: SaslSession | null;
+  lastFetch: RequestOwner["lastFetch"] = null;
   #atDisconnect: Set<() => void> | null = null;
   /** The principal without SASL authentication. */
   readonly #certified: string;

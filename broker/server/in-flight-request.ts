@@ -2,7 +2,7 @@ import { NO_ITEMS } from "#base/empty.ts";
 import type { Operation, ResourceType } from "#contract/acls.ts";
 import { type Chunk, isInMemory } from "#base/file-range.ts";
 import { type Lease, leaseOf, outsideSlabs, releaseAll } from "#base/slab-pool.ts";
-import type { Call, Handler } from "../handlers/handler.ts";
+import type { Call, ConnectionState, Handler } from "../handlers/handler.ts";
 import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
 import type { Client } from "../security/access-control.ts";
 import type { SaslSession } from "../security/sasl-session.ts";
@@ -12,11 +12,10 @@ import { firstErrorIn } from "./first-error.ts";
 import type { RequestCharge } from "./memory-account.ts";
 
 /** The connection that a request belongs to. */
-export interface RequestOwner {
+export interface RequestOwner extends ConnectionState {
   readonly listener: string;
   readonly remoteHost: string;
   readonly session: SaslSession | null;
-  readonly atDisconnect: Set<() => void>;
   readonly acceptsRanges: boolean;
   /** The client whose ACLs apply to the requests that start now; null where no ACLs apply. */
   readonly client: Client | null;
@@ -96,6 +95,10 @@ export class InFlightRequest implements Call<unknown> {
 
   get atDisconnect(): Set<() => void> {
     return this.#owner.atDisconnect;
+  }
+
+  get connection(): ConnectionState {
+    return this.#owner;
   }
 
   get acceptsRanges(): boolean {

@@ -192,6 +192,8 @@ describe("waiting", () => {
     expect(client.openCount).toBe(1);
     replica.commit();
     expect((await answer).records!.length).toBeGreaterThan(60);
+    client.stream.destroy();
+    await settle();
     expect(replica.listenerCount).toBe(0);
   });
 

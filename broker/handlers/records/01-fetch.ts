@@ -14,7 +14,9 @@ import {
   isObstacle,
   type PartitionAnswer,
   type PartitionOwner,
+  type TopicName,
 } from "../../fetch-sessions/fetched-partition.ts";
+import type { FullFetch, LastFetch } from "../../fetch-sessions/last-fetch.ts";
 import { type Call, handler, NO_LISTENER } from "../handler.ts";
 import {
   findReplica,
@@ -50,7 +52,8 @@ import { errorBelowStart } from "../../replication/replica-reads.ts";
  * Record bytes go from the log's memory to the socket without a copy, and from the page cache too where the connection
  * allows it (docs/adr/0050). v7 has fetch sessions (KIP-227), v13 topic ids, v16 the addresses of new leaders
  * (KIP-951). The requests of one session are handled sequentially, whichever connections they use: a later request ends
- * the wait of an earlier one.
+ * the wait of an earlier one. A request without a session polls only what has changed since its connection's last
+ * fetch (`LastFetch`).
  *
  * With RackAwareReplicaSelector in `replica.selector.class`, the leader redirects a consumer that sends its rack (v11)
  * to an in-sync follower in that rack. The follower serves it up to its own high watermark (KIP-392).
@@ -80,10 +83,10 @@ const NONE_ABORTED: readonly AbortedTransaction[] = [];
 /** Isolation level of clients that want no record of an open or aborted transaction. */
 const READ_COMMITTED = 1;
 
-type TopicAnswer = Pick<FetchedPartition, "topic" | "topicId"> & { readonly partitions: PartitionAnswer[] };
+type TopicAnswer = TopicName & { readonly partitions: PartitionAnswer[] };
 
 /** One fetch request in flight. It polls its partitions, and again those that change while it waits. */
-class FetchOperation implements PartitionOwner, SessionUser {
+class FetchOperation implements PartitionOwner, SessionUser, FullFetch {
   readonly #request: FetchRequest;
   readonly #call: Call<FetchResponse>;
   readonly #broker: BrokerContext;
@@ -93,12 +96,11 @@ class FetchOperation implements PartitionOwner, SessionUser {
   readonly #readRole: ReadRole;
   readonly #readsCommitted: boolean;
   #session: FetchSession | null;
+  readonly #lastFetch: LastFetch | null;
   /** The partitions to poll. For a session this is its queue, which grows when other partitions change. */
   readonly #wanted: readonly FetchedPartition[];
   /** The responses for a prefix of `#wanted`: the partitions that were polled and fit into the response. */
-  readonly #answers: PartitionAnswer[] = [];
-  /** The replica of each of `#wanted`. */
-  readonly #replicas: (HostedReplica | undefined)[] = [];
+  readonly #answers: PartitionAnswer[];
   /** The leases on the records in `#answers`. They are released only between polls, when no read is in flight. */
   readonly #leases: Lease[] | undefined;
   #bytes = 0;
@@ -133,7 +135,25 @@ class FetchOperation implements PartitionOwner, SessionUser {
     this.#bytesMin = Math.min(request.minBytes, Math.max(1, this.#bytesMax));
     this.#readRole = readRoleFor(broker, request.rackId);
     this.#readsCommitted = request.isolationLevel === READ_COMMITTED;
-    this.#wanted = session === null ? partitionsOf(request, this) : session.queue;
+    this.#lastFetch = request.sessionEpoch === CLOSING_EPOCH ? this.#useLastFetch() : null;
+    this.#wanted = session?.queue ?? this.#lastFetch?.partitions ?? partitionsOf(request, this);
+    this.#answers = this.#lastFetch?.answers ?? [];
+  }
+
+  #useLastFetch(): LastFetch | null {
+    const { connection, header } = this.#call;
+    // These responses also depend on the topic's config, or on other brokers. No replica reports such a change.
+    if (connection === undefined || header.apiVersion < ZSTD_SINCE || this.#readRole === "sendsAway") return null;
+    const mode = {
+      hasTopicIds: header.apiVersion >= TOPIC_IDS_SINCE,
+      readsCommitted: this.#readsCommitted,
+      readsFollowers: this.#readRole === "servesAsFollower",
+    };
+    return this.#broker.fetchSessions.lastFetches.use(connection, { request: this.#request, mode }, this);
+  }
+
+  readableRow(topic: TopicName): TopicRow | undefined {
+    return this.#readable(topic).topic;
   }
 
   start(): void {
@@ -147,9 +167,10 @@ class FetchOperation implements PartitionOwner, SessionUser {
   }
 
   wake(): void {
-    if (this.#isWoken || this.#phase === "firstLook") return;
+    if (this.#isWoken) return;
     this.#isWoken = true;
-    if (this.#pause === null) queueMicrotask(() => this.#pollAgain());
+    // One poll, and one response, covers all partitions that change in this turn of the event loop.
+    if (this.#pause === null) this.#broker.clock.soon(() => this.#pollAgain());
   }
 
   hurry(): void {
@@ -179,6 +200,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
 
   /** Polls the partitions from index `at`, and waits for each partition that is read from disk. */
   #pollFrom(at: number): void {
+    if (this.#phase === "over") return releaseAll(this.#leases);
     const startMs = this.#wanted.length > STEP_PARTITIONS ? this.#broker.clock.monotonic() : null;
     for (let next = at; next < this.#wanted.length; next++) {
       if (startMs !== null && next - at === STEP_PARTITIONS) return this.#continueAt(next, startMs);
@@ -209,7 +231,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
     if (!slices.isUsedUp) return this.#pollFrom(next);
     slices
       .wait()
-      .then(() => (this.#phase === "over" ? releaseAll(this.#leases) : this.#pollFrom(next)))
+      .then(() => this.#pollFrom(next))
       .catch((error: unknown) => this.#fail(error));
   }
 
@@ -232,7 +254,8 @@ class FetchOperation implements PartitionOwner, SessionUser {
     if (this.#call.header.apiVersion < ZSTD_SINCE && this.#broker.topicConfig(topic).compressionType === "zstd") {
       return this.#accept(at, this.#refusal(index, kafkaErrors.UNSUPPORTED_COMPRESSION_TYPE));
     }
-    this.#replicas[at] = replica;
+    // Before the read, because more records may be appended while the disk reads.
+    partition.watch(replica);
     const redirect = this.#readRole === "sendsAway" ? this.#redirect(partition, topic, replica) : null;
     if (redirect !== null) return this.#accept(at, redirect);
     const divergence = this.#divergence(replica, partition);
@@ -258,8 +281,6 @@ class FetchOperation implements PartitionOwner, SessionUser {
       return this.#accept(at, this.#answerOf(partition, result, limits));
     }
     this.#call.expectResponse(Math.min(this.#bytesMax, DISK_BYTES_MAX));
-    // More records may be appended while the disk reads.
-    partition.watch(replica);
     return result.then((read) => {
       const answer = this.#answerOf(partition, read, limits);
       // Records that did not fit are counted too: otherwise each further partition would be read in vain.
@@ -271,7 +292,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
   }
 
   /** The partition's topic, if the client is authorized to read it. */
-  #readable({ topic, topicId }: FetchedPartition): TargetTopic {
+  #readable({ topic, topicId }: TopicName): TargetTopic {
     const purpose = { broker: this.#broker, call: this.#call, operation: "READ" } as const;
     const hasIds = this.#call.header.apiVersion >= TOPIC_IDS_SINCE;
     return hasIds ? topicByIdFor(purpose, topicId) : topicByNameFor(purpose, topic);
@@ -287,15 +308,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
     if (!isWithoutRecord(answer.records)) this.#bytes += sizeOf(answer.records);
     if (answer.errorCode !== 0) this.#hasErrors = true;
     if (isObstacle(answer)) this.#isImmediate = true;
-    else if (answer.records.length === 0) this.#watch(at);
     return null;
-  }
-
-  #watch(at: number): void {
-    const partition = this.#wanted[at]!;
-    const replica = this.#replicas[at];
-    // A partition that has changed since it was polled is polled again anyway.
-    if (replica !== undefined && !partition.hasChanged) partition.watch(replica);
   }
 
   #unreadable(partition: FetchedPartition, error: unknown): PartitionAnswer {
@@ -387,14 +400,10 @@ class FetchOperation implements PartitionOwner, SessionUser {
 
   /** After a poll: responds, or waits for more records. */
   #decide(): void {
-    if (this.#phase === "over") return releaseAll(this.#leases);
     const isFirst = this.#phase === "firstLook";
     const isDue = this.#isHurried || (!isFirst && this.#deadline === null);
     const isEnough = this.#bytes >= this.#bytesMin || this.#session?.isClosed === true;
     if (this.#isImmediate || isDue || isEnough) return this.#answer();
-    // Partitions that have some records are watched, too: together they have too few.
-    for (let at = 0; at < this.#wanted.length; at++) this.#watch(at);
-    this.#isWoken ||= this.#wanted.some(({ hasChanged }, at) => hasChanged && this.#answers[at] !== undefined);
     if (!isFirst || this.#isWoken) {
       this.#pause ??= this.#broker.deadlines.after(WAKE_PAUSE_MS, () => {
         this.#pause = null;
@@ -417,14 +426,17 @@ class FetchOperation implements PartitionOwner, SessionUser {
     const session = this.#session;
     const wanted = this.#wanted;
     const responses: TopicAnswer[] = [];
+    let last: TopicAnswer | undefined;
     for (let at = 0; at < this.#answers.length; at++) {
       const answer = this.#answers[at]!;
       const partition = wanted[at]!;
       if (session !== null && !partition.noteResponse(answer) && isIncremental) continue;
       const { topic, topicId } = partition;
-      const last = responses.at(-1);
       if (last?.topic === topic && last.topicId === topicId) last.partitions.push(answer);
-      else responses.push({ topic, topicId, partitions: [answer] });
+      else {
+        last = { topic, topicId, partitions: [answer] };
+        responses.push(last);
+      }
     }
     const nodeEndpoints = this.#hasErrors ? this.#hints() : NO_ENDPOINTS;
     this.#call.quotaCharge?.fetched(this.#bytes);
@@ -476,8 +488,9 @@ class FetchOperation implements PartitionOwner, SessionUser {
     this.#deadline?.cancel();
     this.#pause?.cancel();
     const session = this.#session;
-    if (session === null || session.isClosed) for (const partition of this.#wanted) partition.unwatch();
-    session?.release();
+    const keeper = session ?? this.#lastFetch;
+    if (keeper === null || keeper.isClosed) for (const partition of this.#wanted) partition.unwatch();
+    keeper?.release();
   }
 }
 
