@@ -22,7 +22,7 @@ interface Emitter extends Target {
 
 /** Compiles the function that reads `shape` in one version. */
 export function compileReader(shape: Shape, target: Target): (reader: Reader) => unknown {
-  const out: string[] = [];
+  const out = ["const b = r.bytes;"];
   const value = emitReadStruct(emitter(target), shape, out);
   // oxlint-disable-next-line typescript/no-implied-eval -- the code comes from our own declarations, never from input
   return new Function("r", source(target, "read", [...out, `return ${value};`])) as (reader: Reader) => unknown;
@@ -30,7 +30,7 @@ export function compileReader(shape: Shape, target: Target): (reader: Reader) =>
 
 /** Compiles the function that writes `shape` in one version. `refuse` is called for a value the version cannot hold. */
 export function compileWriter(shape: Shape, target: Target): (writer: Writer, value: unknown) => void {
-  const out: string[] = [];
+  const out = ["let d;"];
   emitWriteStruct(emitter(target), shape, { value: "o", path: "" }, out);
   // oxlint-disable-next-line typescript/no-implied-eval -- the code comes from our own declarations, never from input
   const write = new Function("w", "o", "refuse", source(target, "write", out)) as CompiledWriter;
@@ -133,12 +133,67 @@ function fallbackExpression(field: AnyField): string {
   return JSON.stringify(field.fallback);
 }
 
+const INTEGERS: ReadonlySet<Kind> = new Set(["int16", "int32", "int64"]);
+
+/** Consecutive integer fields. They take one bounds check and no calls: a message may list hundreds of partitions. */
+interface Run {
+  /** The local that holds the run's position. */
+  readonly start: string;
+  bytes: number;
+}
+
+/** An integer field in its run. */
+interface Place {
+  readonly kind: Kind;
+  readonly run: Run;
+  readonly offset: number;
+}
+
+/** The places of the integers among `fields`, by name. */
+function placesOf(at: Emitter, fields: SplitShape["plain"]): Map<string, Place> {
+  const places = new Map<string, Place>();
+  let run: Run | null = null;
+  for (const [name, { kind }] of fields) {
+    if (!INTEGERS.has(kind)) run = null;
+    else {
+      run ??= { start: at.fresh(), bytes: 0 };
+      places.set(name, { kind, run, offset: run.bytes });
+      run.bytes += FIXED_BYTES[kind]!;
+    }
+  }
+  return places;
+}
+
+function emitReadInteger(at: Emitter, { kind, run, offset }: Place, out: string[]): string {
+  if (offset === 0) out.push(`const ${run.start} = r.skip(${run.bytes});`);
+  const byte = (index: number): string => `b[${run.start} + ${offset + index}]`;
+  const int32 = (from: number): string =>
+    `${byte(from)} << 24 | ${byte(from + 1)} << 16 | ${byte(from + 2)} << 8 | ${byte(from + 3)}`;
+  if (kind === "int16") return `${byte(0)} << 24 >> 16 | ${byte(1)}`;
+  if (kind === "int32") return int32(0);
+  const [high, low] = [at.fresh(), at.fresh()];
+  out.push(`const ${high} = ${int32(0)}, ${low} = ${int32(4)};`);
+  return `${high} === ${low} >> 31 ? ${low} : r.int64Of(${high}, ${low})`;
+}
+
+function emitWriteInteger({ kind, run, offset }: Place, value: string, out: string[]): void {
+  if (offset === 0) out.push(`const ${run.start} = w.reserve(${run.bytes});`, "d = w.data;");
+  const position = `${run.start} + ${offset}`;
+  if (kind !== "int64") return void out.push(`d.${kind === "int16" ? "setInt16" : "setInt32"}(${position}, ${value});`);
+  out.push(
+    `if ((${value} | 0) !== ${value}) w.putInt64(${position}, ${value});`,
+    `else { d.setInt32(${position}, ${value} >> 31); d.setInt32(${position} + 4, ${value}); }`,
+  );
+}
+
 function emitReadStruct(at: Emitter, shape: Shape, out: string[]): string {
   const { plain, tagged } = split(shape, at);
   const locals = new Map<string, string>();
+  const places = placesOf(at, plain);
   for (const [name, field] of plain) {
     const local = at.fresh();
-    const value = emitRead(at, field, out);
+    const place = places.get(name);
+    const value = place === undefined ? emitRead(at, field, out) : emitReadInteger(at, place, out);
     out.push(`const ${local} = ${value};`);
     locals.set(name, local);
   }
@@ -234,9 +289,12 @@ function emitWriteStruct(at: Emitter, shape: Shape, from: Source, out: string[])
     const { value, path } = emitMember(at, { name, from }, out);
     out.push(`if (${isGivenExpression(field, value)}) refuse(${JSON.stringify(path)});`);
   }
+  const places = placesOf(at, plain);
   for (const [name, field] of plain) {
     const member = emitMember(at, { name, from }, out);
-    if (field.kind === "struct" && field.fallback === undefined) emitWrite(at, field, member, out);
+    const place = places.get(name);
+    if (place !== undefined) emitWriteInteger(place, emitDefaulted(at, field, member.value, out), out);
+    else if (field.kind === "struct" && field.fallback === undefined) emitWrite(at, field, member, out);
     else emitWrite(at, field, { ...member, value: emitDefaulted(at, field, member.value, out) }, out);
   }
   if (tagged.length > 0) emitWriteTags(at, { tagged, from }, out);

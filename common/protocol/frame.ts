@@ -1,7 +1,7 @@
 import type { Api } from "./api.ts";
 import { Reader } from "./reader.ts";
 import type { Draft, Infer, Shape } from "./schema.ts";
-import { Writer } from "./writer.ts";
+import { Scratch, Writer } from "./writer.ts";
 
 /** Every request and response begins with its size, which does not count these bytes. */
 export const SIZE_BYTES = 4;
@@ -60,18 +60,22 @@ export const encodeResponse = <Q extends Shape, S extends Shape>(
   body: Draft<S>,
 ): Uint8Array[] => writeResponse(api, request, body).chunks();
 
+/** Responses are encoded synchronously, so they can share it. */
+const SCRATCH = new Scratch(32 * 1024);
+
 /** Like `encodeResponse`, for a body that may have file ranges. */
 export function writeResponse<Q extends Shape, S extends Shape>(
   api: Api<Q, S>,
   { version, correlationId }: { readonly version: number; readonly correlationId: number },
   body: Draft<S>,
 ): Writer {
-  const writer = new Writer();
+  const writer = new Writer(SCRATCH);
   writer.cutsStrings = true;
   writer.int32(0);
   writer.int32(correlationId);
   if (hasTaggedResponseHeader(api, version)) writer.int8(0);
   api.writeResponse(writer, version, body);
+  writer.detach(SCRATCH);
   return sized(writer);
 }
 

@@ -1,17 +1,13 @@
 import type { TopicId } from "../base/ids.ts";
-import { byteToHex } from "./hexadecimal.ts";
 import { MalformedError } from "./malformed.ts";
+import { recentText, recentUuid } from "./recent-strings.ts";
 
 /** All arrays of a message together have at most so many elements, so that a small request cannot fill the heap. */
 const MAX_ELEMENTS = 1_000_000;
 const TWO_32 = 4_294_967_296;
 const MAX_STRING_BYTES = 32_767;
-/** Up to this length, decoding ASCII here is faster than a call into the runtime. */
-const SHORT_STRING_BYTES = 24;
 /** V8 hashes a longer string by its length alone, so a Map of such strings is quadratic. They count eightfold. */
 const HASHED_LENGTH_MAX = 16_383;
-/** A string that is built by concatenation takes ten times its size in the heap. That matters with many entries. */
-const CONCATENATED_ENTRIES_MAX = 1000;
 
 /**
  * Reads the protocol's primitive types from `bytes[at, end)`. Throws MalformedError, and no other error, when the bytes
@@ -83,7 +79,12 @@ export class Reader {
    */
   int64(): number {
     const high = this.int32();
-    const value = high * TWO_32 + (this.int32() >>> 0);
+    return this.int64Of(high, this.int32());
+  }
+
+  /** For compiled readers: see `int64`. */
+  int64Of(high: number, low: number): number {
+    const value = high * TWO_32 + (low >>> 0);
     if (value > Number.MAX_SAFE_INTEGER) return Number.MAX_SAFE_INTEGER;
     return value < Number.MIN_SAFE_INTEGER ? Number.MIN_SAFE_INTEGER : value;
   }
@@ -96,13 +97,15 @@ export class Reader {
 
   /** 16 bytes as 32 lower-case hexadecimal digits. */
   uuid(): TopicId {
-    const { at, bytes } = this;
-    if (at + 16 > this.end) this.truncated(16);
-    this.at = at + 16;
-    if (this.entries > CONCATENATED_ENTRIES_MAX) return bytes.toString("hex", at, at + 16) as TopicId;
-    let text = "";
-    for (let i = at; i < at + 16; i++) text += byteToHex[bytes[i]!];
-    return text as TopicId;
+    return recentUuid(this.bytes, this.skip(16)) as TopicId;
+  }
+
+  /** Returns the position of the skipped bytes. */
+  skip(sizeBytes: number): number {
+    const { at } = this;
+    if (at + sizeBytes > this.end) this.truncated(sizeBytes);
+    this.at = at + sizeBytes;
+    return at;
   }
 
   /** An unsigned LEB128 integer of at most 32 bits; a sixth byte or bits beyond the 32nd are refused. */
@@ -215,6 +218,10 @@ export class Reader {
 
   /** The number of tagged fields of a struct. */
   tagCount(): number {
+    if (this.at < this.end && this.bytes[this.at] === 0) {
+      this.at++;
+      return 0;
+    }
     const count = this.uvarint();
     if (count > this.end - this.at) this.truncated(count);
     this.addEntries(count);
@@ -254,24 +261,18 @@ export class Reader {
     if (length > this.end - at) this.truncated(length);
     this.at = at + length;
     this.textBytes += length;
-    if (length > SHORT_STRING_BYTES || this.entries > CONCATENATED_ENTRIES_MAX) return this.longText(at, length);
-    let value = "";
-    for (let i = at; i < at + length; i++) {
-      const code = bytes[i]!;
-      if (code > 127) return bytes.toString("utf8", at, at + length);
-      value += String.fromCharCode(code);
+    const value = recentText(bytes, at, length) ?? this.utf8(at, length);
+    if (this.textBytes > this.textBytesMax) {
+      throw new MalformedError(`more than ${this.textBytesMax} bytes of strings in one message`);
     }
     return value;
   }
 
   /** Each byte that is no UTF-8 becomes a character of three bytes. What is read here must fit when it is written. */
-  private longText(at: number, length: number): string {
+  private utf8(at: number, length: number): string {
     const value = this.bytes.toString("utf8", at, at + length);
     if (value.includes("\ufffd")) this.textBytes += 2 * length;
     if (length > HASHED_LENGTH_MAX) this.textBytes += 7 * length;
-    if (this.textBytes > this.textBytesMax) {
-      throw new MalformedError(`more than ${this.textBytesMax} bytes of strings in one message`);
-    }
     if (length > MAX_STRING_BYTES / 3 && Buffer.byteLength(value) > MAX_STRING_BYTES) {
       throw new MalformedError(`string of ${length} bytes is not valid UTF-8`);
     }

@@ -3,7 +3,7 @@ import { defineApi } from "./api.ts";
 import { decodeRequest, encodeRequest, joined } from "./frame.ts";
 import { isMalformed } from "./malformed.ts";
 import { Reader } from "./reader.ts";
-import { array, boolean, int32, string, struct } from "./schema.ts";
+import { array, boolean, int16, int32, int64, string, struct } from "./schema.ts";
 import { Writer } from "./writer.ts";
 
 const sample = defineApi({
@@ -129,4 +129,23 @@ describe("tagged fields", () => {
 
 test("a version that is not declared is an error of the caller", () => {
   expect(() => read(4, "00")).toThrow("Sample has a version 4");
+});
+
+describe("consecutive integers", () => {
+  const request = { short: int16, long: int64, middle: int32 };
+  const run = defineApi({ key: 99, name: "Run", versions: { min: 0, max: 0 }, flexibleFrom: 1, request, response: {} });
+  const edges = [0, 2 ** 15 - 1, 2 ** 31 - 1, 2 ** 31, 2 ** 32, Number.MAX_SAFE_INTEGER - 1];
+
+  test.each(edges.flatMap((edge) => [edge, -edge - 1]))("are encoded like single ones (%d)", (long) => {
+    const body = { short: (long << 16) >> 16, long, middle: long | 0 };
+    const [compiled, single] = [new Writer(1), new Writer(1)];
+    run.writeRequest(compiled, 0, body);
+    single.int16(body.short);
+    single.int64(body.long);
+    single.int32(body.middle);
+    const bytes = joined(compiled.chunks());
+    expect(bytes).toEqual(joined(single.chunks()));
+    expect(run.readRequest(new Reader(bytes), 0)).toEqual(body);
+    expect(() => run.readRequest(new Reader(bytes, 0, bytes.length - 1), 0)).toThrow("bytes needed");
+  });
 });

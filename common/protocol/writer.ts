@@ -20,6 +20,19 @@ function lengthOf(value: BytesDraft): number {
   return length;
 }
 
+const dataViewOf = (bytes: Buffer): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+
+/** A buffer that one writer after the other borrows, so that none has to grow its own buffer step by step. */
+export class Scratch {
+  readonly bytes: Buffer;
+  readonly data: DataView;
+
+  constructor(sizeBytes: number) {
+    this.bytes = Buffer.allocUnsafeSlow(sizeBytes);
+    this.data = dataViewOf(this.bytes);
+  }
+}
+
 interface Splice {
   /** Position in the writer's own bytes before which the view goes. */
   readonly at: number;
@@ -33,6 +46,7 @@ interface Splice {
  */
 export class Writer {
   private bytes: Buffer;
+  private dataOfBytes: DataView | undefined;
   private at = 0;
   private splices: Splice[] | undefined;
   private splicedBytes = 0;
@@ -44,8 +58,21 @@ export class Writer {
   /** Copies all bytes, also long ones. For records: a tagged field can hold no views. */
   copiesBytes = false;
 
-  constructor(capacityBytes: number = FIRST_CAPACITY_BYTES) {
-    this.bytes = Buffer.allocUnsafe(capacityBytes);
+  /** @param start  the initial capacity in bytes, or a buffer to borrow until `detach`. */
+  constructor(start: number | Scratch = FIRST_CAPACITY_BYTES) {
+    this.bytes = typeof start === "number" ? Buffer.allocUnsafe(start) : start.bytes;
+    this.dataOfBytes = typeof start === "number" ? undefined : start.data;
+  }
+
+  /** Copies the written bytes out of `scratch`, unless they have outgrown it. */
+  detach(scratch: Scratch): void {
+    if (this.bytes === scratch.bytes) this.moveTo(Buffer.allocUnsafe(this.at));
+  }
+
+  /** For compiled writers: the buffer that the positions from `reserve` refer to, until the next write. */
+  get data(): DataView {
+    this.dataOfBytes ??= dataViewOf(this.bytes);
+    return this.dataOfBytes;
   }
 
   /** Bytes written so far, with the views. */
@@ -61,15 +88,16 @@ export class Writer {
   }
 
   chunksWithRanges(): Chunk[] {
-    if (this.splices === undefined) return [this.bytes.subarray(0, this.at)];
+    const { bytes, at: end } = this;
+    if (this.splices === undefined) return [end === bytes.length ? bytes : bytes.subarray(0, end)];
     const chunks: Chunk[] = [];
     let from = 0;
     for (const { at, view } of this.splices) {
-      if (at > from) chunks.push(this.bytes.subarray(from, at));
+      if (at > from) chunks.push(bytes.subarray(from, at));
       chunks.push(view);
       from = at;
     }
-    if (this.at > from) chunks.push(this.bytes.subarray(from, this.at));
+    if (end > from) chunks.push(bytes.subarray(from, end));
     return chunks;
   }
 
@@ -103,7 +131,11 @@ export class Writer {
 
   /** Writes a whole number within ±(2^53−1). The two ends are written as the ends of int64; see `Reader.int64`. */
   int64(value: number): void {
-    const at = this.reserve(8);
+    this.putInt64(this.reserve(8), value);
+  }
+
+  /** For compiled writers: `int64` at a position from `reserve`. */
+  putInt64(at: number, value: number): void {
     assert(Number.isSafeInteger(value), "an int64 is written from a safe integer");
     if (value === Number.MAX_SAFE_INTEGER) this.putHalves(at, 0x7fffffff, -1);
     else if (value === Number.MIN_SAFE_INTEGER) this.putHalves(at, 0x80000000 | 0, 0);
@@ -198,6 +230,7 @@ export class Writer {
 
   compactNullableBytesView(value: BytesDraft | null): void {
     if (value === null) this.int8(0);
+    else if (value.length === 0) this.int8(1);
     else this.compactBytesView(value);
   }
 
@@ -287,18 +320,19 @@ export class Writer {
     this.putInt32(at + 4, low);
   }
 
-  private reserve(sizeBytes: number): number {
+  /** Returns the position of `sizeBytes` new bytes, which the caller fills. */
+  reserve(sizeBytes: number): number {
     const at = this.at;
     const needed = at + sizeBytes;
-    if (needed > this.bytes.length) this.grow(needed);
+    if (needed > this.bytes.length) this.moveTo(Buffer.allocUnsafe(Math.max(needed, this.bytes.length * 2)));
     this.at = needed;
     return at;
   }
 
-  private grow(needed: number): void {
-    const larger = Buffer.allocUnsafe(Math.max(needed, this.bytes.length * 2));
-    this.bytes.copy(larger, 0, 0, this.at);
-    this.bytes = larger;
+  private moveTo(bytes: Buffer): void {
+    this.bytes.copy(bytes, 0, 0, this.at);
+    this.bytes = bytes;
+    this.dataOfBytes = undefined;
   }
 }
 
