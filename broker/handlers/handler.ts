@@ -56,7 +56,8 @@ export interface Call<Response> {
   readonly acceptsSlabs?: true;
   /** Whether the client is still waiting for a response. */
   readonly isOpen: boolean;
-  answer(response: Response): void;
+  /** @param isErrorFree  true spares the search of the response for an error code, which metrics count. */
+  answer(response: Response, isErrorFree?: boolean): void;
   /** Responds, and then closes the connection. */
   answerLast(response: Response): void;
   /** Completes a request that expects no response (acks=0). */

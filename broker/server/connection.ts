@@ -169,6 +169,7 @@ export class Connection implements RequestOwner {
   /** Sends the responses that are ready, then closes the connection. */
   close(): void {
     this.#stopStartingRequests();
+    if (this.#isFlushDue) this.#flush();
     this.#stream.close();
   }
 
@@ -508,13 +509,13 @@ export class Connection implements RequestOwner {
     if (answer.state === "closing") this.#stopStartingRequests();
     if (this.#stage === "gone" || this.#isFlushDue || this.#answers.next !== answer) return;
     this.#isFlushDue = true;
-    queueMicrotask(() => this.#flush());
+    this.#shared.clock.soon(() => this.#flush());
   }
 
-  /** Sends all responses that are ready and next in order, in one write. */
+  /** Sends all responses that are ready and next in order: one write for each turn of the event loop. */
   #flush(): void {
+    if (this.#stage === "gone" || !this.#isFlushDue) return;
     this.#isFlushDue = false;
-    if (this.#stage === "gone") return;
     this.#stream.cork();
     let isLast = false;
     while (!isLast) {

@@ -154,11 +154,13 @@ export class InFlightRequest implements Call<unknown> {
     return this.client === null || this.client.sees(operation, type, name);
   }
 
-  answer(response: unknown): void {
+  answer(response: unknown, isErrorFree = false): void {
+    if (!isErrorFree && this.isOpen) this.errorCode ||= firstErrorIn(response);
     this.#say(response, "ready");
   }
 
   answerLast(response: unknown): void {
+    if (this.isOpen) this.errorCode ||= firstErrorIn(response);
     this.#say(response, "closing");
   }
 
@@ -191,7 +193,6 @@ export class InFlightRequest implements Call<unknown> {
     tell?.(response);
     if (!this.isOpen) return;
     const { apiVersion: version, correlationId } = this.header;
-    this.errorCode ||= firstErrorIn(response);
     const throttled = this.#isBareToken ? response : this.#withThrottle(response);
     try {
       this.chunks = this.#isBareToken

@@ -133,7 +133,8 @@ export class MemoryAccount {
 
   /** `bytes`: of all responses that are encoded and not yet sent. */
   setOutput(bytes: number): void {
-    const [now, before] = [bytes > UNCOUNTED_OUTPUT_BYTES ? bytes : 0, this.#outputBytes];
+    const now = bytes > UNCOUNTED_OUTPUT_BYTES ? bytes : 0;
+    const before = this.#outputBytes;
     if (now === before) return;
     const { memory, clock } = this.#shared;
     this.#outputBytes = now;

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { NO_ITEMS } from "#base/empty.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import {
   type BrokerId,
@@ -478,11 +479,8 @@ class ProduceOperation {
     const { acks } = this.#request;
     const hasError = this.#responses.some(({ partitionResponses }) => partitionResponses.some(isFailed));
     if (acks === 0) return hasError ? this.#call.close() : this.#call.answerNothing();
-    this.#call.answer({
-      responses: this.#responses,
-      throttleTimeMs: 0,
-      nodeEndpoints: hasError && this.#call.header.apiVersion >= HINTS_SINCE ? this.#addHints() : [],
-    });
+    const nodeEndpoints = hasError && this.#call.header.apiVersion >= HINTS_SINCE ? this.#addHints() : NO_ITEMS;
+    this.#call.answer({ responses: this.#responses, throttleTimeMs: 0, nodeEndpoints }, !hasError);
   }
 
   #addHints(): ReturnType<LeaderHints["endpoints"]> {

@@ -440,7 +440,7 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch {
     }
     const nodeEndpoints = this.#hasErrors ? this.#hints() : NO_ENDPOINTS;
     this.#call.quotaCharge?.fetched(this.#bytes);
-    this.#call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId, responses, nodeEndpoints });
+    this.#call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId, responses, nodeEndpoints }, !this.#hasErrors);
     releaseAll(this.#leases);
     if (session?.isClosed === false) session.settle(this.#answers);
     this.#end();
