@@ -1,6 +1,8 @@
 import { expect, test } from "@jest/globals";
+import { globSync, readFileSync } from "node:fs";
+import { root } from "../systems/jars.ts";
 import { budgetsOf, overBudget } from "./budgets.ts";
-import { countTrace } from "./counts.ts";
+import { COUNTED_FUNCTIONS, countTrace } from "./counts.ts";
 
 const run = (systemCalls: number, wakeUps: number) => ({
   "one-record": { leader: { systemCalls, wakeUps }, "C leader": { systemCalls: 7 } },
@@ -30,4 +32,12 @@ test("a trace counts each finished call once, and no bytes for sendfile or a fai
     "71    sendfile(0x15, 0x16, 0x7f00, 0x100000) = 0x100000",
   ].join("\n");
   expect(countTrace(trace, 2)).toEqual({ systemCalls: 2, kernelCopyBytes: 640 });
+});
+
+test("the broker has every function whose calls are counted", () => {
+  const source = globSync(`${root}/broker/**/*.ts`)
+    .map((file) => readFileSync(file, "utf8"))
+    .join("\n");
+  const names = Object.values(COUNTED_FUNCTIONS).flat();
+  expect(names.filter((name) => !source.includes(`${name}(`))).toEqual([]);
 });

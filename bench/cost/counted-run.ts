@@ -9,19 +9,24 @@ import { tidemarkSystem } from "../systems/tidemark-system.ts";
 import {
   callgrindCommand,
   type Counted,
+  countFunctionCalls,
   countInstructions,
   countMemory,
   type CountName,
   type Counts,
   countSystemCalls,
+  sumOf,
 } from "./counts.ts";
-import { BASELINE_BATCHES, type LoadName, LOADS, Producers } from "./loads.ts";
+import { BASELINE_BATCHES, type Driver, type LoadName, LOADS, Producers } from "./loads.ts";
 
-export const ROLES = ["leader", "follower", "C leader", "C follower"] as const;
+export const ROLES = ["leader", "follower", "C leader", "C follower", "all brokers"] as const;
 export type Role = (typeof ROLES)[number];
 export type RunCounts = Partial<Record<LoadName, Partial<Record<Role, Counts>>>>;
 
-export const COUNTED_LOADS = ["one-record", "one-batch", "backlog-large"] as const satisfies readonly LoadName[];
+/** In these loads every broker is both leader and follower. */
+const MIXES: readonly LoadName[] = ["mix", "mix-sessions"];
+/** The mixes come last: their partitions would add background work to the other loads. */
+export const COUNTED_LOADS: readonly LoadName[] = ["one-record", "one-batch", "backlog-large", ...MIXES];
 
 const DIRECTORY = path.join(root, ".cache", "bench", `counts-${process.pid}`);
 const REQUESTS = 300;
@@ -48,15 +53,30 @@ async function countAll(counted: Counted, hasCallgrind: boolean): Promise<Counts
   return memory.map((counts, index) => ({ ...counts, ...calls[index] }));
 }
 
+async function sendWindow(driver: Driver): Promise<number> {
+  let requests = 0;
+  while (requests < REQUESTS) requests += await driver.slice();
+  return requests;
+}
+
+/** The sum over all brokers. */
+async function countMix(running: Running, name: LoadName, hasCallgrind: boolean): Promise<Counts> {
+  const driver = await LOADS[name].start(running, name);
+  const pids = running.brokers.map(({ pid }) => pid);
+  const counted = { pids, directory: DIRECTORY, isNode: true, send: () => sendWindow(driver) };
+  try {
+    const counts = await countAll(counted, hasCallgrind);
+    return sumOf(hasCallgrind ? counts : [...counts, ...(await countFunctionCalls(counted))]);
+  } finally {
+    driver.close();
+  }
+}
+
 async function countBrokers(running: Running, name: LoadName, hasCallgrind: boolean): Promise<Counts[]> {
   const driver = await LOADS[name].start(running, name);
   const [leader] = await leadersOf(running, name);
   const followers = name in BASELINE_BATCHES ? running.brokers.filter(({ id }) => id !== leader!.id).slice(0, 1) : [];
-  const send = async (): Promise<number> => {
-    let requests = 0;
-    while (requests < REQUESTS) requests += await driver.slice();
-    return requests;
-  };
+  const send = (): Promise<number> => sendWindow(driver);
   const pids = [leader!, ...followers].map(({ pid }) => pid);
   return await countAll({ pids, directory: DIRECTORY, isNode: true, send }, hasCallgrind).finally(() => driver.close());
 }
@@ -100,7 +120,11 @@ export async function countRun(loads: readonly LoadName[], { hasCallgrind = fals
   });
   const result: RunCounts = {};
   try {
-    for (const name of loads) {
+    for (const name of COUNTED_LOADS.filter((load) => loads.includes(load))) {
+      if (MIXES.includes(name)) {
+        result[name] = { "all brokers": await countMix(running, name, hasCallgrind) };
+        continue;
+      }
       const counts = [
         ...(await countBrokers(running, name, hasCallgrind)),
         ...(await countBaseline(name, env, hasCallgrind)),

@@ -8,6 +8,11 @@ import { wakeUpsOf } from "../measurement/machine.ts";
 import { endsWithBench, until } from "../systems/system.ts";
 
 export const COUNTS = {
+  produceRequests: "Produce requests",
+  fetchRequests: "Fetch requests",
+  frames: "replication frames",
+  polledPartitions: "partitions polled by fetches",
+  functionCalls: "JavaScript function calls",
   systemCalls: "system calls, without waits",
   wakeUps: "wake-ups",
   kernelCopyBytes: "bytes copied by the kernel",
@@ -32,15 +37,18 @@ export interface Counted {
 const execute = promisify(execFile);
 const LIMIT = { limitMs: 60_000 };
 
-async function heapBytesOf(pid: number, directory: string): Promise<number> {
-  const file = path.join(directory, `${pid}.heap`);
+/** The signals to which counted-process.ts replies, by the extension of the reply's file. */
+const SIGNALS = { heap: "SIGUSR2", calls: "SIGURG" } as const;
+
+async function replyOf<T>(pid: number, directory: string, extension: keyof typeof SIGNALS): Promise<T> {
+  const file = path.join(directory, `${pid}.${extension}`);
   rmSync(file, { force: true });
-  process.kill(pid, "SIGUSR2");
-  return await until(`the heap statistics of process ${pid}`, async () => Number(readFileSync(file, "utf8")), LIMIT);
+  process.kill(pid, SIGNALS[extension]);
+  return await until(`the file ${file}`, async () => JSON.parse(readFileSync(file, "utf8")) as T, LIMIT);
 }
 
 async function totalsOf(pid: number, { directory, isNode }: Counted): Promise<Counts> {
-  const heapBytes = isNode ? await heapBytesOf(pid, directory) : 0;
+  const heapBytes = isNode ? await replyOf<number>(pid, directory, "heap") : 0;
   const counters = readFileSync(path.join(directory, `${pid}`));
   const [copyBytes, mallocBytes] = [Number(counters.readBigUInt64LE(0)), Number(counters.readBigUInt64LE(8))];
   return { wakeUps: wakeUpsOf(pid), copyBytes, heapBytes, mallocBytes };
@@ -56,6 +64,35 @@ export async function countMemory(counted: Counted): Promise<Counts[]> {
   return (await totals()).map((after, index) =>
     Object.fromEntries(entriesOf(after).map(([name, total]) => [name, (total - before[index]![name]!) / requests])),
   );
+}
+
+export function sumOf(all: readonly Counts[]): Counts {
+  const sum: Counts = {};
+  for (const [name, count] of all.flatMap(entriesOf)) sum[name] = (sum[name] ?? 0) + count;
+  return sum;
+}
+
+/** The brokers' functions that are called once for each thing counted. Counting costs the product nothing. */
+export const COUNTED_FUNCTIONS = {
+  produceRequests: ["ProduceOperation"],
+  fetchRequests: ["FetchOperation"],
+  frames: ["decodeSmall", "#startData"],
+  polledPartitions: ["#pollPartition"],
+} as const satisfies Partial<Record<CountName, readonly string[]>>;
+
+/** V8 discards its optimized code to count calls, so this comes after the other counts. */
+export async function countFunctionCalls({ pids, directory, send }: Counted): Promise<Counts[]> {
+  const toggle = () => Promise.all(pids.map((pid) => replyOf<[string, number][]>(pid, directory, "calls")));
+  await toggle();
+  const requests = await send();
+  return (await toggle()).map((calls) => {
+    const perRequest = (some: typeof calls): number => some.reduce((sum, [, count]) => sum + count, 0) / requests;
+    const counts: Counts = { functionCalls: perRequest(calls) };
+    for (const [count, names] of Object.entries<readonly string[]>(COUNTED_FUNCTIONS)) {
+      counts[count as CountName] = perRequest(calls.filter(([name]) => names.includes(name)));
+    }
+    return counts;
+  });
 }
 
 /** How often a process calls these depends on timing. The wake-ups count them where they matter. */

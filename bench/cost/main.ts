@@ -1,6 +1,6 @@
 /*
  * node bench/main.ts counts [LOAD...]
- * Counts what leader and follower do for each request, beside the C baseline.
+ * Counts what leader and follower do for each request, beside the C baseline, and all brokers for a record of the mix.
  * bench/README.md describes the method.
  * Exit code 1 when a count is over its budget.
  */
@@ -32,10 +32,11 @@ function cellOf(values: readonly number[] | undefined): string {
 function tableOf(load: LoadName, runs: readonly RunCounts[], budgets: Budgets): string {
   const values = valuesOf(runs);
   const cell = (key: string): string => `${cellOf(values.get(key))}${key in budgets ? " \\*" : ""}`;
+  const roles = ROLES.filter((role) => runs.some((run) => run[load]?.[role] !== undefined));
   const rows = (Object.keys(COUNTS) as CountName[])
-    .filter((count) => values.has(keyOf(load, "leader", count)))
-    .map((count) => [COUNTS[count], ...ROLES.map((role) => cell(keyOf(load, role, count)))]);
-  const head = [LOADS[load].description, ...ROLES];
+    .filter((count) => values.has(keyOf(load, roles[0]!, count)))
+    .map((count) => [COUNTS[count], ...roles.map((role) => cell(keyOf(load, role, count)))]);
+  const head = [LOADS[load].description, ...roles];
   return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
