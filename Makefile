@@ -386,3 +386,7 @@ bench-console: setup ## Measure the web console in four minutes (ARGS="search id
 .PHONY: bench-container
 bench-container: setup ## Measure the container's startup and idle memory beside Kafka (needs root on Debian; ARGS=--help)
 	@$(NODE) bench/main.ts container $(ARGS)
+
+.PHONY: bench-kubernetes
+bench-kubernetes: setup ## Measure failover on the kind cluster of e2e-kubernetes in five minutes (ARGS="--rounds 1")
+	@$(NODE) --disable-warning=TimeoutNegativeWarning bench/main.ts kubernetes $(ARGS)

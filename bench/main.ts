@@ -68,6 +68,11 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     usage: "[--smoke] [assets] [paint] [failover] [large] [search] [produce] [idle]",
   },
   container: { program: "test/container/benchmark.ts", summary: "Measure the container's startup and idle memory" },
+  kubernetes: {
+    program: "test/e2e/kubernetes/benchmark/main.ts",
+    summary: "Measure failover on Kubernetes, after a killed broker and after a lost node",
+    usage: "[--rounds 5]",
+  },
   storage: {
     program: "bench/micro/storage.ts",
     summary: "Measure the log alone, in a directory that is deleted afterwards",

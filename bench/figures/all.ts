@@ -10,7 +10,6 @@ import { type Context, type Figures, folderOf, note, type Pair, say, withPairs }
 import { coreFigures } from "./cores.ts";
 import { controlPlaneRows, controlPlaneRuns } from "./control-plane.ts";
 import { endToEndFigures } from "./end-to-end.ts";
-import { failoverFigures } from "./failover.ts";
 import { floorFigures } from "./floor.ts";
 import { hostingFigures } from "./hosting.ts";
 import { eventReaderFigures, httpProduceFigures } from "./http.ts";
@@ -176,7 +175,6 @@ export async function allFigures(
     { names: ["connections"], measure: () => connectionFigures(context) },
     { names: ["limits"], measure: async () => (hasTidemark ? await limitRows() : []) },
     { names: ["command"], measure: () => commandFigures(context) },
-    { names: ["failover"], measure: () => failoverFigures(context) },
     ...Object.entries(controlPlaneRuns).map(([name, runs]) => ({
       names: [name],
       measure: () => controlPlaneRows(context, runs),

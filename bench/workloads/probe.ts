@@ -1,10 +1,11 @@
 import { nowMs, sleep } from "../measurement/machine.ts";
-import type { Running, RunningBroker } from "../systems/system.ts";
+import { makeTopic } from "../systems/system.ts";
 import { Connection } from "../protocol/connection.ts";
-import { metadata, produce, recordBatch } from "../protocol/requests.ts";
+import { type Broker, metadata, produce, recordBatch } from "../protocol/requests.ts";
 
 const periodMs = 10;
 const inFlightMax = 100;
+const FAILOVER_PARTITIONS = 6;
 
 /**
  * A producer that shows for how long each partition of a topic takes nothing: every 10 ms it sends one record with
@@ -12,7 +13,7 @@ const inFlightMax = 100;
  * it asks every broker that answers who leads. A client library would add its own back-off to the gap.
  */
 export class Probe {
-  private readonly running: Running;
+  private readonly brokers: readonly Broker[];
   private readonly topic: string;
   private readonly leaders: { leader: number; leaderEpoch: number }[];
   private readonly toLeaders: ({ leader: number; connection: Connection } | undefined)[];
@@ -20,8 +21,8 @@ export class Probe {
   private readonly batch = recordBatch({ count: 1, valueBytes: 100, timestampMs: Date.now() });
   private isStopped = false;
 
-  constructor(running: Running, topic: string, partitions: number) {
-    this.running = running;
+  constructor(brokers: readonly Broker[], topic: string, partitions: number) {
+    this.brokers = brokers;
     this.topic = topic;
     this.leaders = Array.from({ length: partitions }, () => ({ leader: -1, leaderEpoch: -1 }));
     this.toLeaders = Array.from({ length: partitions }, () => undefined);
@@ -29,13 +30,18 @@ export class Probe {
   }
 
   start(): void {
-    for (const broker of this.running.brokers) void this.askWhoLeads(broker);
+    for (const broker of this.brokers) void this.askWhoLeads(broker);
     for (let partition = 0; partition < this.leaders.length; partition++) void this.produceTo(partition);
   }
 
   stop(): void {
     this.isStopped = true;
     for (const entry of this.toLeaders) entry?.connection.close();
+  }
+
+  /** The id of each partition's leader. */
+  leaderIds(): number[] {
+    return this.leaders.map(({ leader }) => leader);
   }
 
   leaderOf(partition: number): number {
@@ -71,7 +77,7 @@ export class Probe {
     return longest;
   }
 
-  private async askWhoLeads(broker: RunningBroker): Promise<void> {
+  private async askWhoLeads(broker: Broker): Promise<void> {
     let connection = new Connection(broker);
     while (!this.isStopped) {
       try {
@@ -97,7 +103,7 @@ export class Probe {
     const known = this.toLeaders[partition];
     if (known !== undefined && known.leader === leader && known.connection.isOpen) return known.connection;
     known?.connection.close();
-    const broker = this.running.brokers.find((candidate) => candidate.id === leader);
+    const broker = this.brokers.find((candidate) => candidate.id === leader);
     if (broker === undefined) return undefined;
     const connection = new Connection(broker);
     this.toLeaders[partition] = { leader, connection };
@@ -119,5 +125,32 @@ export class Probe {
       nextMs = Math.max(nextMs + periodMs, nowMs());
       await sleep(Math.max(0, nextMs - nowMs()));
     }
+  }
+}
+
+/** Creates the topic of {@link failoverMs} unless it exists, and waits until every broker reports full ISRs. */
+export async function untilInSync(brokers: readonly Broker[], topic: string): Promise<void> {
+  // A broker that was unreachable still has the old ISRs in its metadata, so every broker is asked.
+  for (const broker of brokers) await makeTopic(broker, { name: topic, partitions: FAILOVER_PARTITIONS });
+}
+
+/** Causes a fault under the probe's load. Resolves to the longest pause of the worst partition, in milliseconds. */
+export async function failoverMs(
+  brokers: readonly Broker[],
+  topic: string,
+  strike: (leaderIds: readonly number[]) => void | Promise<void>,
+): Promise<number> {
+  await makeTopic(brokers[0]!, { name: topic, partitions: FAILOVER_PARTITIONS });
+  const probe = new Probe(brokers, topic, FAILOVER_PARTITIONS);
+  probe.start();
+  try {
+    if (!(await probe.untilServing(3000, 60_000))) throw new Error("the probe is not served");
+    const atMs = nowMs();
+    await strike(probe.leaderIds());
+    await sleep(1000);
+    if (!(await probe.untilServing(3000, 90_000))) throw new Error("the probe is not served after the fault");
+    return probe.longestGapMs(atMs);
+  } finally {
+    probe.stop();
   }
 }

@@ -1,0 +1,103 @@
+/* What a program on kind's network needs first: routes and names of pods, the chart, and a Cluster of three brokers. */
+import path from "node:path";
+import { stateFolder } from "./cluster/settings.ts";
+import { until } from "./cluster/shell.ts";
+import { Context } from "./context.ts";
+import { GROUP, Kube, OPERATOR_NAME, VERSION } from "./kube.ts";
+import { resolvePodNames } from "./names.ts";
+import { Nodes } from "./nodes.ts";
+import { followRoutes } from "./routes.ts";
+import { replaceRoutes } from "./scenario-container.ts";
+
+const root = path.join(import.meta.dirname, "../../..");
+const OPERATOR_NAMESPACE = "tidemark-system";
+const CLUSTER = { namespace: "tidemark-e2e", name: "main" };
+const RELEASE = "tidemark";
+
+async function installChart(context: Context, settings: readonly string[]): Promise<void> {
+  const { kube } = context;
+  await kube.makeNamespace(OPERATOR_NAMESPACE);
+  const chart = path.join(root, "charts/tidemark");
+  const values = settings.flatMap((setting) => ["--set", setting]);
+  await context.helm(["upgrade", "--install", RELEASE, chart, ...values, "--wait", "--timeout=100s"]);
+  const isActive = async (): Promise<boolean> => (await kube.activeOperator(OPERATOR_NAMESPACE)) !== null;
+  await until(`${OPERATOR_NAME} holds its Lease`, isActive, { limitMs: 30_000 });
+}
+
+async function makeCluster(kube: Kube): Promise<void> {
+  await kube.makeNamespace(CLUSTER.namespace);
+  await kube.apply({
+    apiVersion: `${GROUP}/${VERSION}`,
+    kind: "Cluster",
+    metadata: CLUSTER,
+    spec: {
+      replicas: 3,
+      storage: { size: "1Gi", deletionPolicy: "Delete" },
+      rack: { topologyKey: "topology.kubernetes.io/zone" },
+    },
+  });
+  await kube.condition("Cluster", CLUSTER, { type: "Ready" });
+}
+
+/** What an earlier run left is not built upon. */
+async function removeEarlier(kube: Kube): Promise<void> {
+  const names = [
+    OPERATOR_NAMESPACE,
+    CLUSTER.namespace,
+    "quickstart",
+    "disasters",
+    "disasters-team",
+    "doomed",
+    "drained",
+    "applied-again",
+    "backed-up",
+    "backed-up-copy",
+    "outside",
+    "gateway",
+    "closed",
+    "metadata-lost",
+    "mirrored",
+    "healed",
+    "node-deleted",
+    "hundred-brokers",
+    "hundred-clusters",
+    "large-nodes",
+    "rolled-back",
+    "secured-live",
+    "shop",
+    "shop-billing",
+    "restored",
+    "restored-team",
+    "shared",
+    "team",
+    "tiered",
+    "with-console",
+  ];
+  for (const name of names) {
+    if ((await kube.namespace(name)) !== null) await kube.core.deleteNamespace({ name });
+  }
+  const areGone = async (): Promise<boolean> => {
+    const found = await Promise.all(names.map((name) => kube.namespace(name)));
+    return found.every((namespace) => namespace === null);
+  };
+  await until("namespaces of an earlier run are gone", areGone, { limitMs: 120_000 });
+}
+
+/** Makes pods reachable from this process, by address and by name. */
+export async function connect(kubeconfigFile: string): Promise<{ context: Context; stop(): Promise<void> }> {
+  const kube = new Kube(kubeconfigFile);
+  followRoutes(kubeconfigFile, replaceRoutes);
+  const hostsFile = path.join(stateFolder, "pods.hosts");
+  const names = await resolvePodNames(kube, hostsFile);
+  const places = { hostsFile, cluster: CLUSTER, operatorNamespace: OPERATOR_NAMESPACE, release: RELEASE };
+  const context = new Context({ kube, nodes: new Nodes(kube), ...places });
+  return { context, stop: () => names.stop() };
+}
+
+/** Replaces what an earlier run has installed. `settings` are chart values, as KEY=VALUE. */
+export async function install(context: Context, settings: readonly string[]): Promise<void> {
+  await removeEarlier(context.kube);
+  await installChart(context, settings);
+  await makeCluster(context.kube);
+  await context.admitScenarios(CLUSTER.namespace);
+}
