@@ -312,15 +312,15 @@ package-check: setup ## Install the package from a tarball and from a git URL, t
 ##@ Benchmarks
 
 .PHONY: bench
-bench: setup ## Measure all detailed figures in many hours, and replace the sizing table of the benchmarks page with them (ARGS=--quick only tests the run)
+bench: setup ## Measure chosen figures without publishing them (ARGS="--figures load"; --quick only tests the run)
 	@$(NODE) bench/main.ts details $(ARGS)
 
 .PHONY: bench-headlines
-bench-headlines: setup ## Measure the headline figures against Apache Kafka in two hours (ARGS=--smoke tests the run)
+bench-headlines: setup ## Measure the headline figures against Apache Kafka in three hours (ARGS=--smoke tests the run)
 	@$(NODE) bench/main.ts headlines $(ARGS)
 
 .PHONY: bench-aims
-bench-aims: setup ## Measure the headline figures and all performance aims in one run of over three hours (ARGS=--help)
+bench-aims: setup ## Measure the headline figures and all performance aims in one run of over four hours (ARGS=--help)
 	@$(NODE) bench/main.ts headlines --aims $(ARGS)
 
 .PHONY: bench-sizing
@@ -348,7 +348,7 @@ bench-partitions: setup ## Compare idle cost, first writes and the stop of 10,00
 	@$(NODE) bench/main.ts partitions "$(BASE)" $(ARGS)
 
 .PHONY: bench-damage
-bench-damage: setup ## Measure consumer delay and repair time for a damaged batch, and produce latency during a scrub
+bench-damage: setup ## Measure consumer delay and repair time for a damaged batch
 	@$(NODE) bench/main.ts damage
 
 .PHONY: bench-disk
@@ -372,7 +372,7 @@ bench-backup: setup ## Measure backup and restore in 20 minutes (ARGS="loss comm
 	@$(NODE) bench/main.ts backup $(ARGS)
 
 .PHONY: bench-schemas
-bench-schemas: setup ## Measure the schema registry in ten minutes, beside Apicurio (ARGS="off lookups failover" selects parts)
+bench-schemas: setup ## Measure the schema registry in ten minutes, beside Apicurio (ARGS="lookups failover" selects parts)
 	@$(NODE) bench/main.ts schemas $(ARGS)
 
 .PHONY: bench-mirror

@@ -17,6 +17,11 @@ test.each([
   expect(bench(...args)).toMatchObject({ status: 2, stdout: "", stderr });
 });
 
+test("make bench finds the stage of each of its figures, and rejects an unknown figure", () => {
+  const stderr = 'bench: unknown figure "nothing"; --help lists them\n';
+  expect(bench("details", "--figures", "load,nothing")).toMatchObject({ status: 1, stderr });
+});
+
 test("--help after a name does not start the benchmark", () => {
-  expect(bench("protocol", "--help").stdout).toMatch(/^Usage: node bench\/main\.ts protocol\n/);
+  expect(bench("damage", "--help").stdout).toMatch(/^Usage: node bench\/main\.ts damage\n/);
 });

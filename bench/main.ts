@@ -12,9 +12,9 @@ interface Benchmark {
 const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   headlines: {
     program: "bench/headlines/main.ts",
-    summary: "Measure the headline figures beside Apache Kafka, in two hours",
+    summary: "Measure the headline figures beside Apache Kafka, in three hours",
   },
-  details: { program: "bench/figures/main.ts", summary: "Measure the details of the benchmarks page, in many hours" },
+  details: { program: "bench/figures/main.ts", summary: "Measure chosen figures, without publishing them" },
   sizing: { program: "bench/sizing/main.ts", summary: "Measure the figures for sizing, in half an hour", usage: "" },
   against: {
     program: "bench/against/produce-cost.ts",
@@ -41,7 +41,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   },
   damage: {
     program: "bench/damage/main.ts",
-    summary: "Measure the repair of a batch, and the cost of a scrub",
+    summary: "Measure the repair of a damaged batch",
     usage: "",
   },
   disk: {
@@ -73,12 +73,6 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: "Measure failover on Kubernetes, after a killed broker and after a lost node",
     usage: "[--rounds 5]",
   },
-  storage: {
-    program: "bench/micro/storage.ts",
-    summary: "Measure the log alone, in a directory that is deleted afterwards",
-    usage: "[DIRECTORY] [--keep]",
-  },
-  protocol: { program: "bench/micro/protocol.ts", summary: "Measure the encoding and decoding of requests", usage: "" },
   scrape: { program: "bench/micro/scrape.ts", summary: "Measure a scrape of a broker", usage: "[PARTITIONS] [TOPICS]" },
 };
 

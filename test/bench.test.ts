@@ -7,8 +7,6 @@ import { decodeRequest, encodeResponse, SIZE_BYTES } from "#protocol/frame.ts";
 import { ask } from "../bench/protocol/ask.ts";
 import { Connection } from "../bench/protocol/connection.ts";
 import { regionOf } from "../bench/report/document.ts";
-import { figureNames } from "../bench/figures/all.ts";
-import { ranges } from "../bench/protocol/group-member.ts";
 import { type Row, ratioOf, tableOf } from "../bench/report/report.ts";
 import { summarise } from "../bench/measurement/statistics.ts";
 import { p99Of } from "../bench/workloads/steady-batches.ts";
@@ -52,23 +50,6 @@ describe("docs/reference/benchmarks.md", () => {
     expect(names.length).toBeGreaterThan(10);
     expect(new Set(names).size).toBe(names.length);
   });
-});
-
-test("each figure has a name of its own", () => {
-  expect(figureNames.length).toBeGreaterThan(10);
-  expect(new Set(figureNames).size).toBe(figureNames.length);
-});
-
-test("ranges give every partition to one member, the rest to the first", () => {
-  expect(ranges(7, 3)).toEqual([
-    { first: 0, count: 3 },
-    { first: 3, count: 2 },
-    { first: 5, count: 2 },
-  ]);
-  expect(ranges(1, 2)).toEqual([
-    { first: 0, count: 1 },
-    { first: 1, count: 0 },
-  ]);
 });
 
 test("a latency belongs to the time in which its batch was due, its end left out", () => {

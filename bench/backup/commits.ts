@@ -1,14 +1,14 @@
 import { say } from "../figures/context.ts";
-import { Commits } from "../figures/transaction-latency.ts";
 import { nowMs } from "../measurement/machine.ts";
 import { percentile } from "../measurement/statistics.ts";
 import { digits } from "../report/report.ts";
 import { report, STORE_DELAY_MS, withBothClusters, withStore } from "../tiering/bench.ts";
+import { Commits } from "../workloads/transaction-commits.ts";
 import type { Sizes } from "./backed-up.ts";
 
 async function latencies(commits: Commits, windowMs: number): Promise<{ p99Ms: number; maxMs: number }> {
   const tookMs: number[] = [];
-  for (const untilMs = nowMs() + windowMs; nowMs() < untilMs; ) tookMs.push((await commits.one()).answeredMs);
+  for (const untilMs = nowMs() + windowMs; nowMs() < untilMs; ) tookMs.push(await commits.one());
   tookMs.sort((one, other) => one - other);
   return { p99Ms: percentile(tookMs, 0.99), maxMs: tookMs.at(-1)! };
 }
@@ -17,7 +17,7 @@ async function latencies(commits: Commits, windowMs: number): Promise<{ p99Ms: n
 export const measureCommits = ({ rounds, windowMs }: Sizes): Promise<void> =>
   withStore(STORE_DELAY_MS, ({ url }) =>
     withBothClusters({ store: url, flags: ["--backup", "--backup-interval", "1s"] }, async (plain, backedUp) => {
-      const both = [await Commits.begin({ running: plain }), await Commits.begin({ running: backedUp })] as const;
+      const both = [await Commits.begin(plain), await Commits.begin(backedUp)] as const;
       for (const commits of both) await latencies(commits, windowMs);
       const [addedMs, slowestMs]: [number[], number[]] = [[], []];
       for (let round = 0; round < rounds; round++) {

@@ -6,7 +6,7 @@ import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.
 import { ask } from "../protocol/ask.ts";
 import type { Connection } from "../protocol/connection.ts";
 import { writeToEach } from "../protocol/every-partition.ts";
-import { coordinatorOf } from "../protocol/group-member.ts";
+import { coordinatorOf } from "../protocol/coordinator.ts";
 import { leadersOf } from "../protocol/log-ends.ts";
 import { makeTopic, type Running, until, withConnection } from "../systems/system.ts";
 import { report, type Size, startCluster } from "./bench.ts";

@@ -1,10 +1,9 @@
 import { cpuSeconds, nowMs } from "../measurement/machine.ts";
-import type { Row } from "../report/report.ts";
 import { run } from "../systems/jars.ts";
 import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { fill } from "../workloads/backlog.ts";
 import { reassign } from "../workloads/reassignment.ts";
-import { type Context, type Figures, note, type OnRound, type Pair, row } from "./context.ts";
+import type { Context, OnRound, Pair } from "./context.ts";
 import { deletingAfter, deletingAfterAll } from "./topics.ts";
 import { warmTurns } from "./turns.ts";
 
@@ -47,11 +46,4 @@ export async function catchUpRuns(context: Context, pairs: readonly Pair[], seen
       seen,
     });
   });
-}
-
-export async function catchUpFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
-  const figures: Figures = {};
-  await catchUpRuns(context, pairs, ({ system }, megabytes) => note(figures, system.name, megabytes));
-  const figure = "a follower catches up, per broker CPU-second";
-  return [row(figures, { group: "Consume", figure, unit: "MB", better: "more" })];
 }

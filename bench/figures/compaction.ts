@@ -6,7 +6,6 @@ import { ask } from "../protocol/ask.ts";
 import { run } from "../systems/jars.ts";
 import type { WindowTimes } from "../workloads/load.ts";
 import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
-import type { Row } from "../report/report.ts";
 import { p99Of, SteadyProducer } from "../workloads/steady-batches.ts";
 import {
   makeTopic,
@@ -16,7 +15,7 @@ import {
   until,
   withConnection,
 } from "../systems/system.ts";
-import { type Context, type Figures, note, type Pair, row } from "./context.ts";
+import type { Context, Pair } from "./context.ts";
 import { deletingAfter } from "./topics.ts";
 import { warmTurns } from "./turns.ts";
 
@@ -165,26 +164,3 @@ export const compactionRuns = (
       `produce p99 ${p99BeforeMs.toFixed(1)} ms before, ${p99DuringMs.toFixed(1)} ms meanwhile`,
     seen,
   });
-
-/** What compacting a gigabyte does to a produce at the same broker. */
-export async function compactionFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
-  const [growth, during, time, cpu]: [Figures, Figures, Figures, Figures] = [{}, {}, {}, {}];
-  await compactionRuns(context, pairs, ({ system }, { seconds, brokerCpuSeconds, p99BeforeMs, p99DuringMs }) => {
-    note(cpu, system.name, brokerCpuSeconds);
-    note(growth, system.name, p99DuringMs / p99BeforeMs);
-    note(during, system.name, p99DuringMs);
-    note(time, system.name, seconds);
-  });
-  const figure = "produce p99 latency at 2,000 records/s while the leader compacts 1 GB";
-  return [
-    row(growth, { group: "Compaction", figure: `${figure}, relative to no compaction`, unit: "×", better: "less" }),
-    row(during, { group: "Compaction", figure, unit: "ms", better: "less" }),
-    row(time, { group: "Compaction", figure: "time to compact 1 GB under produce load", unit: "s", better: "less" }),
-    row(cpu, {
-      group: "Compaction",
-      figure: "broker CPU time meanwhile, including the produce load",
-      unit: "s",
-      better: "less",
-    }),
-  ];
-}

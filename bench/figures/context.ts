@@ -11,8 +11,6 @@ import type { WarmUp, WarmUpRule } from "../measurement/warm-up.ts";
 export interface Extent {
   readonly runs: number;
   readonly windowMs: number;
-  /** Length of the run that begins with the first process. */
-  readonly coldWindowMs: number;
   readonly warmUp: WarmUpRule;
   readonly clientWarmUpMs: number;
   readonly backlogRecords: number;

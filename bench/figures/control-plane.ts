@@ -6,14 +6,6 @@ import { root } from "../systems/jars.ts";
 import type { Row } from "../report/report.ts";
 import { type Context, row, say } from "./context.ts";
 
-/** Figures by their names on the command line, each with its runs of `make scale`. */
-export const controlPlaneRuns: Readonly<Record<string, readonly string[]>> = {
-  "control-plane": ["idle", "medium"],
-  "hundred-brokers": ["large", "local"],
-  "topic-resources": ["topics"],
-  "hundred-clusters": ["clusters"],
-};
-
 /** Of Tidemark alone: the brokers are simulated, and talk only to its controller. */
 export async function controlPlaneRows({ systems }: Context, runs: readonly string[]): Promise<Row[]> {
   if (!systems.some(({ name }) => name === "Tidemark")) return [];

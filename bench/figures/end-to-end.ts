@@ -1,8 +1,7 @@
 import type { Latencies } from "../workloads/load.ts";
 import { cpuSeconds } from "../measurement/machine.ts";
-import type { Row } from "../report/report.ts";
 import { makeTopic, type RunningBroker } from "../systems/system.ts";
-import { type Context, type Figures, note, type Pair, row } from "./context.ts";
+import type { Context, Pair } from "./context.ts";
 import { warmTurns } from "./turns.ts";
 
 const load = { topic: "steady-end-to-end", recordBytes: 1024, rate: 2000 };
@@ -34,19 +33,4 @@ export async function endToEndRuns(
       `${system.name}: ${load.rate}/s end to end p50 ${p50} ms, p99 ${p99} ms, p99.9 ${p999} ms`,
     seen,
   });
-}
-
-/** How long a record of a steady produce takes to its consumer. */
-export async function endToEndFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
-  if (context.client.steadyEndToEnd === null) return [];
-  const [median, tail]: [Figures, Figures] = [{}, {}];
-  await endToEndRuns(context, pairs, ({ system }, { p50, p99 }) => {
-    note(median, system.name, p50);
-    note(tail, system.name, p99);
-  });
-  const figure = `end to end at a steady ${load.rate.toLocaleString("en-US")} records/s`;
-  return [
-    row(median, { group: "Latency", figure: `${figure}, p50 latency`, unit: "ms", better: "less" }),
-    row(tail, { group: "Latency", figure: `${figure}, p99 latency`, unit: "ms", better: "less" }),
-  ];
 }

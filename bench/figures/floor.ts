@@ -1,5 +1,4 @@
 import { compiledFloor, withFloor } from "../baselines/floor.ts";
-import type { Row } from "../report/report.ts";
 import {
   describeCost,
   type ProduceCost,
@@ -7,7 +6,7 @@ import {
   timedProduce,
   timedProduceToNewTopic,
 } from "../workloads/timed-produce.ts";
-import { type Context, type Extent, type Pair, row, say } from "./context.ts";
+import { type Extent, type Pair, say } from "./context.ts";
 import { deletingAfter } from "./topics.ts";
 
 const WINDOW_MS_MAX = 3000;
@@ -36,24 +35,4 @@ export async function floorRatios(extent: Extent, tidemark: Pair): Promise<{ lar
     large: await ratiosOf(tidemark, extent.runs, { topic: "floor-large", records: 127, inFlight: 5, windowMs }),
     single: await ratiosOf(tidemark, extent.runs, { topic: "floor-single", records: 1, inFlight: 1, windowMs }),
   };
-}
-
-export async function floorFigures({ extent }: Context, pairs: readonly Pair[]): Promise<Row[]> {
-  const tidemark = pairs.find(({ system }) => system.name === "Tidemark");
-  if (tidemark === undefined) return [];
-  const { large, single } = await floorRatios(extent, tidemark);
-  const cost = (what: string, values: number[]): Row => {
-    const figure = `produce ${what}, per broker CPU-second, relative to the C baseline`;
-    return row({ Tidemark: values }, { group: "Produce", figure, unit: "×", better: "more" });
-  };
-  const latency = (which: "p50" | "p99"): Row => {
-    const figure = `produce one record at a time, ${which} latency, relative to the C baseline`;
-    return row({ Tidemark: single(which) }, { group: "Latency", figure, unit: "×", better: "less" });
-  };
-  return [
-    cost("1 KB records in 128 KiB batches", large("recordsPerCpuSecond")),
-    cost("one record at a time", single("recordsPerCpuSecond")),
-    latency("p50"),
-    latency("p99"),
-  ];
 }

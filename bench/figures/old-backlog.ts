@@ -42,7 +42,7 @@ async function readEach(context: Context, pairs: readonly Pair[], kind: Kind, se
       const leader = pair.running.brokers[0] as RunningBroker;
       if (kind === "evicted") await evict(pair, topic);
       const before = cpuSeconds([leader.pid]);
-      const megabytes = (await readAll(leader, topic)).bytes / 1e6 / (cpuSeconds([leader.pid]) - before);
+      const megabytes = (await readAll(leader, topic)) / 1e6 / (cpuSeconds([leader.pid]) - before);
       say(`${pair.system.name}: read ${Math.round(megabytes)} MB of an old backlog ${KINDS[kind]} per CPU-second`);
       seen(pair, megabytes);
     }

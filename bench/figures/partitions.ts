@@ -1,41 +1,35 @@
-import type { Row } from "../report/report.ts";
-import type { Context, Pair } from "./context.ts";
-import { Series } from "./series.ts";
+import { digits, type Row } from "../report/report.ts";
+import { summarise } from "../measurement/statistics.ts";
+import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 import { measureLoadOf } from "./throughput.ts";
 import { alternate, warmUp } from "./turns.ts";
 
-/** Of one topic; each has three replicas. */
-const COUNTS = [6, 60, 600, 3000];
-/** From this count on, a second row compares the result with that of 6 partitions. */
-const MANY = 600;
-
-/** How the cost of a record grows with the number of partitions that it may go to. */
-export async function partitionFigures(
-  context: Context,
-  pairs: readonly Pair[],
-  counts: readonly number[] = COUNTS,
-): Promise<Row[]> {
-  const carried = new Series("partitions", "Produce, per broker CPU-second");
+/** The cost of produce to a topic of 6 and of 3,000 partitions, with three replicas each. */
+export async function partitionFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
+  const [few, many, share]: [Figures, Figures, Figures] = [{}, {}, {}];
+  const counts = [[6, few] as const, [3000, many] as const];
   const { windowMs, clientWarmUpMs: warmUpMs } = context.extent;
-  for (const count of counts) {
-    await warmUp(context, pairs, `produce to ${count.toLocaleString("en-US")} partitions`, (pair, roundMs) =>
-      measureLoadOf(context, pair, { partitions: count, warmUpMs: 0, windowMs: roundMs }),
+  for (const [partitions] of counts) {
+    await warmUp(context, pairs, `produce to ${partitions.toLocaleString("en-US")} partitions`, (pair, roundMs) =>
+      measureLoadOf(context, pair, { partitions, warmUpMs: 0, windowMs: roundMs }),
     );
   }
-  // Each round has every count, so that a change in the machine's speed affects all counts alike.
+  // Each round has both counts, so that a change in the machine's speed affects them alike.
   await alternate(context, pairs, async (pair) => {
-    for (const count of counts) {
-      carried.note({ ...pair, count }, await measureLoadOf(context, pair, { partitions: count, warmUpMs, windowMs }));
+    for (const [partitions, figures] of counts) {
+      const megabytes = await measureLoadOf(context, pair, { partitions, warmUpMs, windowMs });
+      say(`${pair.system.name}, ${partitions} partitions: ${digits(megabytes)} MB per broker CPU-second`);
+      note(figures, pair.system.name, megabytes);
     }
   });
+  for (const { name } of pairs.map(({ system }) => system)) {
+    note(share, name, (100 * summarise(many[name]!).median) / summarise(few[name]!).median);
+  }
   const about = { group: "Produce", unit: "MB", better: "more" } as const;
-  const rows = counts.flatMap((count) => {
-    const figure = `produce 1 KB records to ${count.toLocaleString("en-US")} partitions, per broker CPU-second`;
-    if (count < MANY) return [carried.at(count, { ...about, figure })];
-    return [
-      carried.at(count, { ...about, figure }),
-      carried.share({ count, base: 6 }, { ...about, figure: `${figure}, relative to 6 partitions` }),
-    ];
-  });
-  return [...rows, ...carried.plotted(null, { ...about, figure: "" })];
+  const figureOf = (count: string): string => `produce 1 KB records to ${count} partitions, per broker CPU-second`;
+  return [
+    row(few, { ...about, figure: figureOf("6") }),
+    row(many, { ...about, figure: figureOf("3,000") }),
+    row(share, { ...about, figure: `${figureOf("3,000")}, relative to 6 partitions`, unit: "%" }),
+  ];
 }

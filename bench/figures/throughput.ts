@@ -2,7 +2,7 @@ import { writeToEach } from "../protocol/every-partition.ts";
 import type { Load, Window, WindowTimes } from "../workloads/load.ts";
 import type { Row } from "../report/report.ts";
 import { makeTopic, type RunningBroker } from "../systems/system.ts";
-import { type Context, type Figures, note, type OnRound, type Pair, row, say } from "./context.ts";
+import { type Context, type Figures, note, type OnRound, type Pair, row } from "./context.ts";
 import { deletingAfter } from "./topics.ts";
 import { warmTurns } from "./turns.ts";
 
@@ -68,22 +68,6 @@ export async function measureLoadOf(
   return megabytesPer(await measure(context, pair, kilobytes, times), kilobytes);
 }
 
-/**
- * A window's length from the first process on: what a system that has just started, under a client just as cold, has
- * carried by then, over all the processor time that its processes have used.
- */
-export async function coldThroughput(context: Context, pair: Pair): Promise<number> {
-  const windowMs = context.extent.coldWindowMs - pair.running.startMs;
-  const window = await measure(context, pair, kilobytes, { warmUpMs: 0, windowMs, countsStart: true });
-  say(`just started ${describe(pair, kilobytes, window)}`);
-  return megabytesPer(window, kilobytes);
-}
-
-export function coldRow(figures: Figures): Row {
-  const figure = "produce 1 KB records in 128 KiB batches, per broker CPU-second, cold (first minute after startup)";
-  return row(figures, { group: "Produce", figure, unit: "MB", better: "more" });
-}
-
 /** The megabytes that a number of the 1 KB records hold. */
 export const megabytesOf = (records: number): number => (records * kilobytes.recordBytes) / 1e6;
 
@@ -128,54 +112,4 @@ export async function unbatchedRow(context: Context, pairs: readonly Pair[]): Pr
   });
   const figure = "produce unbatched 1 KB records, 10 producers × 5 in flight, per broker CPU-second";
   return row(figures, { group: "Produce", figure, unit: "records", better: "more" });
-}
-
-/** Records and megabytes that one second of the brokers' processor time carries, warm. */
-export async function throughputFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
-  const [large, tiny, memory, rate]: [Figures, Figures, Figures, Figures] = [{}, {}, {}, {}];
-  await largeBatchRuns(context, pairs, "produce 1 KB records", ({ system }, round) => {
-    note(large, system.name, round.megabytesPerCpuSecond);
-    note(memory, system.name, round.residentMegabytes);
-    note(rate, system.name, round.megabytesPerSecond);
-  });
-  await smallRecordRuns(context, pairs, ({ system }, thousands) => note(tiny, system.name, thousands));
-  const single = await unbatchedRow(context, pairs);
-  const lz4: Figures = {};
-  if (context.client.compresses) {
-    await lz4Runs(context, pairs, ({ system }, megabytes) => note(lz4, system.name, megabytes));
-  }
-  const cpu = "per broker CPU-second";
-  return [
-    row(large, {
-      group: "Produce",
-      figure: `produce 1 KB records in 128 KiB batches, ${cpu}`,
-      unit: "MB",
-      better: "more",
-    }),
-    row(tiny, {
-      group: "Produce",
-      figure: `produce 100 B records in 128 KiB batches, ${cpu}`,
-      unit: "k records",
-      better: "more",
-    }),
-    row(lz4, {
-      group: "Produce",
-      figure: `produce 1 KB records in 128 KiB batches with lz4, ${cpu}`,
-      unit: "MB",
-      better: "more",
-    }),
-    single,
-    row(rate, {
-      group: "Produce",
-      figure: "produce 1 KB records in 128 KiB batches, maximum throughput",
-      unit: "MB/s",
-      better: "more",
-    }),
-    row(memory, {
-      group: "Memory and startup",
-      figure: "resident memory per broker, under load",
-      unit: "MB",
-      better: "less",
-    }),
-  ];
 }

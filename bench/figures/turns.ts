@@ -1,6 +1,6 @@
 import type { WindowTimes } from "../workloads/load.ts";
 import { type Disturbance, isDisturbed, lastWarmUpRounds, publishedAttempt } from "../measurement/disturbance.ts";
-import { cpuSeconds, nowMs } from "../measurement/machine.ts";
+import { nowMs } from "../measurement/machine.ts";
 import { digits } from "../report/report.ts";
 import type { Running } from "../systems/system.ts";
 import { hasSettled, needsRound, ROUNDS_MIN } from "../measurement/warm-up.ts";
@@ -28,16 +28,6 @@ const ROUNDS_MAX = 30;
 const loadedMs = new WeakMap<Running, number>();
 
 const isKafka = ({ system }: Pair): boolean => system.name === "Apache Kafka";
-
-/** A round that repeats `work`, which resolves to the amount of work that it has done. */
-export const repeating =
-  (work: (pair: Pair) => Promise<number>): Round =>
-  async (pair, windowMs) => {
-    const [cpu, endMs] = [cpuSeconds(pair.running.pids), nowMs() + windowMs];
-    let amount = 0;
-    while (nowMs() < endMs) amount += await work(pair);
-    return amount / (cpuSeconds(pair.running.pids) - cpu);
-  };
 
 /**
  * Warms up each system on one workload, and reports each warm-up to the context. Kafka goes first: if time runs short,

@@ -1,4 +1,4 @@
-import { tag } from "../report/plots.ts";
+import { tag } from "../report/svg.ts";
 import { factorOf, type Line, originOf, type Published, type Table, tablesOf, winnerOf } from "./lines.ts";
 
 const CHART = { width: 1000, axis: 480, reach: 140, caveats: 680, top: 34, rowHeight: 24 } as const;

@@ -16,7 +16,7 @@ const OVERRUN_MS_MAX = FIRST_WARM_UP_MS + 180_000;
 /** How long an abandoned stage may take to delete its topics. */
 const CLEAN_UP_MS_MAX = 20_000;
 
-const FULL = { runs: 5, coldWindowMs: 0, warmUp: FULL_WARM_UP, backlogRecords: 1_000_000, oldBacklogMs: 600_000 };
+const FULL = { runs: 5, warmUp: FULL_WARM_UP, backlogRecords: 1_000_000, oldBacklogMs: 600_000 };
 const SMOKE = {
   ...FULL,
   runs: 1,

@@ -11,7 +11,7 @@ const LIMIT_MS = 300_000;
 const LATEST = -1;
 
 /** 0 and the numbers that follow it. */
-export const partitionIndexes = (length: number): PartitionIndex[] =>
+const partitionIndexes = (length: number): PartitionIndex[] =>
   Array.from({ length }, (_, index) => index as PartitionIndex);
 
 /** Gives each partition of a topic one record. An idempotent producer sends it, whose `sequence` counts from 0. */

@@ -1,14 +1,9 @@
 /* The benchmarks page is written by hand, except for the regions between `<!-- NAME -->` and `<!-- /NAME -->`. */
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { type Context, say } from "../figures/context.ts";
+import { say } from "../figures/context.ts";
 import { root } from "../systems/jars.ts";
 import { describeMachine } from "../measurement/machine.ts";
-import type { Held } from "../measurement/memory.ts";
-import { plotsOf } from "./plots.ts";
-import { renewedDetails } from "./renewal.ts";
-import { type Row, tableOf, warmUpTableOf } from "./report.ts";
-import { FULL_WARM_UP, type WarmUp } from "../measurement/warm-up.ts";
 
 export const BENCHMARKS_PAGE = path.join(root, "docs/reference/benchmarks.md");
 
@@ -31,10 +26,9 @@ export function withRegion(page: string, { name, text }: { name: string; text: s
   return page.slice(0, start) + text + page.slice(end);
 }
 
-/** Replaces the details of docs/reference/benchmarks.md: all of them, or only the rows that `details` has too. */
-export function publishDetails(details: string, how: "all" | "renew"): void {
+/** Replaces the generated part of the details in docs/reference/benchmarks.md. */
+export function publishDetails(text: string): void {
   const page = readFileSync(BENCHMARKS_PAGE, "utf8");
-  const text = how === "all" ? details : renewedDetails(regionOf(page, "details"), details);
   writeFileSync(BENCHMARKS_PAGE, withRegion(page, { name: "details", text }));
   say(`written: ${BENCHMARKS_PAGE}`);
 }
@@ -53,33 +47,4 @@ export function describeTidemarkSetup(): string {
 export function describeSetup(): string {
   const kafka = /<kafka\.version>([^<]+)</.exec(read("bench/kafka/pom.xml"))?.[1];
   return `${describeTidemarkSetup()}, Apache Kafka ${kafka}`;
-}
-
-interface Run {
-  /** What was typed, so that others can repeat it. */
-  readonly command: string;
-  readonly rows: readonly Row[];
-  readonly warmUps: readonly WarmUp[];
-  /** Names of the figures that failed, or that the run did not reach. */
-  readonly missing: readonly string[];
-  readonly held: Held;
-  readonly minutes: number;
-}
-
-/** The section of one `make bench` run: its origin, figures, warm-ups and scaling charts. */
-export function detailsOf({ extent, client }: Context, run: Run): string {
-  const origin = [
-    ...(extent.warmUp === FULL_WARM_UP ? [] : ["**This quick run tests the benchmark. Its figures are not results.**"]),
-    `Measured by \`${run.command}\` in ${run.minutes} minutes: ${describeSetup()}.`,
-    `Load, latency, tail and commit figures come from ${extent.runs} rounds of ${extent.windowMs / 1000} s per system,`,
-    `without the first ${extent.clientWarmUpMs / 1000} s of each client. Clients: ${client.name}.`,
-    `Memory: ${run.held.says}.`,
-    ...(run.missing.length === 0 ? [] : [`The run lacks \`--figures ${run.missing.join()}\`.`]),
-  ];
-  return [
-    `### Run of ${today()}\n${origin.join(" ")}`,
-    tableOf(run.rows),
-    ...(run.warmUps.length === 0 ? [] : [warmUpTableOf(run.warmUps)]),
-    ...plotsOf(run.rows).map(({ file, title }) => `![${title}, Tidemark and Kafka](${file})`),
-  ].join("\n\n");
 }

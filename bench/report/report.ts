@@ -4,18 +4,13 @@ import type { WarmUp } from "../measurement/warm-up.ts";
 /** What the rows of the table are about, in its order. */
 const groups = [
   "Produce",
-  "Consume",
   "Latency",
-  "Failover",
+  "Single records and reads",
+  "Compaction",
+  "Failover, startup and memory",
   "Control plane",
-  "Consumer groups",
-  "Transactions",
-  "Memory and startup",
   "Many partitions",
   "Many connections",
-  "HTTP",
-  "Authentication",
-  "Compaction",
   "Requests at the limits",
 ] as const;
 
@@ -27,17 +22,6 @@ export interface Row {
   readonly better: "more" | "less";
   readonly tidemark: Summary | undefined;
   readonly kafka: Summary | undefined;
-  readonly point?: Point;
-}
-
-/** Where a row stands in a plot. */
-export interface Point {
-  readonly over: "partitions" | "connections";
-  /** Title of its panel. */
-  readonly panel: string;
-  readonly count: number;
-  /** The table leaves the row out. */
-  readonly isOnlyPlotted: boolean;
 }
 
 export const digits = (value: number): string =>
@@ -71,14 +55,11 @@ const lineOf = (row: Row): string => `| ${cellsOf(row).join(" | ")} |`;
 /** The line of the table that names a group. */
 const headOf = (group: Row["group"]): string => `| **${group}** | | | |`;
 
-/** The name of the row in a line of a table. */
-export const figureOf = (line: string): string => line.split(" | ")[0]!.slice(2);
-
 /** The rows as a Markdown table, each group under its name. */
 export function tableOf(rows: readonly Row[]): string {
   const head = "| figure | Tidemark | Apache Kafka | Tidemark ÷ Kafka |\n|---|---|---|---|";
   const lines = groups.flatMap((group) => {
-    const members = rows.filter((row) => row.group === group && row.point?.isOnlyPlotted !== true);
+    const members = rows.filter((row) => row.group === group);
     return members.length === 0 ? [] : [headOf(group), ...members.map(lineOf)];
   });
   return [head, ...lines].join("\n");

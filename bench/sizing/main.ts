@@ -32,7 +32,7 @@ async function measure(context: Context): Promise<Row[]> {
   const produce = await withPairs(context, { config: promptDeletion }, async (pairs) => [
     await unbatchedRow(context, pairs),
     ...(await coreFigures(context, pairs)),
-    ...(await partitionFigures(context, pairs, [6, 3000])),
+    ...(await partitionFigures(context, pairs)),
   ]);
   return [
     ...controlPlane,
@@ -53,7 +53,7 @@ async function main(): Promise<void> {
   const rows = await measure({
     systems: [packagedTidemark],
     client,
-    extent: { ...ROUNDS, coldWindowMs: 0, backlogRecords: 0, oldBacklogMs: 0 },
+    extent: { ...ROUNDS, backlogRecords: 0, oldBacklogMs: 0 },
     onWarmUp: ({ workload, isSettled }) => {
       if (!isSettled) marks.push({ workload, caveat: "not settled" });
     },
@@ -67,7 +67,7 @@ async function main(): Promise<void> {
     "The operator's brokers are simulated, and hold no records.",
     ...(held.pages === 0 ? ["Free memory is not pinned."] : []),
   ];
-  publishDetails(sizingSectionOf(rows, origin.join(" "), marks), "renew");
+  publishDetails(sizingSectionOf(rows, origin.join(" "), marks));
 }
 
 killStartedAtExit();

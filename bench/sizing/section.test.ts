@@ -1,15 +1,12 @@
 import { expect, test } from "@jest/globals";
 import { row } from "../figures/context.ts";
-import { renewedDetails } from "../report/renewal.ts";
 import { SIZING_FIGURES, sizingSectionOf } from "./section.ts";
 
 const rowsOf = (value: number) =>
   SIZING_FIGURES.map((figure) => row({ Tidemark: [value] }, { group: "Produce", figure, unit: "MB", better: "more" }));
 
-test("the section of a new run replaces the earlier section", () => {
-  const later = sizingSectionOf(rowsOf(2), "Later.");
-  expect(later).toContain("| 100 Clusters: operator memory | 2.00 MB |");
-  expect(renewedDetails(sizingSectionOf(rowsOf(1), "Earlier."), later)).toBe(later);
+test("the section has each figure with its unit", () => {
+  expect(sizingSectionOf(rowsOf(2), "")).toContain("| 100 Clusters: operator memory | 2.00 MB |");
 });
 
 test("a run that lacks a figure is rejected", () => {

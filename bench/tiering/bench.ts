@@ -20,7 +20,6 @@ export interface Sizes {
   readonly backlogBytes: number;
   /** Of the topic of a replaced broker. */
   readonly historyBytes: number;
-  readonly kafkaWarmUpMs: number;
 }
 
 export function report(name: string, values: readonly number[], unit: string): void {

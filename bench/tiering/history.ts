@@ -91,10 +91,7 @@ export async function untilDropped(running: Running, topic: string): Promise<voi
 
 interface Reading {
   readonly topic: string;
-  readonly partition?: number;
   readonly windowMs: number;
-  /** Omitted: as fast as possible. */
-  readonly bytesPerSecond?: number;
 }
 
 export interface Read {
@@ -102,23 +99,21 @@ export interface Read {
   readonly megabytesPerCpuSecond: number;
 }
 
-/** Reads a partition from start to end, again and again, with one fetch of 1 MiB at a time. */
+/** Reads partition 0 from start to end, again and again, with one fetch of 1 MiB at a time. */
 export async function readHistory(running: Running, reading: Reading): Promise<Read> {
-  const { topic, partition = 0, windowMs, bytesPerSecond = Number.POSITIVE_INFINITY } = reading;
-  const leader = (await leadersOf(running, topic))[partition]!;
+  const { topic, windowMs } = reading;
+  const leader = (await leadersOf(running, topic))[0]!;
   return await withConnection(leader, async (connection) => {
     const [startMs, cpu] = [nowMs(), cpuSeconds(running.pids)];
     let sizeBytes = 0;
     for (let offset = 0; nowMs() - startMs < windowMs; ) {
-      const response = await fetchRecords(connection, { topic, partition, offset, maxBytes: FETCH_BYTES });
+      const response = await fetchRecords(connection, { topic, partition: 0, offset, maxBytes: FETCH_BYTES });
       if (response.errorCode !== 0) throw new Error(`a fetch of ${topic} failed with code ${response.errorCode}`);
       const next = nextOffset(response.records);
       if (next < 0) continue;
       // Kafka ends a response with a part of a batch, which the next fetch reads again.
       sizeBytes += (next - offset) * RECORD_BYTES;
       offset = next % response.highWatermark;
-      const earlyMs = startMs + (1000 * sizeBytes) / bytesPerSecond - nowMs();
-      if (earlyMs > 0) await sleep(earlyMs);
     }
     return {
       megabytesPerSecond: sizeBytes / 1000 / (nowMs() - startMs),

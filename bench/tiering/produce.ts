@@ -22,7 +22,7 @@ interface Round {
 }
 
 /** Megabytes per broker CPU-second on a new topic, from the first record until the last one has left the disks. */
-export async function produceRound(running: Running, { client, topic, config, windowMs }: Round): Promise<number> {
+async function produceRound(running: Running, { client, topic, config, windowMs }: Round): Promise<number> {
   await makeTopic(running.brokers[0]!, { name: topic, partitions: 6, config });
   await writeToEach(running, topic);
   const cpu = cpuSeconds(running.pids);

@@ -1,4 +1,3 @@
-import { residentBytes } from "../measurement/machine.ts";
 import { Connection } from "../protocol/connection.ts";
 import { fetchRecords, nextOffset, recordBatch } from "../protocol/requests.ts";
 import { produceSurely, type RunningBroker, withConnection } from "../systems/system.ts";
@@ -24,10 +23,10 @@ export async function fill(leader: RunningBroker, { topic, records, recordsPerBa
   return batches * batch.length;
 }
 
-/** Reads partition 0 from its start to its end. Resolves to the bytes read and the leader's highest memory. */
-export async function readAll(leader: RunningBroker, topic: string): Promise<{ bytes: number; residentMax: number }> {
+/** Reads partition 0 from its start to its end. Resolves to the bytes read. */
+export async function readAll(leader: RunningBroker, topic: string): Promise<number> {
   const connection = new Connection(leader);
-  let [offset, bytes, residentMax] = [0, 0, 0];
+  let [offset, bytes] = [0, 0];
   for (;;) {
     const answer = await fetchRecords(connection, { topic, partition: 0, offset, maxBytes: 1_048_576 });
     if (answer.errorCode !== 0) throw new Error(`a fetch failed with error code ${answer.errorCode}`);
@@ -35,8 +34,7 @@ export async function readAll(leader: RunningBroker, topic: string): Promise<{ b
     if (next < 0 || offset >= answer.highWatermark) break;
     bytes += answer.records.length;
     offset = next;
-    residentMax = Math.max(residentMax, residentBytes(leader.pid));
   }
   connection.close();
-  return { bytes, residentMax };
+  return bytes;
 }

@@ -21,8 +21,6 @@ export interface WindowTimes {
   /** Excluded from the measurement. With 0, the window begins when the client starts. */
   readonly warmUpMs: number;
   readonly windowMs: number;
-  /** Counts what the brokers' processes have used since they were started, not only in the window. */
-  readonly countsStart?: boolean;
 }
 
 /** A produce of so many records a second. */
@@ -107,7 +105,7 @@ export function measureProducer(producer: Producer, running: Running, times: Win
     const child = spawn(producer.program, producer.args, { stdio: ["ignore", "pipe", "pipe"] });
     endsWithBench(child);
     const startMs = nowMs();
-    const begin = () => ({ atMs: nowMs(), cpu: times.countsStart === true ? 0 : cpuSeconds(running.pids) });
+    const begin = () => ({ atMs: nowMs(), cpu: cpuSeconds(running.pids) });
     let began = times.warmUpMs === 0 ? begin() : undefined;
     let records = 0;
     let producedBytes = 0;
@@ -151,81 +149,11 @@ export function measureProducer(producer: Producer, running: Running, times: Win
   });
 }
 
-/** What reading a topic from its beginning took. */
-export interface Consumption {
-  readonly megabytes: number;
-  readonly brokerCpuSeconds: number;
-}
-
-let groups = 0;
-
-/** Runs Kafka's ConsumerPerformance as a new group, until it has `records` of the topic. */
-export async function measureConsumption(
-  jars: string,
-  running: Running,
-  load: { topic: string; records: number },
-): Promise<Consumption> {
-  const cpu = cpuSeconds(running.pids);
-  const result = await run("java", [
-    ...javaArguments(jars, "512m"),
-    "org.apache.kafka.tools.ConsumerPerformance",
-    ...flagsOf({
-      topic: load.topic,
-      "bootstrap-server": bootstrapOf(running),
-      "num-records": load.records,
-      group: `bench-${process.pid}-${++groups}`,
-    }),
-  ]);
-  // Of its table's one row, after two times, the third is mebibytes and the fifth is records.
-  const cells = result.output.trim().split("\n").at(-1)?.split(", ") ?? [];
-  if (!(Number(cells[4]) >= load.records)) {
-    throw new Error(`ConsumerPerformance read ${cells[4]} of ${load.records}: ${result.output.slice(-2000)}`);
-  }
-  return { megabytes: Number(cells[2]) * 1.048_576, brokerCpuSeconds: cpuSeconds(running.pids) - cpu };
-}
-
 /** Latencies of a steady produce, milliseconds. */
 export interface Latencies {
   readonly p50: number;
   readonly p99: number;
   readonly p999: number;
-}
-
-/** Runs ProducerPerformance at `rate` records a second with the client's own batching; leaves out the warm-up. */
-export async function measureLatency(jars: string, running: Running, load: SteadyLoad): Promise<Latencies> {
-  const warmUp = load.rate * load.warmUpSeconds;
-  const result = await run("java", [
-    ...javaArguments(jars, "512m"),
-    "org.apache.kafka.tools.ProducerPerformance",
-    ...flagsOf({
-      topic: load.topic,
-      "bootstrap-server": bootstrapOf(running),
-      "num-records": warmUp + load.rate * load.seconds,
-      "warmup-records": warmUp,
-      "record-size": load.recordBytes,
-      throughput: load.rate,
-      "command-property": "acks=all",
-    }),
-  ]);
-  // The last line of percentiles is that of the records after the warm-up.
-  const lines = result.output.split("\n").filter((line) => line.includes("99.9th"));
-  const numbers = /(\d+) ms 50th, (\d+) ms 95th, (\d+) ms 99th, (\d+) ms 99\.9th/.exec(lines.at(-1) ?? "");
-  if (numbers === null) throw new Error(`ProducerPerformance printed no percentiles: ${result.output.slice(-2000)}`);
-  return { p50: Number(numbers[1]), p99: Number(numbers[3]), p999: Number(numbers[4]) };
-}
-
-/** Kafka's EndToEndLatency: one record at a time, produced with acks=all, until a consumer has it. Milliseconds. */
-export async function measureEndToEnd(
-  jars: string,
-  running: Running,
-  load: { topic: string; recordBytes: number; records: number },
-): Promise<Latencies> {
-  const program = [...javaArguments(jars, "256m"), "org.apache.kafka.tools.EndToEndLatency"];
-  const args = [bootstrapOf(running), load.topic, `${load.records}`, "all", `${load.recordBytes}`];
-  const result = await run("java", [...program, ...args]);
-  const numbers = /50th = (\d+), 99th = (\d+), 99\.9th = (\d+)/.exec(result.output);
-  if (numbers === null) throw new Error(`EndToEndLatency printed no percentiles: ${result.output.slice(-2000)}`);
-  return { p50: Number(numbers[1]), p99: Number(numbers[2]), p999: Number(numbers[3]) };
 }
 
 /** Runs SteadyEndToEnd: `rate` records a second with the client's own batching, from produce to poll. Milliseconds. */

@@ -1,11 +1,9 @@
-import { recordsIn } from "../protocol/log-ends.ts";
-import type { Latencies, Load, SteadyLoad, Window, WindowTimes } from "./load.ts";
+import type { Load, Window, WindowTimes } from "./load.ts";
 import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.ts";
-import { percentile } from "../measurement/statistics.ts";
 import type { Running } from "../systems/system.ts";
 import { openConnection, type Place } from "../protocol/access.ts";
 import type { Connection } from "../protocol/connection.ts";
-import { fetchRecords, metadata, nextOffset, produce, recordBatch } from "../protocol/requests.ts";
+import { metadata, produce, recordBatch } from "../protocol/requests.ts";
 
 /** Bytes that a record adds to a batch beyond its value. */
 const recordOverheadBytes = 8;
@@ -29,12 +27,6 @@ export async function openLanes(running: Running, topic: string, producers: numb
     return Array.from({ length: producers }, async () => ({ connection: await openConnection(broker), partition }));
   });
   return Promise.all(lanes);
-}
-
-/** One lane for each partition, once every leader serves. Metadata names a new leader before its log is open. */
-async function readyLanes(running: Running, topic: string): Promise<Lane[]> {
-  await recordsIn(running, topic);
-  return await openLanes(running, topic, 1);
 }
 
 export const closeAll = (lanes: readonly Lane[]): void => {
@@ -62,7 +54,7 @@ export async function nodeLoad(running: Running, load: Load, times: WindowTimes)
     failure = error;
   });
   await sleep(times.warmUpMs);
-  const cpu = times.countsStart === true ? 0 : cpuSeconds(running.pids);
+  const cpu = cpuSeconds(running.pids);
   const began = { atMs: nowMs(), cpu, records };
   let resident = 0;
   while (nowMs() - began.atMs < times.windowMs) {
@@ -81,53 +73,4 @@ export async function nodeLoad(running: Running, load: Load, times: WindowTimes)
   if (failure !== undefined) throw new Error("the load stopped", { cause: failure });
   closeAll(lanes);
   return window;
-}
-
-function percentiles(valuesMs: number[]): Latencies {
-  const sorted = valuesMs.sort((a, b) => a - b);
-  return { p50: percentile(sorted, 0.5), p99: percentile(sorted, 0.99), p999: percentile(sorted, 0.999) };
-}
-
-/** Sends what is due every 5 ms, as a client that lingers 5 ms does, one batch to each partition in turn. */
-export async function nodeLatency(running: Running, load: SteadyLoad): Promise<Latencies> {
-  const lanes = await readyLanes(running, load.topic);
-  const batch = recordBatch({ count: load.rate / 200, valueBytes: load.recordBytes, timestampMs: Date.now() });
-  const latencies: number[] = [];
-  const startMs = nowMs();
-  const pending: Promise<void>[] = [];
-  for (let tick = 0; tick < 200 * (load.warmUpSeconds + load.seconds); tick++) {
-    const dueMs = startMs + tick * 5;
-    await sleep(Math.max(0, dueMs - nowMs()));
-    const lane = lanes[tick % lanes.length] as Lane;
-    const sent = produce(lane.connection, { topic: load.topic, partition: lane.partition, batch }).then((code) => {
-      if (code !== 0) throw new Error(`a produce failed with error code ${code}`);
-      if (tick >= 200 * load.warmUpSeconds) latencies.push(nowMs() - dueMs);
-    });
-    pending.push(sent);
-  }
-  await Promise.all(pending);
-  closeAll(lanes);
-  return percentiles(latencies);
-}
-
-/** One record at a time: produced with acks=all, then fetched. */
-export async function nodeEndToEnd(
-  running: Running,
-  load: { topic: string; recordBytes: number; records: number },
-): Promise<Latencies> {
-  const lanes = await readyLanes(running, load.topic);
-  const { connection, partition } = lanes[0] as Lane;
-  const batch = recordBatch({ count: 1, valueBytes: load.recordBytes, timestampMs: Date.now() });
-  const latencies: number[] = [];
-  let offset = 0;
-  for (let i = 0; i < load.records; i++) {
-    const startMs = nowMs();
-    const code = await produce(connection, { topic: load.topic, partition, batch });
-    if (code !== 0) throw new Error(`a produce failed with error code ${code}`);
-    const { records } = await fetchRecords(connection, { topic: load.topic, partition, offset, maxBytes: 1_048_576 });
-    offset = Math.max(offset, nextOffset(records));
-    latencies.push(nowMs() - startMs);
-  }
-  closeAll(lanes);
-  return percentiles(latencies);
 }

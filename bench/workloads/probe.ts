@@ -12,7 +12,7 @@ const FAILOVER_PARTITIONS = 6;
  * acks=all to whoever leads (600 a second on six partitions), whatever became of the records before, and every 20 ms
  * it asks every broker that answers who leads. A client library would add its own back-off to the gap.
  */
-export class Probe {
+class Probe {
   private readonly brokers: readonly Broker[];
   private readonly topic: string;
   private readonly leaders: { leader: number; leaderEpoch: number }[];
@@ -44,7 +44,7 @@ export class Probe {
     return this.leaders.map(({ leader }) => leader);
   }
 
-  leaderOf(partition: number): number {
+  private leaderOf(partition: number): number {
     return this.leaders[partition]?.leader ?? -1;
   }
 

@@ -16,14 +16,10 @@ export interface TailLoad {
   readonly consumers: number;
   readonly warmUpMs: number;
   readonly windowMs: number;
-  /** Whether the producer is also measured without consumers, which doubles the time. */
-  readonly measuresProduceAlone: boolean;
 }
 
 /** What the brokers used, in parts of a core, and what was read meanwhile. */
 export interface TailWindow {
-  /** Only with `measuresProduceAlone`. */
-  readonly produceCores?: number;
   readonly withConsumersCores: number;
   readonly consumedBytesPerSecond: number;
   /** Cores that had nothing to do while the consumers read. */
@@ -36,7 +32,7 @@ const LEAST_PART = 0.9;
 let runs = 0;
 
 /** ProducerPerformance at a steady rate, until it is killed. */
-export function steadyProducer(
+function steadyProducer(
   jars: string,
   running: Running,
   load: { topic: string; recordBytes: number; rate: number },
@@ -77,33 +73,19 @@ async function coresDuring(running: Running, windowMs: number): Promise<number> 
   return ((cpuSeconds(running.pids) - cpu) * 1000) / (nowMs() - startMs);
 }
 
-/**
- * The brokers' processor time under a steady produce: alone, with consumers, and alone again. The difference of the
- * middle and the mean of the others is what consuming takes.
- */
+/** The brokers' CPU time while consumers read a steady produce. */
 export async function measureTail(jars: string, running: Running, load: TailLoad): Promise<TailWindow> {
   const produces = steadyProducer(jars, running, load);
   let reads: Talker | undefined;
   try {
     await produces.next();
-    if (!load.measuresProduceAlone) {
-      reads = consumers(jars, running, load);
-      const window = await consume(reads, running, load);
-      produces.check();
-      return window;
-    }
-    await sleep(load.warmUpMs);
-    const before = await coresDuring(running, load.windowMs / 2);
     reads = consumers(jars, running, load);
-    const during = await consume(reads, running, load);
-    await reads.end("asked");
-    await sleep(2000);
-    const after = await coresDuring(running, load.windowMs / 2);
+    const window = await consume(reads, running, load);
     produces.check();
-    return { produceCores: (before + after) / 2, ...during };
+    return window;
   } finally {
-    await reads?.end("killed");
-    await produces.end("killed");
+    await reads?.end();
+    await produces.end();
   }
 }
 

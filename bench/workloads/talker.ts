@@ -53,13 +53,12 @@ export class Talker {
     if (this.failure !== undefined) throw this.failure;
   }
 
-  /** Tells it to end by itself, or kills it; answers when it has ended. */
-  async end(how: "asked" | "killed"): Promise<void> {
+  /** Kills it, and resolves when it has exited. */
+  async end(): Promise<void> {
     if (this.isEnding || this.failure !== undefined) return;
     this.isEnding = true;
     const closed = once(this.child, "close");
-    if (how === "asked") this.child.stdin?.end("\n");
-    else this.child.kill("SIGKILL");
+    this.child.kill("SIGKILL");
     await closed;
   }
 }
