@@ -5,6 +5,7 @@ import type { PartitionStatus } from "#contract/controller-status.ts";
 import { batchPositions } from "#protocol/records/record-batch.ts";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
+import { topicOffsets } from "../e2e/admin-offsets.ts";
 import { controllerStatus } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { Site } from "../../cli/up/testing/site.ts";
@@ -184,7 +185,7 @@ export class Cluster {
 
   /** Commits the end of every partition for a group that has no members. */
   async commitEnds(topic: string, groupId: string): Promise<void> {
-    const ends = await this.admin.fetchTopicOffsets(topic);
+    const ends = await topicOffsets(this.admin, topic);
     const partitions = ends.map(({ partition, high }) => ({ partition, offset: high }));
     await this.admin.setOffsets({ groupId, topic, partitions });
   }

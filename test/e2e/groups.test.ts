@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
 import type { CommandResult } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { committedOffsets } from "./committed-offsets.ts";
+import { committedOffsets } from "./admin-offsets.ts";
 import { type Consumer as ClassicConsumer, Kafka, logLevel } from "./kafkajs.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
 import { Kafka, logLevel, type Producer, type Transaction } from "kafkajs";
 import { until } from "#testing/until.ts";
-import { committedOffsets } from "./committed-offsets.ts";
+import { committedOffsets } from "./admin-offsets.ts";
 import { LiveSite } from "./live-site.ts";
 
 jest.setTimeout(180_000);

@@ -539,7 +539,7 @@ const around: readonly Layer[] = [
       "cli/client/running",
       "cli/local/controller-client",
       "cli/up/testing/site",
-      "test/e2e/committed-offsets",
+      "test/e2e/admin-offsets",
     ],
     hint: "drivers use only their client; query broker state through test/conformance/cluster.ts",
   },

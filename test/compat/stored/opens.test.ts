@@ -56,6 +56,11 @@ const batchAt = ({ id, epoch }: StoredProducer, baseSequence: number): Buffer =>
     { producer: { id, epoch, baseSequence } },
   );
 
+/** Leaderships return a few seconds after a restart. A group whose coordinator moves can be missing from a listing. */
+async function hasPreferredLeaders(site: LiveSite): Promise<boolean> {
+  return (await site.status())?.partitions.every(({ leader, replicas }) => leader === replicas[0]) ?? false;
+}
+
 const WITH_CHECKSUMS = ["aefc575/stopped", "aefc575/killed", "89f553c/stopped", "89f553c/killed"];
 
 describe.each(["stopped", "killed", "2a462ab/stopped", ...WITH_CHECKSUMS])("the stored cluster %s", (name) => {
@@ -63,7 +68,7 @@ describe.each(["stopped", "killed", "2a462ab/stopped", ...WITH_CHECKSUMS])("the 
     const site = copyOf(name);
     expect(existsSync(path.join(site.folder, "controller", "snapshot"))).toBe(true);
     await site.started("-f", path.join(import.meta.dirname, "cluster.yaml"));
-    await until(() => site.isWhole());
+    await until(async () => (await site.isWhole()) && (await hasPreferredLeaders(site)));
     const { world, clusterId } = storedOf(name);
     expect(site.clusterFile().clusterId).toBe(clusterId);
     expect(await worldOf(site)).toEqual(world);

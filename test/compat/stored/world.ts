@@ -1,5 +1,5 @@
 import { type Admin, Kafka, logLevel } from "kafkajs";
-import { committedOffsets } from "../../e2e/committed-offsets.ts";
+import { committedOffsets, topicOffsets } from "../../e2e/admin-offsets.ts";
 import type { Site } from "../../../cli/up/testing/site.ts";
 
 /** A record as `tidemark consume --json` prints it with bytes in base64. */
@@ -78,7 +78,7 @@ async function recordsOf(site: Site, topic: string): Promise<StoredRecord[]> {
 }
 
 async function topicOf(site: Site, admin: Admin, topic: string): Promise<StoredTopic> {
-  const ends = (await admin.fetchTopicOffsets(topic)).sort((a, b) => a.partition - b.partition);
+  const ends = (await topicOffsets(admin, topic)).sort((a, b) => a.partition - b.partition);
   const config = await configOf(site, "--topic", topic);
   return { config, offsets: ends.map(({ low, high }) => [low, high]), records: await recordsOf(site, topic) };
 }

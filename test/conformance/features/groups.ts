@@ -1,5 +1,5 @@
 import { until } from "#testing/until.ts";
-import { committedOffsets } from "../../e2e/committed-offsets.ts";
+import { committedOffsets, topicOffsets } from "../../e2e/admin-offsets.ts";
 import type { Driven, Verbs } from "../driver.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 
@@ -49,7 +49,7 @@ export async function readOn(bench: Bench, first: Driven, other: Driven): Promis
 /** A partition whose commit is not its end, in words. */
 async function uncommitted({ cluster, topic }: Bench): Promise<string | null> {
   const [ends, [committed]] = await Promise.all([
-    cluster.admin.fetchTopicOffsets(topic),
+    topicOffsets(cluster.admin, topic),
     committedOffsets(cluster.admin, { groupId: topic, topics: [topic] }),
   ]);
   for (const { partition, high } of ends) {

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import kafkajs, { type Admin, type Kafka } from "kafkajs";
 import { until } from "#testing/until.ts";
-import { committedOffsets } from "../../e2e/committed-offsets.ts";
+import { committedOffsets, topicOffsets } from "../../e2e/admin-offsets.ts";
 import { type Access, javaSettings } from "../access.ts";
 import { KafkaNode } from "../kafka-node.ts";
 import { type Command, Program } from "../program.ts";
@@ -89,7 +89,7 @@ async function untilSet(side: Side, topic: string, config: Readonly<Record<strin
 /** Resolves once the partition has so many records, and none of them was deleted. */
 async function untilCopied(side: Side, topic: string, count: number): Promise<void> {
   await until(`${topic} has ${count} records at ${side.name}`, async () => {
-    const [ends] = await side.admin.fetchTopicOffsets(topic);
+    const [ends] = await topicOffsets(side.admin, topic);
     return ends?.low === "0" && ends.high === String(count);
   });
 }
@@ -124,7 +124,7 @@ async function readOn({ kafka }: Side, topic: string, group: string, last: strin
 /** Everything that `from` has of the topic goes to `to`, and what happens meanwhile; then its clients go over. */
 async function move(java: Command, folder: string, of: { from: Side; to: Side; topic: string }): Promise<void> {
   const { from, to, topic } = of;
-  const [end] = await from.admin.fetchTopicOffsets(topic);
+  const [end] = await topicOffsets(from.admin, topic);
   const before = Number(end?.high);
   const program = mirror(java, folder, of);
   try {

@@ -1,5 +1,5 @@
 import { until } from "#testing/until.ts";
-import { committedOffsets } from "../../e2e/committed-offsets.ts";
+import { committedOffsets, topicOffsets } from "../../e2e/admin-offsets.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 
 const COUNT = 20;
@@ -7,7 +7,7 @@ const COUNT = 20;
 /** Resolves once partition 0 ends there. The marker of a transaction comes after its client was answered. */
 async function untilEnd({ cluster, topic }: Bench, end: number): Promise<void> {
   await until(`${topic} ends at ${end}`, async () => {
-    const [first] = await cluster.admin.fetchTopicOffsets(topic);
+    const [first] = await topicOffsets(cluster.admin, topic);
     return first?.high === `${end}`;
   });
 }

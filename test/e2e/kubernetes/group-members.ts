@@ -1,4 +1,4 @@
-import { committedOffsets } from "../committed-offsets.ts";
+import { committedOffsets } from "../admin-offsets.ts";
 import { type Consumer, Kafka, logLevel } from "../kafkajs.ts";
 import { until } from "./cluster/shell.ts";
 import type { LoadTarget } from "./load.ts";

@@ -1,4 +1,4 @@
-import { committedOffsets } from "../../committed-offsets.ts";
+import { committedOffsets } from "../../admin-offsets.ts";
 import { until } from "../cluster/shell.ts";
 import type { Context, Written } from "../context.ts";
 import { GROUP, type Place, VERSION } from "../kube.ts";

@@ -1,4 +1,5 @@
 import { type Admin, Kafka, logLevel } from "kafkajs";
+import { topicOffsets } from "../../admin-offsets.ts";
 import { copyVolumes, restoreObjects, type Saved, saveObjects } from "../backup.ts";
 import { until } from "../cluster/shell.ts";
 import type { Context } from "../context.ts";
@@ -227,7 +228,7 @@ async function deleteWithoutOperator(context: Context, clients: ReadonlyMap<stri
     const [deleted, recreated] = placesOf(clusterName).topics as [Place, Place];
     await kube.condition("Topic", recreated, { type: "Ready" });
     const isDone = async (): Promise<boolean> => {
-      const [end] = await asAdmin(one.admin, (admin) => admin.fetchTopicOffsets(topicOf(recreated)));
+      const [end] = await asAdmin(one.admin, (admin) => topicOffsets(admin, topicOf(recreated)));
       return end?.high === "0" && !(await topicsIn(one)).includes(topicOf(deleted));
     };
     await until(`${clusterName}: one topic is deleted, and the other is empty`, isDone, { stepMs: 1000 });
