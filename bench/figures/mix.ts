@@ -1,15 +1,18 @@
 /* The mix: small batches to many partitions, which two consumer groups read at the tail. See bench/README.md. */
 import { cpuSeconds } from "../measurement/machine.ts";
 import { percentile } from "../measurement/statistics.ts";
+import { ROUNDS_MIN } from "../measurement/warm-up.ts";
 import { digits } from "../report/report.ts";
 import { makeTopic } from "../systems/system.ts";
 import type { MixClient, StartMixClient } from "../workloads/mix-client.ts";
 import { type Context, type OnRound, type Pair, say } from "./context.ts";
 import { deletingAfterAll } from "./topics.ts";
-import { alternate, warmTurns, warmUp } from "./turns.ts";
+import { alternate, lackingMsOf, warmTurns, warmUp } from "./turns.ts";
 
-/** Records per second. Both systems keep up with this rate on two cores, which they share with the clients. */
-export const MIX_RATE = 500;
+/** Records per second. Near saturation, latency would measure only the queues of two overloaded cores. */
+export const MIX_RATE = 300;
+/** At the measured rate, the JIT compilers would need much longer to find the hot code. */
+const WARM_UP_RATE = 2000;
 const PARTITIONS = 200;
 /** A system has kept up if this share of the records has arrived when the round's time is over. */
 const ARRIVED_SHARE_MIN = 0.95;
@@ -57,6 +60,10 @@ export async function highestRate(passes: (rate: number) => Promise<boolean>): P
   return passed;
 }
 
+/** The last rounds of a warm-up have the measured rate, because the measured rounds are compared with them. */
+const rateOf = (context: Context, pair: Pair): number =>
+  lackingMsOf(context, pair) > ROUNDS_MIN * context.extent.warmUp.roundMs ? WARM_UP_RATE : MIX_RATE;
+
 let topics = 0;
 
 /** Gives each system a new topic and a client, which is idle between the system's rounds. */
@@ -98,7 +105,7 @@ export const mixRuns = (
   withClients(pairs, startClient, (measure) =>
     warmTurns<MixRound>(context, pairs, {
       workload,
-      measure: (pair, { windowMs }) => measure(pair, { rate: MIX_RATE, windowMs }),
+      measure: (pair, { windowMs }) => measure(pair, { rate: rateOf(context, pair), windowMs }),
       figureOf: ({ recordsPerCpuSecond }) => recordsPerCpuSecond,
       describe,
       seen,
@@ -114,7 +121,7 @@ export const highestRateRuns = (
 ): Promise<void> =>
   withClients(pairs, startClient, async (measure) => {
     await warmUp(context, pairs, workload, async (pair, windowMs) => {
-      const round = await measure(pair, { rate: MIX_RATE, windowMs });
+      const round = await measure(pair, { rate: rateOf(context, pair), windowMs });
       return round.recordsPerCpuSecond;
     });
     await alternate(context, pairs, async (pair) => {

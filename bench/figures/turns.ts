@@ -29,6 +29,11 @@ const loadedMs = new WeakMap<Running, number>();
 
 const isKafka = ({ system }: Pair): boolean => system.name === "Apache Kafka";
 
+/** The part of a cluster's minimum time under load that it still lacks. */
+export function lackingMsOf({ extent: { warmUp: rule } }: Context, pair: Pair): number {
+  return (isKafka(pair) ? rule.kafkaMinimumMs : rule.tidemarkMinimumMs) - (loadedMs.get(pair.running) ?? 0);
+}
+
 /**
  * Warms up each system on one workload, and reports each warm-up to the context. Kafka goes first: if time runs short,
  * it is Tidemark that is measured too early. Resolves to the last rounds of each system.
@@ -39,7 +44,7 @@ export async function warmUp(
   workload: string,
   round: Round,
 ): Promise<Figures> {
-  const { roundMs, kafkaMinimumMs, tidemarkMinimumMs } = context.extent.warmUp;
+  const { roundMs } = context.extent.warmUp;
   const { warmUpUntilMs = Number.POSITIVE_INFINITY } = context;
   const ordered = pairs.toSorted((one, other) => Number(isKafka(other)) - Number(isKafka(one)));
   const last: Figures = {};
@@ -47,17 +52,16 @@ export async function warmUp(
     const [rounds, startMs] = [[] as number[], nowMs()];
     // This round, and the fewest rounds that the remaining systems need.
     const neededRounds = 1 + (ordered.length - 1 - index) * ROUNDS_MIN;
-    const loaded = (): number => loadedMs.get(pair.running) ?? 0;
     const progress = () => {
       const neededMs = (neededRounds * (nowMs() - startMs)) / Math.max(1, rounds.length);
       const hasTimeLeft = rounds.length < ROUNDS_MAX && nowMs() + neededMs <= warmUpUntilMs;
-      return { rounds, lackingMs: (isKafka(pair) ? kafkaMinimumMs : tidemarkMinimumMs) - loaded(), hasTimeLeft };
+      return { rounds, lackingMs: lackingMsOf(context, pair), hasTimeLeft };
     };
     while (needsRound(progress())) {
       context.signal?.throwIfAborted();
       const roundStartMs = nowMs();
       rounds.push(await round(pair, roundMs));
-      loadedMs.set(pair.running, loaded() + Math.min(roundMs, nowMs() - roundStartMs));
+      loadedMs.set(pair.running, (loadedMs.get(pair.running) ?? 0) + Math.min(roundMs, nowMs() - roundStartMs));
       say(`${pair.system.name}: warm-up round ${rounds.length} of ${workload}: ${digits(rounds.at(-1)!)}`);
     }
     const seconds = Math.round((nowMs() - startMs) / 1000);

@@ -20,7 +20,7 @@ const FULL = { runs: 5, warmUp: FULL_WARM_UP, backlogRecords: 1_000_000, oldBack
 const SMOKE = {
   ...FULL,
   runs: 1,
-  warmUp: { roundMs: 2000, kafkaMinimumMs: 0, tidemarkMinimumMs: 0 },
+  warmUp: { roundMs: 2000, kafkaMinimumMs: 7000, tidemarkMinimumMs: 7000 },
   backlogRecords: 100_000,
   oldBacklogMs: 0,
 };
