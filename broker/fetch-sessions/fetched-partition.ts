@@ -26,6 +26,9 @@ export interface PartitionAnswer {
   readonly records: readonly Chunk[];
 }
 
+/** The responses for consecutive partitions of one topic. */
+export type TopicAnswer = TopicName & { readonly partitions: PartitionAnswer[] };
+
 /** Whether the client has to act before it can continue. The broker then responds immediately. */
 export const isObstacle = (answer: PartitionAnswer): boolean =>
   answer.errorCode !== 0 || answer.divergingEpoch !== undefined || answer.preferredReadReplica !== undefined;

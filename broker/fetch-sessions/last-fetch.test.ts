@@ -104,6 +104,25 @@ describe("a fetch without a session", () => {
     }
   });
 
+  test("tells equal partition numbers of two topics apart when the client rotates them", async () => {
+    const { broker, client } = setUp({}, 2);
+    append(broker.addTopic({ name: "u", id: 2, partitions: 2 })[0]!);
+    const entries = [1, 2].flatMap((id) => [0, 1].map((index) => ({ id, index })));
+    for (const shift of [0, 2, 3, 1, 1, 2]) {
+      const rotated = [...entries.slice(shift), ...entries.slice(0, shift)];
+      const topics = rotated.map(({ id, index }) => ({
+        topicId: idOf(id),
+        partitions: [{ partition: index as PartitionIndex, fetchOffset: 0 as Offset, partitionMaxBytes: 1000 }],
+      }));
+      const request = { maxWaitMs: 0, minBytes: 1, topics, forgottenTopicsData: [] };
+      const { responses } = await client.request(fetch, 16, request);
+      const found = responses.flatMap(({ topicId, partitions }) =>
+        partitions.map(({ partitionIndex, highWatermark }) => [topicId, partitionIndex, highWatermark]),
+      );
+      expect(found).toEqual(rotated.map(({ id, index }) => [idOf(id), index, id === 2 && index === 0 ? 1 : 0]));
+    }
+  });
+
   test("is rejected for idle partitions as soon as an ACL denies it", async () => {
     const { broker } = setUp({ authorization: { superUsers: [], mode: "Enforce" } });
     const rule = { resourceType: "TOPIC", resourceName: "t", patternType: "LITERAL", operation: "READ" } as const;

@@ -1,7 +1,13 @@
 import type { TopicRow } from "#contract/rows.ts";
 import type { FetchRequest } from "#protocol/apis/01-fetch.ts";
 import type { StatePool } from "../client-state/state-pool.ts";
-import { FetchedPartition, type PartitionAnswer, type PartitionOwner, type TopicName } from "./fetched-partition.ts";
+import {
+  FetchedPartition,
+  type PartitionAnswer,
+  type PartitionOwner,
+  type TopicAnswer,
+  type TopicName,
+} from "./fetched-partition.ts";
 
 /** A request is compared with the last one in a single step. */
 const PARTITIONS_MAX = 10_000;
@@ -37,8 +43,9 @@ export interface FetchingConnection {
 class KeptPartition extends FetchedPartition {
   /** The last response, if the client was up to date after it. It is valid until `hasChanged`. */
   idleAnswer: PartitionAnswer | undefined;
-  /** The number of the last request that listed the partition. */
+  /** The number of the last request that listed the partition, and the partition's position in that request. */
   listedIn = 0;
+  position = 0;
 }
 
 interface KeptTopic extends TopicName {
@@ -59,6 +66,8 @@ export class LastFetch implements PartitionOwner {
   partitions: KeptPartition[] = [];
   /** For each of `partitions`, the response that is valid unless the partition has changed. */
   answers: PartitionAnswer[] = [];
+  /** 1 at the position of each idle partition, so that a poll skips it without loading it into the CPU's cache. */
+  #idle = new Uint8Array(0);
   readonly #topics = new Map<string, KeptTopic>();
   #size = 0;
   #requestCount = 0;
@@ -77,19 +86,27 @@ export class LastFetch implements PartitionOwner {
     const request = ++this.#requestCount;
     const partitions = new Array<KeptPartition>(partitionCount);
     const answers = new Array<PartitionAnswer>(partitionCount);
+    if (this.#idle.length !== partitionCount) this.#idle = new Uint8Array(partitionCount);
     let at = 0;
+    // Clients keep the order of their partitions, or rotate it.
+    let expectedAt = 0;
     for (const listed of topics) {
       if (listed.partitions.length === 0) continue;
       const topic = this.#topicFor(listed, user.readableRow(listed));
       for (const requested of listed.partitions) {
-        let partition = topic.partitions.get(requested.partition);
+        const expected = this.partitions[expectedAt];
+        const isExpected = expected?.index === requested.partition && isSameTopic(expected, topic);
+        let partition = isExpected ? expected : topic.partitions.get(requested.partition);
         if (partition === undefined) {
           partition = new KeptPartition(topic, requested, this);
           topic.partitions.set(partition.index, partition);
           this.#size++;
         } else if (partition.listedIn === request) return false;
         else if (!partition.isAt(requested)) partition.update(requested);
+        expectedAt = partition.position + 1 < this.partitions.length ? partition.position + 1 : 0;
         partition.listedIn = request;
+        partition.position = at;
+        this.#idle[at] = partition.idleAnswer === undefined || partition.hasChanged ? 0 : 1;
         if (partition.idleAnswer !== undefined) answers[at] = partition.idleAnswer;
         partitions[at++] = partition;
       }
@@ -101,13 +118,32 @@ export class LastFetch implements PartitionOwner {
     return true;
   }
 
+  /** Whether `answers[at]` is still valid. */
+  isIdleAt(at: number): boolean {
+    return this.#idle[at] === 1;
+  }
+
+  /** `answers`, grouped like the partitions of the current request. */
+  responsesFor({ topics }: FetchRequest): TopicAnswer[] {
+    const responses: TopicAnswer[] = [];
+    let at = 0;
+    for (const listed of topics) {
+      const partitions = this.answers.slice(at, at + listed.partitions.length);
+      at += partitions.length;
+      const last = responses.at(-1);
+      if (last !== undefined && isSameTopic(last, listed)) last.partitions.push(...partitions);
+      else if (partitions.length > 0) responses.push({ topic: listed.topic, topicId: listed.topicId, partitions });
+    }
+    return responses;
+  }
+
   /** The request has sent `answers`, or its connection is closing. */
   release(): void {
     const { partitions, answers } = this;
     for (let at = 0; at < partitions.length; at++) {
-      const partition = partitions[at]!;
       const answer = answers[at];
-      if (answer === undefined || answer === partition.idleAnswer) continue;
+      if (answer === undefined || this.isIdleAt(at)) continue;
+      const partition = partitions[at]!;
       partition.idleAnswer = partition.isQuietAfter(answer) ? answer : undefined;
     }
     // The responses refer to records.
@@ -115,7 +151,8 @@ export class LastFetch implements PartitionOwner {
     this.#user = null;
   }
 
-  onPartitionChange(): void {
+  onPartitionChange({ position }: KeptPartition): void {
+    this.#idle[position] = 0;
     this.#user?.wake();
   }
 
@@ -219,6 +256,8 @@ export class LastFetches {
     lastFetch.close();
   }
 }
+
+const isSameTopic = (a: TopicName, b: TopicName): boolean => a.topic === b.topic && a.topicId === b.topicId;
 
 const isSameMode = (a: FetchMode, b: FetchMode): boolean =>
   a.hasTopicIds === b.hasTopicIds && a.readsCommitted === b.readsCommitted && a.readsFollowers === b.readsFollowers;

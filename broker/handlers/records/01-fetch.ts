@@ -14,6 +14,7 @@ import {
   isObstacle,
   type PartitionAnswer,
   type PartitionOwner,
+  type TopicAnswer,
   type TopicName,
 } from "../../fetch-sessions/fetched-partition.ts";
 import type { FullFetch, LastFetch } from "../../fetch-sessions/last-fetch.ts";
@@ -82,8 +83,6 @@ const NO_ENDPOINTS: readonly never[] = [];
 const NONE_ABORTED: readonly AbortedTransaction[] = [];
 /** Isolation level of clients that want no record of an open or aborted transaction. */
 const READ_COMMITTED = 1;
-
-type TopicAnswer = TopicName & { readonly partitions: PartitionAnswer[] };
 
 /** One fetch request in flight. It polls its partitions, and again those that change while it waits. */
 class FetchOperation implements PartitionOwner, SessionUser, FullFetch {
@@ -204,7 +203,8 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch {
     const startMs = this.#wanted.length > STEP_PARTITIONS ? this.#broker.clock.monotonic() : null;
     for (let next = at; next < this.#wanted.length; next++) {
       if (startMs !== null && next - at === STEP_PARTITIONS) return this.#continueAt(next, startMs);
-      if (this.#isFull && this.#session !== null) {
+      if (this.#lastFetch?.isIdleAt(next) === true) continue;
+      if (this.#session !== null && this.#isFull) {
         // The other partitions stay in the session's queue for a later request.
         this.#answers.length = next;
         break;
@@ -423,6 +423,17 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch {
   #answer(): void {
     const isIncremental = this.#session !== null;
     const sessionId = this.#sessionId();
+    const responses = this.#lastFetch?.responsesFor(this.#request) ?? this.#responses(isIncremental);
+    const nodeEndpoints = this.#hasErrors ? this.#hints() : NO_ENDPOINTS;
+    this.#call.quotaCharge?.fetched(this.#bytes);
+    this.#call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId, responses, nodeEndpoints }, !this.#hasErrors);
+    releaseAll(this.#leases);
+    if (this.#session?.isClosed === false) this.#session.settle(this.#answers);
+    this.#end();
+  }
+
+  /** `#answers` by topic. An incremental response omits what the client already has. */
+  #responses(isIncremental: boolean): TopicAnswer[] {
     const session = this.#session;
     const wanted = this.#wanted;
     const responses: TopicAnswer[] = [];
@@ -438,12 +449,7 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch {
         responses.push(last);
       }
     }
-    const nodeEndpoints = this.#hasErrors ? this.#hints() : NO_ENDPOINTS;
-    this.#call.quotaCharge?.fetched(this.#bytes);
-    this.#call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId, responses, nodeEndpoints }, !this.#hasErrors);
-    releaseAll(this.#leases);
-    if (session?.isClosed === false) session.settle(this.#answers);
-    this.#end();
+    return responses;
   }
 
   /** The id of the session with which the client may continue. A full fetch request may open a session. */
