@@ -6,8 +6,10 @@ import { type FrameBudget, FrameCutter, type FrameProblem, ownBytes } from "#pro
 export class Inbox implements ReadPlanner {
   readonly #slabs: SlabReceiver | null;
   readonly #frames: FrameCutter;
-  #chunks: Uint8Array[] = [];
-  /** The cutter has the first chunk. It stays in `#chunks` until it is used up, so that later ones queue behind it. */
+  #first: Uint8Array | null = null;
+  /** Copies of the chunks behind the first. Most connections never have any. */
+  #later: Uint8Array[] | null = null;
+  /** The cutter has the first chunk. It stays in `#first` until it is used up, so that later ones queue behind it. */
   #isCutting = false;
 
   constructor(requestBytesMax: number, budget: FrameBudget, slabs?: SlabPool) {
@@ -21,7 +23,7 @@ export class Inbox implements ReadPlanner {
   }
 
   get isEmpty(): boolean {
-    return this.#chunks.length === 0;
+    return this.#first === null;
   }
 
   /** Why no more requests can be cut out of what the client sends. */
@@ -36,16 +38,17 @@ export class Inbox implements ReadPlanner {
 
   /** A chunk is the stream's again when the turn ends: `keep` has to be called before. */
   add(chunk: Uint8Array): void {
-    this.#chunks.push(this.isEmpty ? chunk : ownBytes(chunk));
+    if (this.#first === null) this.#first = chunk;
+    else (this.#later ??= []).push(ownBytes(chunk));
   }
 
   /** The next whole request; null when the first chunk is used up, the budget has no room, or with a `problem`. */
   next(): Uint8Array | null {
-    if (!this.#isCutting) this.#frames.push(this.#chunks[0]!);
+    if (!this.#isCutting) this.#frames.push(this.#first!);
     this.#isCutting = true;
     const frame = this.#frames.next();
     if (frame === null && this.#frames.problem === null && !this.#frames.isBlocked) {
-      this.#chunks.shift();
+      this.#first = this.#later?.shift() ?? null;
       this.#isCutting = false;
     }
     return frame;
@@ -62,15 +65,15 @@ export class Inbox implements ReadPlanner {
 
   /** Copies what is left of the first chunk. Others were copied when they came. */
   keep(): void {
-    const [chunk] = this.#chunks;
-    if (chunk === undefined) return;
+    if (this.#first === null) return;
     if (this.#isCutting) this.#frames.keep();
-    else this.#chunks[0] = ownBytes(chunk);
+    else this.#first = ownBytes(this.#first);
   }
 
   /** No request is cut afterwards. */
   clear(): void {
     this.takeLease()?.release();
-    this.#chunks = [];
+    this.#first = null;
+    this.#later = null;
   }
 }

@@ -1,30 +1,26 @@
+import { Fifo } from "#base/fifo.ts";
 import type { InFlightRequest } from "./in-flight-request.ts";
-
-/** Up to this many sent responses may remain in the array before it is copied without them. */
-const LEFT_MAX = 64;
 
 /** The responses of one connection. They are sent in request order, regardless of which is ready first. */
 export class ResponseQueue {
-  /** The entries before `#first` have been sent. */
-  #answers: InFlightRequest[] = [];
-  #first = 0;
+  readonly #answers = new Fifo<InFlightRequest>();
   /** Bytes of the requests whose responses are in the queue. */
   requestBytes = 0;
   /** Bytes of responses that are ready and not sent. */
   readyBytes = 0;
 
   get length(): number {
-    return this.#answers.length - this.#first;
+    return this.#answers.size;
   }
 
   /** The next response to send. */
   get next(): InFlightRequest | undefined {
-    return this.#answers[this.#first];
+    return this.#answers.first;
   }
 
   /** The unsent responses, in order. */
   all(): InFlightRequest[] {
-    return this.#answers.slice(this.#first);
+    return this.#answers.toArray();
   }
 
   add(answer: InFlightRequest): void {
@@ -41,11 +37,8 @@ export class ResponseQueue {
   /** Removes and returns the next response; null while its handler has not responded. */
   takeReady(): InFlightRequest | null {
     const answer = this.next;
-    if (answer === undefined || answer.state === "waiting") {
-      this.#compact();
-      return null;
-    }
-    this.#first++;
+    if (answer === undefined || answer.state === "waiting") return null;
+    this.#answers.shift();
     this.requestBytes -= answer.requestBytes;
     for (const chunk of answer.chunks) this.readyBytes -= chunk.length;
     return answer;
@@ -54,15 +47,7 @@ export class ResponseQueue {
   /** The client has disconnected: nothing more is sent. */
   abandonAll(): void {
     const open = this.all();
-    this.#answers = [];
-    this.#first = 0;
+    this.#answers.clear();
     for (const answer of open) answer.abandon();
-  }
-
-  #compact(): void {
-    if (this.length === 0) this.#answers = [];
-    else if (this.#first < LEFT_MAX) return;
-    else this.#answers = this.#answers.slice(this.#first);
-    this.#first = 0;
   }
 }

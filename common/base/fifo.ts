@@ -36,6 +36,12 @@ export class Fifo<T> {
     return item;
   }
 
+  /** A copy of the items, oldest first. */
+  toArray(): T[] {
+    const ring = this.#ring;
+    return Array.from({ length: this.#size }, (_, index) => ring[(this.#head + index) & (ring.length - 1)]!);
+  }
+
   clear(): void {
     this.#ring = [];
     this.#head = 0;
