@@ -18,7 +18,8 @@ import type { MetadataImage } from "../control/metadata-image.ts";
  * topics. Requests ask for it all the time, so results are kept until the metadata changes them.
  */
 export class EffectiveConfig {
-  readonly #brokerId: BrokerId;
+  /** The name of this broker's settings in the metadata. */
+  readonly #broker: string;
   readonly #image: MetadataImage;
   readonly #staticConfig: ConfigMap;
   #layers: BrokerConfigLayers;
@@ -30,10 +31,10 @@ export class EffectiveConfig {
 
   /** @param staticConfig  what the brokers were started with. */
   constructor(brokerId: BrokerId, image: MetadataImage, staticConfig: ConfigMap) {
-    this.#brokerId = brokerId;
+    this.#broker = String(brokerId);
     this.#image = image;
     this.#staticConfig = staticConfig;
-    this.#layers = this.layersOf(String(brokerId));
+    this.#layers = this.layersOf(this.#broker);
     this.#ofBroker = effectiveBrokerConfig(this.#layers);
     this.#ofGroups = effectiveGroupConfig(NOTHING, this.#layers);
   }
@@ -75,7 +76,7 @@ export class EffectiveConfig {
   /** The metadata replaces the settings of a broker as a whole: the same object means that nothing changed. */
   #refresh(): void {
     const cluster = this.#image.brokerConfig("");
-    const broker = this.#image.brokerConfig(String(this.#brokerId));
+    const broker = this.#image.brokerConfig(this.#broker);
     if (cluster === this.#layers.cluster && broker === this.#layers.broker) return;
     this.#layers = { broker, cluster, static: this.#staticConfig };
     this.#ofBroker = effectiveBrokerConfig(this.#layers);
