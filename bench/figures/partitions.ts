@@ -4,11 +4,14 @@ import { type Context, type Figures, note, type Pair, row, say } from "./context
 import { measureLoadOf } from "./throughput.ts";
 import { alternate, warmUp } from "./turns.ts";
 
+/** The default `log.unsynced.max.age.ms`. A shorter round might miss the background sync of the logs. */
+const WINDOW_MS = 30_000;
+
 /** The cost of produce to a topic of 6 and of 3,000 partitions, with three replicas each. */
 export async function partitionFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const [few, many, share]: [Figures, Figures, Figures] = [{}, {}, {}];
   const counts = [[6, few] as const, [3000, many] as const];
-  const { windowMs, clientWarmUpMs: warmUpMs } = context.extent;
+  const { clientWarmUpMs: warmUpMs } = context.extent;
   for (const [partitions] of counts) {
     await warmUp(context, pairs, `produce to ${partitions.toLocaleString("en-US")} partitions`, (pair, roundMs) =>
       measureLoadOf(context, pair, { partitions, warmUpMs: 0, windowMs: roundMs }),
@@ -17,7 +20,7 @@ export async function partitionFigures(context: Context, pairs: readonly Pair[])
   // Each round has both counts, so that a change in the machine's speed affects them alike.
   await alternate(context, pairs, async (pair) => {
     for (const [partitions, figures] of counts) {
-      const megabytes = await measureLoadOf(context, pair, { partitions, warmUpMs, windowMs });
+      const megabytes = await measureLoadOf(context, pair, { partitions, warmUpMs, windowMs: WINDOW_MS });
       say(`${pair.system.name}, ${partitions} partitions: ${digits(megabytes)} MB per broker CPU-second`);
       note(figures, pair.system.name, megabytes);
     }

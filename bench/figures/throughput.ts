@@ -3,7 +3,7 @@ import type { Load, Window, WindowTimes } from "../workloads/load.ts";
 import type { Row } from "../report/report.ts";
 import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { type Context, type Figures, note, type OnRound, type Pair, row } from "./context.ts";
-import { deletingAfter } from "./topics.ts";
+import { deletingAfter, untilEpochsSaved } from "./topics.ts";
 import { warmTurns } from "./turns.ts";
 
 type Shape = Omit<Load, "topic">;
@@ -13,6 +13,8 @@ const small: Shape = { recordBytes: 100, batchBytes: 131_072, lingerMs: 5, produ
 const compressed: Shape = { ...kilobytes, compression: "lz4" };
 const unbatched: Shape = { recordBytes: 1024, batchBytes: 0, lingerMs: 0, producers: 10 };
 
+const FEW_PARTITIONS = 6;
+
 let topics = 0;
 
 /** One window of a load on a topic of its own, which is gone afterwards. */
@@ -20,13 +22,15 @@ async function measure(
   context: Context,
   pair: Pair,
   shape: Shape,
-  { partitions = 6, ...times }: WindowTimes & { partitions?: number },
+  { partitions = FEW_PARTITIONS, ...times }: WindowTimes & { partitions?: number },
 ): Promise<Window> {
   const topic = `load-${++topics}`;
   const broker = pair.running.brokers[0] as RunningBroker;
   return await deletingAfter(pair, [topic], async () => {
     await makeTopic(broker, { name: topic, partitions });
     await writeToEach(pair.running, topic);
+    // A few logs are saved before the client has started.
+    if (partitions > FEW_PARTITIONS) await untilEpochsSaved(pair, topic);
     return await context.client.load(pair.running, { ...shape, topic }, times);
   });
 }

@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import path from "node:path";
 import { sleep } from "../measurement/machine.ts";
 import { deleteTopic } from "../protocol/requests.ts";
@@ -12,13 +12,30 @@ export const promptDeletion = { "log.segment.delete.delay.ms": "1000" };
 const GROWTH_BYTES_MAX = 200e6;
 const BLOCK_BYTES = 512;
 
+const directoryOf = ({ system, running }: Pair): string =>
+  folderOf(system, { hasTls: running.brokers[0]?.access !== undefined });
+
 /** @throws Error if a directory disappears during the scan */
-function diskBytesOf({ system, running }: Pair): number {
-  const directory = folderOf(system, { hasTls: running.brokers[0]?.access !== undefined });
+function diskBytesOf(pair: Pair): number {
+  const directory = directoryOf(pair);
   const blocks = readdirSync(directory, { recursive: true, encoding: "utf8" }).map(
     (name) => statSync(path.join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0,
   );
   return blocks.reduce((sum, count) => sum + count, 0) * BLOCK_BYTES;
+}
+
+/**
+ * Waits until every replica of `topic` has its `leader-epoch-checkpoint`. Tidemark creates that file in the background
+ * after a log's first record, one log at a time (docs/adr/0008).
+ */
+export async function untilEpochsSaved(pair: Pair, topic: string): Promise<void> {
+  const scan = (): string[] => readdirSync(directoryOf(pair), { recursive: true, encoding: "utf8" });
+  let files = (await until("the files of the data", scan, { limitMs: 10_000 }))
+    .filter((name) => path.basename(name).replace(/-\d+$/, "") === topic)
+    .map((name) => path.join(directoryOf(pair), name, "leader-epoch-checkpoint"));
+  if (files.length === 0) throw new Error(`${directoryOf(pair)} has no replica of ${topic}`);
+  const areSaved = (): boolean => (files = files.filter((file) => !existsSync(file))).length === 0;
+  await until(`${pair.system.name} to save the epochs of ${topic}`, areSaved, { limitMs: 300_000, stepMs: 500 });
 }
 
 /**
