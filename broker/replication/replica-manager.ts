@@ -316,6 +316,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
 
   #applyRow(replica: Replica, row: PartitionRow): void {
     this.#failed.adopt(replica, row);
+    replica.log.resumeEpochSave();
     replica.applyRow(row);
     this.#reports.compare(replica);
     this.#failed.onRow(replica);

@@ -72,6 +72,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   #schedule: SyncSchedule | null = null;
   #writtenWaiters: OffsetWaiters | null = null;
   #isEpochSaveQueued = false;
+  #mustResumeEpochSave = false;
   /** The background save of the leader epochs, once it has left the queue. Never rejects. */
   #epochSave: Promise<unknown> | null = null;
 
@@ -195,6 +196,21 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
       await this.#epochSave;
       this.#epochSave = null;
     });
+  }
+
+  /**
+   * The next write would save the epochs too, but an idle log would depend on one unsynced file until then. A save that
+   * a kill has interrupted resumes in the background, so that startup does not wait for three fsyncs per log.
+   */
+  async saveRecoveredEpochs({ mayResumeEpochSave = false, recovery }: LoadedLog): Promise<void> {
+    if (mayResumeEpochSave && !recovery.isDamaged) this.#mustResumeEpochSave = true;
+    else await unlessFull(this.persistence.saveEpochs());
+  }
+
+  /** See PartitionLog.resumeEpochSave. */
+  resumeEpochSave(): void {
+    if (this.#mustResumeEpochSave) void this.#saveEpochsSoon();
+    this.#mustResumeEpochSave = false;
   }
 
   async rewriteInherited(): Promise<void> {

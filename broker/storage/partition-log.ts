@@ -1,5 +1,4 @@
 import { StateFiles } from "./damage/state-files.ts";
-import { unlessFull } from "./files/unless-full.ts";
 import type { LogDamage } from "./damage/log-damage.ts";
 import { assert } from "#base/assert.ts";
 import {
@@ -89,8 +88,7 @@ export class PartitionLog {
     }
     if (log.recoveryPoint < log.logEnd) {
       if (mustSync(options.config)) await log.flush();
-      // The next write would save the epochs too, but an idle log would depend on one unsynced file until then.
-      else if (loaded.areEpochsDirty) await unlessFull(log.#core.persistence.saveEpochs());
+      else if (loaded.areEpochsDirty) await log.#core.saveRecoveredEpochs(loaded);
     }
     return { log, recovery: loaded.recovery };
   }
@@ -106,6 +104,11 @@ export class PartitionLog {
   /** Replaces the previous listener. */
   listen(listener: LogListener): void {
     this.#core.listener = listener;
+  }
+
+  /** Queues the save of the leader epochs, if recovery has left it. Call it once a failure can be reported. */
+  resumeEpochSave(): void {
+    this.#core.resumeEpochSave();
   }
 
   /** Relative to the data directory: `<topic>-<partition>`. */

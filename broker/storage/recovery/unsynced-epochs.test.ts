@@ -97,9 +97,40 @@ test("recovery saves an epoch that the last process did not, so that damage to t
   fixture.disk.crash({ losesPageCache: false });
   await putFile(fixture.disk, EPOCHS_NAME, older);
   await recover(fixture, { hasPageCache: true });
+  fixture.log.resumeEpochSave();
+  await fixture.clock.advance(0);
   fixture.disk.crash({ losesPageCache: false });
   fixture.disk.corrupt(`${FOLDER}/${COPY}`, 0);
   expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 2], damaged: [] });
+});
+
+/** The process is killed while the save of epoch 2 is still queued. */
+async function killedBeforeSave(): Promise<LogFixture> {
+  const fixture = await logOf([0, 0]);
+  void fixture.shared.epochSaves.pass(() => new Promise(() => undefined));
+  await append(fixture, [2]);
+  fixture.disk.crash({ losesPageCache: false });
+  return fixture;
+}
+
+test("after a kill, a log opens without an fsync, and its listener learns if the resumed save fails", async () => {
+  const fixture = await killedBeforeSave();
+  fixture.disk.failNextSync = true;
+  expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 2], damaged: [] });
+  fixture.log.resumeEpochSave();
+  await fixture.clock.advance(0);
+  expect(fixture.failures).toHaveLength(1);
+});
+
+test.each([
+  ["the page cache may be lost", { hasPageCache: false }],
+  ["a write has failed", { hasPageCache: true, hasFailed: true }],
+])("if %s, a log opens only after its epochs are saved", async (_, previous) => {
+  const fixture = await killedBeforeSave();
+  const older = contentOf(fixture, EPOCHS_NAME);
+  await fixture.open({ ...previous, isOfThisVersion: true });
+  fixture.disk.crash({ losesPageCache: true });
+  expect(contentOf(fixture, EPOCHS_NAME)).not.toEqual(older);
 });
 
 test("with flush.messages=1 the first batch of an epoch survives a power loss once it is acknowledged", async () => {

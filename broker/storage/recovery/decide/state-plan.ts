@@ -6,6 +6,7 @@ import { LeaderEpochCache } from "../../leader-epoch-cache.ts";
 import { adoptRemoteEpochs, firstReadable, lowestLogStart, type Tiers, tiersBelow } from "../../remote/tiers-state.ts";
 import { type Cut, hasMark } from "./log-marks.ts";
 import { type PlannedLog, storedStart } from "./start-plan.ts";
+import { hasFailed } from "./stored-log.ts";
 
 /** The state of a recovered log, besides its segments and producers. */
 export interface RecoveredState {
@@ -17,6 +18,8 @@ export interface RecoveredState {
   readonly recoveryPoint: Offset;
   /** Whether `epochs` are other than what the folder's checkpoint says. */
   readonly areEpochsDirty: boolean;
+  /** Only a kill has interrupted the background save of the epochs: their copy is current, and in the page cache. */
+  readonly mayResumeEpochSave?: boolean;
   /** The truncation that overrides the broker's checkpoint. */
   readonly cut: Cut | null;
   /** See LogCompaction. */
@@ -55,6 +58,7 @@ export function planState(
   const recoveryPoint = lowerOffset(log.trusted, logEnd);
   const cut = cutAfterRecovery(log, recoveryPoint);
   const isCopyTorn = log.epochs.copy === null && names.has(EPOCHS_NAME + CHECKED_SUFFIX);
+  const mustCopyEpochs = isCopyTorn || !(log.epochs.copy ?? new LeaderEpochCache()).within(bounds).equals(epochs);
   return {
     state: {
       epochs,
@@ -65,6 +69,7 @@ export function planState(
       tiers: tiers && tiersBelow(tiers, logEnd),
       recoveryPoint,
       areEpochsDirty: log.hasFailed === true || !epochs.equals(log.epochs.checkpoint ?? new LeaderEpochCache()),
+      mayResumeEpochSave: log.hasPageCache === true && !hasFailed(log) && !mustCopyEpochs,
       cut,
       // Records above a truncation point were written later, and are not compacted.
       cleanedEnd: lowerOffset(checkpoint?.cleanedEnd ?? FIRST_OFFSET, recoveryPoint),
@@ -74,7 +79,7 @@ export function planState(
     isIncomplete: isIncomplete(log, logEnd),
     mustRemoveCut: log.cut === null && hasMark(names, CUT_NAME),
     mustWriteCut: cut !== null && (log.cut === null || log.cut.cutAt > cut.cutAt || log.cut.until < cut.until),
-    mustCopyEpochs: isCopyTorn || !(log.epochs.copy ?? new LeaderEpochCache()).within(bounds).equals(epochs),
+    mustCopyEpochs,
   };
 }
 
