@@ -352,6 +352,7 @@ export class LinkToFollower {
       else blocked.push(channel);
     }
     for (const channel of blocked) this.#queue.push(channel);
+    this.#marks.onPush();
     const hadRoom = this.#hasRoom();
     this.#stream.uncork();
     if (!hadRoom && this.#hasRoom()) this.#scheduleFlush();

@@ -16,13 +16,24 @@ function link({ hasReaders }: { hasReaders: boolean }) {
     channel.replica.highWatermark = offset(channel.sentMark + 1);
     marks.add(channel);
   };
-  return { clock, sent, pushAndCommit };
+  return { clock, marks, sent, pushAndCommit };
 }
 
 test("the high watermark of a lone record is sent after 100 ms", async () => {
   const { clock, sent, pushAndCommit } = link({ hasReaders: false });
   pushAndCommit();
   await clock.advance(100);
+  expect(sent).toEqual([1]);
+});
+
+test("a high watermark that is nearly due joins the records of another partition", async () => {
+  const { clock, marks, sent, pushAndCommit } = link({ hasReaders: false });
+  pushAndCommit();
+  await clock.advance(40);
+  marks.onPush();
+  expect(sent).toEqual([]);
+  await clock.advance(40);
+  marks.onPush();
   expect(sent).toEqual([1]);
 });
 

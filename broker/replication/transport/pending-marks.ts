@@ -5,6 +5,8 @@ import { NO_OFFSET, type Offset } from "#base/ids.ts";
 const MARK_DELAY_MS = 100;
 /** The same delay when consumers that fetch from followers may be waiting for the high watermark. */
 const MARK_DELAY_FOR_READERS_MS = 10;
+/** After this share of the delay, the frames join the next write of records, whichever partitions it is for. */
+const EARLY_SHARE = 0.6;
 
 export interface MarkedChannel {
   readonly isLive: boolean;
@@ -30,6 +32,7 @@ export class PendingMarks<Channel extends MarkedChannel> {
   readonly #send: (channels: readonly Channel[]) => void;
   #channels: Channel[] = [];
   #timer: Timer | null = null;
+  #earlyAtMs = 0;
 
   constructor(host: MarksHost, send: (channels: readonly Channel[]) => void) {
     this.#host = host;
@@ -44,6 +47,11 @@ export class PendingMarks<Channel extends MarkedChannel> {
     if (this.#timer === null) this.#startTimer();
   }
 
+  /** The stream is about to write records. Frames that join them save a system call, and a wake-up of both brokers. */
+  onPush(): void {
+    if (this.#timer !== null && this.#host.clock.monotonic() >= this.#earlyAtMs) this.#sendDue();
+  }
+
   stop(): void {
     this.#timer?.cancel();
     this.#channels = [];
@@ -51,11 +59,13 @@ export class PendingMarks<Channel extends MarkedChannel> {
 
   #startTimer(): void {
     const delayMs = this.#host.followersServeReads() ? MARK_DELAY_FOR_READERS_MS : MARK_DELAY_MS;
-    this.#timer = this.#host.clock.after(delayMs, () => this.#onTimer());
+    this.#earlyAtMs = this.#host.clock.monotonic() + EARLY_SHARE * delayMs;
+    this.#timer = this.#host.clock.after(delayMs, () => this.#sendDue());
   }
 
-  #onTimer(): void {
+  #sendDue(): void {
     const [channels, hasReaders] = [this.#channels, this.#host.followersServeReads()];
+    this.#timer?.cancel();
     this.#timer = null;
     this.#channels = [];
     const due: Channel[] = [];
