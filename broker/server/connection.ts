@@ -507,6 +507,8 @@ export class Connection implements RequestOwner {
     this.#release(answer);
     // The response may have to wait for earlier responses. Later requests are not started meanwhile.
     if (answer.state === "closing") this.#stopStartingRequests();
+    // At the end of the turn a file range would be copied into memory (docs/adr/0050).
+    if (!answer.chunks.every(isInMemory)) queueMicrotask(() => this.#flush());
     if (this.#stage === "gone" || this.#isFlushDue || this.#answers.next !== answer) return;
     this.#isFlushDue = true;
     this.#shared.clock.soon(() => this.#flush());
