@@ -39,9 +39,6 @@ export interface ReusingSocket {
  * `onread` option avoids this, but Node offers it only for sockets that the program creates itself. So this function
  * creates a socket with `onread` and moves the handle of the accepted socket to it. `head` holds bytes that Node has
  * already read from the accepted socket (after an HTTP upgrade).
- *
- * With TLS, the caller must reference the socket or the stream until it closes. Node's TLS handle is weak, so the
- * garbage collector would otherwise end the connection without `onClose`.
  */
 export function reusingSocket(
   accepted: Socket,

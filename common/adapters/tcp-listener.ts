@@ -22,7 +22,6 @@ export type StartTls = (accepted: Socket, onOpen: (socket: Socket, subject: stri
 /**
  * Listens on `host` and passes each connection to `accept`. `host` "" = all interfaces, IPv4 and IPv6; port 0 = any
  * free one. With `startTls` a connection is passed on after its handshake. Connections that `admit` refuses are closed.
- * `accept` must keep a reference to a TLS stream until it closes; see `reusingSocket`.
  * @throws TidemarkError PORT_IN_USE, or BAD_INPUT for a host or port that cannot be listened on.
  */
 export async function listenTcp(

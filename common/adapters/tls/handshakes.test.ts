@@ -3,7 +3,6 @@ import { createHash, sign, X509Certificate } from "node:crypto";
 import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from "node:tls";
-import { queryObjects } from "node:v8";
 import { silent } from "../../base/logging.ts";
 import type { ByteStream } from "../../ports/network.ts";
 import { listenTcp } from "../tcp-listener.ts";
@@ -53,27 +52,21 @@ async function echoing({
     };
     stream.onDrain = () => stream.resume();
   };
-  const startTls = handshakes.with(
-    {
-      get current() {
-        return current();
-      },
-    },
-    { isBetweenProcesses, clientCertificates, namesUser },
-  );
-  const tlsSockets: WeakRef<Socket>[] = [];
   const listener = await listenTcp({ host, port: 0 }, accept, {
-    startTls: (accepted, onOpen) =>
-      startTls(accepted, (socket, subject) => {
-        tlsSockets.push(new WeakRef(socket));
-        onOpen(socket, subject);
-      }),
+    startTls: handshakes.with(
+      {
+        get current() {
+          return current();
+        },
+      },
+      { isBetweenProcesses, clientCertificates, namesUser },
+    ),
   });
   undo.push(async () => {
     for (const stream of streams) stream.destroy();
     await listener.close();
   });
-  return { port: listener.address.port, warnings, streams, subjects, tlsSockets };
+  return { port: listener.address.port, warnings, streams, subjects };
 }
 
 function client(port: number, options: ConnectionOptions = {}): TLSSocket {
@@ -107,16 +100,6 @@ const echo = (socket: Socket, words: string): Promise<string> =>
   });
 
 describe("a port that speaks TLS", () => {
-  test("frees the TLSSocket of the handshake while the connection stays open", async () => {
-    const { port, tlsSockets } = await echoing();
-    const socket = client(port);
-    for (const words of ["first", "second"]) await echo(socket, words);
-    // This runs a full garbage collection.
-    queryObjects(Handshakes);
-    expect(tlsSockets.map((one) => one.deref() === undefined)).toEqual([true]);
-    expect(await echo(socket, "third")).toBe("third");
-  });
-
   test("keeps a paused stream open until it resumes, when the client closes behind its last bytes", async () => {
     const { port, streams } = await echoing();
     const socket = client(port);

@@ -112,7 +112,6 @@ export class Handshakes {
       requestCert: isBetweenProcesses || clientCertificates !== undefined,
       rejectUnauthorized: false,
     });
-    unlinkWhenClosed(socket, accepted);
     const fatalAlert = clientCertificates === undefined ? null : new FatalAlert(socket, accepted);
     const remote = `${accepted.remoteAddress ?? "unknown"}:${accepted.remotePort ?? 0}`;
     const timer = setTimeout(() => socket.destroy(), this.#limits.msMax);
@@ -182,23 +181,6 @@ export class Handshakes {
     if (isPlaintextPeerError(code)) this.#logger.warn("plaintext client connected to a TLS port; closing", { remote });
     else this.#logger.warn("a TLS handshake failed; closing", { remote, reason: code ?? message });
   }
-}
-
-function ignore(): void {}
-
-/**
- * A connection outlives its TLSSocket when `reusingSocket` takes it over. Node's listeners on the transport, and its
- * accessor on the transport's handle, would keep the TLSSocket and the state of the handshake in memory.
- * To be called directly after the TLSSocket is created, while Node's listeners are the newest ones.
- */
-function unlinkWhenClosed(socket: TLSSocket, transport: Socket): void {
-  const { _handle: handle } = transport as unknown as { _handle: object | null };
-  const newest = ["close", "connect", "error"].map((event) => [event, transport.listeners(event).at(-1)] as const);
-  socket.once("close", () => {
-    for (const [event, listener] of newest) transport.off(event, listener as () => void);
-    transport.on("error", ignore);
-    if (handle !== null) Reflect.deleteProperty(handle, "reading");
-  });
 }
 
 /** An error of OpenSSL that is not about the TLS protocol. */
