@@ -172,6 +172,8 @@ export class MemoryLog {
 
   setTailBytesMax(): void {}
 
+  resumeEpochSave(): void {}
+
   forgetEmptyEpochs(): void {
     this.#epochs = this.#epochs.filter((entry) => entry.start < this.logEnd);
   }
