@@ -52,3 +52,8 @@ test("the first batch of an epoch is damaged if both files contradict it, althou
   const { damaged, starts } = voteOn(7, { 7: 0, 10: 5, 11: 9 }, { 7: 0, 10: 5 });
   expect([damaged, starts]).toEqual([[{ from: 5, to: 6 }], { 7: 0, 10: 5 }]);
 });
+
+test("the first batch of an epoch is damaged if the outdated file begins an epoch without records there", () => {
+  const starts = { 7: 0, 10: 5 };
+  expect(voteOn(7, { 7: 0, 9: 5 }, starts)).toEqual({ damaged: [{ from: 5, to: 6 }], starts, isDoubtful: false });
+});

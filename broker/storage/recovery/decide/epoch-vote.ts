@@ -83,9 +83,10 @@ export function voteOnEpochs(stretches: readonly Stretch[], evidence: EpochEvide
 
 function judge(
   { epoch, from, to, batches }: Stretch & { epoch: LeaderEpoch },
-  { recorded, other, isChecked, recordedEnd, reliableFrom }: EpochEvidence,
+  evidence: EpochEvidence,
   neighbours: { previous: LeaderEpoch; next(): Stretch | undefined },
 ): "right" | "doubtful" | "wrong" {
+  const { recorded, other, isChecked, recordedEnd, reliableFrom } = evidence;
   if (recorded?.epochAt(from) === epoch) return "right";
   const { epoch: next = null, batches: nextBatches = 0 } = neighbours.next() ?? {};
   // Damage rarely changes two batches in the same way. If the epoch falls after them, it has: the record decides.
@@ -100,6 +101,7 @@ function judge(
   if ((isChecked || isConfirmed) && next !== null && next !== epoch && recorded?.epochAt(from) === next) return "wrong";
   // Nor is a record in which the next epoch begins directly after the batch.
   if (isConfirmed && next !== null && recorded?.startOf(next) === to) return "wrong";
+  if (next !== null && next !== epoch && replacesEmptyEpoch(evidence, next, from)) return "wrong";
   // Both files begin an epoch with the last batch, so that batch does not continue the previous epoch.
   const beginsEpoch = isConfirmed && recorded?.startOf(recorded.epochAt(from)) === from;
   if (beginsEpoch && next === null && epoch === neighbours.previous) return "wrong";
@@ -118,15 +120,25 @@ function judge(
   return next === null && recorded !== null ? "wrong" : "doubtful";
 }
 
+/**
+ * Whether `epoch` begins at `start` although `recorded` lacks it: `recorded` is out of date, and still has an earlier
+ * epoch at that offset, which ended without a record. So both files confirm that an epoch begins there.
+ */
+function replacesEmptyEpoch({ recorded, other }: EpochEvidence, epoch: LeaderEpoch, start: Offset): boolean {
+  if (recorded === null || other?.startOf(epoch) !== start) return false;
+  return recorded.latest < epoch && recorded.startOf(recorded.latest) === start;
+}
+
 /** Assigns the epochs that begin in unreadable offsets. False if nothing vouches for them. */
 function assignWithin(
   epochs: LeaderEpochCache,
   { hole, nextEpoch }: { hole: OffsetRange; nextEpoch: LeaderEpoch },
-  { recorded, knownEnd }: EpochEvidence,
+  evidence: EpochEvidence,
 ): boolean {
+  const { recorded, knownEnd } = evidence;
   const from = higherOffset(hole.from, knownEnd);
   if (nextEpoch === epochs.latest || from >= hole.to) return true;
-  if (nextEpoch === 0) return epochs.assign(nextEpoch, from);
+  if (nextEpoch === 0 || replacesEmptyEpoch(evidence, nextEpoch, from)) return epochs.assign(nextEpoch, from);
   if (recorded === null || recorded.epochAt(hole.to) !== nextEpoch || recorded.epochAt(from) < 0) return false;
   if (epochs.size > 0 && recorded.epochAt(plusRecords(from, -1)) !== epochs.latest) return false;
   epochs.assign(recorded.epochAt(from), from);
