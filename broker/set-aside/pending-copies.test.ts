@@ -96,12 +96,14 @@ async function reportedValues(setAside: SetAsideRecords): Promise<string> {
   return values;
 }
 
-/** The first batch is synced. The `lost` batches never reached the disk. */
-async function withLostWrites({ last = "f", lost = [1, 3], epoch = 0 } = {}): Promise<MemoryDisk> {
+/** The first batch is synced, and `epoch` begins at `epochStart`. The `lost` batches never reached the disk. */
+async function withLostWrites({ last = "f", lost = [1, 3], epoch = 0, epochStart = 1 } = {}): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
   const { append } = await start(disk);
   await (await append("a")).flush();
-  await append([..."bcde", last], leaderEpoch(epoch));
+  const values = [..."bcde", last];
+  await append(values.slice(0, epochStart - 1));
+  await append(values.slice(epochStart - 1), leaderEpoch(epoch));
   const content = disk.contentOf(SEGMENT)!.slice();
   for (const at of lost) content.fill(0, at * BATCH_BYTES, (at + 1) * BATCH_BYTES);
   await putFile(disk, logName(offset(0)), content);
@@ -179,13 +181,25 @@ test("without space for the copy, the broker starts and leaves the segment as it
 test.each([
   ["fill each other's gaps", { lost: [1, 3] }, -1, 6],
   ["stop at a batch that both have lost", { lost: [1, 4] }, -1, 4],
-  ["do not mix leader epochs", { lost: [1], epoch: 1 }, -1, 2],
+  ["do not mix the batches of different leaders", { lost: [1], epoch: 1 }, -1, 2],
   ["leave the log alone once there is a leader", { lost: [1] }, 2, 2],
 ])("two replicas %s", async (_, others, leader, syncedEnd) => {
   const disk = await withLostWrites({ lost: [2, 4] });
   const [best, other] = [await start(disk), await start(await withLostWrites(others))];
   expect(await best.extend([best.source, other.source], leader)).toBe("done");
   expect((await start(disk)).logEnd).toBe(syncedEnd);
+});
+
+test.each([
+  ["continues if a replica has its last batch and two more", { lost: [1], epochStart: 3 }, "abcdef"],
+  ["stops if no replica has its last batch", { lost: [1, 2], epochStart: 3 }, "abc"],
+  ["stops if the other replica has diverged", { lost: [1], epochStart: 2 }, "abc"],
+  ["stops if only one batch has the new epoch", { lost: [1, 4], epochStart: 3 }, "abc"],
+])("at a leader change, the extension of a log %s", async (_, others, values) => {
+  const disk = await withLostWrites({ lost: [3, 4, 5] });
+  const [best, other] = [await start(disk), await start(await withLostWrites({ ...others, epoch: 1 }))];
+  expect(await best.extend([best.source, other.source])).toBe("done");
+  expect(valuesOf([disk.contentOf(SEGMENT)!]).join("")).toBe(values);
 });
 
 test("the extension of a log is retried if a replica does not respond", async () => {
