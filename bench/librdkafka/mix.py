@@ -13,6 +13,7 @@ import traceback
 from confluent_kafka import Consumer, Producer
 
 GROUPS = 2
+POLL_RECORDS = 100
 SEQUENCE = struct.Struct(">q")
 
 
@@ -79,6 +80,9 @@ for line in sys.stdin:
         if early > 0:
             time.sleep(early)
         producer.produce(topic, SEQUENCE.pack(current.first + at) + payload)
+        # A record stays in the producer's queue until its delivery report has been polled.
+        if at % POLL_RECORDS == 0:
+            producer.poll(0)
     while not all(event.wait(1) for event in current.complete):
         producer.poll(0)
     print(json.dumps(current.latencies), flush=True)
