@@ -27,7 +27,7 @@ export interface BrokerPorts {
   readonly fileRoom?: FileRoom;
   readonly network: Network;
   readonly logger: Logger;
-  /** Left out: compaction shares the broker's own thread. */
+  /** If omitted, compaction runs in the broker's main thread. */
   readonly newCompactor?: () => Compactor;
   /** If omitted, every batch is in ordinary memory. */
   readonly slabs?: SlabPool;
@@ -64,7 +64,7 @@ export interface BrokerSetup {
   readonly dataFolder?: string;
   /** The cluster's static configuration. */
   readonly config: Readonly<Record<string, string>>;
-  /** Who may use it, and what for. Left out: everybody may do everything. */
+  /** Authentication and authorization. If omitted, every request is allowed. */
   readonly security?: ClientSecurity;
   /**
    * V8's heap limit, from which the memory budgets follow. If omitted, requests have the budget of a pod with the

@@ -52,7 +52,7 @@ describe("docs/reference/benchmarks.md", () => {
   });
 });
 
-test("a latency belongs to the time in which its batch was due, its end left out", () => {
+test("a latency counts in the window in which its batch was due, and a window excludes its end", () => {
   const sent = Array.from({ length: 200 }, (_, index) => ({ dueMs: index, tookMs: index < 100 ? 1 : index }));
   expect(p99Of(sent, { fromMs: 0, untilMs: 100 })).toBe(1);
   expect(p99Of(sent, { fromMs: 100, untilMs: 200 })).toBe(199);

@@ -192,8 +192,8 @@ export async function withConnection<T>(address: Place, use: (connection: Connec
 }
 
 /**
- * Waits until `count` brokers are known and a topic on all of them takes a record with acks=all. Addresses are asked
- * for anew each time: after a restart the first answer may still have those of the brokers' earlier lives.
+ * Waits until `count` brokers are known and a topic on all of them accepts a record with acks=all. Each attempt
+ * refreshes the metadata, because after a restart the first response may still have the brokers' old addresses.
  */
 export async function untilUsable(address: Place, pids: readonly number[], count = 3): Promise<void> {
   await until(

@@ -318,7 +318,7 @@ const tieringValues = (
 export const followerThrottledRate = (layers: BrokerConfigLayers): number =>
   saturated(brokerValue("follower.replication.throttled.rate", layers));
 
-/** The value in force for a topic's key: the topic's own, or else that of the first synonym that has one. */
+/** The effective value of a topic's key: the topic's override, or else that of the first synonym that is set. */
 export function topicValue(name: string, topic: ConfigMap, layers: BrokerConfigLayers): string {
   const key = topicConfigKeys.get(name);
   assert(key !== undefined, `topic key ${name} exists`);

@@ -296,8 +296,8 @@ export interface Refused {
 }
 
 /**
- * The rows that one commit has changed. Its sequence is the last one plus 1. Otherwise the broker connects anew, to get
- * what it lacks.
+ * The rows that one commit has changed. If its sequence number is not the previous one plus 1, the broker reconnects to
+ * get the missing rows.
  */
 export interface Delta {
   readonly type: "delta";

@@ -105,7 +105,7 @@ export interface TopicRow {
   /** The topic's own settings: Kafka's keys with their values as text. */
   readonly config: Readonly<Record<string, string>>;
   readonly partitionCount: number;
-  /** Absent: nobody's; it was made through the Kafka API. */
+  /** Absent if it was created through the Kafka API, and has no owner. */
   readonly owner?: TopicOwner;
   /** Namespace of the Topic that created it. Removed when a Topic of another namespace adopts it. */
   readonly madeIn?: string;

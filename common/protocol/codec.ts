@@ -301,7 +301,7 @@ function emitWriteStruct(at: Emitter, shape: Shape, from: Source, out: string[])
   else if (at.isFlexible) out.push("w.int8(0);");
 }
 
-/** Emits a local for one member of a struct. It is undefined when the member is left out. */
+/** Emits a local for one member of a struct. It is undefined when the member is omitted. */
 function emitMember(at: Emitter, { name, from }: { name: string; from: Source }, out: string[]): Source {
   const local = at.fresh();
   out.push(`const ${local} = ${from.value}.${name};`);

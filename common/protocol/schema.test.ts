@@ -111,7 +111,7 @@ describe("tagged fields", () => {
     expect(decodeRequest(sample, frame.subarray(4)).body.parts[0]?.tags).toEqual(body.parts[0]?.tags);
   });
 
-  test("that nobody here knows are skipped", () => {
+  test("with an unknown tag are skipped", () => {
     const { name, parts } = read(2, "0261" + "ffffffff" + "01" + "02" + "00000001" + "01" + "2a02beef" + "01" + "0700");
     expect({ name, parts }).toEqual({ name: "a", parts: [{ index: 1, tags: [] }] });
   });

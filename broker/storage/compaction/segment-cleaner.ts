@@ -40,8 +40,8 @@ interface Steps {
 }
 
 /**
- * Compaction of closed segments, over a disk: finds the newest record of each key, then writes segments anew without
- * what is older. It knows of no log, and changes no file of one. Source: Kafka's Cleaner.
+ * Compacts closed segments: finds the newest record of each key, then writes new segments without the older records.
+ * It does not access the log object, and changes none of the log's files. Source: Kafka's Cleaner.
  */
 export class SegmentCleaner implements Compactor {
   readonly #shared: SharedStorage;
