@@ -228,6 +228,11 @@ export const LOADS = {
   },
   mix: { description: "one record of the mix, as librdkafka sends it", start: mixing(LIBRDKAFKA) },
   "mix-sessions": { description: "one record of the mix, as the Java client sends it", start: mixing(JAVA_CLIENT) },
+  "mix-tls": {
+    description: "one record of the mix over TLS, as librdkafka sends it",
+    options: { hasTls: true },
+    start: mixing(LIBRDKAFKA),
+  },
   tail: { description: "10 consumers at the tail", start: tailing(10) },
   backlog: {
     description: "fetch 1 MiB of a backlog in 16 KiB batches",
