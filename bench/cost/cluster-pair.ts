@@ -21,7 +21,7 @@ export interface Costs extends Record<Side, number> {
 export interface PairOptions {
   readonly checkouts: Record<Side, string>;
   readonly directory: string;
-  /** The pair's number. It decides which side is started first. */
+  /** The pair's number. It decides which side starts first, and has the first slice. */
   readonly number: number;
   /** Allows `slowDown`. */
   readonly maySlowDown: boolean;
@@ -41,17 +41,17 @@ export class ClusterPair implements AsyncDisposable {
   readonly #started = new AsyncDisposableStack();
   readonly #clusters = new Map<Side, Cluster>();
   readonly #options: PairOptions;
+  readonly #sides: readonly Side[];
 
   constructor(options: PairOptions) {
     this.#options = options;
+    this.#sides = options.number % 2 === 0 ? SIDES : SIDES.toReversed();
   }
 
   /** Both clusters warm up at the same time. Otherwise one would have been idle, and would differ for it. */
   async start(load: CostLoad): Promise<void> {
-    const { directory, number } = this.#options;
-    mkdirSync(directory, { recursive: true });
-    const sides = number % 2 === 0 ? SIDES : SIDES.toReversed();
-    const starts = sides.map((side) => this.#startSide(side, load));
+    mkdirSync(this.#options.directory, { recursive: true });
+    const starts = this.#sides.map((side) => this.#startSide(side, load));
     // If one side fails, the other must finish starting before it can be stopped.
     await Promise.allSettled(starts);
     await Promise.all(starts);
@@ -91,21 +91,20 @@ export class ClusterPair implements AsyncDisposable {
    * garbage collection or a pause of the machine happened to fall into a slice.
    */
   async measure(slices: number): Promise<Costs> {
-    const [ofBase, ofHere] = SIDES.map((side) => this.#clusters.get(side)!) as [Cluster, Cluster];
-    const [base, here]: [number[], number[]] = [[], []];
-    // A slice is counted until its cluster's next one starts, so that work after the last response is included.
-    let [baseSince, hereSince] = [ofBase.clock.microseconds(), ofHere.clock.microseconds()];
-    let hereRequests = await ofHere.driver.slice();
-    for (let slice = 0; slice < Math.min(slices, ofHere.driver.slices ?? slices); slice++) {
+    const turns = this.#sides.map((side) => ({ side, ...this.#clusters.get(side)!, requests: 0, since: 0 }));
+    const costs: Record<Side, number[]> = { base: [], here: [] };
+    // Both clusters run the same number of slices, so each ratio compares the same requests.
+    for (let slice = 0; slice <= Math.min(slices, turns[0]!.driver.slices ?? slices); slice++) {
       // Strict alternation: a cluster that ran twice in a row would find the CPU caches warm.
-      const baseRequests = await ofBase.driver.slice();
-      const hereUntil = ofHere.clock.microseconds();
-      here.push((hereUntil - hereSince) / hereRequests);
-      hereRequests = await ofHere.driver.slice();
-      const baseUntil = ofBase.clock.microseconds();
-      base.push((baseUntil - baseSince) / baseRequests);
-      [baseSince, hereSince] = [baseUntil, hereUntil];
+      for (const turn of turns) {
+        // A slice is counted until its cluster's next one starts, so that work after the last response is included.
+        const now = turn.clock.microseconds();
+        if (slice > 0) costs[turn.side].push((now - turn.since) / turn.requests);
+        turn.since = now;
+        turn.requests = await turn.driver.slice();
+      }
     }
+    const { base, here } = costs;
     const { median } = summarise(base);
     const ratio = summarise(here.map((cost, slice) => cost / base[slice]!)).median;
     return { base: median, here: median * ratio, totalRatio: sumOf(here) / sumOf(base) };
