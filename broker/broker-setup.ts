@@ -35,7 +35,7 @@ export interface BrokerPorts {
   readonly relieveMemory?: () => void;
   /** The total time for which the event loop has been busy. If omitted, the broker reports a utilization of 0. */
   readonly eventLoopBusyMs?: () => number;
-  /** For tokens. Left out: only keys that stand in the settings themselves are known. */
+  /** Loads the keys that verify tokens. If omitted, only keys that are inline in the settings are used. */
   readonly readKeys?: ReadKeys;
   /** If omitted, the broker has no tiered storage. The broker closes the store when it stops. */
   readonly objectStore?: ObjectStore;

@@ -106,7 +106,7 @@ export function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-/** True while the process runs; a dead one that nobody has waited for does not. */
+/** Whether the process is running. False for a zombie. */
 export function isAlive(pid: number): boolean {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, "utf8");

@@ -24,10 +24,7 @@ export type CompressionType = "producer" | "uncompressed" | "gzip" | "snappy" | 
 /** Which ways a group with members may change between the classic protocol and that of KIP-848. */
 export type MigrationPolicy = "bidirectional" | "upgrade" | "downgrade" | "disabled";
 
-/**
- * The configuration in force for a topic. Greater numbers than 2^53−1 are given as 2^53−1. A retention of −1 has no
- * limit.
- */
+/** A topic's effective configuration. Numbers are capped at 2^53−1. A retention of −1 means unlimited. */
 export interface TopicConfig {
   readonly compressionGzipLevel: number;
   readonly compressionType: CompressionType;
@@ -70,7 +67,7 @@ export interface TopicConfig {
   readonly segmentMs: number;
 }
 
-/** The configuration in force for a broker. The defaults of topics are in `TopicConfig`. */
+/** A broker's effective configuration. Topic defaults are in `TopicConfig`. */
 export interface BrokerConfig {
   readonly auditLogEnable: boolean;
   readonly autoCreateTopicsEnable: boolean;

@@ -48,7 +48,7 @@ export const KAFKA_PATH = "/v1/kafka";
 /** Where a broker refetches damaged ranges from another replica. Brokers before 0.2.0 respond with 404. */
 export const REPAIR_PATH = "/v1/repair";
 
-/** How often brokers send a heartbeat. Without one for the session time-out, the session ends. */
+/** How often brokers send a heartbeat. A session expires if none arrives within the session timeout. */
 export const HEARTBEAT_INTERVAL_MS = 500;
 
 export interface PartitionName {
@@ -132,8 +132,8 @@ export interface Heartbeat {
 }
 
 /**
- * A leader asks for another ISR. The controller refuses it when one of the epochs has changed, or when a member has
- * registered anew since.
+ * A leader's request to change the ISR. The controller rejects the request if one of the epochs has changed, or if a
+ * member has registered again since the leader sent it.
  */
 export interface IsrProposal extends PartitionName {
   readonly type: "isrProposal";

@@ -121,7 +121,7 @@ function leastBytes(field: AnyField, target: Target): number {
   return kind === "string" ? 2 : 4;
 }
 
-/** An expression for the value of a field that is left out. */
+/** An expression for the default value of an omitted field. */
 function fallbackExpression(field: AnyField): string {
   if (field.kind === "struct" && field.fallback === undefined) {
     const parts = Object.entries(field.shape!).map(([name, inner]) => `${name}: ${fallbackExpression(inner)}`);
@@ -308,7 +308,7 @@ function emitMember(at: Emitter, { name, from }: { name: string; from: Source },
   return { value: local, path: `${from.path}.${name}` };
 }
 
-/** Emits a local that holds `value`, or the field's default where it was left out. */
+/** Emits a local that holds `value`, or the field's default if it is omitted. */
 function emitDefaulted(at: Emitter, field: AnyField, value: string, out: string[]): string {
   const local = at.fresh();
   out.push(`const ${local} = ${value} === undefined ? ${fallbackExpression(field)} : ${value};`);

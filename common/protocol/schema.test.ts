@@ -47,7 +47,7 @@ describe("a field that a version lacks", () => {
     });
   });
 
-  test("may be given its default, or be left out", () => {
+  test("may be set to its default, or omitted", () => {
     expect(bodyBytes(0, { name: "a", limit: -1, parts: [] }).toString("hex")).toBe("0001610000000000");
   });
 

@@ -176,7 +176,7 @@ describe("where every listener asks who its clients are", () => {
   });
 });
 
-test("where logins are demanded and no listener has any, nobody is let in", async () => {
+test("rejects requests if authentication is required but no listener provides it", async () => {
   api.stop();
   await listener.close(0);
   await serve({ mustLogIn: true, hasLogins: false });
