@@ -114,9 +114,9 @@ test("nothing is left when the process that started it is killed", async () => {
 
 test("no process is left when the supervisor is killed", async () => {
   await startCluster({ brokers: 2 });
-  const [supervisor = 0, ...others] = processes();
+  const [supervisor, ...others] = processes();
   expect(others).toHaveLength(3);
-  process.kill(supervisor, "SIGKILL");
+  process.kill(supervisor!, "SIGKILL");
   await until(() => !others.some(isAlive));
 });
 

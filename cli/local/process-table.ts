@@ -1,13 +1,16 @@
+import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync, statSync } from "node:fs";
 
-/** False when there is no such process. Signal 0 only asks. */
+/** Returns false if the process does not exist. Signal 0 only checks that. */
 export function sendSignal(pid: number, name: NodeJS.Signals | 0): boolean {
+  // kill(2) interprets 0 and negative numbers as process groups.
+  assert.ok(pid > 0, `${pid} is not the pid of a process`);
   try {
     process.kill(pid, name);
     return true;
   } catch (error) {
-    // A process of another user is there, whatever we may do to it.
+    // The process exists, but belongs to another user.
     return (error as NodeJS.ErrnoException).code === "EPERM";
   }
 }

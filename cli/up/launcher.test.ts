@@ -39,7 +39,7 @@ async function ready(command: string, ...before: string[]): Promise<ChildProcess
 test("under nohup it goes on when its terminal ends, and stops when it is told to", async () => {
   const run = await ready("nohup", "cli/tidemark");
   run.kill("SIGHUP");
-  const before = site.clusterFile().brokers[0]?.pid ?? 0;
+  const before = site.pidOf(0);
   process.kill(before, "SIGKILL");
   await until(() => ![null, before].includes(site.clusterFile().brokers[0]?.pid ?? null));
   run.kill("SIGTERM");
@@ -52,10 +52,10 @@ test("otherwise it stops with its terminal", async () => {
   expect(await once(run, "exit")).toEqual([0, null]);
 });
 
-/** Everything that `cluster.json` names, gone. */
+/** Waits until every process in `cluster.json` has exited. */
 async function allGone(): Promise<void> {
-  const { supervisor, controller, brokers } = site.clusterFile();
-  await until(() => ![supervisor, controller, ...brokers].some(({ pid }) => isAlive(pid ?? 0)));
+  const pids = [site.clusterFile().supervisor.pid, ...site.pids()];
+  await until(() => !pids.some(isAlive));
 }
 
 test("it stops when npx is told to end, which tells only the shell in between", async () => {

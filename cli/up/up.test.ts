@@ -32,7 +32,7 @@ describe("tidemark up", () => {
     expect(run.out).toMatch(/^ready in \d+ ms {2}bootstrap (127\.0\.0\.1:\d+,){2}127\.0\.0\.1:\d+\n$/);
     expect(run.out).toContain(`bootstrap ${file.bootstrap}`);
     expect(file.brokers.map(({ id }) => id)).toEqual([0, 1, 2]);
-    const pids = [file.controller, ...file.brokers].map(({ pid }) => pid ?? 0);
+    const pids = site.pids();
     expect(pids.every((pid) => isAlive(pid))).toBe(true);
     await until(async () => (await healthProblem(site.folder)) === null);
     expect(await stop(run)).toBe(0);
@@ -75,7 +75,7 @@ describe("tidemark up", () => {
     const run = up();
     await run.ready();
     const before = clusterFile();
-    const pidsBefore = [before.controller.pid ?? 0, before.brokers[1]?.pid ?? 0];
+    const pidsBefore = [site.pidOf("controller"), site.pidOf(1)];
     for (const pid of pidsBefore) process.kill(pid, "SIGKILL");
     await run.says("broker 1 (pid");
     await run.says("controller (pid");
@@ -85,7 +85,7 @@ describe("tidemark up", () => {
     });
     const after = clusterFile();
     expect([after.controller.pid, after.brokers[1]?.pid]).not.toEqual(pidsBefore);
-    expect(isAlive(after.controller.pid ?? 0) && isAlive(after.brokers[1]?.pid ?? 0)).toBe(true);
+    expect(site.pids().every(isAlive)).toBe(true);
     expect(after.brokers[0]).toEqual(before.brokers[0]);
     expect(run.err).toContain("was killed by SIGKILL; restarting it");
   });
@@ -97,7 +97,7 @@ describe("tidemark up", () => {
     const inTheWay = path.join(site.folder, "cluster.json.tmp");
     mkdirSync(inTheWay);
     for (const part of ["run", "logs", "token"]) rmSync(path.join(site.folder, part), { recursive: true });
-    process.kill(before.brokers[1]?.pid ?? 0, "SIGKILL");
+    site.signal(1, "SIGKILL");
     await run.says("retrying the write until it succeeds");
     expect(clusterFile()).toEqual(before);
     rmdirSync(inTheWay);
@@ -112,16 +112,16 @@ describe("tidemark up", () => {
     const run = up("--no-restart");
     await run.ready();
     const before = clusterFile();
-    process.kill(before.brokers[2]?.pid ?? 0, "SIGKILL");
+    site.signal(2, "SIGKILL");
     await run.says("was killed by SIGKILL; it stays down");
     await until(() => clusterFile().brokers[2]?.pid === null);
-    process.kill(before.controller.pid ?? 0, "SIGKILL");
+    site.signal("controller", "SIGKILL");
     await until(() => ![null, before.controller.pid].includes(clusterFile().controller.pid));
     expect(clusterFile().brokers[2]?.pid).toBeNull();
     run.process.kill("SIGUSR2");
     await run.says("broker 2 is started again");
     await until(() => clusterFile().brokers[2]?.pid !== null);
-    expect(isAlive(clusterFile().brokers[2]?.pid ?? 0)).toBe(true);
+    expect(isAlive(site.pidOf(2))).toBe(true);
   });
 
   test("after its own death the next one adopts what still runs and starts what does not", async () => {
@@ -135,17 +135,17 @@ describe("tidemark up", () => {
     const before = clusterFile();
     first.process.kill("SIGKILL");
     await first.exit();
-    process.kill(before.brokers[0]?.pid ?? 0, "SIGKILL");
+    site.signal(0, "SIGKILL");
     const second = up();
     await second.ready();
     const after = clusterFile();
     expect(after.controller.pid).toBe(before.controller.pid);
     expect(after.brokers.slice(1).map(({ pid }) => pid)).toEqual(before.brokers.slice(1).map(({ pid }) => pid));
     expect(after.brokers[0]?.pid).not.toBe(before.brokers[0]?.pid);
-    process.kill(after.brokers[1]?.pid ?? 0, "SIGKILL");
+    site.signal(1, "SIGKILL");
     await until(() => ![null, after.brokers[1]?.pid].includes(clusterFile().brokers[1]?.pid));
     expect(await stop(second)).toBe(0);
-    expect(isAlive(before.controller.pid ?? 0)).toBe(false);
+    expect(isAlive(before.controller.pid!)).toBe(false);
   });
 
   test("a second one on the same folder is refused, and the first runs on", async () => {
@@ -157,7 +157,7 @@ describe("tidemark up", () => {
       `tidemark: ${site.folder} is in use by another \`tidemark up\` (pid ${first.process.pid}); ` +
         "stop it or use another --data\n",
     );
-    expect(clusterFile().brokers.every(({ pid }) => isAlive(pid ?? 0))).toBe(true);
+    expect(site.pids().every(isAlive)).toBe(true);
   });
 
   test("a folder of another cluster is refused", async () => {
@@ -247,7 +247,7 @@ describe("tidemark up", () => {
     writeFileSync(path.join(site.folder, "stubborn"), "");
     const run = up();
     await run.ready();
-    const pids = clusterFile().brokers.map(({ pid }) => pid ?? 0);
+    const pids = site.pids();
     run.process.kill("SIGINT");
     await run.says("stopping");
     run.process.kill("SIGINT");

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -136,7 +137,8 @@ export class RollingCluster {
     signal: NodeJS.Signals = "SIGTERM",
   ): Promise<void> {
     const entry = who === "controller" ? this.#file.controller : this.#file.brokers[who];
-    const pid = this.#children.get(who)?.pid ?? entry?.pid ?? 0;
+    const pid = this.#children.get(who)?.pid ?? entry?.pid;
+    assert.ok(typeof pid === "number", `${who} is not running`);
     if (isAlive(pid)) process.kill(pid, signal);
     await until(`${who} has stopped`, () => !isAlive(pid));
     const name = typeof who === "number" ? `${by} broker ${who}` : `${by} ${who}`;

@@ -102,10 +102,10 @@ export class Cluster {
 
   /** Without a topic: of all topics. */
   async #rows(topic?: string): Promise<readonly PartitionStatus[]> {
-    const status = await controllerStatus(controllerOf(this.#site.folder));
-    if (topic === undefined) return status?.partitions ?? [];
-    const topicId = status?.topics.find(({ name }) => name === topic)?.topicId;
-    return status?.partitions.filter((row) => row.topicId === topicId) ?? [];
+    const status = await until("the controller responds", () => controllerStatus(controllerOf(this.#site.folder)));
+    if (topic === undefined) return status.partitions;
+    const topicId = status.topics.find(({ name }) => name === topic)?.topicId;
+    return status.partitions.filter((row) => row.topicId === topicId);
   }
 
   /** How many partitions the topic has; 0 when there is none. */
@@ -122,9 +122,12 @@ export class Cluster {
     return (await this.#rows(topic)).find(({ partition }) => partition === 0)?.replicas ?? [];
   }
 
-  /** Of partition 0; −1 without one. */
-  async leaderOf(topic: string): Promise<number> {
-    return (await this.#rows(topic)).find(({ partition }) => partition === 0)?.leader ?? -1;
+  /** Waits until partition 0 has a leader. */
+  leaderOf(topic: string): Promise<number> {
+    return until(`${topic}-0 has a leader`, async () => {
+      const rows = await this.#rows(topic);
+      return rows.find(({ partition, leader }) => partition === 0 && leader >= 0)?.leader;
+    });
   }
 
   /**
@@ -146,7 +149,7 @@ export class Cluster {
   async killLeader(topic: string): Promise<void> {
     const killed = await this.leaderOf(topic);
     this.signal(killed, "SIGKILL");
-    await until("another broker leads", async () => ![-1, killed].includes(await this.leaderOf(topic)));
+    await until("another broker leads", async () => (await this.leaderOf(topic)) !== killed);
   }
 
   /** kill -9 of a broker, whatever it leads and coordinates; resolves once it is back and in sync. */

@@ -107,7 +107,7 @@ test("up starts no console without a terminal, and outlives one that cannot star
   mkdirSync(path.join(site.folder, "run", "console-port"));
   const failing = site.up("--console");
   await failing.says("warning: the console could not start: ");
-  expect(site.clusterFile().brokers.map(({ pid }) => isAlive(pid ?? 0))).toEqual([true]);
+  expect(isAlive(site.pidOf(0))).toBe(true);
   expect(await site.stop(failing)).toBe(0);
 });
 

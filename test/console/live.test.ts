@@ -183,7 +183,7 @@ test("the brokers pages show a reassignment, preferred leaders, settings and a l
 
   // A paused broker keeps its connections open, and is the one that the console polls first.
   await page.getByRole("link", { name: "Brokers", exact: true }).first().click();
-  process.kill(site.clusterFile().brokers[0]!.pid!, "SIGSTOP");
+  site.signal(0, "SIGSTOP");
   await expectText(rowOf(page, "Broker 0"), "Down");
   await expectText(page, "2 of 3");
 });

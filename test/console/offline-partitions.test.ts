@@ -16,16 +16,16 @@ afterAll(() => Promise.all([browser.close(), site.dispose()]));
 
 test("status and the console name the awaited broker, and the command that they print ends the wait", async () => {
   await site.produce("t", linesOf(3));
-  const paused = site.clusterFile().brokers[0]!.pid!;
+  const paused = site.pidOf(0);
   process.kill(paused, "SIGSTOP");
   try {
     await until(async () => (await site.partition("t"))?.isr.length === 1);
     site.killBroker(1);
-    await until(async () => (await site.leaderOf("t")) < 0);
+    await site.untilOffline("t");
   } finally {
     process.kill(paused, "SIGCONT");
   }
-  await until(async () => (await site.status())?.brokers[0]?.isFenced === false);
+  await until(async () => (await site.status()).brokers[0]?.isFenced === false);
 
   const explanation = "Waiting for broker 1 to return: no running replica is known to have every committed record.";
   const page = await browser.open(await site.console(), { path: "topics" });

@@ -189,7 +189,7 @@ test("a killed leader shows in the sentence, on the map and on the timeline; dat
 test("a dead broker that the controller cannot fence is not reported as healthy", async () => {
   const page = await browser.open(await site.console());
   await expectText(page, /writes continue/);
-  process.kill(site.clusterFile().controller.pid!, "SIGSTOP");
+  site.signal("controller", "SIGSTOP");
   const leader = await page
     .getByRole("link", { name: /^Broker \d leads/ })
     .first()

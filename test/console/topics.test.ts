@@ -30,7 +30,7 @@ beforeAll(async () => {
   );
   await site.write("payments", [{ value: "a" }, { value: "b" }]);
   // On Kubernetes, the operator sends this request for a Topic resource.
-  const { topicId } = (await site.status())!.topics.find(({ name }) => name === "orders")!;
+  const { topicId } = (await site.status()).topics.find(({ name }) => name === "orders")!;
   const owner = { namespace: "sales", name: "orders", uid: "1", deletionPolicy: "Retain" } as const;
   await requestController(controllerOf(site.folder), { kind: "ownTopics", topics: [{ topicId, owner }] });
   await new GroupAdmin(site.admin).commit(MARKUP, "classic", [

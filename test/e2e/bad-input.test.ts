@@ -215,7 +215,7 @@ describe("bad input at the Kafka port of a running cluster", () => {
   });
 
   describe("administration that is refused changes nothing", () => {
-    const topicsNow = async () => (await site.status())?.topics.map(({ name, ...rest }) => ({ name, ...rest }));
+    const topicsNow = async () => (await site.status()).topics.map(({ name, ...rest }) => ({ name, ...rest }));
 
     async function created(name: string, options: { partitions?: number; replicas?: number; config?: string } = {}) {
       const { partitions = 1, replicas = 1, config } = options;
@@ -332,10 +332,9 @@ describe("a disk that is full", () => {
   (canMount ? test : test.skip)("ends its broker with one clear line; the others go on and lose nothing", async () => {
     await site.started("--no-restart");
     await site.produce("t", linesOf(10));
-    const pid = site.clusterFile().brokers[1]?.pid ?? 0;
+    const pid = site.pidOf(1);
     let acknowledged = 0;
     while (isAlive(pid) && acknowledged < 60) {
-      await until(async () => (await site.leaderOf("t")) >= 0);
       // The leader may be the one that has just ended.
       const other = await connectTo(site, await site.leaderOf("t")).catch(() => null);
       if (other === null) continue;

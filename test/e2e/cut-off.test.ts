@@ -30,9 +30,9 @@ afterEach(async () => {
 });
 
 async function rowOf(running: IslandCluster): Promise<PartitionStatus | null> {
-  const status = await controllerStatus(running.controllerAt);
-  const topicId = status?.topics.find(({ name }) => name === TOPIC)?.topicId;
-  return status?.partitions.find((row) => row.topicId === topicId) ?? null;
+  const status = await until("the controller responds", () => controllerStatus(running.controllerAt));
+  const topicId = status.topics.find(({ name }) => name === TOPIC)?.topicId;
+  return status.partitions.find((row) => row.topicId === topicId) ?? null;
 }
 
 const bootstrapOf = (running: IslandCluster): string[] => running.brokers.map(({ host, port }) => `${host}:${port}`);

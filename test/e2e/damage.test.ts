@@ -67,11 +67,11 @@ test("a batch damaged on all replicas is named and skipped; a damaged controller
   expect(await runPrinted(command)).toEqual({ code: 0, out: "t-0: skipped offsets 10\n", err: "" });
   expect(await metrics()).toMatch(/^tidemark_repair_skipped_ranges_total 1$/m);
 
-  const { pid } = site.clusterFile().controller;
-  process.kill(pid!, "SIGSTOP");
+  const pid = site.pidOf("controller");
+  process.kill(pid, "SIGSTOP");
   flipBit("controller/journal", () => 40);
-  process.kill(pid!, "SIGKILL");
-  await until(async () => (await site.status())?.condition === "blocked");
+  process.kill(pid, "SIGKILL");
+  await until(async () => (await site.status()).condition === "blocked");
   const [, recover = ""] = /run `(.*)`/.exec((await site.told("status")).out) ?? [];
   expect(await runPrinted(recover)).toMatchObject({ code: 0 });
   await until(() => site.isWhole());

@@ -1,13 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { Kafka, logLevel } from "kafkajs";
-import type { PartitionStatus } from "#contract/controller-status.ts";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
-import { controllerOf } from "../../cli/client/running.ts";
-import { controllerStatus } from "../../cli/local/controller-client.ts";
-import { Site } from "../../cli/up/testing/site.ts";
 import { Lane } from "./lane.ts";
+import { LiveSite } from "./live-site.ts";
 
 /*
  * Processes are killed, frozen and started again while idempotent clients write; afterwards everything acknowledged
@@ -19,23 +16,14 @@ const TOPIC = "written";
 const LANES = [0, 1, 2];
 const ACKS_PER_CASE = 30;
 
-const site = new Site();
+const site = new LiveSite();
 let failed = 0;
 let passed = 0;
 
-const rows = async (): Promise<readonly PartitionStatus[]> =>
-  (await controllerStatus(controllerOf(site.folder)))?.partitions ?? [];
+const leaderOf = (partition: number): Promise<number> => site.leaderOf(TOPIC, partition);
 
-const leaderOf = async (partition: number): Promise<number> =>
-  (await rows()).find((row) => row.partition === partition)?.leader ?? -1;
-
-const isWhole = async (): Promise<boolean> => {
-  const now = await rows();
-  const areWhole = now.every(({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length);
-  return now.length === LANES.length && areWhole;
-};
-
-const pidOf = (broker: number): number => site.clusterFile().brokers[broker]?.pid ?? 0;
+const isWhole = async (): Promise<boolean> =>
+  (await site.status()).partitions.length === LANES.length && (await site.isWhole());
 
 async function isReadBack(lane: Lane): Promise<boolean> {
   const args = ["consume", TOPIC, "--data", site.folder, "--partition", String(lane.partition)];
@@ -85,18 +73,17 @@ async function startWriting(): Promise<Lane[]> {
 
 async function freezeLeader(): Promise<void> {
   const frozen = await leaderOf(2);
-  const pid = pidOf(frozen);
+  const pid = site.pidOf(frozen);
   process.kill(pid, "SIGSTOP");
   try {
-    await until("another leads", async () => ![-1, frozen].includes(await leaderOf(2)));
+    await until("another leads", async () => (await leaderOf(2)) !== frozen);
   } finally {
     process.kill(pid, "SIGCONT");
   }
 }
 
 async function killEverything(supervisor: Run): Promise<void> {
-  const { controller, brokers } = site.clusterFile();
-  const pids = [controller, ...brokers].map(({ pid }) => pid ?? 0);
+  const pids = site.pids();
   supervisor.process.kill("SIGKILL");
   await supervisor.exit();
   for (const pid of pids) process.kill(pid, "SIGKILL");
@@ -113,12 +100,11 @@ async function main(): Promise<void> {
   process.once("exit", () => supervisor.process.kill("SIGTERM"));
   await supervisor.ready();
   const lanes = await startWriting();
-  const controllerPid = (): number => site.clusterFile().controller.pid ?? 0;
-  await check(lanes, "a leader is killed", async () => void process.kill(pidOf(await leaderOf(0)), "SIGKILL"));
-  await check(lanes, "the controller is killed", async () => void process.kill(controllerPid(), "SIGKILL"));
+  await check(lanes, "a leader is killed", async () => site.killBroker(await leaderOf(0)));
+  await check(lanes, "the controller is killed", async () => site.signal("controller", "SIGKILL"));
   await check(lanes, "controller and leader are killed together", async () => {
-    const leader = pidOf(await leaderOf(1));
-    for (const pid of [controllerPid(), leader]) process.kill(pid, "SIGKILL");
+    const leader = site.pidOf(await leaderOf(1));
+    for (const pid of [site.pidOf("controller"), leader]) process.kill(pid, "SIGKILL");
   });
   await check(lanes, "a leader is frozen until another leads, then goes on", freezeLeader);
   await check(lanes, "everything is killed at once and started again", () => killEverything(supervisor));

@@ -14,13 +14,13 @@ test("a leader is frozen while lines are written: others are asked, and each lin
   await site.started("--no-restart");
   const lines = linesOf(3000);
   await site.produce("t", lines.slice(0, 1000));
-  const leader = site.clusterFile().brokers[await site.leaderOf("t")];
+  const leader = await site.leaderOf("t");
   const args = ["produce", "t", "--bootstrap", site.clusterFile().bootstrap, "--key-separator", ":"];
   const writing = site.run(args);
   writing.process.stdin?.write(`${lines.slice(1000, 2000).join("\n")}\n`);
   // It has its connection, and an answer on it.
   while ((await site.consume("t")).length < 2000);
-  process.kill(leader?.pid ?? 0, "SIGSTOP");
+  site.signal(leader, "SIGSTOP");
   writing.process.stdin?.end(`${lines.slice(2000).join("\n")}\n`);
   expect({ code: await writing.exit(), err: writing.err }).toEqual({ code: 0, err: "" });
   expect(byKey(await site.consume("t"))).toEqual(byKey(lines));

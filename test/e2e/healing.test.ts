@@ -29,7 +29,7 @@ test("a healed cluster survives the loss of a second broker, and the first gets 
   writeFileSync(file, RESOURCES);
   const run = await site.started("-f", file, "--no-restart");
   const assignments = async (): Promise<(readonly number[])[]> =>
-    (await site.status())?.partitions.map(({ replicas }) => replicas) ?? [];
+    (await site.status()).partitions.map(({ replicas }) => replicas);
   const written: string[] = [];
   const write = async (): Promise<void> => {
     const lines = linesOf(200, written.length);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { ControllerStatus, PartitionStatus } from "#contract/controller-status.ts";
 import { type Run, type CommandResult } from "#testing/tidemark.ts";
+import { until } from "#testing/until.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { controllerStatus } from "../../cli/local/controller-client.ts";
 import { Site } from "../../cli/up/testing/site.ts";
@@ -60,29 +61,38 @@ export class LiveSite extends Site {
     return run.out.split("\n").slice(0, -1);
   }
 
-  /** Null while the controller does not answer. */
-  status(): Promise<ControllerStatus | null> {
-    return controllerStatus(controllerOf(this.folder));
+  /** Retries while the controller does not respond: it may be restarting, or starved of CPU time. */
+  status(): Promise<ControllerStatus> {
+    return until("the controller responds", () => controllerStatus(controllerOf(this.folder)));
   }
 
+  /** Null if the partition does not exist. */
   async partition(topic: string, partition = 0): Promise<PartitionStatus | null> {
-    const now = await this.status();
-    const topicId = now?.topics.find(({ name }) => name === topic)?.topicId;
-    return now?.partitions.find((row) => row.topicId === topicId && row.partition === partition) ?? null;
+    const { topics, partitions } = await this.status();
+    const topicId = topics.find(({ name }) => name === topic)?.topicId;
+    return partitions.find((row) => row.topicId === topicId && row.partition === partition) ?? null;
   }
 
-  /** −1 without one. */
-  async leaderOf(topic: string, partition = 0): Promise<number> {
-    return (await this.partition(topic, partition))?.leader ?? -1;
+  /** Waits until the partition has a leader. */
+  leaderOf(topic: string, partition = 0): Promise<number> {
+    return until(`${topic}-${partition} has a leader`, async () => {
+      const leader = (await this.partition(topic, partition))?.leader ?? -1;
+      return leader >= 0 && leader;
+    });
+  }
+
+  /** Waits until partition 0 has no leader. */
+  async untilOffline(topic: string): Promise<void> {
+    await until(`${topic}-0 is offline`, async () => (await this.partition(topic))?.leader === -1);
   }
 
   /** Every partition has a leader and all its replicas in sync. */
   async isWhole(): Promise<boolean> {
-    const now = await this.status();
-    return now?.partitions.every(({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length) ?? false;
+    const { partitions } = await this.status();
+    return partitions.every(({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length);
   }
 
   killBroker(id: number): void {
-    process.kill(this.clusterFile().brokers[id]?.pid ?? 0, "SIGKILL");
+    this.signal(id, "SIGKILL");
   }
 }

@@ -19,9 +19,9 @@ describe("a cluster on one machine", () => {
     const first = await site.started("-f", "examples/quickstart.yaml");
     const lines = linesOf(1000);
     await site.produce("cities", lines);
-    const { controller, brokers } = site.clusterFile();
+    const pids = site.pids();
     expect(await site.stop(first)).toBe(0);
-    expect([controller, ...brokers].some(({ pid }) => isAlive(pid ?? 0))).toBe(false);
+    expect(pids.some(isAlive)).toBe(false);
     await site.started("-f", "examples/quickstart.yaml");
     expect(byKey(await site.consume("cities"))).toEqual(byKey(lines));
   });
@@ -30,10 +30,10 @@ describe("a cluster on one machine", () => {
     await site.started();
     await site.produce("before", linesOf(100));
     const { controller } = site.clusterFile();
-    process.kill(controller.pid ?? 0, "SIGKILL");
+    site.signal("controller", "SIGKILL");
     await site.produce("before", linesOf(100, 100));
     expect(await site.consume("before")).toHaveLength(200);
-    await until(async () => (await site.status())?.condition === "active");
+    await until(async () => (await site.status()).condition === "active");
     await site.produce("after", linesOf(10));
     expect(await site.consume("after")).toHaveLength(10);
     expect(site.clusterFile().controller.pid).not.toBe(controller.pid);
@@ -44,7 +44,7 @@ describe("a cluster on one machine", () => {
     const lines = linesOf(2000);
     await site.produce("cities", lines.slice(0, 1000));
     const leader = await site.leaderOf("cities");
-    process.kill(site.clusterFile().controller.pid ?? 0, "SIGKILL");
+    site.signal("controller", "SIGKILL");
     site.killBroker(leader);
     await site.produce("cities", lines.slice(1000));
     expect(byKey(await site.consume("cities"))).toEqual(byKey(lines));
@@ -73,11 +73,11 @@ describe("a cluster on one machine", () => {
     const first = await site.started();
     const lines = linesOf(500);
     await site.produce("t", lines);
-    const { controller, brokers } = site.clusterFile();
+    const pids = site.pids();
     first.process.kill("SIGKILL");
     await first.exit();
-    for (const { pid } of [controller, ...brokers]) process.kill(pid ?? 0, "SIGKILL");
-    await until(() => ![controller, ...brokers].some(({ pid }) => isAlive(pid ?? 0)));
+    for (const pid of pids) process.kill(pid, "SIGKILL");
+    await until(() => !pids.some(isAlive));
     await site.started();
     expect(byKey(await site.consume("t"))).toEqual(byKey(lines));
   });
@@ -112,7 +112,7 @@ describe("a cluster on one machine", () => {
     expect(await site.consume("another")).toHaveLength(100);
     await until(() => site.isWhole());
     const after = await site.status();
-    expect(after?.topics).toEqual(expect.arrayContaining([...(before?.topics ?? [])]));
+    expect(after.topics).toEqual(expect.arrayContaining([...before.topics]));
     await site.produce("cities", linesOf(100));
     // Said once: the next controller does not recover again.
     const options = readFileSync(path.join(site.folder, "run", "controller.json"), "utf8");
@@ -124,14 +124,14 @@ describe("a cluster on one machine", () => {
     const lines = linesOf(20);
     await site.produce("t", lines);
     site.killBroker(0);
-    await until(async () => (await site.leaderOf("t")) === -1);
+    await site.untilOffline("t");
     const report = site.run(["status", "--data", site.folder]);
     expect(await report.exit()).toBe(0);
     expect(report.out).toMatch(/^0 +away +- /m);
     expect(report.out).toContain("\nOne failed broker would take t offline (1 replica). Scale to 3 brokers and raise");
     expect(report.out).toMatch(/^t-0 +none +\S+ +\S+ +0 +0$/m);
     run.process.kill("SIGUSR2");
-    await until(async () => (await site.leaderOf("t")) === 0);
+    expect(await site.leaderOf("t")).toBe(0);
     expect(byKey(await site.consume("t"))).toEqual(byKey(lines));
   });
 
@@ -142,7 +142,7 @@ describe("a cluster on one machine", () => {
     );
     const leader = await site.leaderOf("t");
     site.killBroker(leader);
-    await until(async () => (await site.leaderOf("t")) === -1);
+    await site.untilOffline("t");
     const waiting = site.run(["produce", "t", "--data", site.folder], "x\n");
     await waiting.says("; retrying for up to two minutes");
     expect(await site.told("reassign", "plan", "--topic", "t")).toEqual({

@@ -30,7 +30,7 @@ function fileWith(spec: object): string {
 async function areApart(): Promise<boolean> {
   const isApart = (replicas: readonly number[]) =>
     replicas.length === 2 && replicas.filter((id) => id < 2).length === 1;
-  return (await site.status())?.partitions.every(({ replicas }) => isApart(replicas)) ?? false;
+  return (await site.status()).partitions.every(({ replicas }) => isApart(replicas));
 }
 
 test("with brokersPerNode replicas move apart, and every record outlives the brokers of one node", async () => {
@@ -49,7 +49,7 @@ test("with brokersPerNode replicas move apart, and every record outlives the bro
   await until(async () => (await areApart()) && site.isWhole());
   site.killBroker(0);
   site.killBroker(1);
-  await until(async () => (await site.status())?.partitions.every(({ leader }) => leader >= 2) ?? false);
+  await until(async () => (await site.status()).partitions.every(({ leader }) => leader >= 2));
   await site.produce("orders", linesOf(500, 500));
   expect(byKey(await site.consume("orders"))).toEqual(byKey(linesOf(1000)));
 });

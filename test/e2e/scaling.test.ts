@@ -26,8 +26,8 @@ function declareWide(replicas: number, config: object): void {
   appendFileSync(file, `---\n${stringify(topic)}`);
 }
 
-const holders = async (): Promise<string | undefined> =>
-  (await site.status())?.partitions
+const holders = async (): Promise<string> =>
+  (await site.status()).partitions
     .flatMap(({ replicas }) => replicas)
     .sort()
     .join();
@@ -49,13 +49,13 @@ test("edited settings of healing and balancing apply without a restart, and surv
   declare(spec, { "tidemark.dev/pause-reconciliation": "true" });
   const isApplied = async (): Promise<boolean> => {
     const status = await site.status();
-    return status?.healing?.afterMs === 70_000 && status.balancing?.state === "paused";
+    return status.healing?.afterMs === 70_000 && status.balancing?.state === "paused";
   };
   await until(isApplied);
-  process.kill(site.clusterFile().controller.pid!, "SIGKILL");
+  site.signal("controller", "SIGKILL");
   await up.says("was killed by SIGKILL");
   await until(isApplied);
-  expect((await site.status())?.balancing?.message).toContain("the Cluster is paused");
+  expect((await site.status()).balancing?.message).toContain("the Cluster is paused");
 });
 
 test("a scale-down below a replication factor is rejected, and changes nothing", async () => {
@@ -65,12 +65,12 @@ test("a scale-down below a replication factor is rejected, and changes nothing",
   expect(rejected).toMatchObject({ code: 1, err: expect.stringContaining("wide-0 has 2 replicas") });
   declareWide(3, { "min.insync.replicas": 3, "retention.ms": 60_000 });
   up = await site.started("-f", file);
-  expect((await site.status())?.brokers).toMatchObject(new Array(3).fill({ isDraining: false }));
+  expect((await site.status()).brokers).toMatchObject(new Array(3).fill({ isDraining: false }));
 });
 
 test("a Topic gets its new replication factor", async () => {
   await up.says("topic wide: now replication factor 3");
-  const { topics = [], partitions = [] } = (await site.status()) ?? {};
+  const { topics, partitions } = await site.status();
   const wide = topics.find(({ name }) => name === "wide");
   const rows = partitions.filter(({ topicId }) => topicId === wide?.topicId);
   expect(new Set(rows.map(({ isr }) => isr.length))).toEqual(new Set([3]));
@@ -84,13 +84,13 @@ test("a scale-down drains and removes the last brokers, and keeps segments that 
   declareWide(1, { "min.insync.replicas": 1 });
   await site.started("-f", file, "--scale-down");
   expect(existsSync(unknown)).toBe(true);
-  expect((await site.status())?.brokers).toMatchObject([{ id: 0 }]);
+  expect((await site.status()).brokers).toMatchObject([{ id: 0 }]);
   expect(site.clusterFile().brokers).toHaveLength(1);
   expect(existsSync(path.join(site.folder, "broker-1"))).toBe(false);
   expect(byKey(await site.consume("t"))).toEqual(byKey(lines));
 });
 
 test("a key that the Topic no longer has is not reset", async () => {
-  const wide = (await site.status())?.topics.find(({ name }) => name === "wide");
+  const wide = (await site.status()).topics.find(({ name }) => name === "wide");
   expect(wide?.config).toEqual({ "min.insync.replicas": "1", "retention.ms": "60000" });
 });

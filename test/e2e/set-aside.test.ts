@@ -21,7 +21,7 @@ const recordsIn = (text: string): unknown[] =>
     .split("\n")
     .map((line) => JSON.parse(line) as unknown);
 const untilIsr = (id: number) =>
-  until(async () => (await site.status())?.partitions.every(({ isr }) => isr.join() === String(id)) === true);
+  until(async () => (await site.status()).partitions.every(({ isr }) => isr.join() === String(id)));
 
 async function produceJson(topic: string, lines: string): Promise<void> {
   expect(
@@ -41,11 +41,11 @@ async function loseSecondRecord(): Promise<void> {
   });
   await admin.disconnect();
   for (const topic of TOPICS) await site.produce(topic, ["first:kept"]);
-  process.kill(broker(2).pid!, "SIGSTOP");
+  site.signal(2, "SIGSTOP");
   await untilIsr(1);
   for (const topic of TOPICS) await produceJson(topic, `${JSON.stringify(BINARY)}\n`);
-  process.kill(broker(1).pid!, "SIGSTOP");
-  await until(async () => (await site.leaderOf("removed")) < 0);
+  site.signal(1, "SIGSTOP");
+  await site.untilOffline("removed");
   site.killBroker(2);
   await untilIsr(2);
   for (const topic of TOPICS) await produceJson(topic, `${JSON.stringify({ value: "new" })}\n`);
@@ -61,7 +61,7 @@ async function loseSecondRecord(): Promise<void> {
 test("the records of a late replica are reported, exported, produced again and released", async () => {
   await site.started();
   await loseSecondRecord();
-  await until(async () => (await site.status())?.brokers[1]?.setAside?.copies === 2);
+  await until(async () => (await site.status()).brokers[1]?.setAside?.copies === 2);
   const copies = await site.json<{ id: string }[]>("set-aside", "list");
   expect(copies).toMatchObject([
     { topic: "removed", broker: 1, from: 1, to: 2, reason: "removed" },
@@ -87,6 +87,6 @@ test("the records of a late replica are reported, exported, produced again and r
   await site.json("set-aside", "release", "truncated", "--id", copies[1]!.id);
   expect(copiesOnDisk()).toHaveLength(1);
   await site.json("topics", "delete", "removed");
-  await until(async () => (await site.status())?.brokers.every(({ setAside }) => setAside === undefined) === true);
+  await until(async () => (await site.status()).brokers.every(({ setAside }) => setAside === undefined));
   expect(copiesOnDisk()).toEqual([]);
 });

@@ -19,7 +19,7 @@ function newSite(): LiveSite {
 }
 
 const tieringOf = async (site: LiveSite): Promise<TopicTiering | undefined> =>
-  (await site.status())?.topics.find(({ name }) => name === "t")?.tiering;
+  (await site.status()).topics.find(({ name }) => name === "t")?.tiering;
 
 /** A stopped cluster of one broker, whose tiered topic `t` has ten records. */
 async function stoppedCluster(): Promise<{ site: LiveSite; store: string; generation: string }> {

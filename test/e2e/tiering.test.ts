@@ -127,7 +127,7 @@ test("while the store is away, producers continue and nothing is dropped; upload
   const site = newSite();
   await site.started("-f", clusterFile, "--store", server.url("outage"));
   await createTopic(site);
-  await until(async () => (await site.status())?.tiering?.tieredTopicCount === 1);
+  await until(async () => (await site.status()).tiering?.tieredTopicCount === 1);
   const lines = linesOf("a");
   server.pause();
   try {

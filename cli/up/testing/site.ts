@@ -1,11 +1,15 @@
+import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { Run } from "#testing/tidemark.ts";
 import type { ClusterFile } from "../../local/cluster-file.ts";
-import { isAlive } from "../../local/process-table.ts";
+import { commandLine, sendSignal } from "../../local/process-table.ts";
 
-/** A data folder and every run of the command on it; `dispose` ends all that was started there. */
+/** A broker ID, or the controller. */
+type Member = number | "controller";
+
+/** A data directory and every run of the command on it. `dispose` kills all their processes. */
 export class Site {
   readonly folder = mkdtempSync(path.join(tmpdir(), "tidemark-up-"));
   readonly #env: Readonly<Record<string, string>>;
@@ -32,6 +36,24 @@ export class Site {
     return file;
   }
 
+  /** @throws AssertionError if it is not running. */
+  pidOf(member: Member): number {
+    const { controller, brokers } = this.clusterFile();
+    const pid = (member === "controller" ? controller : brokers[member])?.pid;
+    assert.ok(typeof pid === "number", `${member === "controller" ? member : `broker ${member}`} is not running`);
+    return pid;
+  }
+
+  /** The pids of the controller and of every broker. @throws AssertionError if one is not running. */
+  pids(): number[] {
+    return [this.pidOf("controller"), ...this.clusterFile().brokers.map(({ id }) => this.pidOf(id))];
+  }
+
+  /** @throws Error if it is not running. */
+  signal(member: Member, name: NodeJS.Signals): void {
+    process.kill(this.pidOf(member), name);
+  }
+
   /** SIGTERM; resolves to the exit code. */
   stop(run: Run): Promise<number | null> {
     run.process.kill("SIGTERM");
@@ -39,12 +61,14 @@ export class Site {
   }
 
   async dispose(): Promise<void> {
-    if (existsSync(path.join(this.folder, "cluster.json"))) this.clusterFile();
     for (const run of this.#runs) {
       run.process.kill("SIGKILL");
       await run.exit();
     }
-    for (const pid of this.#pids) if (isAlive(pid)) process.kill(pid, "SIGKILL");
+    if (existsSync(path.join(this.folder, "cluster.json"))) this.clusterFile();
+    // The pid of a process that has exited, or a pid in a fixture, can belong to an unrelated process by now.
+    const isOwn = (pid: number): boolean => commandLine(pid)?.includes(path.basename(this.folder)) === true;
+    for (const pid of this.#pids) if (isOwn(pid)) sendSignal(pid, "SIGKILL");
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
 }

@@ -58,7 +58,7 @@ const batchAt = ({ id, epoch }: StoredProducer, baseSequence: number): Buffer =>
 
 /** Leaderships return a few seconds after a restart. A group whose coordinator moves can be missing from a listing. */
 async function hasPreferredLeaders(site: LiveSite): Promise<boolean> {
-  return (await site.status())?.partitions.every(({ leader, replicas }) => leader === replicas[0]) ?? false;
+  return (await site.status()).partitions.every(({ leader, replicas }) => leader === replicas[0]);
 }
 
 const WITH_CHECKSUMS = ["aefc575/stopped", "aefc575/killed", "89f553c/stopped", "89f553c/killed"];

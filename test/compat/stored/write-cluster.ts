@@ -165,9 +165,9 @@ async function keep(name: string, producers: readonly StoredProducer[], end: () 
 }
 
 async function killAll(up: Run): Promise<void> {
-  const { controller, brokers } = site.clusterFile();
+  const pids = site.pids();
   up.process.kill("SIGKILL");
-  for (const { pid } of [...brokers, controller]) process.kill(pid ?? 0, "SIGKILL");
+  for (const pid of pids) process.kill(pid, "SIGKILL");
   await up.exit();
 }
 

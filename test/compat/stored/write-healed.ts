@@ -16,11 +16,6 @@ const HERE = import.meta.dirname;
 const site = new LiveSite();
 const resources = ["-f", path.join(HERE, "healed.yaml")];
 
-const signal = (id: number, name: NodeJS.Signals): boolean => {
-  const pid = site.clusterFile().brokers[id]?.pid;
-  if (typeof pid !== "number") throw new Error(`broker ${id} is not running`);
-  return process.kill(pid, name);
-};
 const setForAll = (setting: string): Promise<unknown> => site.json("configs", "set", "--broker", "all", setting);
 const untilIsr = (isr: string): Promise<unknown> =>
   until(`the ISR is ${isr}`, async () => (await site.partition("truncated"))?.isr.toSorted().join() === isr);
@@ -38,15 +33,15 @@ async function setRecordAside(): Promise<void> {
   ];
   await createTopic({ topic: "truncated", configEntries, replicaAssignment: [{ partition: 0, replicas: [1, 2] }] });
   await site.produce("truncated", [TRUNCATED.kept]);
-  signal(2, "SIGSTOP");
+  site.signal(2, "SIGSTOP");
   await untilIsr("1");
   await site.produce("truncated", [TRUNCATED.setAside]);
-  signal(1, "SIGSTOP");
-  await until("no broker leads", async () => (await site.leaderOf("truncated")) < 0);
-  signal(2, "SIGKILL");
+  site.signal(1, "SIGSTOP");
+  await site.untilOffline("truncated");
+  site.signal(2, "SIGKILL");
   await untilIsr("2");
   await site.produce("truncated", [TRUNCATED.later]);
-  signal(1, "SIGKILL");
+  site.signal(1, "SIGKILL");
   await untilIsr("1,2");
 }
 
@@ -54,11 +49,11 @@ async function heal(): Promise<void> {
   const replicaAssignment = ORIGINAL_REPLICAS.map((replicas, partition) => ({ partition, replicas: [...replicas] }));
   await createTopic({ topic: "orders", replicaAssignment });
   await site.produce("orders", ORDERS.slice(0, ORDERS.length / 2));
-  signal(HEALED_BROKER, "SIGKILL");
+  site.signal(HEALED_BROKER, "SIGKILL");
   await setForAll("replica.reassign.after.ms=1000");
   await until("the partitions are healed", async () => {
-    const replicas = (await site.status())?.partitions.flatMap((partition) => partition.replicas);
-    return replicas?.includes(brokerId(HEALED_BROKER)) === false && (await site.isWhole());
+    const replicas = (await site.status()).partitions.flatMap((partition) => partition.replicas);
+    return !replicas.includes(brokerId(HEALED_BROKER)) && (await site.isWhole());
   });
   await setForAll("replica.reassign.after.ms=600000");
   await setForAll("log.unsynced.max.age.ms=1000");
@@ -75,10 +70,9 @@ try {
   const up = await site.started(...resources, "--no-restart");
   await heal();
   await until("a synced end is stored", () => hasSyncedEnds(0));
-  const { controller } = site.clusterFile();
   up.process.kill("SIGKILL");
-  for (const id of [0, 1, 2]) signal(id, "SIGKILL");
-  if (typeof controller.pid === "number") process.kill(controller.pid, "SIGKILL");
+  for (const id of [0, 1, 2]) site.signal(id, "SIGKILL");
+  site.signal("controller", "SIGKILL");
   await up.exit();
   const excluded = ["--exclude=./logs", "--exclude=./run"];
   execFileSync("tar", ["-czf", path.join(HERE, "healed.tar.gz"), "-C", site.folder, ...excluded, "."]);

@@ -21,7 +21,7 @@ try {
   await site.run(["produce", TOPIC, ...at], "a\nb\nc\nd\ne\n").exit();
   await packer.pack((offset) => offset === 1 || offset === 3);
   packer.close();
-  process.kill(site.clusterFile().brokers[0]!.pid!, "SIGKILL");
+  site.signal(0, "SIGKILL");
   await site.stop(up);
   const left = ["--exclude=./logs", "--exclude=./run"];
   execFileSync("tar", ["-czf", path.join(HERE, "sharing.tar.gz"), "-C", site.folder, ...left, "."]);
