@@ -8,12 +8,13 @@ import {
   alterMirror,
   MIRROR_OPERATIONS,
 } from "#protocol/apis/32050-alter-mirror.ts";
+import { entriesMaxOf } from "#protocol/request-limits.ts";
 import { throwIfError } from "../errors.ts";
 import { ADMIN_TIMEOUT_MS, type AdminClient } from "./admin-client.ts";
 
 /*
  * Requests that change mirrored topics. Each can be repeated, and returns one outcome for each topic, in order. A
- * failure of the whole request is a TidemarkError.
+ * failure of a whole request is a TidemarkError; the topics of earlier requests stay changed.
  */
 
 type Outcomes = Promise<readonly MirrorOutcome[]>;
@@ -46,6 +47,29 @@ function alter(
   );
 }
 
+/** Sends `topics` in as many requests as the broker's limit on entries requires, one after another. */
+async function withinEntryLimit<Topic>(
+  topics: readonly Topic[],
+  send: (part: Topic[]) => Promise<AlteredMirror>,
+  nestedEntriesOf: (topic: Topic) => number = () => 0,
+): Outcomes {
+  const entriesMax = entriesMaxOf(alterMirror.name);
+  const parts: Topic[][] = [[]];
+  let entries = 0;
+  for (const topic of topics) {
+    const added = 1 + nestedEntriesOf(topic);
+    if (entries + added > entriesMax) {
+      parts.push([]);
+      entries = 0;
+    }
+    parts.at(-1)!.push(topic);
+    entries += added;
+  }
+  const responses: AlteredMirror[] = [];
+  for (const part of parts) responses.push(await send(part));
+  return responses.flatMap(({ results }) => results);
+}
+
 /**
  * Makes each topic a mirror of the source's: creates it, or marks an existing topic that is empty. For a topic that is
  * mirrored already, it adds partitions and updates the copied settings. A setting that was changed locally is kept.
@@ -54,40 +78,50 @@ function alter(
  * partitions or another source; TOPIC_AUTHORIZATION_FAILED, it belongs to a tenant; LEADER_NOT_AVAILABLE, retry; and
  * the errors of CreateTopics.
  */
-export async function mirrorTopics(client: AdminClient, topics: readonly SourceTopic[]): Outcomes {
+export function mirrorTopics(client: AdminClient, topics: readonly SourceTopic[]): Outcomes {
   const sourceTopics = topics.map(({ config, ...topic }) => ({
     ...topic,
     configs: Object.entries(config).map(([name, value]) => ({ name, value })),
   }));
-  return (await alter(client, "mirror", { sourceTopics })).results;
+  return withinEntryLimit(
+    sourceTopics,
+    (part) => alter(client, "mirror", { sourceTopics: part }),
+    ({ configs }) => configs.length,
+  );
 }
 
 /** A topic that is in this state or a later one, or is promoted, succeeds unchanged. A failed topic cannot drain. */
-export const advanceMirrors = async (
+export const advanceMirrors = (
   client: AdminClient,
   topicIds: readonly TopicId[],
   state: "draining" | "closing",
-): Outcomes => (await alter(client, state === "draining" ? "drain" : "close", { topicIds: [...topicIds] })).results;
+): Outcomes =>
+  withinEntryLimit(topicIds, (part) => alter(client, state === "draining" ? "drain" : "close", { topicIds: part }));
 
 /** Stops copying these topics for good. The first failure is kept. A closing or promoted topic stays unchanged. */
-export const failMirrors = async (
+export const failMirrors = (
   client: AdminClient,
   failures: readonly (MirrorFailure & { readonly topicId: TopicId })[],
-): Outcomes => (await alter(client, "fail", { failures: [...failures] })).results;
+): Outcomes => withinEntryLimit(failures, (part) => alter(client, "fail", { failures: part }));
 
 /** Makes `closing` topics writable, once the log of every partition is closed. */
-export async function promoteMirrors(
+export function promoteMirrors(
   client: AdminClient,
   topics: readonly ClosedTopic[],
   { isForced }: { isForced: boolean },
 ): Outcomes {
   const promotions = topics.map(({ topicId, closedLogs }) => ({ topicId, closedLogs: [...closedLogs] }));
-  return (await alter(client, "promote", { promotions, isForced })).results;
+  return withinEntryLimit(
+    promotions,
+    (part) => alter(client, "promote", { promotions: part, isForced }),
+    ({ closedLogs }) => closedLogs.length,
+  );
 }
 
 /**
  * Adds `acls` as copied ACLs, and removes those of `removedAcls` that were copied. An ACL that exists locally stays
  * local. An ACL of a tenant's User is rejected. With empty lists it only returns the copied ACLs.
+ * The lists are sent in one request, so that an Allow never applies without its Deny.
  */
 export async function mirrorAcls(
   client: AdminClient,

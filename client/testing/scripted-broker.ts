@@ -68,7 +68,7 @@ export class ScriptedBroker {
 
   #serve(socket: Socket): void {
     this.#sockets.add(socket.on("error", () => {}));
-    const frames = new FrameCutter(1024 * 1024);
+    const frames = new FrameCutter(4 * 1024 * 1024);
     socket.on("data", (chunk: Buffer) => {
       frames.push(chunk);
       for (let frame = frames.next(); frame !== null; frame = frames.next()) {

@@ -14,7 +14,7 @@ const lowerLimits: ReadonlyMap<string, number> = new Map([
   ...[
     ...["OffsetCommit", "TxnOffsetCommit", "AddPartitionsToTxn", "ConsumerGroupHeartbeat", "ShareGroupHeartbeat"],
     ...["AlterShareGroupOffsets", "WriteShareGroupState", "DescribeTopicPartitions"],
-    ...["AppendMirrored", "DescribeMirror"],
+    ...["AlterMirror", "AppendMirrored", "DescribeMirror"],
   ].map((name) => [name, ATOMIC_ENTRIES_MAX] as const),
   ...[
     ...["JoinGroup", "SyncGroup", "ListGroups", "ListTransactions", "ListConfigResources", "DescribeClientQuotas"],
