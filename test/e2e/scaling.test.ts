@@ -29,7 +29,7 @@ function declareWide(replicas: number, config: object): void {
 const holders = async (): Promise<string> =>
   (await site.status()).partitions
     .flatMap(({ replicas }) => replicas)
-    .sort()
+    .sort((a, b) => a - b)
     .join();
 
 test("a broker that is added to `tidemark up` gets its share", async () => {
