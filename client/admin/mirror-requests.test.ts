@@ -17,7 +17,7 @@ test("a promotion above the limit on entries is split between topics, and its ou
     .on(alterMirror, ({ promotions }) => {
       topicsPerRequest.push(promotions.length);
       const results = promotions.map(({ topicId }) => ({ topicId, errorCode: 0, errorMessage: String(promoted++) }));
-      return { errorCode: 0, errorMessage: null, results };
+      return { throttleTimeMs: 0, errorCode: 0, errorMessage: null, results };
     });
   const closedLogs = new Array(MIRRORED_PARTITIONS_MAX).fill({ leaderEpoch: 0 as LeaderEpoch, logEnd: offset(0) });
   const topics = Array.from({ length: 30 }, () => ({ topicId: NO_TOPIC_ID, closedLogs }));
