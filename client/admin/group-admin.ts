@@ -255,11 +255,14 @@ export class GroupAdmin {
   }
 
   async delete(id: string): Promise<void> {
-    await this.#withCoordinator(
-      id,
-      (to) => to.send(deleteGroups, { groupsNames: [id] }).then(throwIfError),
-      explained(id),
-    );
+    const existed = (await this.describe(id)) !== null;
+    const send = async (to: Connection): Promise<void> => {
+      const response = await to.send(deleteGroups, { groupsNames: [id] });
+      // An attempt that failed with a retriable error may still have deleted the group.
+      if (existed && response.results[0]?.errorCode === kafkaErrors.GROUP_ID_NOT_FOUND) return;
+      throwIfError(response);
+    };
+    await this.#withCoordinator(id, send, explained(id));
   }
 }
 
