@@ -8,14 +8,18 @@ import { ScriptedBroker } from "../testing/scripted-broker.ts";
 import { AdminClient } from "./admin-client.ts";
 import { GroupAdmin } from "./group-admin.ts";
 
-/** The first DeleteGroups fails with a retriable error, and its retry finds no group. */
-async function deleteWithRetry(groupState: "Empty" | "Dead"): Promise<void> {
+const { COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND } = kafkaErrors;
+
+/** DescribeGroups returns `described`, and each DeleteGroups returns the next of `errorCodes`. */
+async function deleteGroup(
+  described: { groupState?: string; errorCode?: number },
+  errorCodes: number[],
+): Promise<void> {
   const broker = await ScriptedBroker.started();
-  const errorCodes = [kafkaErrors.COORDINATOR_NOT_AVAILABLE, kafkaErrors.GROUP_ID_NOT_FOUND];
-  const group = { errorCode: 0, groupId: "g", groupState, protocolType: "", protocolData: "", members: [] };
+  const group = { errorCode: 0, groupId: "g", groupState: "Empty", protocolType: "", protocolData: "", members: [] };
   broker
     .on(findCoordinator, () => ({ errorCode: 0, nodeId: 0, host: "127.0.0.1", port: broker.port, coordinators: [] }), 0)
-    .on(describeGroups, () => ({ groups: [group] }), 0)
+    .on(describeGroups, () => ({ groups: [{ ...group, ...described }] }), 0)
     .on(deleteGroups, () => ({ throttleTimeMs: 0, results: [{ groupId: "g", errorCode: errorCodes.shift()! }] }));
   const client = new AdminClient({ brokers: [broker.address], name: "c", dial: directDial, security: {}, close() {} });
   await new GroupAdmin(client).delete("g").finally(() => {
@@ -25,9 +29,14 @@ async function deleteWithRetry(groupState: "Empty" | "Dead"): Promise<void> {
 }
 
 test("a deletion succeeds if an attempt that failed has deleted the group", async () => {
-  await expect(deleteWithRetry("Empty")).resolves.toBeUndefined();
+  await expect(deleteGroup({}, [COORDINATOR_NOT_AVAILABLE, GROUP_ID_NOT_FOUND])).resolves.toBeUndefined();
 });
 
 test("a retried deletion of a group that never existed fails", async () => {
-  await expect(deleteWithRetry("Dead")).rejects.toThrow("group g does not exist");
+  const deletion = deleteGroup({ groupState: "Dead" }, [COORDINATOR_NOT_AVAILABLE, GROUP_ID_NOT_FOUND]);
+  await expect(deletion).rejects.toThrow("group g does not exist");
+});
+
+test("a user who may not describe a group can still delete it", async () => {
+  await expect(deleteGroup({ errorCode: GROUP_AUTHORIZATION_FAILED }, [0])).resolves.toBeUndefined();
 });

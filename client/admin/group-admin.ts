@@ -255,14 +255,24 @@ export class GroupAdmin {
   }
 
   async delete(id: string): Promise<void> {
-    const existed = (await this.describe(id)) !== null;
+    // An attempt that times out may still delete the group. If the group existed, GROUP_ID_NOT_FOUND is then success.
+    const existed = await this.#isKnownToExist(id);
     const send = async (to: Connection): Promise<void> => {
       const response = await to.send(deleteGroups, { groupsNames: [id] });
-      // An attempt that failed with a retriable error may still have deleted the group.
       if (existed && response.results[0]?.errorCode === kafkaErrors.GROUP_ID_NOT_FOUND) return;
       throwIfError(response);
     };
     await this.#withCoordinator(id, send, explained(id));
+  }
+
+  /** False if the group cannot be described: a user may be authorized to delete it, but not to describe it. */
+  async #isKnownToExist(id: string): Promise<boolean> {
+    try {
+      return (await this.describe(id)) !== null;
+    } catch (error) {
+      if (isTidemarkError(error) && error.code === "REFUSED") return false;
+      throw error;
+    }
   }
 }
 
