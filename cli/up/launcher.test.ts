@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../local/process-table.ts";
-import { Site } from "./testing/site.ts";
+import { killIfUsing, Site } from "./testing/site.ts";
 
 let site: Site;
 let launched: ChildProcess | null = null;
@@ -18,8 +18,7 @@ beforeEach(() => {
 afterEach(async () => {
   if (existsSync(path.join(site.folder, "cluster.json"))) {
     const { pid } = site.clusterFile().supervisor;
-    process.kill(pid, "SIGKILL");
-    await until(() => !isAlive(pid));
+    if (killIfUsing(site.folder, pid)) await until(() => !isAlive(pid));
   }
   launched?.kill("SIGKILL");
   await site.dispose();

@@ -11,6 +11,7 @@ import { apiVersions } from "#protocol/apis/18-api-versions.ts";
 import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
+import { killIfUsing } from "../../cli/up/testing/site.ts";
 import type { ClusterFile } from "../../cli/local/cluster-file.ts";
 import { controllerStatus, incarnationAt } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
@@ -196,7 +197,7 @@ export class RollingCluster {
     const { controller, brokers } =
       this.#started ?? (isThere ? this.#clusterFile() : { controller: null, brokers: [] });
     for (const pid of [controller?.pid, ...brokers.map((broker) => broker.pid)]) {
-      if (pid !== null && pid !== undefined && isAlive(pid)) process.kill(pid, "SIGKILL");
+      if (typeof pid === "number") killIfUsing(this.folder, pid);
     }
     rmSync(`${this.folder}.yaml`, { force: true });
     for (const directory of [this.folder, `${this.folder}.store`])

@@ -9,6 +9,14 @@ import { commandLine, sendSignal } from "../../local/process-table.ts";
 /** A broker ID, or the controller. */
 type Member = number | "controller";
 
+/**
+ * Kills `pid` only if its command line names the temporary `directory`, and returns whether it did. The pid of a
+ * process that has exited, or a pid in a fixture, can belong to an unrelated process by now.
+ */
+export function killIfUsing(directory: string, pid: number): boolean {
+  return commandLine(pid)?.includes(path.basename(directory)) === true && sendSignal(pid, "SIGKILL");
+}
+
 /** A data directory and every run of the command on it. `dispose` kills all their processes. */
 export class Site {
   readonly folder = mkdtempSync(path.join(tmpdir(), "tidemark-up-"));
@@ -66,9 +74,7 @@ export class Site {
       await run.exit();
     }
     if (existsSync(path.join(this.folder, "cluster.json"))) this.clusterFile();
-    // The pid of a process that has exited, or a pid in a fixture, can belong to an unrelated process by now.
-    const isOwn = (pid: number): boolean => commandLine(pid)?.includes(path.basename(this.folder)) === true;
-    for (const pid of this.#pids) if (isOwn(pid)) sendSignal(pid, "SIGKILL");
+    for (const pid of this.#pids) killIfUsing(this.folder, pid);
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
 }
