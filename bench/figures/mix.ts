@@ -10,7 +10,7 @@ import { deletingAfterAll } from "./topics.ts";
 import { alternate, lackingMsOf, warmTurns, warmUp } from "./turns.ts";
 
 /** Records per second. Near saturation, latency would measure only the queues of two overloaded cores. */
-export const MIX_RATE = 500;
+export const MIX_RATE = 400;
 /** At the measured rate, the JIT compilers would need much longer to find the hot code. */
 const WARM_UP_RATE = 2000;
 const PARTITIONS = 200;

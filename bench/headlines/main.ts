@@ -26,7 +26,7 @@ const HELP = `Usage: node bench/main.ts headlines [--produce | --aims | --furthe
                                     [--minutes N] [--resume FILE]
        node bench/main.ts headlines --publish FILE
 Measure the headline figures of Tidemark and Apache Kafka, in about three hours.
-  --produce        measure only the mix, and batched produce on one pair of clusters, in about an hour
+  --produce        measure only the mix, compaction, and batched produce on one pair of clusters, in 70 minutes
   --aims           also measure the figures of all performance aims, in another 80 minutes
   --further        measure only the figures that --aims adds
   --smoke          test the benchmark with very short rounds; its figures are not results

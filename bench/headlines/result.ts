@@ -38,6 +38,8 @@ export const PRODUCE = {
   throughputJava: more("batched produce, Java client: maximum throughput", "MB/s"),
   produceLibrdkafka: more("batched produce, librdkafka: per broker CPU-second", "MB"),
   throughputLibrdkafka: more("batched produce, librdkafka: maximum throughput", "MB/s"),
+  compaction: less("time to compact 1 GB under produce load", "s"),
+  compactionCpu: less("broker CPU time to compact 1 GB, including the produce load", "s"),
 } as const;
 
 /** All headline figures, in the order of the tables. Losses belong here as much as wins. */
@@ -46,8 +48,6 @@ export const HEADLINES = {
   produceCold: more("batched produce, Java client: per broker CPU-second, cold", "MB"),
   latency: less("end-to-end p99 latency at 2,000 records/s", "ms"),
   backlog: more("backlog read per leader CPU-second", "MB"),
-  compaction: less("time to compact 1 GB under produce load", "s"),
-  compactionCpu: less("broker CPU time to compact 1 GB, including the produce load", "s"),
   failoverKill: less("failover time after kill -9 of a leader, cold", "ms"),
   failoverPause: less("failover time after SIGSTOP of a leader, cold", "ms"),
   startup: less("startup of three brokers, until the first acknowledged record", "ms"),

@@ -88,6 +88,19 @@ const LIBRDKAFKA: Stage = {
   run: produceWithLibrdkafka,
 };
 
+const COMPACTION: Stage = {
+  name: "compaction",
+  seconds: 500,
+  measuredSeconds: 300,
+  times: { clientWarmUpMs: 3000, windowMs: 10_000 },
+  run: (context, pairs) =>
+    compactionRuns(context, pairs, (pair, { seconds, brokerCpuSeconds, p99BeforeMs, p99DuringMs }) => {
+      context.record("compaction", pair, seconds);
+      context.record("compactionCpu", pair, brokerCpuSeconds);
+      context.record("compactionLatency", pair, p99DuringMs / p99BeforeMs);
+    }),
+};
+
 /** The produce ratio differs more between pairs of clusters than between the rounds of one pair. */
 const repetition = (pair: number): Stage[] =>
   [JAVA, LIBRDKAFKA].map((stage) => ({ ...stage, name: `${stage.name}-${pair}`, pair }));
@@ -106,6 +119,8 @@ export const PRODUCE_STAGES: readonly Stage[] = [
   MIX_RATE_STAGE,
   afterMix({ ...LIBRDKAFKA, seconds: 380, measuredSeconds: 160 }),
   ...MIX_TLS_STAGES,
+  // Its clusters are new, so it needs more time for the warm-up.
+  { ...COMPACTION, seconds: 850 },
 ];
 
 /** Stages share one cluster per system where they can, so that Kafka's JVMs stay warm. */
@@ -142,16 +157,5 @@ export const STAGES: readonly Stage[] = [
         backlogRuns(context, pairs, (pair, megabytes) => context.record("backlog", pair, megabytes)),
       ),
   },
-  {
-    name: "compaction",
-    seconds: 500,
-    measuredSeconds: 300,
-    times: { clientWarmUpMs: 3000, windowMs: 10_000 },
-    run: (context, pairs) =>
-      compactionRuns(context, pairs, (pair, { seconds, brokerCpuSeconds, p99BeforeMs, p99DuringMs }) => {
-        context.record("compaction", pair, seconds);
-        context.record("compactionCpu", pair, brokerCpuSeconds);
-        context.record("compactionLatency", pair, p99DuringMs / p99BeforeMs);
-      }),
-  },
+  COMPACTION,
 ];
