@@ -23,6 +23,9 @@ test("dispose kills the site's processes, but not an unrelated process that has 
   const site = new Site();
   const [own, unrelated] = [spawn("cat", ["-", site.folder]), spawn("cat")];
   const exits = Promise.all([once(own, "exit"), once(unrelated, "exit")]);
+  // The command line is empty until the program has been loaded.
+  own.stdin.write("\n");
+  await once(own.stdout, "data");
   writePids(site, own.pid!, [unrelated.pid!]);
   await site.dispose();
   unrelated.kill("SIGTERM");
