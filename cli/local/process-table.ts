@@ -26,7 +26,7 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-/** Whether `pid` was started with `file` as its last argument, by whichever path; null where nobody can tell. */
+/** Whether the last argument of `pid` is any path of `file`. Null if its command line cannot be read. */
 export function runsWith(pid: number, file: string): boolean | null {
   const line = commandLine(pid);
   if (line === null) return null;
@@ -34,7 +34,7 @@ export function runsWith(pid: number, file: string): boolean | null {
   return line.endsWith(` ${file}`) || isSameFile(named, file);
 }
 
-/** Arguments of a process with one space between them; null where nobody can tell. */
+/** The arguments of a process, joined with spaces. Null if they cannot be read. */
 export function commandLine(pid: number): string | null {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, "utf8").replaceAll("\0", " ").trimEnd();

@@ -93,7 +93,7 @@ function stepsOf(thread: string): number | null {
 /** Skipped on other systems, where a thread has no priority of its own. */
 const onLinux = process.platform === "linux" ? test : test.skip;
 
-onLinux("the thread stands behind all others of its process when they want a core", async () => {
+onLinux("the thread has a lower scheduling priority than the other threads of its process", async () => {
   const compactor = new ThreadCompactor(PROGRAM, folder);
   const before = threadPriorities();
   const sources = [{ baseOffset: offset(0), endOffset: offset(0), sizeBytes: 0, epochs: [] }];

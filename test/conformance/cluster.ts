@@ -38,7 +38,7 @@ export class Cluster {
   #producer: Producer | undefined;
   #supervisor: Run | undefined;
 
-  /** @param users  programs that have to log in, over TLS; with none of them nobody has to. */
+  /** @param users  Clients that must authenticate, over TLS. If it is empty, authentication is disabled. */
   constructor(users: readonly Subject[]) {
     this.#users = users;
   }

@@ -125,7 +125,7 @@ describe("bad input at the Kafka port of a running cluster", () => {
       for (const other of others) other.stream.destroy();
     });
 
-    test("half a request and a hang-up append nothing and disturb nobody", async () => {
+    test("a connection that closes in mid-request appends nothing, and does not affect other clients", async () => {
       const partitionData = [{ index: 0 as PartitionIndex, records: batchOf("never") }];
       const body = { transactionalId: null, acks: -1, timeoutMs: 1000, topicData: [{ name: "kept", partitionData }] };
       const frame = joined(encodeRequest(produce, { version: 11, correlationId: 1, clientId: null }, body));

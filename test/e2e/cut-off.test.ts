@@ -13,7 +13,7 @@ import { makeTopic } from "../../bench/systems/system.ts";
 import { controllerStatus } from "../../cli/local/controller-client.ts";
 
 const TOPIC = "written";
-// Network namespaces of its own take Linux and root; without them nothing can be cut off and harm nobody.
+// Network namespaces confine the network partition to this cluster. They require Linux and root.
 const canCut = Islands.arePossible();
 let cluster: IslandCluster | null = null;
 const clients: { stop(): unknown }[] = [];
@@ -38,9 +38,9 @@ async function rowOf(running: IslandCluster): Promise<PartitionStatus | null> {
 const bootstrapOf = (running: IslandCluster): string[] => running.brokers.map(({ host, port }) => `${host}:${port}`);
 
 /**
- * A client that writes value after value with acks=all. One that fails is not tried again: whether it was written is
- * not known. kafkajs dials a leader that is gone for as long as it is told to try again, so each failure begins anew,
- * with another broker first: the one that kafkajs would always begin with may be the one that is cut off.
+ * Produces one value at a time with acks=all. A failed value is not retried, so its outcome is unknown. KafkaJS spends
+ * all its retries on an unreachable leader, so each failure starts a new client. That client bootstraps from another
+ * broker, because the first broker may be the one that is cut off.
  */
 class Writer {
   readonly #brokers: string[];

@@ -10,7 +10,7 @@ beforeEach(() => {
 afterEach(() => site.dispose());
 
 test("a leader is frozen while lines are written: others are asked, and each line is there once", async () => {
-  // Nobody ends the frozen broker: its sockets stay open, and silent.
+  // With --no-restart, `up` does not kill the frozen broker, so its sockets stay open without responses.
   await site.started("--no-restart");
   const lines = linesOf(3000);
   await site.produce("t", lines.slice(0, 1000));

@@ -71,7 +71,7 @@ function allow(operation: Operation, resourceType: ResourceType, resourceName: s
   auditLogin({ acls: [...security.acls, { ...of, resourceType, resourceName, operation }] });
 }
 
-/** What is asked by a user, or by nobody when it is null. */
+/** Sends a request as `user`, or without credentials if `user` is null. */
 async function ask(user: string | null, path: string, options: RequestInit & { password?: string } = {}) {
   const credentials = Buffer.from(`${user}:${options.password ?? PASSWORD}`).toString("base64");
   const authorization = user === null ? {} : { authorization: `Basic ${credentials}` };
@@ -115,7 +115,7 @@ afterEach(async () => {
 });
 
 describe("where every listener asks who its clients are", () => {
-  test("nobody is let in before the broker knows its users", async () => {
+  test("a request gets 503 until the broker has loaded its users", async () => {
     expect(await statusOf("alice", "/topics")).toBe(503);
   });
 

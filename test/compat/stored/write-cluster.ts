@@ -134,7 +134,7 @@ async function deleteAndCommit(round: number): Promise<void> {
   await run(["consume", "codecs", "--group", "readers", "--until-end"]);
 }
 
-/** As a consumer without a group's protocol commits: the coordinator is whoever takes it. False while nobody does. */
+/** Commits offsets as a consumer that has not joined the group. Tries each broker; false if none accepts it. */
 async function isCommittedWithMetadata(round: number): Promise<boolean> {
   const committedOffset = (11 + round) as Offset;
   const partitions = [0, 1].map((partition) => ({
