@@ -6,7 +6,9 @@ import { batchPositions } from "#protocol/records/record-batch.ts";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { topicOffsets } from "../e2e/admin-offsets.ts";
-import { LiveSite } from "../e2e/live-site.ts";
+import { controllerStatus } from "../../cli/local/controller-client.ts";
+import { controllerOf } from "../../cli/client/running.ts";
+import { Site } from "../../cli/up/testing/site.ts";
 import { type Access, type Logins, loginsIn, resourcesFor, type Subject } from "./access.ts";
 import type { Pair } from "./driver.ts";
 
@@ -31,7 +33,7 @@ const securityOf = ({ authorities, username, password }: Access) => ({
 
 /** Three brokers as `tidemark up` starts them, seen with the project's own eyes: what a client says is checked here. */
 export class Cluster {
-  readonly #site = new LiveSite();
+  readonly #site = new Site();
   readonly #users: readonly Subject[];
   #kafka: Kafka | undefined;
   #admin: Admin | undefined;
@@ -100,7 +102,7 @@ export class Cluster {
 
   /** Without a topic: of all topics. */
   async #rows(topic?: string): Promise<readonly PartitionStatus[]> {
-    const status = await this.#site.status();
+    const status = await until("the controller responds", () => controllerStatus(controllerOf(this.#site.folder)));
     if (topic === undefined) return status.partitions;
     const topicId = status.topics.find(({ name }) => name === topic)?.topicId;
     return status.partitions.filter((row) => row.topicId === topicId);
@@ -122,7 +124,10 @@ export class Cluster {
 
   /** Waits until partition 0 has a leader. */
   leaderOf(topic: string): Promise<number> {
-    return this.#site.leaderOf(topic);
+    return until(`${topic}-0 has a leader`, async () => {
+      const rows = await this.#rows(topic);
+      return rows.find(({ partition, leader }) => partition === 0 && leader >= 0)?.leader;
+    });
   }
 
   /**
