@@ -4,6 +4,8 @@ import { factorOf, type Line, originOf, type Published, type Table, tablesOf, wi
 const CHART = { width: 1000, axis: 480, reach: 140, caveats: 680, top: 34, rowHeight: 24 } as const;
 const COLORS = { Tidemark: "#0b6fb8", Kafka: "#c2570c" } as const;
 
+/** The ratio of the mix depends on its rate, so one bar would mislead. */
+const hasBar = ({ id }: Line): boolean => !id.startsWith("mix");
 const lengthOf = ({ advantage = 1 }: Line): number => Math.abs(Math.log(advantage));
 
 function headingOf({ run }: Table, y: number): string[] {
@@ -34,8 +36,9 @@ function barOf(line: Line, { y, scale }: { y: number; scale: number }): string[]
 export function headlineChartOf(runs: Published): string {
   const { width, axis, reach, caveats, top, rowHeight } = CHART;
   const { produce, headlines } = tablesOf(runs);
-  const scale = reach / Math.max(Math.log(10), ...[...produce.lines, ...headlines.lines].map(lengthOf));
-  const rows = [produce, headlines].flatMap((table) => (table.lines.length === 0 ? [] : [table, ...table.lines]));
+  const tables = [produce, headlines].map((table) => ({ ...table, lines: table.lines.filter(hasBar) }));
+  const scale = reach / Math.max(Math.log(10), ...tables.flatMap(({ lines }) => lines.map(lengthOf)));
+  const rows = tables.flatMap((table) => (table.lines.length === 0 ? [] : [table, ...table.lines]));
   const height = top + rows.length * rowHeight + 12;
   const content = [
     tag("rect", { width, height, fill: "#fff" }),

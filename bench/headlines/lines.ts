@@ -2,7 +2,7 @@
 import { row } from "../figures/context.ts";
 import { persists } from "../measurement/disturbance.ts";
 import type { Row } from "../report/report.ts";
-import { FIGURES, type FigureId, HEADLINES, type Measurements, PRODUCE, type Result, UNPUBLISHED } from "./result.ts";
+import { FIGURES, type FigureId, HEADLINES, isPublished, type Measurements, PRODUCE, type Result } from "./result.ts";
 
 export interface Line extends Row {
   readonly id: FigureId;
@@ -69,13 +69,13 @@ export interface Table {
   readonly lines: readonly Line[];
 }
 
-const idsOf = (figures: object): FigureId[] => Object.keys(figures) as FigureId[];
+const idsOf = (figures: object): FigureId[] => (Object.keys(figures) as FigureId[]).filter(isPublished);
 
 /** Each figure is in one table. A produce figure that the produce run lacks stays among the other headlines. */
 export function tablesOf({ produce, headlines, further }: Published): Record<keyof Published, Table> {
   const produceLines = linesOf(produce, idsOf(PRODUCE));
   const otherIds = idsOf(HEADLINES).filter((id) => !produceLines.some((line) => line.id === id));
-  const furtherIds = idsOf(FIGURES).filter((id) => !(id in HEADLINES) && !UNPUBLISHED.includes(id));
+  const furtherIds = idsOf(FIGURES).filter((id) => !(id in HEADLINES));
   return {
     produce: { run: produce, lines: produceLines },
     headlines: { run: headlines, lines: linesOf(headlines, otherIds) },

@@ -22,11 +22,12 @@ const result: Result = {
   warmUps: [{ workload: "latency", system: "Apache Kafka", rounds: [1, 2, 3], seconds: 95, isSettled: false }],
   failures: [{ stage: "backlog", error: "a fetch failed" }],
 };
+const threefold = { Tidemark: [400], "Apache Kafka": [1200] };
 const produce: Result = {
   ...result,
   ...noMeasurements(),
   setup: result.setup.replace("1.0.0", "2.0.0"),
-  figures: { mixLibrdkafkaCpu: { Tidemark: [400], "Apache Kafka": [1200] } },
+  figures: { mixLibrdkafkaCpu: threefold, mixJavaP99: threefold, compactionCpu: threefold },
   workloads: { mixLibrdkafkaCpu: "mix" },
   omittedStages: ["java"],
 };
@@ -105,17 +106,23 @@ test("the page gets each figure once, without aims, verdicts or commits", () => 
 
 test("a figure that the produce run lacks stays in the table of the headline run", () => {
   const runs = { ...runsOf(result), produce };
-  const order = ["Tidemark 2.0.0", "mix, librdkafka", "Tidemark 1.0.0", "batched produce"];
+  const order = ["Tidemark 2.0.0", "CPU time to compact", "Tidemark 1.0.0", "batched produce"];
   for (const text of [withFigures(page, runs), headlineChartOf(runs)]) {
     expect(text.match(new RegExp(order.join("|"), "g"))?.slice(0, order.length)).toEqual(order);
   }
 });
 
-test("the README starts with the mix, and names the version of each figure", () => {
-  const rows = withReadmeFigures(page, { ...runsOf(result), produce }).match(/^\| .*/gm);
+test("of the mix, the page shows only the CPU time, and the chart nothing", () => {
+  expect(pageOf(produce).match(/^\| mix.*?\|/gm)).toEqual([expect.stringContaining("per record at 400 records/s")]);
+  expect(headlineChartOf(runsOf(produce))).not.toContain("mix");
+});
+
+test("the README starts with batched produce, and names the version of each figure", () => {
+  const later = { ...produce, figures: { ...produce.figures, compaction: result.figures.compaction! } };
+  const rows = withReadmeFigures(page, { ...runsOf(result), produce: later }).match(/^\| .*/gm);
   expect(rows?.[0]).toContain("| on 2 × CPU | Tidemark | Apache Kafka 4.4.0 |");
-  expect(rows?.[1]).toContain("| **400 µs** | 1,200 µs | 2.0.0 |");
-  expect(rows?.at(-1)).toBe("| time to compact 1 GB | 8.00 s | **2.00 s** | 1.0.0 |");
+  expect(rows?.[1]).toBe("| batched produce per broker CPU-second | **200 MB** | 100 MB | 1.0.0 |");
+  expect(rows?.at(-1)).toBe("| time to compact 1 GB | 8.00 s | **2.00 s** | 2.0.0 |");
 });
 
 test("a smoke test is labelled in report and chart", () => {

@@ -1,5 +1,4 @@
 /* The Markdown of the benchmarks page, the README and the console. */
-import { MIX_RATE } from "../figures/mix.ts";
 import { withRegion } from "../report/document.ts";
 import { cell, cellsOf, digits, warmUpTableOf } from "../report/report.ts";
 import { AIMS, verdictOf } from "./aims.ts";
@@ -59,8 +58,6 @@ export function withFigures(page: string, runs: Published): string {
 
 /** The README's figures with their names, in its order. */
 const README_NAMES: Partial<Record<FigureId, string>> = {
-  mixLibrdkafkaCpu: `broker CPU time per record: ${digits(MIX_RATE)} records/s to 200 partitions, two consumer groups`,
-  mixLibrdkafkaP99: "end-to-end p99 latency of that load",
   produceJava: "batched produce per broker CPU-second",
   failoverKill: "failover after `kill -9` of a leader",
   startup: "startup, until the first acknowledgement",

@@ -1,4 +1,5 @@
 import type { Figures } from "../figures/context.ts";
+import { MIX_RATE } from "../figures/mix.ts";
 import type { Disturbance } from "../measurement/disturbance.ts";
 import type { WarmUp } from "../measurement/warm-up.ts";
 
@@ -22,24 +23,23 @@ export type MixVariant = keyof typeof MIX_VARIANTS;
 
 const mixFigures = <Variant extends MixVariant>(variant: Variant) =>
   ({
-    [`${variant}Cpu`]: less(`${MIX_VARIANTS[variant]}: broker CPU time per record`, "µs"),
+    [`${variant}Cpu`]: less(`${MIX_VARIANTS[variant]}: broker CPU time per record at ${MIX_RATE} records/s`, "µs"),
     [`${variant}P50`]: less(`${MIX_VARIANTS[variant]}: end-to-end p50`, "ms"),
     [`${variant}P99`]: less(`${MIX_VARIANTS[variant]}: end-to-end p99`, "ms"),
   }) as Record<`${Variant}${"Cpu" | "P50" | "P99"}`, Figure>;
 
 /** The headline figures that `--produce` measures, in the order of their table. */
 export const PRODUCE = {
-  ...mixFigures("mixLibrdkafka"),
-  mixRate: more("mix, librdkafka: highest rate with p99 under 100 ms", "records/s"),
-  ...mixFigures("mixJava"),
-  ...mixFigures("mixTlsLibrdkafka"),
-  ...mixFigures("mixTlsJava"),
   produceJava: more("batched produce, Java client: per broker CPU-second", "MB"),
   throughputJava: more("batched produce, Java client: maximum throughput", "MB/s"),
   produceLibrdkafka: more("batched produce, librdkafka: per broker CPU-second", "MB"),
   throughputLibrdkafka: more("batched produce, librdkafka: maximum throughput", "MB/s"),
   compaction: less("time to compact 1 GB under produce load", "s"),
   compactionCpu: less("broker CPU time to compact 1 GB, including the produce load", "s"),
+  ...mixFigures("mixLibrdkafka"),
+  ...mixFigures("mixJava"),
+  ...mixFigures("mixTlsLibrdkafka"),
+  ...mixFigures("mixTlsJava"),
 } as const;
 
 /** All headline figures, in the order of the tables. Losses belong here as much as wins. */
@@ -80,10 +80,11 @@ export const FIGURES = {
 export type FigureId = keyof typeof FIGURES;
 
 /**
- * Figures that only the console shows. The page has the memory of a single broker instead, and the range of the latency
- * during compaction supports no conclusion.
+ * False for figures that only the console shows. The page has the memory of a single broker instead, the latency during
+ * compaction supports no conclusion, and the mix's latencies mostly measure Kafka's waits for a CPU.
  */
-export const UNPUBLISHED: readonly FigureId[] = ["memoryIdle", "memoryConnections", "compactionLatency"];
+export const isPublished = (id: FigureId): boolean =>
+  id.startsWith("mix") ? id.endsWith("Cpu") : !["memoryIdle", "memoryConnections", "compactionLatency"].includes(id);
 
 /** A measured round in which a system did not keep up with the offered rate. */
 export interface Overload {
