@@ -33,7 +33,8 @@ export async function runToSuccess({ file, args: before }: Executable, args: rea
     await run;
   } catch (error) {
     const { code, stdout, stderr } = error as { code: unknown; stdout: string; stderr: string };
-    const reason = code === "ENOENT" ? "is not installed" : `failed: ${(stdout + stderr).trim()}`;
+    const failure = run.child.killed && code === null ? `exceeded its time limit of ${RUN_MS_MAX / 1000} s` : "failed";
+    const reason = code === "ENOENT" ? "is not installed" : `${failure}: ${(stdout + stderr).trim()}`;
     throw new Error(`${file} ${reason}`, { cause: error });
   }
 }

@@ -5,7 +5,7 @@ import { once } from "node:events";
 const TIMEOUT_MS = 180_000;
 
 export interface Outcome {
-  readonly code: number | null;
+  readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 }
@@ -17,11 +17,12 @@ export interface RunOptions {
   readonly timeoutMs?: number;
 }
 
-/** Runs a program until it exits, with any exit code. */
-export async function outcomeOf(
-  [program = "", ...args]: readonly string[],
-  options: RunOptions = {},
-): Promise<Outcome> {
+/**
+ * Runs a program until it exits, with any exit code.
+ * @throws Error with all output, if the program exceeds its time limit or a signal kills it.
+ */
+export async function outcomeOf(command: readonly string[], options: RunOptions = {}): Promise<Outcome> {
+  const [program = "", ...args] = command;
   const { input, cwd, env, timeoutMs: timeout = TIMEOUT_MS } = options;
   const child = spawn(program, args, { cwd, env: { ...process.env, ...env }, timeout, killSignal: "SIGKILL" });
   const output = { stdout: "", stderr: "" };
@@ -31,8 +32,14 @@ export async function outcomeOf(
     });
   }
   child.stdin.on("error", () => {}).end(input);
+  // A process that the killed program started may keep the pipes open.
+  child.once("exit", () => {
+    if (child.killed) for (const stream of [child.stdout, child.stderr]) stream.destroy();
+  });
   await once(child, "close");
-  return { code: child.exitCode, ...output };
+  if (child.exitCode !== null) return { code: child.exitCode, ...output };
+  const ending = child.killed ? `exceeded its time limit of ${timeout / 1000} s` : `was killed by ${child.signalCode}`;
+  throw new Error(`${command.join(" ")} ${ending}\n${output.stdout}${output.stderr}`);
 }
 
 /** Returns the trimmed standard output. @throws Error with all output, unless the program exits with 0. */

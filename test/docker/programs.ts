@@ -26,6 +26,8 @@ const PROGRAMS = {
   dockerd: "usr/sbin/dockerd",
   runc: "usr/sbin/runc",
 };
+/** Downloading and unpacking take minutes on a busy machine. */
+const DOWNLOAD = { timeoutMs: 900_000 };
 const KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg";
 
 const inputs = createHash("sha256").update(JSON.stringify([DEBIAN_PACKAGES, CONDA_PACKAGES, PROGRAMS]));
@@ -58,9 +60,9 @@ export async function unpackDebianPackages(packages: readonly string[], root: st
       "Acquire::GzipIndexes=false",
       "Acquire::Retries=3",
     ].flatMap((option) => ["--option", option]);
-    await outputOf(["apt-get", ...options, "update", "--error-on=any"], { cwd });
-    await outputOf(["apt-get", ...options, "download", ...packages], { cwd });
-    await outputOf(["sh", "-ec", 'for file in *.deb; do dpkg-deb --extract "$file" ..; done'], { cwd });
+    await outputOf(["apt-get", ...options, "update", "--error-on=any"], { cwd, ...DOWNLOAD });
+    await outputOf(["apt-get", ...options, "download", ...packages], { cwd, ...DOWNLOAD });
+    await outputOf(["sh", "-ec", 'for file in *.deb; do dpkg-deb --extract "$file" ..; done'], { cwd, ...DOWNLOAD });
   } finally {
     rmSync(cwd, { recursive: true, force: true });
   }
@@ -74,7 +76,10 @@ export async function downloadPrograms(say: (line: string) => void): Promise<voi
   const root = mkdtempSync(`${programsDirectory}.new-`);
   try {
     const channel = ["--channel", "conda-forge", "--override-channels", "--no-deps"];
-    await outputOf(["micromamba", "create", "--yes", "--prefix", `${root}/conda`, ...channel, ...CONDA_PACKAGES]);
+    await outputOf(
+      ["micromamba", "create", "--yes", "--prefix", `${root}/conda`, ...channel, ...CONDA_PACKAGES],
+      DOWNLOAD,
+    );
     await unpackDebianPackages(DEBIAN_PACKAGES, root);
     const complete = path.join(root, "programs");
     mkdirSync(complete);

@@ -7,8 +7,13 @@ const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Runs a command and returns its trimmed output. @throws Error with one line if the command fails. */
 export function run(command: string, args: readonly string[], options: SpawnSyncOptions = {}): string {
-  const { status, stdout, stderr, error } = spawnSync(command, args, { maxBuffer: OUTPUT_BYTES_MAX, ...options });
+  const result = spawnSync(command, args, { maxBuffer: OUTPUT_BYTES_MAX, ...options });
+  const { status, signal, stdout, stderr, error } = result;
   if (status === 0) return String(stdout ?? "").trim();
+  if (signal !== null && error === undefined) throw new Error(`${command} ${args[0]} was killed by ${signal}`);
+  if (error !== undefined && "code" in error && error.code === "ETIMEDOUT") {
+    throw new Error(`${command} ${args[0]} exceeded its time limit of ${(options.timeout ?? 0) / 1000} s`);
+  }
   if (error !== undefined) throw new Error(`cannot run ${command} (${error.message}): check that it is installed`);
   const reason = String(stderr ?? "")
     .trim()
