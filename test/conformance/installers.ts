@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import path from "node:path";
 import { mavenJars } from "#testing/maven.ts";
+import { requirePrograms } from "#testing/system-packages.ts";
 import { oneLine } from "./cell.ts";
 import { built, type Installed, sourceOf } from "./install.ts";
 import { type Command, root, run } from "./program.ts";
@@ -149,25 +150,13 @@ export async function confluentJavaScript(): Promise<Installed> {
   return { ok: true, version, command: { file: "node", args: [path.join(done.folder, "driver.mjs")] } };
 }
 
-const APT_LIMIT_MS = 300_000;
-
-/** What `look` finds, or else finds once Debian's package is installed, where that may be done. */
-async function withDebians<T>(name: string, look: () => Promise<T>): Promise<T> {
-  const apt = (...args: string[]): Promise<unknown> => run({ file: "apt-get", args: ["--quiet"] }, args, APT_LIMIT_MS);
-  return look().catch(async () => {
-    await apt("update");
-    await apt("install", "--yes", "--no-install-recommends", name);
-    return look();
-  });
-}
-
-/** kcat as it is found, or else Debian's. */
 export async function kcat(): Promise<Installed> {
   try {
-    const found = await withDebians("kcat", async () => (await run({ file: "kcat", args: [] }, ["-V"], 10_000)).out);
+    requirePrograms(["kcat"]);
+    const { out: found } = await run({ file: "kcat", args: [] }, ["-V"], 10_000);
     const [, own, library] = /Version ([^ ]+).*?librdkafka ([^ ]+)/s.exec(found) ?? [];
     return { ok: true, version: `${own} (librdkafka ${library})`, command: nodeDriver("kcat") };
   } catch (error) {
-    return { ok: false, reason: oneLine(`kcat is not here, nor can Debian's package be installed: ${error}`) };
+    return { ok: false, reason: oneLine(String(error)) };
   }
 }

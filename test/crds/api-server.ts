@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { freePorts } from "#adapters/free-port.ts";
+import { requirePrograms } from "#testing/system-packages.ts";
 import { hasExited } from "#testing/processes.ts";
 import { until } from "#testing/until.ts";
 import { testKubeConfig } from "../../operator/adapters/kubernetes/testing/kube-config.ts";
 import { ensureBinaries } from "../e2e/kubernetes/cluster/binaries.ts";
-import { installPackages } from "../e2e/kubernetes/cluster/packages.ts";
 
 const REQUEST_LIMIT_MS = 60_000;
 
@@ -199,6 +199,6 @@ async function commands(say: (line: string) => void): Promise<{ etcd: string; ap
   if (assets !== undefined) {
     return { etcd: path.join(assets, "etcd"), apiServer: path.join(assets, "kube-apiserver") };
   }
-  await installPackages(say);
+  requirePrograms(["etcd"]);
   return { etcd: "etcd", apiServer: (await ensureBinaries(say)).at("kube-apiserver") };
 }

@@ -1,0 +1,71 @@
+/* The system packages that tests need. They are installed only with consent, because they change the machine. */
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import path from "node:path";
+
+interface SystemProgram {
+  /** Any one of these names on the PATH is enough. */
+  readonly names: readonly string[];
+  /** Debian's packages. */
+  readonly packages: readonly string[];
+  /** An environment variable that can name the program instead. */
+  readonly variable?: string;
+}
+
+const PROGRAMS = {
+  chromium: {
+    names: ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"],
+    packages: ["chromium-headless-shell"],
+    variable: "CHROMIUM",
+  },
+  debootstrap: { names: ["debootstrap"], packages: ["debootstrap"] },
+  etcd: { names: ["etcd"], packages: ["etcd-server"] },
+  gcc: { names: ["gcc"], packages: ["gcc", "libc6-dev"] },
+  ip: { names: ["ip"], packages: ["iproute2"] },
+  iptables: { names: ["iptables"], packages: ["iptables"] },
+  java: { names: ["javac"], packages: ["default-jdk-headless"] },
+  kcat: { names: ["kcat"], packages: ["kcat"] },
+  maven: { names: ["mvn"], packages: ["maven"] },
+  qemu: { names: ["qemu-aarch64-static"], packages: ["qemu-user-static"] },
+  strace: { names: ["strace"], packages: ["strace"] },
+} as const satisfies Record<string, SystemProgram>;
+
+export type ProgramName = keyof typeof PROGRAMS;
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Debian has these directories only on root's PATH. */
+const ROOT_DIRECTORIES = ["/usr/sbin", "/sbin"];
+
+export function isOnPath(name: string, env: Environment = process.env): boolean {
+  const directories = [...(env["PATH"] ?? "").split(path.delimiter), ...ROOT_DIRECTORIES];
+  return directories.some((directory) => existsSync(path.join(directory, name)));
+}
+
+function missingPackages(programs: readonly ProgramName[], env: Environment): string[] {
+  const isPresent = ({ names, variable }: SystemProgram): boolean =>
+    (variable !== undefined && Boolean(env[variable])) || names.some((name) => isOnPath(name, env));
+  return [...new Set(programs)].flatMap((name) => (isPresent(PROGRAMS[name]) ? [] : PROGRAMS[name].packages));
+}
+
+function aptGet(args: readonly string[], env: Environment): boolean {
+  const [file = "", ...before] = process.getuid?.() === 0 ? ["apt-get"] : ["sudo", "apt-get"];
+  const options = { env: { ...env, DEBIAN_FRONTEND: "noninteractive" }, stdio: "inherit" } as const;
+  return spawnSync(file, [...before, "--quiet", ...args], options).status === 0;
+}
+
+/**
+ * Installs the programs that are missing, if `CI=true` or `INSTALL=1` is set.
+ * @throws Error that names the packages, if a program is missing and was not installed.
+ */
+export function requirePrograms(programs: readonly ProgramName[], env: Environment = process.env): void {
+  const packages = missingPackages(programs, env);
+  if (packages.length === 0) return;
+  const missing = `these Debian packages, or their equivalents, are missing: ${packages.join(" ")}`;
+  if (env["CI"] !== "true" && env["INSTALL"] !== "1") {
+    throw new Error(`${missing}; install them, or add INSTALL=1 to install them with apt-get`);
+  }
+  if (!(aptGet(["update"], env) && aptGet(["install", "--yes", "--no-install-recommends", ...packages], env))) {
+    throw new Error(`${missing}; apt-get could not install them`);
+  }
+}
