@@ -1,4 +1,4 @@
-# Targets need git, make and Node ≥ 20 with npm; Node 26 comes as a dependency. docs/development/testing.md says what CI needs besides.
+# Targets need git, make and Node ≥ 20 with npm; Node 26 comes as a dependency. CONTRIBUTING.md says what CI needs besides.
 .DEFAULT_GOAL := help
 SHELL := /bin/sh
 BIN := node_modules/.bin
@@ -14,7 +14,7 @@ OUT ?= .cache/tidemark-image$(IMAGE_SUFFIX).tar
 IMAGE_FLAGS = --arch "$(ARCH)" --builder "$(BUILDER)" --base "$(BASE_IMAGE)"
 # These targets and the processes that they start use the compile cache that `make setup` fills. Benchmarks and checks
 # of the package and the image do not, because they must start processes as users do.
-CACHED := test test-integration test-all check compat compat-roll e2e histories chaos sim sim-store sim-smoke sim-ci \
+CACHED := test test-integration test-all test-properties check compat compat-roll e2e histories chaos sim sim-store sim-smoke sim-ci \
 	conformance conformance-ci conformance-mirroring conformance-security dump-check test-crds test-crds-oldest \
 	panels-check drill
 $(CACHED): export NODE_COMPILE_CACHE := $(CURDIR)/node_modules/.cache/tidemark
@@ -72,8 +72,8 @@ format: setup ## Format all files
 	@$(BIN)/biome check --write .
 
 .PHONY: sim
-sim: setup ## Run the simulator for SEEDS seeds, starting at SEED
-	@$(NODE) test/simulation/main.ts --seed $(SEED) --seeds $(SEEDS)
+sim: setup ## Run the simulator for SEEDS seeds, starting at SEED (ARGS="--with damage --trace")
+	@$(NODE) test/simulation/main.ts --seed $(SEED) --seeds $(SEEDS) $(ARGS)
 
 .PHONY: image
 image: IMAGE_SUFFIX = $(if $(filter dev,$(VARIANT)),-dev)
@@ -87,8 +87,12 @@ kind: setup ## Install the chart and quickstart on a three-node kind cluster (NO
 	@$(NODE) tools/kind.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
 
 .PHONY: ci
-ci: ## Run every check that must pass before a change is merged
+ci: ## Run every check that must pass before a change is merged (INSTALL=1 installs missing system packages)
 	@.ci/run
+
+.PHONY: nightly
+nightly: setup ## Run all other checks, with seeds from the date (PARTS="fuzzing faults", DATE=YYYY-MM-DD, INSTALL=1)
+	@$(NODE) test/tiers/main.ts nightly $(if $(DATE),--date "$(DATE)") $(PARTS)
 
 .PHONY: clean
 clean: ## Remove dependencies, caches, build output and the data of `tidemark up`
@@ -125,6 +129,16 @@ hooks: ## Run `make check` before every commit of this checkout
 .PHONY: test-all
 test-all: setup ## Run the tests of both `make test` and `make test-integration`
 	@$(JEST)
+
+.PHONY: test-properties
+test-properties: setup ## Run the property tests with more seeds than `make test`, starting at SEED
+	@SEED=$(SEED) SEEDS=$(SEED)-$$(($(SEED) + 49)) PLANNER_SEEDS=200 REPAIR_SEEDS=100 JSON_SCHEMA_SEEDS=1000 $(JEST) \
+		test/operations common/planner/properties broker/storage/repair/compacted-repair test/fuzz/json-schema
+	@$(NODE) test/fuzz/main.ts --seed $(SEED) --inputs 1000
+
+.PHONY: workflows-check
+workflows-check: setup ## Check the GitHub workflows with actionlint (needs micromamba)
+	@$(NODE) test/tiers/check-workflows.ts
 
 .PHONY: compat
 compat: setup ## Check that all released commands, routes, APIs, configs, resources, values, metrics and targets exist
@@ -173,7 +187,7 @@ sim-smoke: setup ## Simulate twenty seeds
 	@$(NODE) test/simulation/main.ts --seed 1 --seeds 20
 
 .PHONY: sim-ci
-sim-ci: setup ## Simulate 2,000 seeds and check their coverage of faults and events (ARGS=400 runs 400, as CI does)
+sim-ci: setup ## Simulate 2,000 seeds, check their coverage, and find the plants (ARGS="COUNT FIRST-SEED --no-plants")
 	@$(NODE) test/simulation/store/main.ts --seeds 50 --quiet
 	@$(NODE) test/simulation/ci.ts $(ARGS)
 
@@ -258,6 +272,10 @@ kube-up: setup ## Start the kind cluster of those tests (NODE_IMAGE overrides it
 .PHONY: kube-down
 kube-down: setup ## Remove that Kubernetes cluster, and anything that a killed run left behind
 	@$(NODE) test/e2e/kubernetes/cluster/main.ts down
+
+.PHONY: test-kind
+test-kind: setup ## Run `make kind` with the Docker Engine and node image of those tests, and delete its cluster
+	@$(NODE) test/e2e/kubernetes/cluster/main.ts run sh -c 'trap "kind delete cluster --name tidemark" EXIT; make kind'
 
 .PHONY: test-crds
 test-crds: setup ## Check that a real API server accepts valid resources and rejects invalid ones

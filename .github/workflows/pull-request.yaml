@@ -20,8 +20,9 @@ jobs:
       matrix:
         targets:
           - check test
+          - test-integration
           - compat compat-roll package-check chart-lint
-          - sim-ci ARGS=400
+          - sim-ci ARGS="60 --no-plants"
           - e2e-kubernetes S=core
     steps:
       - uses: actions/checkout@v4

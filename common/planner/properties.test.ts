@@ -23,6 +23,7 @@ import {
 } from "./testing/clusters.ts";
 
 const SEEDS = Number(process.env["PLANNER_SEEDS"] ?? 25);
+const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 
 type Feature = "domains" | "loads" | "limits" | "outages";
 
@@ -64,7 +65,7 @@ function property(
   check: (model: ClusterModel, random: Random) => void,
 ): void {
   test(name, () => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       const random = seededRandom(seed);
       try {
         check(randomCluster(random, features), random);

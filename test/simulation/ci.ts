@@ -1,4 +1,5 @@
 import { availableParallelism } from "node:os";
+import { parseArgs } from "node:util";
 import { inParallel, runChild } from "./pool.ts";
 import { findInjectedBug, type SearchResult } from "./plants.ts";
 import { injectedBugs } from "./plants/plants.ts";
@@ -6,7 +7,7 @@ import { seeds, tieredSeeds } from "./seeds.ts";
 import { jobsOf, Tally } from "./tally.ts";
 
 /*
- * node test/simulation/ci.ts [SEEDS] [FIRST]
+ * node test/simulation/ci.ts [SEEDS] [FIRST] [--no-plants]
  * Runs the seeds that once found bugs, then SEEDS fresh ones (2,000), in as many processes as there are cores, and
  * checks that over all of them enough happened for silence to mean something. It does the same for each further form
  * in `SHARES`. Last, every planted bug must be found.
@@ -32,7 +33,8 @@ const SHARES = [
 ] as const;
 
 async function main(): Promise<void> {
-  const [wanted = 2000, first = 1] = process.argv.slice(2).map(Number);
+  const { values, positionals } = parseArgs({ options: { "no-plants": { type: "boolean" } }, allowPositionals: true });
+  const [wanted = 2000, first = 1] = positionals.map(Number);
   const tally = new Tally("ordinary");
   const forms = SHARES.map(([form, share]) => ({ form, own: new Tally(form), count: Math.ceil(wanted * share) }));
   const ordinary = seeds.filter(({ isDense }) => isDense !== true);
@@ -46,11 +48,16 @@ async function main(): Promise<void> {
     }),
   ];
   const dense = seeds.filter(({ isDense }) => isDense === true).map(({ seed }) => seed);
-  const denseArgs = ["--seed", dense.join(), "--with", "damage", "--quiet", "--keep-going"];
-  if (dense.length > 0) jobs.push(() => runChild(denseArgs, (line) => tally.take(line)));
+  const withDamage = ["--with", "damage"];
+  jobs.push(async () => {
+    const args = ["--seed", dense.join(), ...withDamage, "--quiet", "--keep-going"];
+    const { exitCode } = await runChild(args, (line) => tally.take(line, withDamage));
+    if (exitCode !== 0) tally.problems.push(`the regression seeds with damage exited with ${exitCode}`);
+  });
   // The plants are short jobs, which keep all cores busy while the last seeds run.
   const findings: SearchResult[] = [];
-  for (const bug of injectedBugs) jobs.push(async () => findings.push(await findInjectedBug(bug)));
+  const bugs = values["no-plants"] === true ? [] : injectedBugs;
+  for (const bug of bugs) jobs.push(async () => findings.push(await findInjectedBug(bug)));
   await inParallel(jobs, availableParallelism());
   tally.print();
   tally.checkTotals(wanted);

@@ -131,10 +131,12 @@ export class Tally {
     this.#form = form;
   }
 
-  take(line: string): void {
+  /** `args` are the simulator's options that select the form of the run. */
+  take(line: string, args: readonly string[]): void {
     if (!line.startsWith("{")) {
-      if (/^seed \d+(:| breaks)/.test(line))
-        this.#fail(this.#form === "ordinary" ? line : `with ${this.#form}, ${line}`);
+      const [, seed] = /^seed (\d+)(?::| breaks)/.exec(line) ?? [];
+      const variables = args.length === 0 ? "" : ` ARGS="${args.join(" ")}"`;
+      if (seed !== undefined) this.#fail(`${line}\n  to repeat: make sim SEED=${seed}${variables}`);
       return;
     }
     const { seed, virtualMs, counters, events, lost } = JSON.parse(line) as SeedLine;
@@ -181,6 +183,7 @@ export function jobsOf(
   const childCount = Math.max(what.minChildren ?? availableParallelism(), Math.round(all.length / SEEDS_A_CHILD));
   return Array.from({ length: Math.min(childCount, all.length) }, (_, child) => () => {
     const own = all.filter((_seed, at) => at % childCount === child);
-    return runChild(["--seed", own.join(), ...what.args, "--json", "--keep-going"], (line) => tally.take(line));
+    const args = ["--seed", own.join(), ...what.args, "--json", "--keep-going"];
+    return runChild(args, (line) => tally.take(line, what.args));
   });
 }

@@ -9,6 +9,7 @@ import { seededRandom } from "../testing/log-fixture.ts";
 import type { Source } from "./supply.ts";
 
 const SEEDS = Number(process.env["REPAIR_SEEDS"] ?? 25);
+const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const CONFIG = { segmentBytes: 400, indexIntervalBytes: 100, isCompacted: true, deleteRetentionMs: 10 };
 const PRODUCERS = [1, 2];
 
@@ -141,7 +142,7 @@ async function interrupt(one: DamagedLog, logs: readonly DamagedLog[], random: R
 }
 
 // In seed 64, recovery truncates a damaged log end.
-test.each([...new Set([...Array.from({ length: SEEDS }, (_, seed) => seed + 1), 64])])(
+test.each([...new Set([...Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at), 64])])(
   "replicas that compacted differently and are all damaged end up with the committed state (seed %d)",
   async (seed) => {
     const logs = await DamagedLog.replicas(3, CONFIG);

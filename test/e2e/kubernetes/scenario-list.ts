@@ -3,14 +3,19 @@ import path from "node:path";
 import { HarnessError } from "./cluster/shell.ts";
 import type { Scenario } from "./context.ts";
 
-/** The scenarios that CI runs. */
-const CORE = ["1", "2", "4", "5", "6", "7", "8", "12", "14", "28", "47", "50"];
+/** The scenarios that `make ci` runs. test/tiers/nightly.ts lists the others. */
+export const CORE = ["1", "2", "4", "5", "6", "7", "8", "12", "14", "28", "47", "50"];
+
+/** The file of each scenario by its number, in ascending order. */
+export function scenarioFiles(): Map<string, string> {
+  const directory = path.join(import.meta.dirname, "scenarios");
+  const names = readdirSync(directory).filter((name) => /^\d\d-.*\.ts$/.test(name));
+  return new Map(names.sort().map((name) => [String(Number.parseInt(name)), path.join(directory, name)]));
+}
 
 /** The scenarios by number, in ascending order. `numbers` may be `core`, or empty for all. */
 export async function loadScenarios(numbers: readonly string[]): Promise<Map<string, Scenario>> {
-  const directory = path.join(import.meta.dirname, "scenarios");
-  const names = readdirSync(directory).filter((name) => /^\d\d-.*\.ts$/.test(name));
-  const files = new Map(names.sort().map((name) => [String(Number.parseInt(name)), path.join(directory, name)]));
+  const files = scenarioFiles();
   const wanted = numbers.join() === "core" ? CORE : numbers;
   const unknown = wanted.filter((number) => !files.has(number));
   if (unknown.length > 0) throw new HarnessError(`there is no scenario ${unknown.join(", ")}`);

@@ -1,0 +1,69 @@
+# The checks that `make ci` omits, one job for each part: see docs/development/testing.md.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  part:
+    name: ${{ matrix.part }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        part:
+          - simulation
+          - plants
+          - fuzzing
+          - faults
+          - releases
+          - clients
+          - kafka
+          - operator
+          - packaging
+          - kubernetes-faults
+          - kubernetes-security
+          - kubernetes-data
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The compatibility tests check out the releases.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - uses: mamba-org/setup-micromamba@v2
+      # Outside Debian, Docker builds the arm64 image.
+      - if: matrix.part == 'packaging'
+        uses: docker/setup-qemu-action@v3
+        with:
+          platforms: arm64
+      # Network partitions need root.
+      - if: matrix.part == 'faults'
+        run: sudo --preserve-env env "PATH=$PATH" make nightly PARTS=faults
+      - if: matrix.part != 'faults'
+        run: make nightly PARTS=${{ matrix.part }}
+
+  # This part needs root on Debian 12. It uses the runner's Docker Engine.
+  dockerfile:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: node:22-bookworm
+      options: --privileged
+    env:
+      PART: dockerfile
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: apt-get update && apt-get install --yes --no-install-recommends docker.io
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: make nightly PARTS="$PART"

@@ -1,0 +1,113 @@
+import { NEWEST_RELEASE, RELEASES } from "../compat/releases.ts";
+import type { Step, Suite } from "./step.ts";
+
+/** No step runs more consecutive seeds than this, so no two dates share a seed. */
+const SEEDS_PER_DATE = 1000;
+
+/** 2026-12-31 gives 261231000. @throws Error unless `date` is a date in the form YYYY-MM-DD. */
+export function firstSeedOf(date: string): number {
+  const isValid = /^\d{4}-\d\d-\d\d$/.test(date) && new Date(date).toJSON()?.startsWith(date);
+  if (!isValid) throw new Error(`DATE must be a date in the form YYYY-MM-DD, not "${date}"`);
+  return Number(date.slice(2).replaceAll("-", "")) * SEEDS_PER_DATE;
+}
+
+const kubernetes = (name: string, scenarios: string): Suite => ({
+  name,
+  needs: ["ip", "iptables", "java", "maven"],
+  steps: [{ target: "e2e-kubernetes", variables: { S: scenarios }, cleanup: "kube-down" }],
+});
+
+const rollFrom = (release: string): Step => ({ target: "compat-roll", label: release, variables: { FROM: release } });
+
+const seededParts = (SEED: number): readonly Suite[] => [
+  {
+    name: "simulation",
+    needs: [],
+    steps: [
+      { target: "sim-ci", variables: { ARGS: `200 ${SEED} --no-plants` } },
+      { target: "sim-store", variables: { SEED, SEEDS: 100, ARGS: "--released --quiet" } },
+      { target: "sim-restores", variables: { ARGS: `100 ${SEED + 500}` } },
+      { target: "sim-backup-age", variables: { ARGS: `--seed ${SEED}` } },
+    ],
+  },
+  { name: "plants", needs: [], steps: [{ target: "sim-plants" }] },
+  {
+    name: "fuzzing",
+    needs: ["java", "maven"],
+    steps: [
+      { target: "test-properties", variables: { SEED } },
+      { target: "fuzz", variables: { SEED, MINUTES: 3 } },
+      { target: "protobuf-check", variables: { SEED } },
+      { target: "avro-check", variables: { SEED } },
+    ],
+  },
+  {
+    name: "faults",
+    needs: ["ip"],
+    steps: [
+      { target: "histories" },
+      { target: "chaos", variables: { SEED } },
+      { target: "chaos", label: "object store", variables: { SEED, STORE: 1 } },
+      { target: "test", label: "Garage", variables: { T: "test/object-store", TIDEMARK_TEST_STORE: "garage" } },
+      { target: "client-state" },
+      { target: "bench-limits" },
+    ],
+  },
+];
+
+const fixedParts: readonly Suite[] = [
+  {
+    name: "releases",
+    needs: [],
+    steps: [...RELEASES.filter((one) => one !== NEWEST_RELEASE).map(rollFrom), { target: "compat-listeners" }],
+  },
+  {
+    name: "clients",
+    needs: ["gcc", "java", "kcat", "maven"],
+    steps: [{ target: "conformance" }, { target: "conformance", label: "secure", variables: { ARGS: "--secure" } }],
+  },
+  {
+    name: "kafka",
+    needs: ["chromium", "java", "maven"],
+    steps: [
+      { target: "protocol" },
+      { target: "dump-check" },
+      { target: "client-config-check" },
+      { target: "conformance-security" },
+      { target: "conformance-tiering" },
+      { target: "conformance-backup" },
+      { target: "conformance-mirroring" },
+      { target: "test-console-kafka" },
+    ],
+  },
+  {
+    name: "operator",
+    needs: ["etcd"],
+    steps: [
+      { target: "test-crds-oldest" },
+      { target: "rules-check" },
+      { target: "panels-check" },
+      { target: "drill" },
+      { target: "scale" },
+    ],
+  },
+  {
+    name: "packaging",
+    needs: ["ip", "iptables", "java", "maven", "qemu"],
+    steps: [
+      { target: "package-check" },
+      { target: "test-container", variables: { S: "pages core dev features" } },
+      { target: "test-compose" },
+      { target: "test-testcontainers" },
+      { target: "test-image-arm" },
+      { target: "test-kind", cleanup: "kube-down" },
+    ],
+  },
+  { name: "dockerfile", needs: ["debootstrap", "ip", "iptables"], steps: [{ target: "test-dockerfile" }] },
+  kubernetes("kubernetes-faults", "3 9 10 11 13 15 16 17 18 19 20 21 22 23 26 29"),
+  kubernetes("kubernetes-security", "32 33 34 36 41 43 44 45 53 54"),
+  kubernetes("kubernetes-data", "25 27 37 40 42 46 48 49 51 52 55"),
+];
+
+/** The checks that `make ci` omits. Each part must finish within an hour on two cores. */
+export const nightlyParts = (firstSeed: number): readonly Suite[] => [...seededParts(firstSeed), ...fixedParts];
