@@ -1,3 +1,4 @@
+import { until } from "../cluster/shell.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { isPodReady } from "../kube.ts";
 
@@ -15,6 +16,10 @@ export async function run(context: Context): Promise<string> {
       context.patch(`cluster/${cluster.name}`, cluster.namespace, { spec: { image } });
     await setImage(BAD_IMAGE);
     try {
+      // After an outage of the API server, the StatefulSet controller can need a minute to observe the new template.
+      const hasBadImage = async (): Promise<boolean> =>
+        (await kube.brokerPods(cluster)).some(({ spec }) => spec?.containers[0]?.image === BAD_IMAGE);
+      await until("a broker's pod has the new image", hasBadImage, { limitMs: 120_000 });
       await kube.condition("Cluster", cluster, { type: "Progressing", status: "False", reason: "RollFailed" });
       const now = await kube.brokerPods(cluster);
       const untouched = now.filter(({ metadata }) => before.some((pod) => pod.metadata?.uid === metadata?.uid));
