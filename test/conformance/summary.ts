@@ -18,6 +18,12 @@ function tablesIn(text: string, firstHeader: string): Table[] {
 const textOf = ([header = [], ...rows]: Table): string =>
   `${row(...header)}${"|---".repeat(header.length)}|\n${rows.map((cells) => row(...cells)).join("")}`;
 
+/** Joins the rows that differ only in their first cell. */
+function merged([header = [], ...rows]: Table): Table {
+  const groups = [...Map.groupBy(rows, (cells) => cells.slice(1).join("|")).values()];
+  return [header, ...groups.map((group) => group[0]!.with(0, group.map(([name]) => name).join(", ")))];
+}
+
 /** The features of a program that are among the keys of `works`. */
 function featuresOf(client: string, works: ReadonlySet<string>): string {
   const prefix = keyOf({ client, feature: "" });
@@ -44,9 +50,10 @@ export function summaryOf(results: string): string {
     .flatMap((table) => table.slice(1))
     .map(([name = "", , acls = ""]) => [name, featuresOf(name, openOnly), acls])
     .filter(([, features, acls]) => features !== "" || acls !== "");
+  const differencesHeader = ["program", "passes only without authentication", "additional ACLs"];
   const tiering = tablesIn(results, "intended difference").flatMap((table) => table.slice(1));
   const withVersions = ([header = [], ...rows]: Table): string =>
-    textOf([header.map((name) => `${name} ${versions.get(name) ?? ""}`.trim()), ...rows]);
+    textOf(merged([header.map((name) => `${name} ${versions.get(name) ?? ""}`.trim()), ...rows]));
   return `# Compatibility
 \`make conformance\` tests third-party clients and tools against three brokers, and generates this page.
 ${totalOf(open)}. The [full results](../../test/conformance/results.md) describe each test and each omission.
@@ -66,7 +73,7 @@ ${textOf([["program", "passes"], ...tools])}
 ${totalOf(secure)}. Each program is a [User](../how-to/security.md#a-user-for-an-application) with the roles
 Producer and Consumer. These programs differ:
 
-${textOf([["program", "passes only without authentication", "additional ACLs"], ...differences])}${TIERING}\
+${textOf(merged([differencesHeader, ...differences]))}${TIERING}\
 \`make conformance-tiering\` compares Tidemark's responses with Kafka's. They differ in these cases:
 
 ${tiering.map(([difference]) => `- ${difference}\n`).join("")}`;
