@@ -109,7 +109,7 @@ console-pictures: setup ## Write the console's screenshots to docs/console/ (nee
 	@$(NODE) test/console/pictures.ts $(ARGS)
 
 .PHONY: crds
-crds: setup ## Generate crds/, docs/reference/resources.md and the tables of docs/reference/configuration.md from the code
+crds: setup ## Generate crds/, and the reference of resources, configuration keys and commands in docs/reference/
 	@$(NODE) test/crds/write.ts
 
 .PHONY: release

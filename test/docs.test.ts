@@ -4,6 +4,7 @@ import { expect, test } from "@jest/globals";
 import { handlers } from "../broker/handlers/table.ts";
 import { program } from "../cli/program.ts";
 import { kinds } from "../operator/ports/kubernetes.ts";
+import { commandLinePage } from "./crds/command-line.ts";
 
 const page = (name: string): string => readFileSync(path.join(import.meta.dirname, "../docs/reference", name), "utf8");
 
@@ -79,11 +80,10 @@ test("docs/reference/conditions.md explains every reason of a condition or an Ev
 
 test("docs/reference/command-line.md names every command and every option of it", () => {
   const text = page("command-line.md");
-  const [, shared = ""] = text.split("## Selecting a cluster\n");
-  const [everywhere = ""] = shared.split("\n## ");
+  const sectionOf = (heading: string): string => text.split(`## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
+  const everywhere = sectionOf("Selecting a cluster") + sectionOf("Output");
   const missing = program().commands.flatMap((command) => {
-    const [, section = ""] = text.split(`## \`tidemark ${command.name()}\`\n`);
-    const [own = ""] = section.split("\n## ");
+    const own = sectionOf(`\`tidemark ${command.name()}\``);
     const words = [command, ...command.commands].flatMap((one) => [
       ...(one === command ? [] : [`${command.name()} ${one.name()}`]),
       ...one.options.map(({ long }) => long ?? ""),
@@ -93,6 +93,14 @@ test("docs/reference/command-line.md names every command and every option of it"
   });
   expect(program().commands.length).toBeGreaterThan(5);
   expect(missing).toEqual([]);
+});
+
+test("docs/reference/command-line.md has the lists that `make crds` generates, and a section for each command", () => {
+  const text = page("command-line.md");
+  expect(commandLinePage(text)).toBe(text);
+  expect(commandLinePage(text.replace("`--if-not-exists`", "`--outdated`"))).toBe(text);
+  expect(() => commandLinePage(text.replace("## `tidemark acls`", "## ACLs"))).toThrow("add it: ## `tidemark acls`");
+  expect(() => commandLinePage(`${text}\n## \`tidemark gone\`\n`)).toThrow("remove it: ## `tidemark gone`");
 });
 
 /** Strings of the code, each as one even if it is written in pieces. */

@@ -4,7 +4,7 @@ import { expect, test } from "@jest/globals";
 import { CRDS_FOLDER, crdFiles, madeFiles, policyFile } from "./files.ts";
 import { referencePage } from "./reference.ts";
 
-test("crds/, the resource reference and the configuration tables are what `make crds` writes", () => {
+test("crds/ and the generated parts of the reference are what `make crds` writes", () => {
   for (const file of madeFiles()) expect(readFileSync(file.path, "utf8")).toBe(file.text);
 });
 

@@ -3,6 +3,7 @@ import path from "node:path";
 import { stringify } from "yaml";
 import { customResourceDefinitions } from "../../operator/resources/crd.ts";
 import { unknownFieldsPolicy } from "../../operator/resources/unknown-fields-policy.ts";
+import { commandLinePage } from "./command-line.ts";
 import { configurationPage } from "./configuration.ts";
 import { referencePage } from "./reference.ts";
 
@@ -37,6 +38,7 @@ export const policyFile = (): MadeFile => ({
 });
 
 const configuration = path.join(root, "docs/reference/configuration.md");
+const commandLine = path.join(root, "docs/reference/command-line.md");
 
 /** Everything that `make crds` writes. */
 export const madeFiles = (): MadeFile[] => [
@@ -44,4 +46,5 @@ export const madeFiles = (): MadeFile[] => [
   policyFile(),
   { path: path.join(root, "docs/reference/resources.md"), text: referencePage() },
   { path: configuration, text: configurationPage(readFileSync(configuration, "utf8")) },
+  { path: commandLine, text: commandLinePage(readFileSync(commandLine, "utf8")) },
 ];
