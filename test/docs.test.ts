@@ -98,7 +98,9 @@ test("docs/reference/command-line.md names every command and every option of it"
 test("docs/reference/command-line.md has the lists that `make crds` generates, and a section for each command", () => {
   const text = page("command-line.md");
   expect(commandLinePage(text)).toBe(text);
-  expect(commandLinePage(text.replace("`--if-not-exists`", "`--outdated`"))).toBe(text);
+  const outdated = text.replace("Options: `--file`", "Options: `--outdated`");
+  expect(outdated).not.toBe(text);
+  expect(commandLinePage(outdated)).toBe(text);
   expect(() => commandLinePage(text.replace("## `tidemark acls`", "## ACLs"))).toThrow("add it: ## `tidemark acls`");
   expect(() => commandLinePage(`${text}\n## \`tidemark gone\`\n`)).toThrow("remove it: ## `tidemark gone`");
 });
@@ -111,6 +113,15 @@ function stringsOf(folder: string): string {
   const code = files.map((name) => readFileSync(path.join(folder, name), "utf8")).join("\n");
   return code.replaceAll(/["`]\s*\+\s*["`]/g, "");
 }
+
+test("docs/reference/conditions.md names no condition or reason that the code lacks", () => {
+  const folders = ["broker", "common", "controller", "operator"];
+  const code = folders.map((name) => stringsOf(path.join(import.meta.dirname, "..", name))).join("\n");
+  const names = [...page("conditions.md").matchAll(/`([A-Z][a-z][A-Za-z]+)`/g)].map(([, name = ""]) => name);
+  expect(names.length).toBeGreaterThan(200);
+  // A name is a string, or the key of an object.
+  expect(names.filter((name) => ![`"${name}"`, ` ${name}:`].some((form) => code.includes(form)))).toEqual([]);
+});
 
 test("docs/reference/messages.md quotes messages as the code writes them", () => {
   const folders = ["broker", "cli", "client", "common", "controller", "mirror", "operator"];
