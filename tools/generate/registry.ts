@@ -213,12 +213,21 @@ export function knownMetrics(): Known[] {
 export const seriesOf = ({ name, type }: Known): string[] =>
   type === "histogram" ? [`${name}_bucket`, `${name}_sum`, `${name}_count`] : [name];
 
+/** The labels of a cluster. The page states once which metrics have them. */
+const CLUSTER_LABELS: readonly string[] = ["tidemark_namespace", "tidemark_cluster"];
+
+const isOfCluster = ({ labels }: Known): boolean => CLUSTER_LABELS.every((label) => labels.includes(label));
+
+/** A row states its type only if the type does not follow from the name. */
 function tableOf(metrics: readonly Known[]): string {
-  const rows = metrics.map(({ name, type, labels, help }) => {
+  const rows = metrics.map((metric) => {
+    const { name, type, help } = metric;
+    const labels = metric.labels.filter((label) => !(isOfCluster(metric) && CLUSTER_LABELS.includes(label)));
     const selector = labels.length === 0 ? "" : `{${labels.join(", ")}}`;
-    return `| \`${name}${selector}\` | ${type} | ${help} |\n`;
+    const mark = type === (name.endsWith("_total") ? "counter" : "gauge") ? "" : ` (${type})`;
+    return `| \`${name}${selector}\`${mark} | ${help} |\n`;
   });
-  return `| metric and labels | type | description |\n|---|---|---|\n${rows.join("")}`;
+  return `| metric and labels | description |\n|---|---|\n${rows.join("")}`;
 }
 
 /** The tables of docs/reference/metrics.md. Metrics of both processes are listed once. */
@@ -226,12 +235,17 @@ export function metricsTables(known: readonly Known[]): string {
   const isShared = (one: Known): boolean => known.some(({ name, from }) => name === one.name && from !== one.from);
   const only = (from: Known["from"]): Known[] => known.filter((one) => one.from === from && !isShared(one));
   const shared = known.filter((one) => one.from === "broker" && isShared(one));
-  const runtime = shared.filter(({ name }) => name.startsWith("nodejs_"));
+  // The heap metrics are Tidemark's own, although they have the prefix of Prometheus' process metrics.
+  const runtime = shared.filter(({ name }) => /^(nodejs_|process_(?!heap_))/.test(name));
   return [
     `## Broker\n${tableOf(only("broker"))}`,
-    `## Operator\n${tableOf(only("operator"))}`,
+    `## Operator\n${tableOf(only("operator").filter((one) => !isOfCluster(one)))}`,
+    "### For each Cluster",
+    "These metrics of the operator also have the labels `tidemark_namespace` and `tidemark_cluster`.\n",
+    tableOf(only("operator").filter(isOfCluster)),
     `## Broker and operator\n${tableOf(shared.filter((one) => !runtime.includes(one)))}`,
-    "Both also export the Node.js metrics of prom-client; event loop percentiles cover the time since the last scrape:",
+    "Both also export the standard process and Node.js metrics of prom-client; event loop percentiles cover the time " +
+      "since the last scrape:",
     `${runtime.map(({ name }) => `\`${name}\``).join(", ")}.\n`,
   ].join("\n");
 }
