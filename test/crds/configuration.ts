@@ -1,5 +1,6 @@
 import type { ConfigKey } from "#contract/config-key.ts";
 import { brokerConfigKeys, groupConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
+import { limitKeyOf } from "#contract/keys/group-keys.ts";
 import { FIXED_KEYS, TUNING_KEYS } from "#contract/ignored-keys.ts";
 
 const code = (text: string): string => `\`${text}\``;
@@ -12,8 +13,13 @@ const brokers = [...brokerConfigKeys.values()];
 /** Broker keys that are defaults of topics or groups: the tables of these name them. */
 const defaults = new Set([...topics, ...groups].flatMap((key) => key.synonyms.map((synonym) => synonym.key)));
 
+/** The broker keys with the minimum and the maximum of each group key that has them. */
+const groupLimits: readonly Table[] = groups
+  .map(({ name }) => (["min", "max"] as const).flatMap((limit) => brokerConfigKeys.get(limitKeyOf(name, limit)) ?? []))
+  .filter(({ length }) => length > 0);
+
 const brokerKeys = (update: ConfigKey["update"]): Table =>
-  brokers.filter((key) => !defaults.has(key.name) && key.update === update);
+  brokers.filter((key) => !defaults.has(key.name) && !groupLimits.flat().includes(key) && key.update === update);
 
 /** The tables of docs/reference/configuration.md, by their headings. */
 const tables: Readonly<Record<string, Table>> = {
@@ -38,6 +44,13 @@ function linesOf(keys: Table): string[] {
 
 const tableLines: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(Object.entries(tables).map(([heading, keys]) => [heading, linesOf(keys)])),
+  "### Limits of group keys": [
+    "| minimum and its default | maximum and its default |",
+    "|---|---|",
+    ...groupLimits.map(
+      (keys) => `| ${keys.map(({ name, defaultValue }) => code(`${name}=${defaultValue}`)).join(" | ")} |`,
+    ),
+  ],
   "### Tuning keys without effect": [
     "| keys | why they have no effect |",
     "|---|---|",
