@@ -2,17 +2,7 @@ import { clusterSchema } from "../../operator/resources/cluster.ts";
 import type { Schema } from "../../operator/resources/schema.ts";
 import { topicSchema } from "../../operator/resources/topic.ts";
 import { userSchema } from "../../operator/resources/user.ts";
-
-/** Fields whose types Kubernetes or an RFC documents. */
-const STANDARD_TYPES = new Set([
-  "jwks",
-  "conditions",
-  "namespaceSelector",
-  "podSelector",
-  "affinity",
-  "tolerations",
-  "topologySpreadConstraints",
-]);
+import { DESCRIBED_SUBFIELDS, isKubernetesField, isKubernetesSubfield, STANDARD_TYPES } from "./kubernetes-fields.ts";
 
 const INTRODUCTION = [
   "# Custom resources",
@@ -26,9 +16,19 @@ const INTRODUCTION = [
     "and the operator reports `UnknownField`.",
   "",
   "`tidemark up` reads the same files locally. Fields marked ☸ have an effect on Kubernetes only. " +
-    "`≤` gives the maximum length of a string, list or map. The syntax of names, URLs and quantities is validated too.",
+    "`≤` gives the maximum length of a string, list or map. For a field of a Kubernetes type, the tables name the " +
+    "supported subfields, which `kubectl explain` describes.",
+  "",
+  "Further [limits and formats](#limits-and-formats) apply. Invalid names, URLs and quantities are rejected too, " +
+    "as are invalid combinations of fields; the error states the rule. " +
+    "`kubectl apply --dry-run=server` checks a file without applying it.",
+  "",
+  "Every status has [`conditions`](conditions.md), and `observedGeneration`, the generation that it describes.",
   "",
 ].join("\n");
+
+/** The introduction describes these once. */
+const COMMON_STATUS_FIELDS: readonly string[] = ["status.observedGeneration", "status.conditions"];
 
 interface Field {
   readonly path: string;
@@ -42,13 +42,25 @@ interface Field {
 type SeenTypes = Map<string, string>;
 
 /** docs/reference/resources.md: the fields and rules of the schemas. */
-export const referencePage = (): string =>
-  [
+export function referencePage(): string {
+  const kinds = Object.entries({ Cluster: clusterSchema, Topic: topicSchema, User: userSchema }).map(
+    ([kind, schema]) => ({ kind, schema: schema as unknown as Schema }),
+  );
+  return [
     INTRODUCTION,
-    ...pagePart("Cluster", clusterSchema as unknown as Schema),
-    ...pagePart("Topic", topicSchema as unknown as Schema),
-    ...pagePart("User", userSchema as unknown as Schema),
+    ...kinds.flatMap(({ kind, schema }) => pagePart(kind, schema)),
+    "## Limits and formats",
+    ...ruleLines(kinds.flatMap(({ kind, schema }) => validatedFields(kind, schema))),
+    "",
   ].join("\n");
+}
+
+/** Paths begin with the kind, because one list has the rules of all kinds. */
+function validatedFields(kind: string, schema: Schema): Pick<Field, "path" | "schema">[] {
+  const { spec = {} } = schema.properties ?? {};
+  const path = `${kind}.spec`;
+  return [{ path: kind, schema }, { path, schema: spec }, ...fieldsOf(spec, path, new Map())];
+}
 
 function pagePart(kind: string, schema: Schema): string[] {
   const { spec = {}, status = {} } = schema.properties ?? {};
@@ -56,11 +68,11 @@ function pagePart(kind: string, schema: Schema): string[] {
   return [
     `## ${kind}\n${schema.description ?? ""}\n`,
     "| field | type and default | description |\n|---|---|---|",
-    ...fields.map(specRow),
-    "\n### Validation rules",
-    ...ruleLines([{ path: kind, schema }, { path: "spec", schema: spec }, ...fields]),
+    ...fields.filter(({ path }) => !isKubernetesSubfield(path) || DESCRIBED_SUBFIELDS.includes(path)).map(specRow),
     `\n### Status of a ${kind}`,
-    ...fieldsOf(status, "status", new Map()).map(statusLine),
+    ...fieldsOf(status, "status", new Map())
+      .filter(({ path }) => !COMMON_STATUS_FIELDS.includes(path))
+      .map(statusLine),
     "",
   ];
 }
@@ -82,11 +94,16 @@ const code = (text: unknown): string => `\`${String(text)}\``;
 
 function specRow({ path, schema, isRequired, sameAs }: Field): string {
   const byDefault = schema.default ?? schema["x-tidemark-default"];
-  const type = sameAs === undefined ? typeOf(schema) + boundsOf(schema) : `as ${code(sameAs)}`;
+  // A subfield of a Kubernetes type may have no row to refer to.
+  const isReference = sameAs !== undefined && !isKubernetesSubfield(sameAs);
+  const type = isReference ? `as ${code(sameAs)}` : typeOf(schema) + boundsOf(schema);
+  const subfields =
+    isKubernetesField(path) && !isReference ? Object.keys((schema.items ?? schema).properties ?? {}) : [];
+  const supported = subfields.length === 0 ? "" : ` Subfields: ${subfields.map(code).join(", ")}.`;
   const cells = [
     code(path) + (schema["x-tidemark-kubernetes-only"] === true ? " ☸" : ""),
     type + (isRequired ? "; required" : byDefault === undefined ? "" : `; ${code(JSON.stringify(byDefault))}`),
-    (schema.description ?? "").replaceAll("|", "\\|"),
+    (schema.description ?? "").replaceAll("|", "\\|") + supported,
   ];
   return `| ${cells.join(" | ")} |`;
 }
@@ -119,10 +136,14 @@ function ruleLines(fields: readonly Pick<Field, "path" | "schema">[]): string[] 
   return Array.from(byFields, ([paths, group]) => `- ${paths}: ${group.map(([text]) => text).join(";\n  ")}`);
 }
 
-/** Omits the advice after a rule's semicolon, and syntax rules unless they state a range. Errors have both. */
+/**
+ * The rules that restrict a single value or state a number, without the advice after their semicolon. Errors state the
+ * rest: combinations of fields, and syntax rules without a range.
+ */
 function rulesOf(schema: Schema): string[] {
   if (typeOf(schema) === "quantity") return [];
   const syntax = `must ${schema["x-tidemark-must"] ?? ""}`;
   const rules = (schema["x-kubernetes-validations"] ?? []).map(({ message }) => message).filter((m) => m !== syntax);
-  return [...(/ to \d/.test(syntax) ? [syntax] : []), ...rules].map((rule) => rule.split("; ")[0]!);
+  const texts = [...(/ to \d/.test(syntax) ? [syntax] : []), ...rules].map((rule) => rule.split("; ")[0]!);
+  return ["object", "list"].includes(typeOf(schema)) ? texts.filter((text) => /\d/.test(text)) : texts;
 }
