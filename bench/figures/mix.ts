@@ -5,9 +5,9 @@ import { ROUNDS_MIN } from "../measurement/warm-up.ts";
 import { digits } from "../report/report.ts";
 import { makeTopic } from "../systems/system.ts";
 import type { MixClient, StartMixClient } from "../workloads/mix-client.ts";
-import { type Context, type OnRound, type Pair } from "./context.ts";
+import { type Context, type OnRound, type Pair, say } from "./context.ts";
 import { deletingAfterAll } from "./topics.ts";
-import { lackingMsOf, warmTurns } from "./turns.ts";
+import { alternate, lackingMsOf, warmTurns, warmUp } from "./turns.ts";
 
 /** Records per second. Near saturation, latency would measure only the queues of two overloaded cores. */
 export const MIX_RATE = 400;
@@ -16,6 +16,9 @@ const WARM_UP_RATE = 2000;
 const PARTITIONS = 200;
 /** A system has kept up if this share of the records has arrived when the round's time is over. */
 const ARRIVED_SHARE_MIN = 0.95;
+const P99_MS_MAX = 100;
+/** Six bisections of this range of rates have a resolution of 7 %. */
+const SEARCH = { lowest: 125, highest: 8000, steps: 6 };
 
 export interface MixLatencies {
   readonly p50Ms: number;
@@ -43,6 +46,18 @@ export function latenciesOf(groups: readonly (readonly number[])[], rate: number
     return arrived.length >= ARRIVED_SHARE_MIN * latencies.length;
   });
   return { p50Ms: percentile(sorted, 0.5) / 1000, p99Ms: percentile(sorted, 0.99) / 1000, hasKeptUp };
+}
+
+/** The highest rate that has passed in a bisection on a logarithmic scale, or 0 if none has. */
+export async function highestRate(passes: (rate: number) => Promise<boolean>): Promise<number> {
+  let { lowest, highest } = SEARCH;
+  let passed = 0;
+  for (let step = 0; step < SEARCH.steps; step++) {
+    const rate = Math.round(Math.sqrt(lowest * highest));
+    if (await passes(rate)) passed = lowest = rate;
+    else highest = rate;
+  }
+  return passed;
 }
 
 /** The last rounds of a warm-up have the measured rate, because the measured rounds are compared with them. */
@@ -96,3 +111,25 @@ export const mixRuns = (
       seen,
     }),
   );
+
+/** Warms up on the mix, then calls `seen` with each round's highest rate at which p99 stays under 100 ms. */
+export const highestRateRuns = (
+  context: Context,
+  pairs: readonly Pair[],
+  { workload, startClient }: MixWorkload,
+  seen: OnRound,
+): Promise<void> =>
+  withClients(pairs, startClient, async (measure) => {
+    await warmUp(context, pairs, workload, async (pair, windowMs) => {
+      const round = await measure(pair, { rate: rateOf(context, pair), windowMs });
+      return round.recordsPerCpuSecond;
+    });
+    await alternate(context, pairs, async (pair) => {
+      const passes = async (rate: number): Promise<boolean> => {
+        const round = await measure(pair, { rate, windowMs: context.extent.windowMs });
+        say(`${describe(pair, round)}, at ${rate} records/s`);
+        return round.p99Ms < P99_MS_MAX;
+      };
+      seen(pair, await highestRate(passes));
+    });
+  });

@@ -1,11 +1,12 @@
 /* The stages that measure the mix. */
-import { mixRuns } from "../figures/mix.ts";
+import type { Pair } from "../figures/context.ts";
+import { highestRateRuns, mixRuns } from "../figures/mix.ts";
 import { promptDeletion } from "../figures/topics.ts";
 import { requiredJars } from "../systems/jars.ts";
 import type { StartOptions } from "../systems/system.ts";
 import { javaMix, librdkafkaMix, type StartMixClient } from "../workloads/mix-client.ts";
 import { MIX_VARIANTS, type MixVariant } from "./result.ts";
-import type { Stage } from "./stage.ts";
+import type { Stage, StageContext } from "./stage.ts";
 
 /** Without the compaction stage's short cleaner backoff, whose cost would count at the mix's low rate. */
 export const MIX_CLUSTERS: StartOptions = { config: promptDeletion };
@@ -28,10 +29,27 @@ function measuring(variant: MixVariant, clients: () => Promise<StartMixClient>):
   };
 }
 
+/** An earlier stage has run the same workload, so the warm-up has short rounds. */
+async function highestRate(context: StageContext, pairs: readonly Pair[]): Promise<void> {
+  const { warmUp } = context.extent;
+  const extent = { ...context.extent, warmUp: { ...warmUp, roundMs: warmUp.roundMs / 3 } };
+  const mix = { workload: "mix, highest rate", startClient: await librdkafkaMix() };
+  await highestRateRuns({ ...context, extent }, pairs, mix, (pair, rate) => context.record("mixRate", pair, rate));
+}
+
 export const MIX_STAGES: readonly Stage[] = [
   { name: "mix-librdkafka", clusters: MIX_CLUSTERS, seconds: 790, ...measuring("mixLibrdkafka", librdkafkaMix) },
   { name: "mix-java", clusters: MIX_CLUSTERS, seconds: 340, ...measuring("mixJava", javaClients) },
 ];
+
+export const MIX_RATE_STAGE: Stage = {
+  name: "mix-rate",
+  clusters: MIX_CLUSTERS,
+  seconds: 280,
+  measuredSeconds: 200,
+  times: { clientWarmUpMs: 0, windowMs: 3000 },
+  run: highestRate,
+};
 
 export const MIX_TLS_STAGES: readonly Stage[] = [
   { name: "mix-tls-librdkafka", clusters: SECURE, seconds: 730, ...measuring("mixTlsLibrdkafka", librdkafkaMix) },

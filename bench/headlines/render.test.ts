@@ -27,7 +27,7 @@ const produce: Result = {
   ...result,
   ...noMeasurements(),
   setup: result.setup.replace("1.0.0", "2.0.0"),
-  figures: { mixLibrdkafkaCpu: threefold, mixJavaP99: threefold, compactionCpu: threefold },
+  figures: { mixLibrdkafkaCpu: threefold, mixJavaP99: threefold, mixRate: threefold, compactionCpu: threefold },
   workloads: { mixLibrdkafkaCpu: "mix" },
   omittedStages: ["java"],
 };

@@ -37,6 +37,7 @@ export const PRODUCE = {
   compaction: less("time to compact 1 GB under produce load", "s"),
   compactionCpu: less("broker CPU time to compact 1 GB, including the produce load", "s"),
   ...mixFigures("mixLibrdkafka"),
+  mixRate: more("mix, librdkafka: highest rate with p99 under 100 ms", "records/s"),
   ...mixFigures("mixJava"),
   ...mixFigures("mixTlsLibrdkafka"),
   ...mixFigures("mixTlsJava"),
@@ -81,7 +82,7 @@ export type FigureId = keyof typeof FIGURES;
 
 /**
  * False for figures that only the console shows. The page has the memory of a single broker instead, the latency during
- * compaction supports no conclusion, and the mix's latencies mostly measure Kafka's waits for a CPU.
+ * compaction supports no conclusion, and the mix's latencies and highest rate mostly measure waits for a CPU.
  */
 export const isPublished = (id: FigureId): boolean =>
   id.startsWith("mix") ? id.endsWith("Cpu") : !["memoryIdle", "memoryConnections", "compactionLatency"].includes(id);

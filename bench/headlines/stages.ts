@@ -10,7 +10,7 @@ import { largeBatchRuns, megabytesOf } from "../figures/throughput.ts";
 import { librdkafkaLoad } from "../workloads/librdkafka-load.ts";
 import { residentBytes } from "../measurement/machine.ts";
 import { end, type RunningBroker } from "../systems/system.ts";
-import { MIX_CLUSTERS, MIX_STAGES, MIX_TLS_STAGES } from "./mix-stages.ts";
+import { MIX_CLUSTERS, MIX_RATE_STAGE, MIX_STAGES, MIX_TLS_STAGES } from "./mix-stages.ts";
 import type { Stage, StageContext } from "./stage.ts";
 
 const CONNECTIONS = 10_000;
@@ -116,6 +116,7 @@ const afterMix = (stage: Stage): Stage => ({
 export const PRODUCE_STAGES: readonly Stage[] = [
   ...MIX_STAGES,
   afterMix({ ...JAVA, seconds: 510, measuredSeconds: 230, run: produceWithJava }),
+  MIX_RATE_STAGE,
   afterMix({ ...LIBRDKAFKA, seconds: 380, measuredSeconds: 160 }),
   ...MIX_TLS_STAGES,
   // Its clusters are new, so it needs more time for the warm-up.
@@ -133,6 +134,7 @@ export const STAGES: readonly Stage[] = [
     run: cold,
   },
   ...MIX_STAGES,
+  MIX_RATE_STAGE,
   ...MIX_TLS_STAGES,
   ...repetition(1),
   ...repetition(2),
