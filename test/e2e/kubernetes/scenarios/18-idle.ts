@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { V1Pod } from "@kubernetes/client-node";
 import { writesOf } from "../audit.ts";
+import { until } from "../cluster/shell.ts";
 import { memoryOf } from "../containers.ts";
 import type { Context } from "../context.ts";
 import { OPERATOR_NAME } from "../kube.ts";
@@ -14,6 +15,10 @@ const BROKER_MEBIBYTES_MAX = 128;
 
 /** Nothing changes, so nothing is written but the Lease; and this is what all of it holds in memory. */
 export async function run({ kube, cluster, operatorNamespace }: Context): Promise<string> {
+  // The operator still writes for the Clusters of an earlier scenario while their namespace is being deleted.
+  const noneTerminates = async (): Promise<boolean> =>
+    (await kube.core.listNamespace()).items.every(({ status }) => status?.phase !== "Terminating");
+  await until("no namespace is terminating", noneTerminates, { limitMs: 180_000, stepMs: 500 });
   const from = new Date();
   await sleep(IDLE_MS);
   const writes = await writesOf(`system:serviceaccount:${operatorNamespace}:${OPERATOR_NAME}`, { from });
