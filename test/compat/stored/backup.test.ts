@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { GROUP, LINES, PIN, RESTORED_TOPIC, TIERED_TOPIC, TOPIC } from "./backup.ts";
-import { fixtureOf, STORE_WRITERS } from "./fixtures.ts";
+import { CLUSTER_WRITERS, fixtureOf, STORE_WRITERS } from "./fixtures.ts";
 
 let site: LiveSite;
 let store: LiveSite;
@@ -11,7 +11,10 @@ beforeEach(() => {
 });
 afterEach(() => Promise.all([site.dispose(), store.dispose()]));
 
-test.each(STORE_WRITERS)("written by %s: a backup verifies, and restores records and all state", async (writer) => {
+// migrated.test.ts restores a backup of 0.4.0.
+const writers = STORE_WRITERS.filter((writer) => CLUSTER_WRITERS.includes(writer));
+
+test.each(writers)("written by %s: a backup verifies, and restores records and all state", async (writer) => {
   execFileSync("tar", ["-xzf", fixtureOf(writer, "backup.tar.gz"), "-C", store.folder]);
   const verified = await store.run(["backup", "verify", "--store", store.folder, "--point", PIN]).told();
   expect(verified).toMatchObject({ code: 0, err: "" });

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { askCoordinator, GroupMember } from "../group-member.ts";
-import { fixtureOf, WRITERS } from "./fixtures.ts";
+import { CLUSTER_WRITERS, fixtureOf } from "./fixtures.ts";
 import { CONSUMERS, SETTING, SHARE_OFFSETS, SHARERS, TOPIC } from "./grouped.ts";
 
 let site: LiveSite;
@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 afterEach(() => site.dispose());
 
-test.each(WRITERS)(
+test.each(CLUSTER_WRITERS)(
   "written by %s: groups of both kinds open with their settings, members and offsets",
   async (writer) => {
     execFileSync("tar", ["-xzf", fixtureOf(writer, "grouped.tar.gz"), "-C", site.folder]);

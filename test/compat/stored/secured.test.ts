@@ -10,7 +10,7 @@ import type { ShardObject } from "../../../operator/adapters/kubernetes/shard-ob
 import { ShardStore } from "../../../operator/adapters/kubernetes/shard-store.ts";
 import { FakeApi, FakeShardObjects } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { accessOf, PASSWORD } from "./access.ts";
-import { fixtureOf, type Writer, WRITERS } from "./fixtures.ts";
+import { CLUSTER_WRITERS, fixtureOf, type Writer, WRITERS } from "./fixtures.ts";
 
 const at = (name: string): string => path.join(import.meta.dirname, name);
 const storedBy = (writer: Writer) =>
@@ -30,15 +30,18 @@ async function seenBy(user: string, password: string): Promise<string> {
   return `${out}${err}`;
 }
 
-test.each(WRITERS)("written by %s: a secured cluster opens with users, passwords, ACLs and quotas", async (writer) => {
-  site = new Site();
-  execFileSync("tar", ["-xzf", fixtureOf(writer, "secured.tar.gz"), "-C", site.folder]);
-  await site.up("-f", at("secured.yaml")).ready();
-  expect(await accessOf(site)).toEqual(storedBy(writer).access);
-  const seen = await seenBy("alice", PASSWORD);
-  expect([seen.includes("orders"), seen.includes("wages")]).toEqual([true, false]);
-  expect(await seenBy("alice", "another")).toContain("Authentication failed");
-});
+test.each(CLUSTER_WRITERS)(
+  "written by %s: a secured cluster opens with users, passwords, ACLs and quotas",
+  async (writer) => {
+    site = new Site();
+    execFileSync("tar", ["-xzf", fixtureOf(writer, "secured.tar.gz"), "-C", site.folder]);
+    await site.up("-f", at("secured.yaml")).ready();
+    expect(await accessOf(site)).toEqual(storedBy(writer).access);
+    const seen = await seenBy("alice", PASSWORD);
+    expect([seen.includes("orders"), seen.includes("wages")]).toEqual([true, false]);
+    expect(await seenBy("alice", "another")).toContain("Authentication failed");
+  },
+);
 
 test.each(WRITERS)("written by %s: MetadataShards with users, ACLs and quotas are read whole", async (writer) => {
   const stored = storedBy(writer);

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
-import { fixtureOf, WRITERS } from "./fixtures.ts";
+import { CLUSTER_WRITERS, fixtureOf } from "./fixtures.ts";
 import { Packer } from "./sharing.ts";
 
 let site: LiveSite;
@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 afterEach(() => site.dispose());
 
-test.each(WRITERS)(
+test.each(CLUSTER_WRITERS)(
   "written by %s: a share group goes on where it was left: what was finished does not come again, and the rest does",
   async (writer) => {
     execFileSync("tar", ["-xzf", fixtureOf(writer, "sharing.tar.gz"), "-C", site.folder]);

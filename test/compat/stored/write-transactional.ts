@@ -37,7 +37,7 @@ try {
   await (await begin(0, "lost")).abort();
   await (await begin(1, "open")).sendOffsets(offsetsUpTo("2"));
   await site.stop(up);
-  const left = ["--exclude=./logs", "--exclude=./run"];
+  const left = ["--exclude=./logs", "--exclude=./run", "--exclude=./token"];
   const archive = path.join(import.meta.dirname, "transactional.tar.gz");
   execFileSync("tar", ["-czf", archive, "-C", site.folder, ...left, "."]);
   for (const producer of producers) await producer.disconnect();
