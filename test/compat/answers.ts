@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
@@ -6,12 +7,15 @@ import { requestJson } from "../../cli/local/json-request.ts";
 import { Site } from "../../cli/up/testing/site.ts";
 import { readText } from "../../cli/local/files.ts";
 import { operatorAnswers } from "./operator-answers.ts";
+import { ENCODED, LEVEL, MIRRORED, SOFT_DELETED, UP_OPTIONS } from "./stored/migrated.ts";
 import type { Surface } from "./surface.ts";
 
 type Facts = Record<string, string>;
 
 /** Fields whose own fields have names that users choose. */
-const MAPS = new Set(["config", "headers"]);
+const MAPS = new Set(["config", "copiedConfig", "headers"]);
+/** Fields that are null or not depending on the elapsed time, so only their names are compared. */
+const TIMED = new Set(["silentSeconds"]);
 
 /** What stands in the place of `value`, field by field. Of a null only the field's name is known. */
 function shapeOf(name: string, value: unknown): Facts {
@@ -21,7 +25,9 @@ function shapeOf(name: string, value: unknown): Facts {
     return { [name]: "list", ...Object.fromEntries(parts.flatMap(known)) };
   }
   if (typeof value !== "object") return { [name]: typeof value };
-  const parts = Object.entries(value).map(([key, part]) => shapeOf(`${name}.${key}`, MAPS.has(key) ? {} : part));
+  const parts = Object.entries(value).map(([key, part]) =>
+    shapeOf(`${name}.${key}`, MAPS.has(key) ? {} : TIMED.has(key) ? null : part),
+  );
   return { [name]: "fields", ...Object.fromEntries(parts.flatMap(known)) };
 }
 
@@ -72,14 +78,62 @@ class Asked {
   /** Runs commands against a stored cluster that has what they show. */
   async ofFixture(name: string, commands: readonly string[]): Promise<Facts> {
     try {
-      const archive = path.join(import.meta.dirname, "stored", `${name}.tar.gz`);
-      execFileSync("tar", ["-xzf", archive, "-C", this.#site.folder]);
-      await this.#site.up().ready();
+      await this.#open(name);
       for (const command of commands) await this.ask(...command.split(" "));
       return this.facts;
     } finally {
       await this.#site.dispose();
     }
+  }
+
+  /** Runs the commands of the schema registry and of mirroring against a stored cluster that has both. */
+  async ofMigration(): Promise<Facts> {
+    try {
+      await this.#open("dcda1dd/migrated", UP_OPTIONS);
+      await this.#mirroring();
+      await this.#schemas();
+      return this.facts;
+    } finally {
+      await this.#site.dispose();
+    }
+  }
+
+  async #open(fixture: string, options: readonly string[] = []): Promise<void> {
+    const archive = path.join(import.meta.dirname, "stored", `${fixture}.tar.gz`);
+    execFileSync("tar", ["-xzf", archive, "-C", this.#site.folder]);
+    await this.#site.up(...options).ready();
+  }
+
+  async #mirroring(): Promise<void> {
+    // This command needs no target, so the cluster can be its source.
+    const check = this.#site.run(["mirror", "check", "--from", this.#site.clusterFile().bootstrap, "--json"]);
+    this.#learn("JSON of tidemark mirror check", JSON.parse((await check.told()).out));
+    await this.ask("mirror", "status");
+    await this.ask("topics", "show", MIRRORED.topic);
+    await this.ask("mirror", "promote", MIRRORED.topic, "--force", "--yes");
+  }
+
+  async #schemas(): Promise<void> {
+    const clusterFile = this.#site.clusterFile();
+    const url = clusterFile.schemaRegistry ?? "";
+    this.#learn("cluster.json", clusterFile);
+    const file = path.join(this.#site.folder, "count.avsc");
+    writeFileSync(file, '"double"');
+    await Promise.all([
+      this.ask("schemas", "list"),
+      this.ask("schemas", "show", `${ENCODED.topic}-value`),
+      this.ask("schemas", "show", "--id", "1"),
+      this.ask("schemas", "check", SOFT_DELETED.subject, file),
+      this.ask("schemas", "compatibility", LEVEL.subject),
+      this.ask("consume", ENCODED.topic),
+      // The table of endpoints has neither this route nor the prefix of a context.
+      ...["/schemas/types", "/contexts/.copy/subjects"].map((page) =>
+        this.#page("schema registry", url, { page, token: "" }),
+      ),
+    ]);
+    await this.ask("schemas", "register", SOFT_DELETED.subject, file);
+    await this.ask("schemas", "delete", SOFT_DELETED.subject, "--yes");
+    await this.ask("schemas", "copy", "--to", `${url}/contexts/.copy`, "--subject", LEVEL.subject);
   }
 
   async #topics(): Promise<void> {
@@ -173,6 +227,8 @@ const TRANSACTION_COMMANDS = ["transactions list", "transactions show done-1", "
 /** What running processes answer to programs. */
 export async function answerSurface(): Promise<Surface> {
   const facts = {
+    // First, so that a field which is null only in this cluster keeps its type from the next one.
+    ...(await new Asked().ofMigration()),
     ...(await new Asked().all()),
     ...(await new Asked().ofFixture("secured", SECURITY_COMMANDS)),
     ...(await new Asked().ofFixture("transactional", TRANSACTION_COMMANDS)),

@@ -5,6 +5,7 @@ import { EXCHANGE_PROTOCOL } from "#adapters/exchange-request.ts";
 import type { ConfigKey } from "#contract/config-key.ts";
 import { brokerConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
 import * as control from "#contract/control.ts";
+import { RegistryErrorCode } from "#contract/registry.ts";
 import { handlers } from "../../broker/handlers/table.ts";
 import { openApiOf } from "../../broker/http/api/openapi.ts";
 import { endpoints } from "../../broker/http/api/registry/endpoints.ts";
@@ -19,6 +20,7 @@ import { packageSurface } from "./package-surface.ts";
 import { reasonSurface } from "./reason-surface.ts";
 import { givenBy, type JsonSchema, type Resolve, takenBy } from "./schema-surface.ts";
 import { merged, type Surface } from "./surface.ts";
+import { FIRST_OWN_API_KEY, wireFacts } from "./wire-surface.ts";
 
 const root = path.resolve(import.meta.dirname, "../..");
 const read = (name: string): string => readFileSync(path.join(root, name), "utf8");
@@ -30,6 +32,7 @@ function kafkaSurface(): Surface {
     facts[name] = "";
     facts[`${name} oldest version`] = `≥ ${advertised.min}`;
     facts[`${name} newest version`] = `≤ ${advertised.max}`;
+    if (api.key >= FIRST_OWN_API_KEY) Object.assign(facts, wireFacts(name, api, advertised));
   }
   return { facts, demands: {} };
 }
@@ -134,6 +137,12 @@ function httpSurface(): Surface {
   );
 }
 
+/** Confluent's clients act on these codes. */
+function registryErrorSurface(): Surface {
+  const facts = Object.values(RegistryErrorCode).map((code) => [`schema registry error code ${code}`, ""]);
+  return { facts: Object.fromEntries(facts) as Record<string, string>, demands: {} };
+}
+
 function metricSurface(): Surface {
   const facts = knownMetrics().flatMap(({ from, name, type, labels }) => [
     [`metric ${name} of the ${from}`, type],
@@ -185,7 +194,7 @@ export const codeSurfaces: Readonly<Record<string, (released: Surface | null) =>
   resources: resourceSurface,
   accepted: acceptedSurface,
   chart: chartSurface,
-  http: httpSurface,
+  http: () => merged([httpSurface(), registryErrorSurface()]),
   metrics: metricSurface,
   make: makeSurface,
   processes: processSurface,

@@ -22,8 +22,9 @@ import {
 
 /* Part of `make compat-roll`: 0.3.0 rejects the data of a mirrored topic, and accepts it after the promotion. */
 
+const LAST_WITHOUT_MIRRORING = "89f553c";
 const START_MS_MAX = 120_000;
-const released = releasedCheckout("89f553c");
+const released = releasedCheckout(LAST_WITHOUT_MIRRORING);
 const RELEASE: RunOptions = {
   command: { file: path.join(released, "node_modules/.bin/node"), args: [path.join(released, "cli/main.ts")] },
   cwd: released,
