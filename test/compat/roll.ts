@@ -8,6 +8,7 @@ import { churn, CHURN_CONFIG } from "./churn.ts";
 import { commitAsMember } from "./classic-member.ts";
 import { GroupMember } from "./group-member.ts";
 import { IdleShareGroup } from "./idle-share-group.ts";
+import { MigrationLoad, supportsMigration } from "./migration-load.ts";
 import { refusalOfPodOptions } from "./pods.ts";
 import { NEWEST_RELEASE } from "./releases.ts";
 import { RollingCluster } from "./rolling-cluster.ts";
@@ -28,6 +29,8 @@ const LANES = [0, 1, 2];
 const ACKS_PER_STEP = 20;
 /** By default, the classic group would wait three seconds for more members at every step. */
 const GROUP_CONFIG = { "group.initial.rebalance.delay.ms": "0" };
+/** By default, KafkaJS waits 300 ms before a retry and doubles that wait, although leaders move within milliseconds. */
+const RETRY = { initialRetryTime: 50, maxRetryTime: 500, retries: 240 };
 
 type Step = readonly [who: "supervisor" | "controller" | number, by: "today's" | "the released", signal?: "SIGKILL"];
 
@@ -39,6 +42,8 @@ interface Order {
   readonly churnsAfter?: readonly number[];
   /** The cluster has a tiered topic and a backup, if the release supports them. */
   readonly usesStore?: boolean;
+  /** The cluster has schemas, a mirrored topic and a promoted topic, if the release supports them. */
+  readonly usesMigration?: boolean;
 }
 
 const EVERYBODY: readonly Step[0][] = [0, 1, 2, "controller"];
@@ -60,6 +65,7 @@ const orders: Readonly<Record<string, Order>> = {
     ],
     churnsAfter: [3, 7, 11],
     usesStore: true,
+    usesMigration: true,
   },
   "brokers first, to TLS": { speaksTls: true, steps: today(0, 1, 2, "controller") },
   "controller first, to TLS, and a broker back on the way": {
@@ -94,7 +100,6 @@ const NEW_CONFIG = {
 };
 
 interface Clients {
-  readonly kafka: Kafka;
   readonly admin: Admin;
   /** The client asks the same broker for records' deletion again and again: this one soon gives up, and looks anew. */
   readonly deleter: Admin;
@@ -102,7 +107,7 @@ interface Clients {
 
 /** What needs every broker and the controller to understand each other. */
 async function use(clients: Clients, step: number, config: Readonly<Record<string, string>>): Promise<void> {
-  const { kafka, admin, deleter } = clients;
+  const { admin, deleter } = clients;
   const made = `made-${step}`;
   const configEntries = Object.entries(config).map(([name, value]) => ({ name, value }));
   await admin.createTopics({ waitForLeaders: true, topics: [{ topic: made, replicationFactor: 3, configEntries }] });
@@ -113,6 +118,11 @@ async function use(clients: Clients, step: number, config: Readonly<Record<strin
     await deleter.fetchTopicOffsets(TOPIC);
     await deleter.deleteTopicRecords({ topic: TOPIC, partitions });
   });
+}
+
+/** A classic group commits the offset that `use` has made the log start. */
+async function expectClassicGroup(kafka: Kafka, admin: Admin, step: number): Promise<void> {
+  const partitions = [{ partition: 0, offset: String(step + 1) }];
   await again(() => commitAsMember(kafka, { groupId: "shop", topic: TOPIC, partitions }));
   await expectOffset(admin, "shop", step + 1);
 }
@@ -211,26 +221,49 @@ async function expectNoWayBack(kafka: Kafka, cluster: RollingCluster, step: numb
   await cluster.replace(2, "today's");
 }
 
-async function roll(released: string, options: Order): Promise<number> {
-  const { steps: order, speaksTls = false, churnsAfter = [], usesStore = false } = options;
-  const hasStore = usesStore && supportsStore(released);
-  const cluster = new RollingCluster(released, { speaksTls });
-  const onExit = (): void => cluster.dispose();
-  process.once("exit", onExit);
+/** Every acknowledged record is there once and in order, and the changes of the last step apply. */
+async function expectFinalState(
+  { cluster, admin, lanes }: { cluster: RollingCluster; admin: Admin; lanes: readonly Lane[] },
+  stepCount: number,
+): Promise<void> {
+  for (const { partition, written } of lanes) {
+    const lines = (await cluster.told("consume", TOPIC, "--partition", String(partition))).split("\n").slice(0, -1);
+    check(`partition ${partition}`, lines, partition === 0 ? written.slice(stepCount) : written);
+  }
+  await expectOffset(admin, "shop", stepCount);
+  const topics = (await admin.listTopics()).filter((topic) => topic.startsWith("made-"));
+  check("topics that were made and not deleted", topics, [`made-${stepCount - 1}`]);
+  check("damage that was reported", cluster.damageLines, []);
+}
+
+const configOf = ({ steps, churnsAfter = [] }: Order, hasStore: boolean): Record<string, string> => ({
   // Today's `up` adopts a cluster without its resource file, so that cluster must have the default config.
-  const groupConfig = order.some(([who]) => who === "supervisor") ? {} : GROUP_CONFIG;
-  await cluster.start(
-    { ...groupConfig, ...(hasStore ? STORE_CONFIG : {}), ...(churnsAfter.length > 0 ? CHURN_CONFIG : {}) },
-    { hasStore },
-  );
+  ...(steps.some(([who]) => who === "supervisor") ? {} : GROUP_CONFIG),
+  ...(hasStore ? STORE_CONFIG : {}),
+  ...(churnsAfter.length > 0 ? CHURN_CONFIG : {}),
+});
+
+async function roll(released: string, options: Order): Promise<number> {
+  const { steps: order, speaksTls = false, churnsAfter = [], usesStore = false, usesMigration = false } = options;
+  const hasStore = usesStore && supportsStore(released);
+  const hasRegistry = usesMigration && supportsMigration(released);
+  const cluster = new RollingCluster(released, { speaksTls });
+  const onExit = (): void => {
+    for (const exit of cluster.exits) process.stdout.write(`roll: ${exit}\n`);
+    cluster.dispose();
+  };
+  process.once("exit", onExit);
+  await cluster.start(configOf(options, hasStore), { hasStore, hasRegistry });
   const { bootstrap } = cluster;
-  const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING, retry: { retries: 20 } });
+  const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING, retry: RETRY });
   const admin = kafka.admin();
   const deleter = kafka.admin({ retry: { initialRetryTime: 50, retries: 2 } });
   for (const one of [admin, deleter]) await one.connect();
   await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: LANES.length, replicationFactor: 3 }] });
   await until("the topic is whole", () => cluster.isWhole());
   const tiered = hasStore ? await startTieredLoad(admin, cluster) : null;
+  const migration = hasRegistry ? new MigrationLoad(cluster, kafka) : null;
+  await migration?.start();
   const lanes = LANES.map((partition) => new Lane({ bootstrap, topic: TOPIC, partition }));
   for (const lane of lanes) await lane.start();
   await advanced(lanes);
@@ -249,8 +282,13 @@ async function roll(released: string, options: Order): Promise<number> {
     const hasGroups = hasAllFeatures || isUpgraded;
     for (const feature of FEATURES) await expectFeature(cluster, feature, hasGroups);
     const config = hasAllFeatures || todays.has("controller") ? NEW_CONFIG : {};
-    await use({ kafka, admin, deleter }, step, { "retention.ms": "3600000", ...config });
-    if (hasAllFeatures) await expectTransactions(kafka, cluster, step);
+    await use({ admin, deleter }, step, { "retention.ms": "3600000", ...config });
+    // These are independent, and mostly wait: for a coordinator, a rebalance or an fsync.
+    await Promise.all([
+      expectClassicGroup(kafka, admin, step),
+      hasAllFeatures ? expectTransactions(kafka, cluster, step) : null,
+      migration?.step({ mayPromote: isUpgraded }),
+    ]);
     if (hasGroups) {
       await expectShares(shares, groupOffset === null);
       groupOffset = step;
@@ -269,14 +307,8 @@ async function roll(released: string, options: Order): Promise<number> {
   }
   for (const lane of lanes) await lane.stop();
   if (tiered !== null) await finishTieredLoad(tiered, cluster);
-  for (const { partition, written } of lanes) {
-    const lines = (await cluster.told("consume", TOPIC, "--partition", String(partition))).split("\n").slice(0, -1);
-    check(`partition ${partition}`, lines, partition === 0 ? written.slice(order.length) : written);
-  }
-  await expectOffset(admin, "shop", order.length);
-  const topics = (await admin.listTopics()).filter((topic) => topic.startsWith("made-"));
-  check("topics that were made and not deleted", topics, [`made-${order.length - 1}`]);
-  check("damage that was reported", cluster.damageLines, []);
+  await migration?.finish();
+  await expectFinalState({ cluster, admin, lanes }, order.length);
   for (const one of [admin, deleter]) await one.disconnect();
   process.off("exit", onExit);
   cluster.dispose();

@@ -24,6 +24,7 @@ const FORMER_PLACES: Readonly<Record<string, string>> = {
   "controller/main.ts": "operator/controller-main.ts",
 };
 const START_MS_MAX = 180_000;
+const LAST_LINES_MAX = 10;
 /** Log lines of one of today's processes that has found damage. */
 const DAMAGE = new RegExp(
   "damaged|unreadable|truncated during recovery|partitions are missing|storage error|" +
@@ -36,9 +37,13 @@ export class RollingCluster {
   readonly folder = mkdtempSync(path.join(tmpdir(), "tidemark-roll-"));
   /** What today's processes have logged of damage. */
   readonly damageLines: string[] = [];
+  /** The processes of `replace` that exited without being stopped, each with its last output. */
+  readonly exits: string[] = [];
   readonly #released: string;
   readonly #speaksTls: boolean;
   readonly #children = new Map<"controller" | number, ChildProcess>();
+  /** The pids that `replace` has sent a signal to. */
+  readonly #stopped = new Set<number | undefined>();
   #started: ClusterFile | null = null;
   #supervisor: ChildProcess | null = null;
 
@@ -49,9 +54,10 @@ export class RollingCluster {
   }
 
   /** The supervisor ends once all are up: it would start again what it had. Its processes go on. */
-  async start(config: Readonly<Record<string, string>>, { hasStore = false } = {}): Promise<void> {
+  async start(config: Readonly<Record<string, string>>, { hasStore = false, hasRegistry = false } = {}): Promise<void> {
     const args = ["up", "--data", this.folder, "--port", "0"];
     if (hasStore) args.push("--store", `${this.folder}.store`, "--backup", "--backup-interval", "1s");
+    if (hasRegistry) args.push("--schemas", "--http-port", "0");
     if (Object.keys(config).length > 0) {
       const file = `${this.folder}.yaml`;
       const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "roll" } };
@@ -87,6 +93,11 @@ export class RollingCluster {
 
   get bootstrap(): string {
     return this.#file.bootstrap;
+  }
+
+  /** The URL of the HTTP API and the schema registry, by broker id. Empty if the cluster has neither. */
+  get apiUrls(): string[] {
+    return this.#file.brokers.flatMap(({ api }) => api ?? []);
   }
 
   /** Null while the controller does not answer. */
@@ -140,6 +151,7 @@ export class RollingCluster {
     const entry = who === "controller" ? this.#file.controller : this.#file.brokers[who];
     const pid = this.#children.get(who)?.pid ?? entry?.pid;
     assert.ok(typeof pid === "number", `${who} is not running`);
+    this.#stopped.add(pid);
     if (isAlive(pid)) process.kill(pid, signal);
     await until(`${who} has stopped`, () => !isAlive(pid));
     const name = typeof who === "number" ? `${by} broker ${who}` : `${by} ${who}`;
@@ -147,14 +159,20 @@ export class RollingCluster {
     const file = by === "today's" ? path.join(TODAY, program) : this.#releasedProgram(program);
     const args = [...NODE_FLAGS, file, this.#optionsOf(options, by)];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
+    let lastLines: string[] = [];
     createInterface({ input: child.stdout }).on("line", (line) => {
+      lastLines = [...lastLines, line].slice(-LAST_LINES_MAX);
       if (by === "today's" && DAMAGE.test(line)) this.damageLines.push(`${name}: ${line}`);
     });
     let fault = "";
     let hasEnded = false;
     child.stderr.on("data", (chunk: Buffer) => (fault += chunk.toString()));
     // Its last words may come after it has exited.
-    child.once("close", () => (hasEnded = true));
+    child.once("close", (code, exitSignal) => {
+      hasEnded = true;
+      if (this.#stopped.has(child.pid)) return;
+      this.exits.push([`${name} exited with ${exitSignal ?? code}`, ...lastLines, fault].join("\n"));
+    });
     this.#children.set(who, child);
     await until(`${name} is in service`, async () => {
       if (hasEnded) throw new Error(`${name} ended: ${fault}`);
