@@ -24,6 +24,7 @@ jobs:
           - faults
           - releases
           - clients
+          - clients-secure
           - kafka
           - operator
           - packaging

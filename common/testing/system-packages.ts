@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 
 interface SystemProgram {
-  /** Any one of these names on the PATH is enough. */
+  /** Any one of these names on the PATH, or of these absolute paths, is enough. */
   readonly names: readonly string[];
   /** Debian's packages. */
   readonly packages: readonly string[];
@@ -28,6 +28,7 @@ const PROGRAMS = {
   maven: { names: ["mvn"], packages: ["maven"] },
   qemu: { names: ["qemu-aarch64-static"], packages: ["qemu-user-static"] },
   strace: { names: ["strace"], packages: ["strace"] },
+  zstd: { names: ["/usr/include/zstd.h"], packages: ["libzstd-dev"] },
 } as const satisfies Record<string, SystemProgram>;
 
 export type ProgramName = keyof typeof PROGRAMS;
@@ -39,7 +40,7 @@ const ROOT_DIRECTORIES = ["/usr/sbin", "/sbin"];
 
 export function isOnPath(name: string, env: Environment = process.env): boolean {
   const directories = [...(env["PATH"] ?? "").split(path.delimiter), ...ROOT_DIRECTORIES];
-  return directories.some((directory) => existsSync(path.join(directory, name)));
+  return directories.some((directory) => existsSync(path.resolve(directory, name)));
 }
 
 function missingPackages(programs: readonly ProgramName[], env: Environment): string[] {

@@ -135,9 +135,9 @@ export async function confluentJavaScript(): Promise<Installed> {
       `--nodedir=${prefix.trim()}`,
     ] as const;
   try {
-    await withDebians("libzstd-dev", () => run({ file: "pkg-config", args: [] }, ["--exists", "libzstd"], 10_000));
+    await run({ file: "pkg-config", args: [] }, ["--exists", "libzstd"], 10_000).catch(() => requirePrograms(["zstd"]));
   } catch (error) {
-    return { ok: false, reason: oneLine(`it needs Debian's libzstd-dev: ${error}`) };
+    return { ok: false, reason: oneLine(String(error)) };
   }
   const done = await built("confluent-javascript", () => [
     NPM_CI,

@@ -11,6 +11,8 @@ export function firstSeedOf(date: string): number {
   return Number(date.slice(2).replaceAll("-", "")) * SEEDS_PER_DATE;
 }
 
+const CLIENT_NEEDS = ["gcc", "java", "kcat", "maven", "zstd"] as const;
+
 const kubernetes = (name: string, scenarios: string): Suite => ({
   name,
   needs: ["ip", "iptables", "java", "maven"],
@@ -61,11 +63,8 @@ const fixedParts: readonly Suite[] = [
     needs: [],
     steps: [...RELEASES.filter((one) => one !== NEWEST_RELEASE).map(rollFrom), { target: "compat-listeners" }],
   },
-  {
-    name: "clients",
-    needs: ["gcc", "java", "kcat", "maven"],
-    steps: [{ target: "conformance" }, { target: "conformance", label: "secure", variables: { ARGS: "--secure" } }],
-  },
+  { name: "clients", needs: CLIENT_NEEDS, steps: [{ target: "conformance" }] },
+  { name: "clients-secure", needs: CLIENT_NEEDS, steps: [{ target: "conformance", variables: { ARGS: "--secure" } }] },
   {
     name: "kafka",
     needs: ["chromium", "java", "maven"],
