@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { inParallel, runChild } from "./pool.ts";
+import { inParallel } from "./pool.ts";
 import { findInjectedBug, type SearchResult } from "./plants.ts";
 import { injectedBugs } from "./plants/plants.ts";
 import { seeds, tieredSeeds } from "./seeds.ts";
@@ -10,7 +10,7 @@ import { jobsOf, Tally } from "./tally.ts";
  * node test/simulation/ci.ts [SEEDS] [FIRST] [--no-plants]
  * Runs the seeds that once found bugs, then SEEDS fresh ones (2,000), in as many processes as there are cores, and
  * checks that over all of them enough happened for silence to mean something. It does the same for each further form
- * in `SHARES`. Last, every planted bug must be found.
+ * in `SHARES`. Last, every planted bug must be found, unless `--no-plants` is given.
  */
 
 /** The seeds of each further form, as a share of the ordinary seeds. A `+` combines two modes of `--with`. */
@@ -48,12 +48,7 @@ async function main(): Promise<void> {
     }),
   ];
   const dense = seeds.filter(({ isDense }) => isDense === true).map(({ seed }) => seed);
-  const withDamage = ["--with", "damage"];
-  jobs.push(async () => {
-    const args = ["--seed", dense.join(), ...withDamage, "--quiet", "--keep-going"];
-    const { exitCode } = await runChild(args, (line) => tally.take(line, withDamage));
-    if (exitCode !== 0) tally.problems.push(`the regression seeds with damage exited with ${exitCode}`);
-  });
+  jobs.push(() => tally.run(dense, { form: ["--with", "damage"], output: "--quiet" }));
   // The plants are short jobs, which keep all cores busy while the last seeds run.
   const findings: SearchResult[] = [];
   const bugs = values["no-plants"] === true ? [] : injectedBugs;

@@ -1,5 +1,6 @@
-import { describe, expect, test } from "@jest/globals";
+import { describe, expect, jest, test } from "@jest/globals";
 import { runChild } from "./pool.ts";
+import { Tally } from "./tally.ts";
 
 interface Line {
   readonly seed: number;
@@ -41,4 +42,12 @@ describe("the simulator", () => {
     expect(lines.some((line) => /^seed \d+ breaks invariant [12] /.test(line))).toBe(true);
     expect(exitCode).toBe(1);
   });
+});
+
+test("a simulator process that exits before its last seed is a problem", async () => {
+  const stdout = jest.spyOn(process.stdout, "write").mockReturnValue(true);
+  const tally = new Tally("ordinary");
+  await tally.run([1], { form: ["--with", "unknown"], output: "--quiet" });
+  stdout.mockRestore();
+  expect(tally.problems).toEqual(["the simulator died: --seed 1 --with unknown --quiet --keep-going"]);
 });

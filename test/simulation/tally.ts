@@ -131,8 +131,18 @@ export class Tally {
     this.#form = form;
   }
 
-  /** `args` are the simulator's options that select the form of the run. */
-  take(line: string, args: readonly string[]): void {
+  /** Runs seeds in a child process. `form` has the options that select the modes. Only `--json` adds to the totals. */
+  async run(
+    seeds: readonly number[],
+    { form, output }: { form: readonly string[]; output: "--json" | "--quiet" },
+  ): Promise<void> {
+    const args = ["--seed", seeds.join(), ...form, output, "--keep-going"];
+    const { lines } = await runChild(args, (line) => this.#take(line, form));
+    // The child prints this count last, so a child that died has not printed it.
+    if (!/^\d+ failing seeds/.test(lines.at(-1) ?? "")) this.#fail(`the simulator died: ${args.join(" ")}`);
+  }
+
+  #take(line: string, args: readonly string[]): void {
     if (!line.startsWith("{")) {
       const [, seed] = /^seed (\d+)(?::| breaks)/.exec(line) ?? [];
       const variables = args.length === 0 ? "" : ` ARGS="${args.join(" ")}"`;
@@ -183,7 +193,6 @@ export function jobsOf(
   const childCount = Math.max(what.minChildren ?? availableParallelism(), Math.round(all.length / SEEDS_A_CHILD));
   return Array.from({ length: Math.min(childCount, all.length) }, (_, child) => () => {
     const own = all.filter((_seed, at) => at % childCount === child);
-    const args = ["--seed", own.join(), ...what.args, "--json", "--keep-going"];
-    return runChild(args, (line) => tally.take(line, what.args));
+    return tally.run(own, { form: what.args, output: "--json" });
   });
 }
