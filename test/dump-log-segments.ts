@@ -212,7 +212,7 @@ async function main(): Promise<number> {
   const jars = await kafkaJars();
   if (!jars.ok) {
     console.log(`dump check: not run, ${jars.reason}`);
-    return 0;
+    return 1;
   }
   const running = await tidemarkSystem.start(folder, { restartsBrokers: false });
   let isSound: boolean;

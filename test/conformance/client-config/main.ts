@@ -96,4 +96,7 @@ if (jars.ok) {
   } finally {
     await site.dispose();
   }
-} else console.log(`client config check: not run, ${jars.reason}`);
+} else {
+  console.log(`client config check: not run, ${jars.reason}`);
+  process.exitCode = 1;
+}

@@ -71,7 +71,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => 
 const installed = await java("Driver");
 if (!installed.ok) {
   process.stdout.write(`security: not run: ${installed.reason}\n`);
-  process.exit(isCi ? 1 : 0);
+  process.exit(1);
 }
 const { command } = installed;
 const classPath = { ...command, args: command.args.slice(0, -1) };
