@@ -87,11 +87,11 @@ kind: setup ## Install the chart and quickstart on a three-node kind cluster (NO
 	@$(NODE) tools/kind.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
 
 .PHONY: ci
-ci: ## Run every check that must pass before a change is merged (INSTALL=1 installs missing system packages)
+ci: ## Run every check that must pass before a change is merged (INSTALL_PACKAGES=1 installs missing system packages)
 	@.ci/run
 
 .PHONY: nightly
-nightly: setup ## Run all other checks, with seeds from the date (PARTS="fuzzing faults", DATE=YYYY-MM-DD, INSTALL=1)
+nightly: setup ## Run all other checks, with seeds from the date (PARTS="fuzzing faults", DATE=YYYY-MM-DD)
 	@$(NODE) test/tiers/main.ts nightly $(if $(DATE),--date "$(DATE)") $(PARTS)
 
 .PHONY: clean
@@ -135,6 +135,7 @@ test-properties: setup ## Run the property tests with more seeds than `make test
 	@SEED=$(SEED) SEEDS=$(SEED)-$$(($(SEED) + 49)) PLANNER_SEEDS=200 REPAIR_SEEDS=100 JSON_SCHEMA_SEEDS=1000 $(JEST) \
 		test/operations common/planner/properties broker/storage/repair/compacted-repair test/fuzz/json-schema
 	@$(NODE) test/fuzz/main.ts --seed $(SEED) --inputs 1000
+	@$(NODE) broker/storage/testing/fuzz.ts 200 $(SEED)
 
 .PHONY: workflows-check
 workflows-check: setup ## Check the GitHub workflows with actionlint (needs micromamba)
@@ -160,8 +161,8 @@ e2e: setup ## Kill, pause and restart real processes while clients write, then v
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/e2e/failover.ts
 
 .PHONY: histories
-histories: setup ## Check transactions for anomalies while processes are killed and paused (MINUTES=10; needs Go)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/histories/main.ts $(MINUTES)
+histories: setup ## Check transactions for anomalies while processes are killed and paused (MINUTES=10, SEED=n; needs Go)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/histories/main.ts $(MINUTES) $(GIVEN_SEED)
 
 .PHONY: chaos
 chaos: setup ## Run histories with damage, network partitions and power loss (MINUTES=60, SEED=n, STORE=1; needs Go)
@@ -275,7 +276,7 @@ kube-down: setup ## Remove that Kubernetes cluster, and anything that a killed r
 
 .PHONY: test-kind
 test-kind: setup ## Run `make kind` with the Docker Engine and node image of those tests, and delete its cluster
-	@$(NODE) test/e2e/kubernetes/cluster/main.ts run sh -c 'trap "kind delete cluster --name tidemark" EXIT; make kind'
+	@$(NODE) test/e2e/kubernetes/cluster/main.ts run sh test/e2e/kubernetes/make-kind.sh
 
 .PHONY: test-crds
 test-crds: setup ## Check that a real API server accepts valid resources and rejects invalid ones

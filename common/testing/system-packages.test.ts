@@ -16,12 +16,17 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(PATH, { recursive: true }));
 
-test.each([{}, { CI: "false" }, { INSTALL: "0" }])("with %j, missing packages are named and not installed", (env) => {
-  expect(() => requirePrograms(["kcat", "maven"], { PATH, ...env })).toThrow(/missing: kcat maven; .* INSTALL=1/);
-  expect(aptCalls()).toBe("");
-});
+test.each([{}, { CI: "false" }, { INSTALL_PACKAGES: "0" }])(
+  "with %j, missing packages are named and not installed",
+  (env) => {
+    expect(() => requirePrograms(["kcat", "maven"], { PATH, ...env })).toThrow(
+      /missing: kcat maven; .* INSTALL_PACKAGES=1/,
+    );
+    expect(aptCalls()).toBe("");
+  },
+);
 
-test.each([{ CI: "true" }, { INSTALL: "1" }])("with %j, only the missing packages are installed", (env) => {
+test.each([{ CI: "true" }, { INSTALL_PACKAGES: "1" }])("with %j, only the missing packages are installed", (env) => {
   addProgram("mvn");
   requirePrograms(["kcat", "maven", "kcat"], { PATH, ...env });
   expect(aptCalls()).toBe("--quiet update\n--quiet install --yes --no-install-recommends kcat\n");

@@ -20,6 +20,7 @@ const PROGRAMS = {
   },
   debootstrap: { names: ["debootstrap"], packages: ["debootstrap"] },
   etcd: { names: ["etcd"], packages: ["etcd-server"] },
+  "g++": { names: ["g++"], packages: ["g++"] },
   gcc: { names: ["gcc"], packages: ["gcc", "libc6-dev"] },
   ip: { names: ["ip"], packages: ["iproute2"] },
   iptables: { names: ["iptables"], packages: ["iptables"] },
@@ -56,15 +57,15 @@ function aptGet(args: readonly string[], env: Environment): boolean {
 }
 
 /**
- * Installs the programs that are missing, if `CI=true` or `INSTALL=1` is set.
+ * Installs the programs that are missing, if `CI=true` or `INSTALL_PACKAGES=1` is set.
  * @throws Error that names the packages, if a program is missing and was not installed.
  */
 export function requirePrograms(programs: readonly ProgramName[], env: Environment = process.env): void {
   const packages = missingPackages(programs, env);
   if (packages.length === 0) return;
   const missing = `these Debian packages, or their equivalents, are missing: ${packages.join(" ")}`;
-  if (env["CI"] !== "true" && env["INSTALL"] !== "1") {
-    throw new Error(`${missing}; install them, or add INSTALL=1 to install them with apt-get`);
+  if (env["CI"] !== "true" && env["INSTALL_PACKAGES"] !== "1") {
+    throw new Error(`${missing}; install them, or add INSTALL_PACKAGES=1 to install them with apt-get`);
   }
   if (!(aptGet(["update"], env) && aptGet(["install", "--yes", "--no-install-recommends", ...packages], env))) {
     throw new Error(`${missing}; apt-get could not install them`);

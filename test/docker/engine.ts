@@ -78,7 +78,9 @@ async function whenAnswering(directory: string, daemon?: ChildProcess): Promise<
   } catch (cause) {
     const lastLine = textOf(fileOf(directory, "log")).trim().split("\n").at(-1);
     await stopEngine(directory);
-    throw new Error(`Docker Engine did not start: ${lastLine}`, { cause });
+    throw new Error(`${Error.isError(cause) ? cause.message : String(cause)}; its last log line: ${lastLine}`, {
+      cause,
+    });
   }
 }
 

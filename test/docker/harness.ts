@@ -47,7 +47,9 @@ function usesOwnEngine({ needsOwnEngine = false }: Steps): boolean {
   const missing = missingForEngine();
   if (missing === null && (needsOwnEngine || !host)) return true;
   if (needsOwnEngine) reject(`this program starts its own Docker Engine, which needs ${missing}`);
-  if (spawnSync("docker", ["info"], { stdio: "ignore", timeout: 30_000 }).status === 0) return false;
+  const { status, signal } = spawnSync("docker", ["info"], { stdio: "ignore", timeout: 30_000 });
+  if (status === 0) return false;
+  if (signal === "SIGTERM") reject("`docker info` exceeded its time limit of 30 s");
   const reason = host ? `nothing answers at DOCKER_HOST=${host}` : `an engine of the tests' own needs ${missing}`;
   return reject(`\`docker info\` failed: install and start Docker (${reason})`);
 }

@@ -1,11 +1,12 @@
 /*
- * node test/histories/main.ts [MINUTES]
+ * node test/histories/main.ts [MINUTES] [--seed N]
  * Clients poll and send in transactions while they, the brokers and the controller are killed and paused, as in
  * Jepsen's workload for Kafka. Exit code 1 when their history has an anomaly; it is kept in .cache/ then.
  */
 import { randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
+import { parseArgs } from "node:util";
 import { Cluster } from "../conformance/cluster.ts";
 import { franzGo } from "../conformance/installers.ts";
 import { killStarted, root } from "../conformance/program.ts";
@@ -13,8 +14,12 @@ import { SeededRandom } from "../simulation/world/random.ts";
 import { clientFaults, processFaults, strike } from "./faults.ts";
 import { CONFIG, judge, PARTITIONS, print, record, TOPIC } from "./workload.ts";
 
-async function main(minutes: number): Promise<void> {
+async function main(): Promise<void> {
+  const { values, positionals } = parseArgs({ options: { seed: { type: "string" } }, allowPositionals: true });
+  const [minutes, seed] = [Number(positionals[0] ?? 2), Number(values.seed ?? randomInt(2 ** 31))];
   if (!(minutes > 0)) throw new Error("MINUTES is a number above 0, as in: make histories MINUTES=10");
+  if (!Number.isSafeInteger(seed)) throw new Error("SEED must be an integer");
+  print(`histories: seed ${seed}, ${minutes} minutes`);
   const client = await franzGo();
   if (!client.ok) throw new Error(`the client needs Go: ${client.reason}`);
   const cluster = new Cluster([]);
@@ -22,7 +27,7 @@ async function main(minutes: number): Promise<void> {
   await using _ = { [Symbol.asyncDispose]: () => cluster.dispose() };
   await cluster.start(CONFIG);
   await cluster.makeTopic(TOPIC, { partitions: PARTITIONS, config: { "min.insync.replicas": "2" } });
-  const random = new SeededRandom(randomInt(2 ** 31), "faults");
+  const random = new SeededRandom(seed, "faults");
   const history = await record(cluster, {
     command: client.command,
     pauseMs: 0,
@@ -43,7 +48,7 @@ async function main(minutes: number): Promise<void> {
 process.once("exit", killStarted);
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
 try {
-  await main(Number(process.argv[2] ?? 2));
+  await main();
   process.exit(0);
 } catch (error) {
   print(`histories: ${Error.isError(error) ? error.message : String(error)}`);

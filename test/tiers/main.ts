@@ -16,6 +16,20 @@ import { runSteps, secondsSince } from "./suite-run.ts";
 const root = path.resolve(import.meta.dirname, "..", "..");
 /** Only a hang reaches this limit. */
 const STEP_LIMIT_MS = 60 * 60_000;
+/** make reads these from the environment too. They would change what a step checks, unlike its printed command. */
+const SELECTING_VARIABLES = new Set([
+  "ARGS",
+  "FILES",
+  "FROM",
+  "MINUTES",
+  "ONLY",
+  "PAIRS",
+  "S",
+  "SEED",
+  "SEEDS",
+  "STORE",
+  "T",
+]);
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -37,11 +51,12 @@ async function helmVariable(): Promise<{ HELM?: string }> {
 }
 
 async function environment(): Promise<NodeJS.ProcessEnv> {
+  const inherited = Object.entries(process.env).filter(([name]) => !SELECTING_VARIABLES.has(name));
   return {
     // The steps are bound by CPU time. Go programs (compilers, the linter, Kubernetes) get more memory so that they
     // collect garbage less often, and Maven exits too soon to gain from Java's optimizing compiler.
     GOGC: "300",
-    ...process.env,
+    ...Object.fromEntries(inherited),
     MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${process.env["MAVEN_OPTS"] ?? ""}`,
     MAKEFLAGS: "--no-print-directory",
     ...(await helmVariable()),
@@ -58,10 +73,13 @@ async function main(): Promise<boolean> {
 
   const interruption = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => interruption.abort());
+  // A closed pipe or terminal must not end this process before it has stopped its steps.
+  process.stdout.on("error", () => interruption.abort());
   const options = {
     cwd: root,
     env: await environment(),
     output: process.stdout.fd,
+    write: (text: string) => void process.stdout.write(text),
     continuesAfterFailure: tier === "nightly",
     stepLimitMs: STEP_LIMIT_MS,
     signal: interruption.signal,

@@ -11,7 +11,7 @@ export function firstSeedOf(date: string): number {
   return Number(date.slice(2).replaceAll("-", "")) * SEEDS_PER_DATE;
 }
 
-const CLIENT_NEEDS = ["gcc", "java", "kcat", "maven", "zstd"] as const;
+const CLIENT_NEEDS = ["g++", "java", "kcat", "maven", "zstd"] as const;
 
 const kubernetes = (name: string, scenarios: string): Suite => ({
   name,
@@ -47,7 +47,7 @@ const seededParts = (SEED: number): readonly Suite[] => [
     name: "faults",
     needs: ["ip"],
     steps: [
-      { target: "histories" },
+      { target: "histories", variables: { SEED } },
       { target: "chaos", variables: { SEED } },
       { target: "chaos", label: "object store", variables: { SEED, STORE: 1 } },
       { target: "test", label: "Garage", variables: { T: "test/object-store", TIDEMARK_TEST_STORE: "garage" } },

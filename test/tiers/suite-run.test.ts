@@ -35,7 +35,9 @@ const exists = (name: string) => existsSync(path.join(cwd, name));
 function run(steps: Step[], options: Partial<RunOptions> = {}) {
   const { signal } = new AbortController();
   const env = { PATH: process.env["PATH"] };
-  return runSteps(steps, { cwd, env, output, continuesAfterFailure: false, stepLimitMs: 600_000, signal, ...options });
+  const write = (text: string) => writeFileSync(output, text);
+  const usual = { cwd, env, output, write, continuesAfterFailure: false, stepLimitMs: 600_000, signal };
+  return runSteps(steps, { ...usual, ...options });
 }
 const resultsOf = async (...args: Parameters<typeof run>) => (await run(...args)).map(({ result }) => result);
 

@@ -1,5 +1,5 @@
 /* Runs the steps of one suite in order. */
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { type ProcessOptions, StepProcess } from "./step-process.ts";
@@ -16,6 +16,8 @@ export interface StepResult {
 }
 
 export interface RunOptions extends Pick<ProcessOptions, "cwd" | "env" | "output"> {
+  /** Writes to the same place as `output`. */
+  write(text: string): void;
   readonly continuesAfterFailure: boolean;
   /** For a step in the background, the limit applies from the end of the other steps. */
   readonly stepLimitMs: number;
@@ -59,7 +61,7 @@ class SuiteRun {
   }
 
   async #runInForeground(step: Step): Promise<void> {
-    this.#print(`\n== ${commandOf(step)}\n`);
+    this.#options.write(`\n== ${commandOf(step)}\n`);
     const startMs = performance.now();
     let failure = await this.#wait(new StepProcess(["make", ...argumentsOf(step)], this.#options));
     if (step.cleanup !== undefined) {
@@ -72,7 +74,7 @@ class SuiteRun {
   }
 
   #startInBackground(step: Step): BackgroundStep {
-    this.#print(`\n== in the background: ${commandOf(step)}\n`);
+    this.#options.write(`\n== in the background: ${commandOf(step)}\n`);
     const directory = mkdtempSync(path.join(tmpdir(), "tidemark-step-"));
     const output = openSync(path.join(directory, "output"), "a");
     const startMs = performance.now();
@@ -89,14 +91,12 @@ class SuiteRun {
 
   async #finish({ step, process, directory, seconds }: BackgroundStep): Promise<void> {
     if (this.#mustStop) process.stop(INTERRUPTED);
-    else this.#print(`\n== waiting for: ${commandOf(step)}\n`);
+    else this.#options.write(`\n== waiting for: ${commandOf(step)}\n`);
     const failure = await this.#wait(process);
     const output = readFileSync(path.join(directory, "output"), "utf8");
     rmSync(directory, { recursive: true });
-    // The output of a step that has no result would only hide the failure that stopped it.
-    if (failure === INTERRUPTED) return;
-    this.#print(output);
-    this.#record(step, { failure, seconds: await seconds });
+    this.#options.write(`\n== output of: ${commandOf(step)}\n${output}`);
+    if (failure !== INTERRUPTED) this.#record(step, { failure, seconds: await seconds });
   }
 
   async #wait(process: StepProcess): Promise<string | null> {
@@ -110,11 +110,7 @@ class SuiteRun {
     this.#hasFailed ||= failure !== null;
     this.#results.set(step, { step, result: failure === null ? "passed" : "FAILED", reason: failure ?? "", seconds });
     const outcome = failure === null ? `passed in ${seconds} s` : `FAILED after ${seconds} s: ${failure}`;
-    this.#print(`== ${nameOf(step)}: ${outcome}\n`);
-  }
-
-  #print(text: string): void {
-    writeSync(this.#options.output, text);
+    this.#options.write(`== ${nameOf(step)}: ${outcome}\n`);
   }
 }
 

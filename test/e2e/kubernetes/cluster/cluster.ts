@@ -86,11 +86,14 @@ async function create(binaries: Binaries, image: string): Promise<void> {
   const kubeconfig = `${kubeconfigFile}.new`;
   const options = [`--config=${writeKindConfig()}`, `--image=${image}`, `--kubeconfig=${kubeconfig}`, "--retain"];
   const logged = ["sh", "-c", 'exec "$@" >"$0" 2>&1', logFileOf("kind"), binaries.at("kind")];
+  const startMs = performance.now();
   try {
     await inNetwork([...logged, "create", "cluster", ...options], { timeoutMs: CREATE_LIMIT_MS });
   } catch (cause) {
     await inNetwork([binaries.at("kind"), "export", "logs", `--name=${CLUSTER_NAME}`, logs]).catch(() => null);
-    throw new HarnessError(`kind could not create the cluster: see ${logFileOf("kind")}`, { cause });
+    const isLate = performance.now() - startMs >= CREATE_LIMIT_MS;
+    const failure = isLate ? `exceeded its time limit of ${CREATE_LIMIT_MS / 1000} s` : "could not create the cluster";
+    throw new HarnessError(`kind ${failure}: see ${logFileOf("kind")}`, { cause });
   }
   const ask = (args: readonly string[]): Promise<string> => kubectl(binaries, [`--kubeconfig=${kubeconfig}`, ...args]);
   await configureDns(ask);
