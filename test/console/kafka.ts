@@ -49,7 +49,7 @@ const RETRIES = { limitMs: 30_000, retriesErrors: true };
 async function seed(node: KafkaNode, admin: AdminClient): Promise<void> {
   const topics = Object.entries({ orders: 2, payments: 1, refunds: 1 });
   await node.admin.createTopics({ topics: topics.map(([topic, numPartitions]) => ({ topic, numPartitions })) });
-  const producer = node.kafka.producer();
+  const producer = node.kafka.producer({ idempotent: true });
   await producer.connect();
   const messages = Array.from({ length: ORDERS }, (_, n) => ({
     key: `order-${n}`,
@@ -87,7 +87,7 @@ async function records({ page, go }: Setting): Promise<void> {
 async function liveTail({ page, go, node }: Setting): Promise<void> {
   await go("topics/orders?live=1");
   await expectText(page, `order-${ORDERS - 1}`);
-  const producer = node.kafka.producer();
+  const producer = node.kafka.producer({ idempotent: true });
   await producer.connect();
   await producer.send({ topic: "orders", messages: [{ key: "just-now", value: "{}", partition: 1 }] });
   await producer.disconnect();
