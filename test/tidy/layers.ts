@@ -587,6 +587,7 @@ export const layers: readonly Layer[] = [
 export const isPure = (path: string): boolean =>
   !path.endsWith(".test.ts") &&
   (path.startsWith("controller/machine/") ||
+    path.startsWith("broker/backup/expiry/decide/") ||
     path.startsWith("broker/storage/directory/decide/") ||
     path.startsWith("broker/storage/recovery/decide/") ||
     path.startsWith("common/planner/") ||

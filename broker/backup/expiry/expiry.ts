@@ -9,8 +9,9 @@ import { spans } from "../catalog/bundle-reader.ts";
 import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
+import type { GenerationUse } from "./decide/boundary.ts";
 import { Deleter } from "./deleter.ts";
-import { type GenerationUse, HistoryGarbage } from "./history-garbage.ts";
+import { HistoryGarbage } from "./history-garbage.ts";
 import { type CurrentPoint, oldestKept, PERIOD_MAX_MS, type Retained, SETTLE_MAX_MS } from "./retained.ts";
 
 /** A pass lists every object, so passes are rare. Objects outlive the window by up to this fraction of it. */

@@ -1,18 +1,29 @@
+import { assert } from "#base/assert.ts";
 import { partitionKey } from "#base/ids.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import { BadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
-import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
-import { compareNames, isSameManifest } from "../../remote/format/object-keys.ts";
+import type { Manifest } from "../../remote/format/manifest.ts";
+import { isSameManifest } from "../../remote/format/object-keys.ts";
 import { type FoundObject, listAll } from "../../remote/store/list-all.ts";
 import { type NamedInPartition, NamedObjects } from "../catalog/named-objects.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
-import { PERIOD_MAX_MS, type Retained, SETTLE_MAX_MS } from "./retained.ts";
+import type { Boundary, GenerationUse } from "./decide/boundary.ts";
+import {
+  expiredManifestsAndClaims,
+  inDeletionOrder,
+  type Listing,
+  lostSegmentKey,
+  mayHaveUnnamedSegments,
+  unnamedSegments,
+} from "./decide/boundary-rules.ts";
+import { deletedSegments, emptyAnchorCandidate, settledManifests } from "./decide/log-start-rules.ts";
+import type { Retained } from "./retained.ts";
 
-/** Who writes a generation of a topic: its leaders for tiered storage or for backup, or no broker any more. */
-export type GenerationUse = "tiering" | "backup" | "purged";
-
-/** Finds the remote segments, manifests and claims that neither the window nor a pin needs. */
+/**
+ * Finds the remote segments, manifests and claims that neither the window nor a pin needs. The rules are in `decide/`,
+ * and this class downloads what they need.
+ */
 export class HistoryGarbage {
   /** The kept manifests that are missing or damaged. Each keeps the remote segments that precede it. */
   readonly unreadable: BadObjectError[] = [];
@@ -22,6 +33,7 @@ export class HistoryGarbage {
   readonly #named: NamedObjects;
 
   constructor(backup: StoredBackup, { oldest, points, settledMs }: Retained) {
+    assert(points.includes(oldest), "the oldest restore point is retained");
     this.#backup = backup;
     this.#settledMs = settledMs;
     this.#oldest = new Map(oldest.partitions.map((entry) => [partitionKey(entry), entry]));
@@ -33,115 +45,87 @@ export class HistoryGarbage {
    * segments to the next pass after a crash. Rejects with BadObjectError if a tiered partition lacks a remote segment.
    */
   async among(objects: readonly FoundObject[], use: GenerationUse): Promise<string[]> {
-    const partition = objects[0]!;
+    const [partition] = objects;
+    assert(partition !== undefined, "a listed generation has an object");
     const entry = this.#oldest.get(partitionKey(partition));
-    let anchor = entry?.history?.manifest.generation === partition.generation ? entry.history.manifest : null;
-    if (use === "tiering" && entry?.history === null) anchor = await this.#emptyManifest(objects);
-    const kept = this.#named.manifestsOf(partition);
-    if (anchor === null && use === "tiering")
-      return entry === undefined ? [] : await this.#belowLogStart(objects, entry);
-    const anchorMs = objects.find((one) => anchor !== null && isSameManifest(one, anchor))?.modifiedMs ?? -Infinity;
-    const isSettled = ({ modifiedMs }: FoundObject): boolean => modifiedMs < this.#settledMs;
-    const isAbandoned = anchor === null && (entry === undefined || use === "purged");
-    // A leader may still add its own remote segment to a manifest, however long ago it uploaded it.
-    const endedBelow = isAbandoned ? Infinity : (anchor ?? entry!).leaderEpoch;
-    const precedes = (one: FoundObject): boolean =>
-      anchor !== null && isBefore(one, anchor, Math.min(anchorMs, this.#settledMs));
-    // A leader discards its unfinished history when it takes a manifest of tiered storage.
-    const tieredMs = use === "backup" && anchor === null ? await this.#manifestTimeOf(entry) : -Infinity;
-    const isDiscarded = (one: FoundObject): boolean => one.leaderEpoch === endedBelow && one.modifiedMs < tieredMs;
-    const isOfEndedTerm = (one: FoundObject): boolean =>
-      isSettled(one) &&
-      (one.leaderEpoch < endedBelow || isDiscarded(one) || (one.writer !== anchor?.writer && precedes(one)));
-    const isExpired = (one: FoundObject): boolean => {
-      // Only the purger knows when the claims of a purged generation no longer fence a leader.
-      if (one.kind === "claim") return use !== "purged" && isOfEndedTerm(one);
-      return anchor === null ? isSettled(one) : precedes(one);
+    const boundary = await this.#boundaryOf(objects, use, entry);
+    if (boundary !== null) return keysOf(await this.#beforeBoundary({ boundary, objects }));
+    // Without an entry, not even the log start of the tiered partition is known.
+    return entry === undefined ? [] : keysOf(await this.#belowLogStart(objects, entry));
+  }
+
+  /** Null for a generation of tiered storage that has no anchor. `entry` is that of the oldest restore point. */
+  async #boundaryOf(
+    objects: readonly FoundObject[],
+    use: GenerationUse,
+    entry: PartitionBackup | undefined,
+  ): Promise<Boundary | null> {
+    const settledMs = this.#settledMs;
+    const anchoredAt = (anchor: ManifestId): Boundary => {
+      return { kind: "anchored", use, settledMs, anchor, anchorMs: storedMsOf(anchor, objects) };
     };
-    const expired = objects.filter((one) => one.kind !== "segment" && !kept.has(one.key) && isExpired(one));
-    // An earlier leader's last uploads may settle only after the last manifest has expired.
-    const isLate = (one: FoundObject): boolean => isOfEndedTerm(one) && one.modifiedMs > anchorMs - SETTLE_MAX_MS;
-    // A manifest may follow an abandoned upload without replacing an earlier manifest. Only the first passes that keep
-    // the manifest check that, so that an idle partition needs no downloads.
-    const isNewAnchor = use === "backup" && anchorMs > this.#settledMs - 2 * PERIOD_MAX_MS;
-    const isUnchanged = expired.length === 0 && !isNewAnchor;
-    if (isUnchanged && anchor !== null && !objects.some(isLate)) return [];
-    const unnamed = new Map(objects.filter(({ kind }) => kind === "segment").map((one) => [one.key, one]));
-    if (isUnchanged && !unnamed.values().some(isOfEndedTerm)) return [];
+    const manifest = entry?.history?.manifest;
+    if (manifest?.generation === objects[0]!.generation) return anchoredAt(manifest);
+    if (use === "tiering") {
+      const empty = entry?.history === null ? await this.#emptyAnchor(objects) : null;
+      return empty === null ? null : anchoredAt(empty);
+    }
+    if (use === "purged" || entry === undefined) return { kind: "abandoned", use, settledMs };
+    const tieredMs = await this.#manifestTimeOf(entry);
+    return { kind: "unanchored", use, settledMs, leaderEpoch: entry.leaderEpoch, tieredMs };
+  }
+
+  async #beforeBoundary(listing: Listing): Promise<FoundObject[]> {
+    const partition = listing.objects[0]!;
+    const expired = expiredManifestsAndClaims(listing, this.#named.manifestsOf(partition));
+    if (expired.length === 0 && !mayHaveUnnamedSegments(listing)) return [];
     const named = await this.#readNamed(partition);
-    if (use === "tiering") this.#requireStored(partition, { named: named.segments, stored: unnamed });
-    for (const one of unnamed.values()) if (named.has(one)) unnamed.delete(one.key);
-    const orphans = [...unnamed.values()].filter(isOfEndedTerm);
-    const older = [...unnamed.values()].filter((one) => anchor === null || precedes(one));
-    const ofLiveTerm = older.filter((one) => !isOfEndedTerm(one));
-    // Backup has no rewrites beside its uploads, so a manifest names every earlier upload that was not abandoned.
-    const last = use === "backup" ? (anchor ?? expired.at(-1)) : undefined;
-    const isSuperseded = (one: FoundObject): boolean => one.writer === last?.writer && compareNames(one, last) < 0;
-    const others = ofLiveTerm.filter((one) => !isSuperseded(one));
-    const dropped = [...ofLiveTerm.filter(isSuperseded), ...(await this.#namedBy(expired, others))];
-    // The manifests before an unreadable one stay, because a later pass finds their remote segments only through them.
-    return keysOf([...orphans, ...dropped, ...expired.filter((one) => !named.has(one))]);
+    if (listing.boundary.use === "tiering") {
+      const lostKey = lostSegmentKey(listing, { named, entries: this.#named.entriesOf(partition) });
+      if (lostKey !== null) throw new BadObjectError(lostKey, "is missing or has the wrong size");
+    }
+    const { orphans, superseded, undecided } = unnamedSegments(listing, { named, expired });
+    const dropped = await this.#namedBy(expired, undecided);
+    return inDeletionOrder(listing, { named, segments: [...orphans, ...superseded, ...dropped], expired });
+  }
+
+  async #belowLogStart(objects: readonly FoundObject[], entry: PartitionBackup): Promise<FoundObject[]> {
+    const settled = settledManifests(objects, this.#settledMs);
+    const highest = settled === null ? null : await this.#readIfIntact(settled.highest);
+    if (settled === null || highest === null) return [];
+    const kept = this.#named.manifestsOf(entry);
+    const segmentKeys = new Set<string>();
+    const expired: FoundObject[] = [];
+    for (const id of settled.earlier) {
+      const segments = (await this.#readIfIntact(id))?.segments ?? [];
+      const deleted = deletedSegments(segments, { logStart: entry.logStart, highest });
+      for (const segment of deleted) segmentKeys.add(this.#backup.historyKeys.segment(entry, segment));
+      // A later pass finds the remaining remote segments only through their manifest.
+      if (deleted.length === segments.length && !kept.has(id.key)) expired.push(id);
+    }
+    if (segmentKeys.size === 0) return expired;
+    const named = await this.#readNamed(objects[0]!);
+    return [...objects.filter((one) => segmentKeys.has(one.key) && !named.has(one)), ...expired];
   }
 
   /** When the entry's manifest was stored, by the store's clock; −Infinity without one. */
-  async #manifestTimeOf(entry: PartitionBackup | undefined): Promise<number> {
-    const id = entry?.history?.manifest;
-    if (entry === undefined || id === undefined) return -Infinity;
+  async #manifestTimeOf(entry: PartitionBackup): Promise<number> {
+    const id = entry.history?.manifest;
+    if (id === undefined) return -Infinity;
     const { store, historyKeys: keys } = this.#backup;
-    const manifests = await listAll({ store, keys }, { prefix: keys.manifestsPrefix(entry, id.generation) });
-    return manifests.find((one) => isSameManifest(one, id))?.modifiedMs ?? -Infinity;
+    return storedMsOf(id, await listAll({ store, keys }, { prefix: keys.manifestsPrefix(entry, id.generation) }));
   }
 
-  /** The highest manifest, if it has no remote segments. No entry names it, but every later leader continues it. */
-  async #emptyManifest(objects: readonly FoundObject[]): Promise<ManifestId | null> {
-    const last = objects.findLast(({ kind }) => kind !== "segment");
-    if (last?.kind !== "manifest" || last.modifiedMs >= this.#settledMs) return null;
-    // Within one leader epoch, `#belowLogStart` finds everything, and downloads nothing for an idle partition.
-    if (objects.every(({ leaderEpoch }) => leaderEpoch === last.leaderEpoch)) return null;
-    return (await this.#readIfIntact(last))?.segments.length === 0 ? last : null;
+  async #emptyAnchor(objects: readonly FoundObject[]): Promise<ManifestId | null> {
+    const candidate = emptyAnchorCandidate(objects, this.#settledMs);
+    if (candidate === null) return null;
+    return (await this.#readIfIntact(candidate))?.segments.length === 0 ? candidate : null;
   }
 
   async #readNamed(partition: FoundObject): Promise<NamedInPartition> {
     const named = await this.#named.of(partition);
     this.unreadable.push(...named.unreadable);
     return named;
-  }
-
-  /** An object that no manifest names may be the last copy of a missing remote segment's records (docs/adr/0048). */
-  #requireStored(
-    partition: FoundObject,
-    { named, stored }: { named: ReadonlyMap<string, RemoteSegment>; stored: ReadonlyMap<string, FoundObject> },
-  ): void {
-    const logStart = Math.max(...this.#named.entriesOf(partition).map((entry) => entry.logStart));
-    for (const [key, { generation, endOffset, sizeBytes, footerBytes }] of named) {
-      if (generation !== partition.generation || endOffset <= logStart) continue;
-      if (stored.get(key)?.sizeBytes !== sizeBytes + footerBytes)
-        throw new BadObjectError(key, "is missing or has the wrong size");
-    }
-  }
-
-  /**
-   * For a tiered partition whose entry names no manifest of tiered storage, because its remote segments have expired
-   * or its uploads are stopped. It is unknown which manifest is confirmed, so only deleted records count as garbage.
-   */
-  async #belowLogStart(objects: readonly FoundObject[], entry: PartitionBackup): Promise<string[]> {
-    const settled = objects.filter(({ kind, modifiedMs }) => kind === "manifest" && modifiedMs < this.#settledMs);
-    const kept = this.#named.manifestsOf(entry);
-    const segmentKeys = new Set<string>();
-    const manifestKeys: string[] = [];
-    // The highest manifest stays, and decides: the leader may not have removed its expired remote segments yet.
-    const highest = settled.length < 2 ? null : await this.#readIfIntact(settled.at(-1)!);
-    if (highest === null) return [];
-    const belowOffset = Math.min(entry.logStart, highest.segments[0]?.baseOffset ?? highest.endOffset);
-    for (const id of settled.slice(0, -1)) {
-      const segments = (await this.#readIfIntact(id))?.segments ?? [];
-      const deleted = segments.filter(({ endOffset }) => endOffset <= belowOffset);
-      for (const segment of deleted) segmentKeys.add(this.#backup.historyKeys.segment(entry, segment));
-      if (deleted.length === segments.length && !kept.has(id.key)) manifestKeys.push(id.key);
-    }
-    if (segmentKeys.size === 0) return manifestKeys;
-    const named = await this.#readNamed(objects[0]!);
-    return [...keysOf(objects.filter((one) => segmentKeys.has(one.key) && !named.has(one))), ...manifestKeys];
   }
 
   /** Those of `segments` that one of the manifests names. The oldest manifest usually names them all. */
@@ -160,10 +144,8 @@ export class HistoryGarbage {
   }
 }
 
-/** In 0.2.0, backup that is turned off and on gets a new writer in the same leader epoch, with sequences from 1. */
-const isBefore = (one: FoundObject, anchor: ManifestId, anchorMs: number): boolean =>
-  one.leaderEpoch === anchor.leaderEpoch && one.writer !== anchor.writer
-    ? one.modifiedMs < anchorMs
-    : compareNames(one, anchor) < 0;
+/** By the store's clock; −Infinity if the manifest is not among `objects`. */
+const storedMsOf = (id: ManifestId, objects: readonly FoundObject[]): number =>
+  objects.find((one) => isSameManifest(one, id))?.modifiedMs ?? -Infinity;
 
 const keysOf = (objects: readonly FoundObject[]): string[] => objects.map(({ key }) => key);

@@ -1,0 +1,41 @@
+import type { Offset } from "#base/ids.ts";
+import type { Manifest, RemoteSegment } from "../../../remote/format/manifest.ts";
+import type { FoundObject } from "../../../remote/store/list-all.ts";
+import { isSettled } from "./boundary.ts";
+
+/*
+ * What expires in a tiered partition whose entry names no manifest of tiered storage, because its remote segments have
+ * expired or its uploads are stopped. It is unknown which manifest is confirmed, so only deleted records are garbage.
+ */
+
+/**
+ * The highest manifest, which is the anchor if it has no remote segments: no entry names it, but every later leader
+ * continues it. Null if it is not settled, or if a claim follows it.
+ */
+export function emptyAnchorCandidate(objects: readonly FoundObject[], settledMs: number): FoundObject | null {
+  const last = objects.findLast(({ kind }) => kind !== "segment");
+  if (last?.kind !== "manifest" || !isSettled(last, { settledMs })) return null;
+  // Within one leader epoch, the log start finds everything, and an idle partition needs no downloads.
+  return objects.every(({ leaderEpoch }) => leaderEpoch === last.leaderEpoch) ? null : last;
+}
+
+/** The highest settled manifest always stays, because a leader continues it. Null if no other manifest is settled. */
+export function settledManifests(
+  objects: readonly FoundObject[],
+  settledMs: number,
+): { readonly highest: FoundObject; readonly earlier: readonly FoundObject[] } | null {
+  const settled = objects.filter((one) => one.kind === "manifest" && isSettled(one, { settledMs }));
+  return settled.length < 2 ? null : { highest: settled.at(-1)!, earlier: settled.slice(0, -1) };
+}
+
+/**
+ * The remote segments that end at or below the log start, and below those of the highest manifest: the leader may not
+ * have removed its expired remote segments from that manifest yet.
+ */
+export function deletedSegments(
+  segments: readonly RemoteSegment[],
+  { logStart, highest }: { readonly logStart: Offset; readonly highest: Manifest },
+): RemoteSegment[] {
+  const belowOffset = Math.min(logStart, highest.segments[0]?.baseOffset ?? highest.endOffset);
+  return segments.filter(({ endOffset }) => endOffset <= belowOffset);
+}
