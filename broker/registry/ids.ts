@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { maxSchemaId } from "#contract/registry.ts";
 import { type Change, type IdFloor, put } from "./entries.ts";
 import type { RegistryState } from "./registry-state.ts";
@@ -35,23 +36,59 @@ export interface LogHistory {
   readonly hasGaps: boolean;
 }
 
+/** No election is lossy in epoch 0, so none disproves a loss that is dated to it. */
+const UNDISPROVABLE_EPOCH = 0;
+
 /** The entries that must be committed before the leader issues an id, or reports that one does not exist. */
 export function floorChanges(state: RegistryState, history: LogHistory, nowMs: number): Change[] {
-  const { clusterId, lossyEpoch, hasGaps } = history;
   const stored = state.floor;
-  const isOwn = stored?.clusterId === clusterId;
-  // No election is lossy in epoch 0, so none disproves a loss that is dated to it: a gap, or the source's loss.
-  const lostSince = (stored?.lostSince ?? null) === null ? null : 0;
-  let next: IdFloor = isOwn ? stored : { kind: "floor", floor: 1, clusterId, lossyEpoch: -1, lostSince };
-  const isRestored = !isOwn && (stored !== undefined || history.isRestored);
-  const isLossy = lossyEpoch > next.lossyEpoch;
-  if (isRestored || isLossy || hasGaps) next = { ...next, floor: floorAbove(state, nowMs) };
-  if (isLossy) next = { ...next, lossyEpoch, lostSince: next.lostSince ?? lossyEpoch };
-  if (hasGaps) next = { ...next, lostSince: 0 };
-  else if (history.isLossDisproved && next.lostSince === lossyEpoch) next = { ...next, lostSince: null };
-  return next === stored ? [] : [put({ kind: "start" }), put(next)];
+  if (stored !== undefined && accountsFor(stored, history)) return [];
+  const own = ownFloor(stored, history.clusterId);
+  const mayLackIds = isNewRestore(stored, history) || isNewLoss(own, history) || history.hasGaps;
+  const next: IdFloor = {
+    ...own,
+    floor: mayLackIds ? floorAbove(state, nowMs) : own.floor,
+    lossyEpoch: Math.max(own.lossyEpoch, history.lossyEpoch),
+    lostSince: lostSinceAfter(own, history),
+  };
+  assert(next.floor >= (stored?.floor ?? 1), "the floor of schema ids never falls");
+  assert(history.hasGaps || accountsFor(next, history), "one change of the floor lets the leader serve");
+  return [put({ kind: "start" }), put(next)];
 }
 
+/** Whether the log's history has no event that would change the floor. */
+const accountsFor = (floor: IdFloor, history: LogHistory): boolean =>
+  floor.clusterId === history.clusterId &&
+  !isNewLoss(floor, history) &&
+  !history.hasGaps &&
+  !isDisproved(floor.lostSince, history);
+
+/** The stored floor, or this cluster's first one. The leader epochs of a restore's source mean nothing here. */
+function ownFloor(stored: IdFloor | undefined, clusterId: string): IdFloor {
+  if (stored?.clusterId === clusterId) return stored;
+  const hasSourceLoss = stored !== undefined && stored.lostSince !== null;
+  return { kind: "floor", floor: 1, clusterId, lossyEpoch: -1, lostSince: hasSourceLoss ? UNDISPROVABLE_EPOCH : null };
+}
+
+/** The source may have issued ids after the restore point, even if that restore point has no floor yet. */
+const isNewRestore = (stored: IdFloor | undefined, history: LogHistory): boolean =>
+  stored === undefined ? history.isRestored : stored.clusterId !== history.clusterId;
+
+/** Every lossy election may discard the ids that were issued since the last raise, even one that follows a loss. */
+const isNewLoss = (own: IdFloor, history: LogHistory): boolean => history.lossyEpoch > own.lossyEpoch;
+
+/** The controller's finding covers only the latest lossy election, so an earlier loss remains. */
+const isDisproved = (lostSince: number | null, history: LogHistory): boolean =>
+  history.isLossDisproved && lostSince === history.lossyEpoch;
+
+/** The earliest loss that is not disproved. */
+function lostSinceAfter(own: IdFloor, history: LogHistory): number | null {
+  if (history.hasGaps) return UNDISPROVABLE_EPOCH;
+  const earliest = own.lostSince ?? (isNewLoss(own, history) ? history.lossyEpoch : null);
+  return isDisproved(earliest, history) ? null : earliest;
+}
+
+/** A floor above every id that the log has, and above every id that a leader with a correct clock has issued. */
 function floorAbove(state: RegistryState, nowMs: number): number {
   let highest = state.floor?.floor ?? 1;
   for (const entry of state.entries.values()) if (entry.kind === "nextId") highest = Math.max(highest, entry.nextId);
