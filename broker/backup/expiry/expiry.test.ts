@@ -272,6 +272,21 @@ test("deleted tiered records expire after a pass that could not read the kept ma
   expect(["/manifests/", "/segments/"].map(scene.count)).toEqual([1, 1]);
 });
 
+test("records below a tiered partition's log start expire once a pin with a lost manifest is removed", async () => {
+  const scene = sceneOf("ee");
+  scene.state.topic = tiered();
+  const { backup, partition, store } = scene.written;
+  const { second } = await withRetention(scene);
+  await backup.pin("keep", second);
+  store.remove(store.keys("/manifests/").at(-1)!);
+  partition.publish({ logStart: offset(3), segments: [] });
+  await scene.written.point([entryOf([], { logStart: 3 })]);
+  await scene.after(10 * WINDOW_MS);
+  await backup.unpin("keep");
+  await scene.after(DAY_MS);
+  expect(["/manifests/", "/segments/"].map(scene.count)).toEqual([1, 0]);
+});
+
 test("a damaged pin stops the expiry of objects", async () => {
   const scene = sceneOf();
   const { first } = await withRetention(scene);

@@ -105,7 +105,8 @@ export class HistoryGarbage {
     }
     if (segmentKeys.size === 0) return expired;
     const named = await this.#readNamed(objects[0]!);
-    return [...objects.filter((one) => segmentKeys.has(one.key) && !named.has(one)), ...expired];
+    // An unreadable manifest keeps the remote segments that precede it, and therefore their manifests too.
+    return [...objects.filter(({ key }) => segmentKeys.has(key)), ...expired].filter((one) => !named.has(one));
   }
 
   /** When the entry's manifest was stored, by the store's clock; −Infinity without one. */
