@@ -287,6 +287,24 @@ test("records below a tiered partition's log start expire once a pin with a lost
   expect(["/manifests/", "/segments/"].map(scene.count)).toEqual([1, 0]);
 });
 
+test("a deleted topic stays restorable if tiered storage caught up after the oldest restore point", async () => {
+  const scene = sceneOf("ee");
+  const { written } = scene;
+  written.partition.append([batchOf(["a"])]);
+  written.clock.jump(2 * WINDOW_MS);
+  const behind = await written.point([entryOf([])]);
+  written.partition.publish({});
+  const key = written.store.keys("/manifests/").at(-1)!;
+  written.store.objects.set(key, { ...written.store.objects.get(key)!, modifiedMs: written.clock.now() });
+  const caughtUp = await written.point([entryOf([], { history: written.history })]);
+  await written.point([]);
+  scene.state.deletions = [{ topicId: TOPIC_ID, name: "orders", waitingFor: [], purges: ["aa"] }];
+  expect(await scene.after(WINDOW_MS - 2000)).toBe(behind.timeMs);
+  expect(await scene.problemsOf(caughtUp)).toEqual([]);
+  await scene.after(10 * WINDOW_MS);
+  expect(scene.count("/topics/")).toBe(0);
+});
+
 test("a damaged pin stops the expiry of objects", async () => {
   const scene = sceneOf();
   const { first } = await withRetention(scene);

@@ -17,7 +17,7 @@ import {
   mayHaveUnnamedSegments,
   unnamedSegments,
 } from "./decide/boundary-rules.ts";
-import { deletedSegments, emptyAnchorCandidate, settledManifests } from "./decide/log-start-rules.ts";
+import { deletedSegments, emptyAnchorCandidate, mayHaveCaughtUp, settledManifests } from "./decide/log-start-rules.ts";
 import type { Retained } from "./retained.ts";
 
 /**
@@ -54,7 +54,7 @@ export class HistoryGarbage {
     return entry === undefined ? [] : keysOf(await this.#belowLogStart(objects, entry));
   }
 
-  /** Null for a generation of tiered storage that has no anchor. `entry` is that of the oldest restore point. */
+  /** Null if only the log start decides. `entry` is the partition's entry in the oldest restore point. */
   async #boundaryOf(
     objects: readonly FoundObject[],
     use: GenerationUse,
@@ -70,7 +70,8 @@ export class HistoryGarbage {
       const empty = entry?.history === null ? await this.#emptyAnchor(objects) : null;
       return empty === null ? null : anchoredAt(empty);
     }
-    if (use === "purged" || entry === undefined) return { kind: "abandoned", use, settledMs };
+    if (entry === undefined) return { kind: "abandoned", use, settledMs };
+    if (use === "purged") return mayHaveCaughtUp(objects, settledMs) ? null : { kind: "abandoned", use, settledMs };
     const tieredMs = await this.#manifestTimeOf(entry);
     return { kind: "unanchored", use, settledMs, leaderEpoch: entry.leaderEpoch, tieredMs };
   }

@@ -30,7 +30,7 @@ interface Unanchored {
   readonly tieredMs: number;
 }
 
-/** No leader continues the settled objects: the generation is purged, or the restore point lacks the partition. */
+/** The restore point lacks the partition, or the generation is purged and all its manifests are settled. */
 interface Abandoned {
   readonly kind: "abandoned";
   readonly use: "backup" | "purged";

@@ -5,8 +5,16 @@ import { isSettled } from "./boundary.ts";
 
 /*
  * What expires in a tiered partition whose entry names no manifest of tiered storage, because its remote segments have
- * expired or its uploads are stopped. It is unknown which manifest is confirmed, so only deleted records are garbage.
+ * expired, or its uploads are behind or stopped. It is unknown which manifest is confirmed, so only deleted records are
+ * garbage.
  */
+
+/**
+ * Whether a later restore point may name a generation that the oldest one does not name. Tiered storage may have caught
+ * up before the generation was purged, and the manifest of that time names remote segments of any age.
+ */
+export const mayHaveCaughtUp = (objects: readonly FoundObject[], settledMs: number): boolean =>
+  objects.some((one) => one.kind === "manifest" && !isSettled(one, { settledMs }));
 
 /**
  * The highest manifest, which is the anchor if it has no remote segments: no entry names it, but every later leader
