@@ -5,11 +5,20 @@ import type { DeletionRow, TopicRow } from "#contract/rows.ts";
 import { objectNameOf } from "../../remote/format/object-keys.ts";
 import { batchOf } from "../../storage/testing/log-fixture.ts";
 import { openPoint } from "../catalog/resolve.ts";
-import { chunkOf, entryOf, runOf, TOPIC_ID, WINDOW_MS, WrittenBackup } from "../catalog/testing/written-backup.ts";
+import {
+  chunkOf,
+  entryOf,
+  runOf,
+  TIERED_TOPIC,
+  TOPIC_ID,
+  WINDOW_MS,
+  WrittenBackup,
+} from "../catalog/testing/written-backup.ts";
 import { verifyPoint } from "../catalog/verify.ts";
 import { Expiry } from "./expiry.ts";
 
 const DAY_MS = 86_400_000;
+const TIERED_METADATA = { topics: [TIERED_TOPIC] };
 
 /** With a `generation` other than "aa", the history in "aa" is that of tiered storage. */
 function sceneOf(generation = "aa") {
@@ -302,6 +311,50 @@ test("a deleted topic stays restorable if tiered storage caught up after the old
   expect(await scene.after(WINDOW_MS - 2000)).toBe(behind.timeMs);
   expect(await scene.problemsOf(caughtUp)).toEqual([]);
   await scene.after(10 * WINDOW_MS);
+  expect(scene.count("/topics/")).toBe(0);
+});
+
+test.each([
+  ["deleted", { partitions: [], metadata: { topics: [] } }],
+  ["no longer tiered", { partitions: [entryOf([])], metadata: { topics: [{ ...TIERED_TOPIC, isTiered: false }] } }],
+])("a purged generation stays while the manifest of a restore point is missing (topic %s)", async (_, newest) => {
+  const scene = sceneOf("ee");
+  const { written } = scene;
+  written.partition.append([batchOf(["a"])]);
+  written.clock.jump(2 * WINDOW_MS);
+  const behind = await written.point([entryOf([])], { metadata: TIERED_METADATA });
+  written.partition.publish({});
+  const caughtUp = await written.point([entryOf([], { history: written.history })], { metadata: TIERED_METADATA });
+  await written.point(newest.partitions, { metadata: newest.metadata });
+  scene.state.topic = tiered({ generation: "ff", purges: ["aa"] });
+  const key = written.store.keys("/manifests/").at(-1)!;
+  const manifest = written.store.objects.get(key)!;
+  written.store.objects.delete(key);
+  expect(await scene.after(WINDOW_MS - 2000)).toBe(behind.timeMs);
+  written.store.objects.set(key, manifest);
+  expect(await scene.problemsOf(caughtUp)).toEqual([]);
+  await scene.after(10 * WINDOW_MS);
+  expect(scene.count("/topics/")).toBe(0);
+});
+
+test("a purged generation of a topic that is tiered again expires once its last upload is settled", async () => {
+  const scene = sceneOf("ee");
+  const { partition, store, clock } = scene.written;
+  const point = () => scene.written.point([entryOf([])], { metadata: TIERED_METADATA });
+  scene.state.topic = tiered({ generation: "ff", purges: ["aa"] });
+  partition.append([batchOf(["a"])]);
+  clock.jump(2 * WINDOW_MS);
+  await point();
+  partition.append([batchOf(["b"])]);
+  store.objects.set(partition.keyOf(1), { ...store.objects.get(partition.keyOf(1))!, modifiedMs: clock.now() });
+  store.remove(store.keys("/manifests/").at(-1)!);
+  await point();
+  await scene.after(WINDOW_MS - 1);
+  expect(scene.count("/segments/")).toBe(2);
+  clock.jump(WINDOW_MS);
+  await point();
+  await point();
+  await scene.after(WINDOW_MS - 1);
   expect(scene.count("/topics/")).toBe(0);
 });
 

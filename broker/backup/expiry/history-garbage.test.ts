@@ -58,11 +58,7 @@ test("whatever the bucket contains, expiry keeps what a pin, the oldest or the n
 });
 
 test("expiry keeps what the restore points in between name, although it does not read them", () => {
-  const neededBy = ({ history }: Pass): string[] => {
-    // A known limit: only a listed manifest shows that such a restore point needs a purged generation.
-    const isProtected = (key: string): boolean => history.use !== "purged" || history.store.objects.has(key);
-    return withSegments(history, history.manifestsOf(history.window).filter(isProtected));
-  };
+  const neededBy = ({ history }: Pass) => withSegments(history, history.manifestsOf(history.window));
   expect(wrongDeletions(ownPasses(), neededBy)).toEqual([]);
 });
 

@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { partitionKey } from "#base/ids.ts";
+import { partitionKey, type TopicId } from "#base/ids.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import { BadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
 import type { Manifest } from "../../remote/format/manifest.ts";
@@ -17,7 +17,13 @@ import {
   mayHaveUnnamedSegments,
   unnamedSegments,
 } from "./decide/boundary-rules.ts";
-import { deletedSegments, emptyAnchorCandidate, mayHaveCaughtUp, settledManifests } from "./decide/log-start-rules.ts";
+import {
+  deletedSegments,
+  emptyAnchorCandidate,
+  hasUnsettledUpload,
+  settledManifests,
+  topicsThatLeftTiering,
+} from "./decide/log-start-rules.ts";
 import type { Retained } from "./retained.ts";
 
 /**
@@ -31,6 +37,8 @@ export class HistoryGarbage {
   readonly #settledMs: number;
   readonly #oldest: ReadonlyMap<string, PartitionBackup>;
   readonly #named: NamedObjects;
+  readonly #metadataNames: { readonly oldest: string; readonly newest: string };
+  #leftTiering: Promise<ReadonlySet<TopicId>> | null = null;
 
   constructor(backup: StoredBackup, { oldest, points, settledMs }: Retained) {
     assert(points.includes(oldest), "the oldest restore point is retained");
@@ -38,11 +46,14 @@ export class HistoryGarbage {
     this.#settledMs = settledMs;
     this.#oldest = new Map(oldest.partitions.map((entry) => [partitionKey(entry), entry]));
     this.#named = new NamedObjects(backup, points);
+    const newest = points.reduce((one, other) => (other.timeMs > one.timeMs ? other : one));
+    this.#metadataNames = { oldest: oldest.metadata, newest: newest.metadata };
   }
 
   /**
    * The keys to delete among all `objects` of one partition and generation, manifests last: they explain the remote
-   * segments to the next pass after a crash. Rejects with BadObjectError if a tiered partition lacks a remote segment.
+   * segments to the next pass after a crash. Rejects with BadObjectError if a tiered partition lacks a remote segment,
+   * or if a purged generation depends on unreadable metadata.
    */
   async among(objects: readonly FoundObject[], use: GenerationUse): Promise<string[]> {
     const [partition] = objects;
@@ -71,7 +82,7 @@ export class HistoryGarbage {
       return empty === null ? null : anchoredAt(empty);
     }
     if (entry === undefined) return { kind: "abandoned", use, settledMs };
-    if (use === "purged") return mayHaveCaughtUp(objects, settledMs) ? null : { kind: "abandoned", use, settledMs };
+    if (use === "purged") return (await this.#mayHaveCaughtUp(objects)) ? null : { kind: "abandoned", use, settledMs };
     const tieredMs = await this.#manifestTimeOf(entry);
     return { kind: "unanchored", use, settledMs, leaderEpoch: entry.leaderEpoch, tieredMs };
   }
@@ -108,6 +119,22 @@ export class HistoryGarbage {
     const named = await this.#readNamed(objects[0]!);
     // An unreadable manifest keeps the remote segments that precede it, and therefore their manifests too.
     return [...objects.filter(({ key }) => segmentKeys.has(key)), ...expired].filter((one) => !named.has(one));
+  }
+
+  /** Whether a later restore point may name a purged generation that the oldest one does not name. */
+  async #mayHaveCaughtUp(objects: readonly FoundObject[]): Promise<boolean> {
+    if (hasUnsettledUpload(objects, this.#settledMs)) return true;
+    this.#leftTiering ??= this.#readLeftTiering();
+    return (await this.#leftTiering).has(objects[0]!.topicId);
+  }
+
+  async #readLeftTiering(): Promise<ReadonlySet<TopicId>> {
+    const names = this.#metadataNames;
+    // Without a download, damaged metadata cannot stop the expiry of an idle cluster for ever.
+    if (names.oldest === names.newest) return new Set();
+    const oldest = await this.#backup.readMetadata({ metadata: names.oldest });
+    const newest = await this.#backup.readMetadata({ metadata: names.newest });
+    return topicsThatLeftTiering({ oldest, newest });
   }
 
   /** When the entry's manifest was stored, by the store's clock; −Infinity without one. */

@@ -1,6 +1,6 @@
 import { type LeaderEpoch, offset, type PartitionIndex, type TimestampMs, type TopicId } from "#base/ids.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
-import type { BackupMetadata } from "#contract/backup-metadata.ts";
+import type { BackedUpTopic, BackupMetadata } from "#contract/backup-metadata.ts";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { batchOf } from "../../../storage/testing/log-fixture.ts";
 import { bodyOf } from "../../../remote/format/object-body.ts";
@@ -12,6 +12,10 @@ import { StoredBackup } from "../stored-backup.ts";
 
 export const TOPIC_ID = "1".repeat(32) as TopicId;
 export const WINDOW_MS = 80_000;
+export const TIERED_TOPIC: BackedUpTopic = {
+  ...{ topicId: TOPIC_ID, name: "orders", config: {} },
+  ...{ partitionCount: 1, replicationFactor: 1, isTiered: true },
+};
 
 /** One batch for each value, from offset `from` on. */
 export function chunkOf(values: readonly string[], { from = 0, epoch = 1, partition = 0 } = {}): Chunk {

@@ -30,7 +30,7 @@ interface Unanchored {
   readonly tieredMs: number;
 }
 
-/** The restore point lacks the partition, or the generation is purged and all its manifests are settled. */
+/** The restore point lacks the partition, or the generation was purged before that restore point. */
 interface Abandoned {
   readonly kind: "abandoned";
   readonly use: "backup" | "purged";

@@ -1,4 +1,5 @@
-import type { Offset } from "#base/ids.ts";
+import type { Offset, TopicId } from "#base/ids.ts";
+import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import type { Manifest, RemoteSegment } from "../../../remote/format/manifest.ts";
 import type { FoundObject } from "../../../remote/store/list-all.ts";
 import { isSettled } from "./boundary.ts";
@@ -7,14 +8,26 @@ import { isSettled } from "./boundary.ts";
  * What expires in a tiered partition whose entry names no manifest of tiered storage, because its remote segments have
  * expired, or its uploads are behind or stopped. It is unknown which manifest is confirmed, so only deleted records are
  * garbage.
+ *
+ * Tiered storage may have caught up before its generation was purged, and a later restore point then names remote
+ * segments of any age. So these rules also apply to a purged generation while `hasUnsettledUpload` or its topic is in
+ * `topicsThatLeftTiering`.
  */
 
+/** Whether a leader may have written the generation after the oldest restore point. */
+export const hasUnsettledUpload = (objects: readonly FoundObject[], settledMs: number): boolean =>
+  objects.some((one) => one.kind !== "claim" && !isSettled(one, { settledMs }));
+
 /**
- * Whether a later restore point may name a generation that the oldest one does not name. Tiered storage may have caught
- * up before the generation was purged, and the manifest of that time names remote segments of any age.
+ * The topics that are tiered at the oldest restore point, and deleted or no longer tiered at the newest one. A listing
+ * cannot replace this rule, because the manifest that a later restore point names may be missing or settled.
  */
-export const mayHaveCaughtUp = (objects: readonly FoundObject[], settledMs: number): boolean =>
-  objects.some((one) => one.kind === "manifest" && !isSettled(one, { settledMs }));
+export function topicsThatLeftTiering(metadata: Readonly<Record<"oldest" | "newest", BackupMetadata>>): Set<TopicId> {
+  const tieredIn = ({ topics }: BackupMetadata): TopicId[] =>
+    topics.filter(({ isTiered }) => isTiered).map(({ topicId }) => topicId);
+  const stillTiered = new Set(tieredIn(metadata.newest));
+  return new Set(tieredIn(metadata.oldest).filter((topicId) => !stillTiered.has(topicId)));
+}
 
 /**
  * The highest manifest, which is the anchor if it has no remote segments: no entry names it, but every later leader

@@ -1,12 +1,14 @@
 import { type LeaderEpoch, offset, type PartitionIndex } from "#base/ids.ts";
 import { below, type Random } from "#base/random.ts";
+import type { BackedUpTopic } from "#contract/backup-metadata.ts";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import type { ManifestId } from "../../../storage/remote/remote-state.ts";
 import type { RemoteSegment } from "../../../remote/format/manifest.ts";
 import { encodeManifest } from "../../../remote/format/manifest-codec.ts";
 import { objectNameOf } from "../../../remote/format/object-keys.ts";
 import { StoredBackup } from "../../catalog/stored-backup.ts";
-import { entryOf, TOPIC_ID } from "../../catalog/testing/written-backup.ts";
+import { entryOf, TIERED_TOPIC, TOPIC_ID } from "../../catalog/testing/written-backup.ts";
+import { encodeMetadata } from "../../format/metadata-codec.ts";
 import type { RestorePoint } from "../../format/restore-point.ts";
 import type { GenerationUse } from "../decide/boundary.ts";
 import { type Retained, SETTLE_MAX_MS } from "../retained.ts";
@@ -46,8 +48,7 @@ export class RandomHistory {
     this.backup = new StoredBackup(this.store, { clusterId: "c", generation: this.#isTiered ? "ee" : GENERATION });
     this.#elect();
     const points = Array.from({ length: 5 + below(random, 25) }, () => this.#step());
-    // The topic is deleted, and its generation is purged.
-    if (this.use === "purged") points.push({ ...points.at(-1)!, partitions: [] });
+    if (this.use === "purged") points.push(this.#deleteTopic(points.at(-1)!));
     const first = Math.max(below(random, points.length), below(random, points.length));
     const oldest = points[first]!;
     const pins = points.slice(0, first).filter(() => random.next() < 0.1);
@@ -120,7 +121,15 @@ export class RandomHistory {
     const history = isNamed ? { manifest: this.#manifest!, endOffset: offset(this.#endOffset), sizeBytes: 1 } : null;
     const entry = { ...entryOf([], { history, logStart: this.#logStart }), leaderEpoch: this.#leader.leaderEpoch };
     const timeMs = ++this.#nowMs as RestorePoint["timeMs"];
-    return { id: `${timeMs}`, timeMs, previous: null, metadata: "", writers: {}, partitions: [entry], outdated: [] };
+    return { id: `${timeMs}`, timeMs, previous: null, metadata: "a", writers: {}, partitions: [entry], outdated: [] };
+  }
+
+  /** Returns the first restore point without the topic, and stores the metadata from before and after the deletion. */
+  #deleteTopic(last: RestorePoint): RestorePoint {
+    const timeMs = ++this.#nowMs as RestorePoint["timeMs"];
+    this.#put(this.backup.keys.metadata(last.metadata), metadataBytes([TIERED_TOPIC]));
+    this.#put(this.backup.keys.metadata("b"), metadataBytes([]));
+    return { ...last, id: `${timeMs}`, timeMs, metadata: "b", partitions: [] };
   }
 
   get #endOffset(): number {
@@ -202,6 +211,12 @@ export class RandomHistory {
     return items[below(this.#random, items.length)]!;
   }
 }
+
+const metadataBytes = (topics: readonly BackedUpTopic[]): Uint8Array =>
+  encodeMetadata({
+    ...{ name: "main", ancestors: [], topics, brokerConfigs: [], security: null, quotas: [], groupConfigs: [] },
+    ...{ isSecured: false, producerIdBound: 0, windowMs: SETTLE_MAX_MS },
+  });
 
 function manifestBytes(id: ManifestId, segments: readonly RemoteSegment[], logStart = 0): Uint8Array {
   const endOffset = segments.at(-1)?.endOffset ?? offset(logStart);
