@@ -296,6 +296,21 @@ test("records below a tiered partition's log start expire once a pin with a lost
   expect(["/manifests/", "/segments/"].map(scene.count)).toEqual([1, 0]);
 });
 
+test("a damaged manifest below a tiered partition's log start stays while it precedes a lost pinned one", async () => {
+  const scene = sceneOf("ee");
+  scene.state.topic = tiered();
+  const { backup, partition, store } = scene.written;
+  const { second } = await withRetention(scene);
+  await backup.pin("keep", second);
+  store.remove(store.keys("/manifests/").at(-1)!);
+  const earlier = store.keys("/manifests/");
+  for (const key of earlier) store.damage(key, -2);
+  partition.publish({ logStart: offset(3), segments: [] });
+  await scene.written.point([entryOf([], { logStart: 3 })]);
+  await scene.after(10 * WINDOW_MS);
+  expect(store.keys("/manifests/").slice(0, -1)).toEqual(earlier);
+});
+
 test("a deleted topic stays restorable if tiered storage caught up after the oldest restore point", async () => {
   const scene = sceneOf("ee");
   const { written } = scene;

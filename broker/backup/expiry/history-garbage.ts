@@ -115,7 +115,7 @@ export class HistoryGarbage {
       // A later pass finds the remaining remote segments only through their manifest.
       if (deleted.length === segments.length && !kept.has(id.key)) expired.push(id);
     }
-    if (segmentKeys.size === 0) return expired;
+    if (segmentKeys.size === 0 && expired.length === 0) return [];
     const named = await this.#readNamed(objects[0]!);
     // An unreadable manifest keeps the remote segments that precede it, and therefore their manifests too.
     return [...objects.filter(({ key }) => segmentKeys.has(key)), ...expired].filter((one) => !named.has(one));
