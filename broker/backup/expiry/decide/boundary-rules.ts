@@ -8,7 +8,8 @@ import { PERIOD_MAX_MS, SETTLE_MAX_MS } from "../retained.ts";
 import { type Boundary, isOfEndedTerm, isSettled, precedesAnchor } from "./boundary.ts";
 
 /*
- * What expires in a generation that has a boundary. An object that a retained restore point names always stays.
+ * What expires in a generation that has a boundary. An object that a retained restore point names always stays, and so
+ * does everything that does not precede the anchor, if there is one.
  *
  * | object                          | expires if                                                      |
  * |---------------------------------|-----------------------------------------------------------------|

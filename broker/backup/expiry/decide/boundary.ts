@@ -39,7 +39,10 @@ interface Abandoned {
 /** See `Retained` for `settledMs`. */
 export type Boundary = (Anchored | Unanchored | Abandoned) & { readonly settledMs: number };
 
-/** A restore point of the window names a settled object only if the oldest one does. */
+/**
+ * A restore point of the window names a settled object only if the oldest one does, unless a leader still adds it to a
+ * manifest (`isOfEndedTerm`) or tiered storage catches up (`log-start-rules.ts`).
+ */
 export const isSettled = (object: FoundObject, { settledMs }: Pick<Boundary, "settledMs">): boolean =>
   object.modifiedMs < settledMs;
 
