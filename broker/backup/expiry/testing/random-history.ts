@@ -48,6 +48,7 @@ export class RandomHistory {
     this.backup = new StoredBackup(this.store, { clusterId: "c", generation: this.#isTiered ? "ee" : GENERATION });
     this.#elect();
     const points = Array.from({ length: 5 + below(random, 25) }, () => this.#step());
+    if (this.#isBehind && random.next() < 0.5) points.push(...this.#catchUpWithoutUpload());
     if (this.use === "purged") points.push(this.#deleteTopic(points.at(-1)!));
     const first = Math.max(below(random, points.length), below(random, points.length));
     const oldest = points[first]!;
@@ -117,6 +118,18 @@ export class RandomHistory {
     else if (choice < 0.7) this.#elect();
     else if (choice < 0.9) this.#logStart += below(this.#random, this.#endOffset - this.#logStart + 1);
     if (this.#random.next() < 0.6) this.#publish();
+    return this.#point();
+  }
+
+  /** A leader that drops the backup's own history takes the last manifest of tiered storage, however old it is. */
+  #catchUpWithoutUpload(): RestorePoint[] {
+    this.#nowMs += 2 * SETTLE_MAX_MS;
+    const behind = this.#point();
+    this.#isBehind = false;
+    return [behind, this.#point()];
+  }
+
+  #point(): RestorePoint {
     const isNamed = this.#segments.length > 0 && !this.#isBehind;
     const history = isNamed ? { manifest: this.#manifest!, endOffset: offset(this.#endOffset), sizeBytes: 1 } : null;
     const entry = { ...entryOf([], { history, logStart: this.#logStart }), leaderEpoch: this.#leader.leaderEpoch };
