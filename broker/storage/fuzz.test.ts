@@ -7,6 +7,7 @@ const seeds: Readonly<Record<number, string>> = {
   37: "a search by time did not look behind the log start within a batch",
   395: "a folder sync under way counted as done",
   647: "a cut was not synced before a clean stop",
+  261231077: "an fsync that completed as a truncation began renewed the promise of the truncated offsets",
 };
 
 test.each(Object.entries(seeds))("the log of seed %s lives: %s", async (seed) => {

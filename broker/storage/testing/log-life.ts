@@ -58,9 +58,7 @@ class LogLife extends MortalLog {
       const { start, values } = this.#newest;
       const log = this.fixture.log;
       // A batch goes as a whole: what stays is known only afterwards, and is never more than asked for.
-      this.writtenEnd = Math.min(this.writtenEnd, this.#batchStart(end));
-      this.syncedEnd = Math.min(this.syncedEnd, this.#batchStart(end));
-      await log.truncateTo(offset(end));
+      await this.truncating(this.#batchStart(end), () => log.truncateTo(offset(end)));
       assert(log.logEnd <= end, "a cut leaves nothing at and above its offset");
       this.#versions.push({ start, values: values.slice(0, Math.max(0, log.logEnd - start)) });
       if (log.logEnd < start) this.#versions.push({ start: log.logEnd, values: [] });

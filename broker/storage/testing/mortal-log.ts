@@ -57,6 +57,17 @@ export class MortalLog {
     }
   }
 
+  /** Runs a truncation, which withdraws the promises above `keptEnd` even if the log dies in it. */
+  protected async truncating(keptEnd: number, work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } finally {
+      // Not before `work`: the log first completes an fsync that is in progress, and reports its old end once more.
+      this.writtenEnd = Math.min(this.writtenEnd, keptEnd);
+      this.syncedEnd = Math.min(this.syncedEnd, keptEnd);
+    }
+  }
+
   #observe(): void {
     const { log, failures } = this.fixture;
     if (this.isDead || failures.length > 0) return;

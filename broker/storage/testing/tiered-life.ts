@@ -173,11 +173,9 @@ class TieredLife extends MortalLog {
   }
 
   async #replace(history: History, { keptEnd, work }: { keptEnd: Offset; work: () => Promise<void> }): Promise<void> {
-    this.writtenEnd = Math.min(this.writtenEnd, keptEnd);
-    this.syncedEnd = Math.min(this.syncedEnd, keptEnd);
     this.#unreplaced.push(this.#history);
     this.#history = history;
-    await work();
+    await this.truncating(keptEnd, work);
     this.#unreplaced.pop();
     // As a follower does before it appends again.
     if (
