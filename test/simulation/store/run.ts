@@ -66,6 +66,7 @@ export class StoreRun {
   readonly #options: StoreRunOptions;
   readonly #storeOptions: ShardStoreOptions;
   #processes = 0;
+  #releasedProcess: SimulatedProcess | null = null;
   #hasOlderPod = false;
   #isCalm = false;
   /** By the root: who may write, and the checksum of the journal's index. */
@@ -116,6 +117,11 @@ export class StoreRun {
     const name = `${released === null ? "new" : "old"}-${++this.#processes}`;
     const machine = new Machine({ name, bootId: "", skewMs: 0 });
     const process = new SimulatedProcess(this.scheduler, { name, host: 0, machine });
+    if (released !== null) {
+      // Two controllers of the first release can claim the same epoch, and then overwrite each other's shards.
+      this.#releasedProcess?.end();
+      this.#releasedProcess = process;
+    }
     // The first release has the planted bugs `attempts-alike` and `given-up-alike`, which take a refusal.
     const objects = this.#api.portOf(process, released === null ? {} : { refusal: 0 });
     const { peer } = this.#options;
