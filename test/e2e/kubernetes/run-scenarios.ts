@@ -3,15 +3,13 @@ import { connect, install } from "./installation.ts";
 import type { Kube } from "./kube.ts";
 import { exitWithCaller } from "./scenario-container.ts";
 import { loadScenarios } from "./scenario-list.ts";
+import { CHART_VALUES } from "./version-changes.ts";
 
 /*
  * Installs the chart and runs the scenarios, in the container that main.ts starts. It prints one line per scenario, and
  * exits with 1 if one fails.
  *   run-scenarios.ts KUBECONFIG IMAGE_TAG [core | NUMBER…]
  */
-
-/** The scenarios' kafkajs clients cache no addresses. Scenario 45 tests the default with Java's DNS cache. */
-const CHART_VALUES = ["rbac.nodes=true", "rbac.lostVolumes=true", "clientDnsCacheSeconds=0"];
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const wordsOf = (error: unknown): string => {

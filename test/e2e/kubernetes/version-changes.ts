@@ -10,6 +10,9 @@ const MIN_IN_SYNC = 2;
 
 export const CHART = path.join(import.meta.dirname, "../../../charts/tidemark");
 
+/** The scenarios' kafkajs clients cache no addresses. Scenario 45 tests the default with Java's DNS cache. */
+export const CHART_VALUES = ["rbac.nodes=true", "rbac.lostVolumes=true", "clientDnsCacheSeconds=0"];
+
 /** What must hold at every moment of every step. */
 interface Watched {
   inSyncMin: number;
@@ -57,7 +60,7 @@ export const WAIT = ["--wait", "--timeout=120s"];
 /** Returns to the chart, image and values that the run has installed. Call it before the first change of version. */
 export async function stepToInstalled(context: Context, told: string): Promise<Step> {
   const tag = await currentTag(context);
-  const values = ["--reset-values", "--set", `image.tag=${tag},rbac.nodes=true,clientDnsCacheSeconds=0`];
+  const values = ["--reset-values", "--set", [`image.tag=${tag}`, ...CHART_VALUES].join()];
   return { told, args: ["upgrade", context.release, CHART, ...values, ...WAIT], tag };
 }
 

@@ -4,6 +4,7 @@ import type { Context } from "../context.ts";
 import { EARLIER_REVISION, earlierChart } from "../earlier.ts";
 import { GROUP, isPodReady, VERSION } from "../kube.ts";
 import { clientOf } from "../secured-client.ts";
+import { CHART_VALUES } from "../version-changes.ts";
 
 export const name = "Secured follows the running brokers, and a rollback of the chart opens no Cluster";
 
@@ -99,7 +100,9 @@ export async function run(context: Context): Promise<string> {
   const [operator] = await kube.operatorPods(context.operatorNamespace);
   const current = { chart, tag: operator?.spec?.containers[0]?.image?.split(":").at(-1) ?? "" };
   const upgrade = (to: typeof current): Promise<string> => {
-    const values = ["--reset-values", "--set", `image.tag=${to.tag}`, "--set", "rbac.nodes=true"];
+    // Later scenarios need the installed values, which the oldest chart does not accept.
+    const settings = to === current ? CHART_VALUES : ["rbac.nodes=true"];
+    const values = ["--reset-values", "--set", [`image.tag=${to.tag}`, ...settings].join()];
     return context.helm(["upgrade", context.release, to.chart, ...values, ...WAIT]);
   };
   // The Cluster of the other scenarios would be rolled four times.
