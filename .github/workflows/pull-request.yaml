@@ -22,7 +22,7 @@ jobs:
           - check test
           - test-integration
           - compat compat-roll package-check chart-lint
-          - sim-ci ARGS="60 --no-plants"
+          - sim-ci ARGS="100 --no-plants"
           - e2e-kubernetes S=core
     steps:
       - uses: actions/checkout@v4

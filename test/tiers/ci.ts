@@ -7,8 +7,8 @@ export const ci: Suite = {
   steps: [
     { target: "test" },
     { target: "check" },
-    // With their share of each further mode, 60 ordinary seeds make 100 seeds.
-    { target: "sim-ci", variables: { ARGS: "60 --no-plants" }, inBackground: true },
+    // With fewer seeds, the share of tiering and of healing misses the required coverage.
+    { target: "sim-ci", variables: { ARGS: "100 --no-plants" }, inBackground: true },
     { target: "test-integration" },
     { target: "compat" },
     { target: "compat-roll" },
