@@ -3,7 +3,7 @@ import type { Suite } from "./step.ts";
 /** The checks that a change must pass. Their seeds are fixed, so that a change cannot fail by chance. */
 export const ci: Suite = {
   name: "ci",
-  needs: ["chromium", "etcd", "gcc", "ip", "iptables", "java", "maven", "strace"],
+  needs: ["chromium", "etcd", "gcc", "ip", "iptables", "java", "maven"],
   steps: [
     { target: "test" },
     { target: "check" },
@@ -16,9 +16,7 @@ export const ci: Suite = {
     { target: "workflows-check" },
     { target: "test-crds" },
     { target: "e2e" },
-    { target: "demo" },
     { target: "conformance-ci" },
-    { target: "bench-counts" },
     { target: "e2e-kubernetes", variables: { S: "core" }, cleanup: "kube-down" },
   ],
 };

@@ -45,13 +45,14 @@ const seededParts = (SEED: number): readonly Suite[] => [
   },
   {
     name: "faults",
-    needs: ["ip"],
+    needs: ["gcc", "ip", "strace"],
     steps: [
       { target: "histories", variables: { SEED } },
       { target: "chaos", variables: { SEED } },
       { target: "chaos", label: "object store", variables: { SEED, STORE: 1 } },
       { target: "test", label: "Garage", variables: { T: "test/object-store", TIDEMARK_TEST_STORE: "garage" } },
       { target: "client-state" },
+      { target: "bench-counts" },
       { target: "bench-limits" },
     ],
   },
@@ -94,6 +95,7 @@ const fixedParts: readonly Suite[] = [
     name: "packaging",
     needs: ["ip", "iptables", "java", "maven", "qemu"],
     steps: [
+      { target: "demo" },
       { target: "package-check" },
       { target: "test-container", variables: { S: "pages core dev features" } },
       { target: "test-compose" },
