@@ -3,7 +3,7 @@ import type { Role, RunCounts } from "./counted-run.ts";
 import { type CountName, COUNTS } from "./counts.ts";
 import type { LoadName } from "./loads.ts";
 
-/** The highest counts that CI accepts, by `keyOf`. */
+/** The highest counts that `make bench-counts` accepts, by `keyOf`. */
 export type Budgets = Record<string, number>;
 
 /** A count becomes a budget if its highest value in so many runs exceeds its lowest by at most this part. */
