@@ -16,7 +16,7 @@ import { jobsOf, Tally } from "./tally.ts";
 /** The seeds of each further form, as a share of the ordinary seeds. A `+` combines two modes of `--with`. */
 const SHARES = [
   ["tiering", 0.1],
-  ["outages", 0.1],
+  ["outages", 0.13],
   ["healing", 0.1],
   ["backup", 0.1],
   ["healing+outages", 0.03],
