@@ -281,13 +281,20 @@ test("deleted tiered records expire after a pass that could not read the kept ma
   expect(["/manifests/", "/segments/"].map(scene.count)).toEqual([1, 1]);
 });
 
-test("records below a tiered partition's log start expire once a pin with a lost manifest is removed", async () => {
+/** A tiered partition whose newest manifest is named by the pin "keep", and is missing from the bucket. */
+async function withLostPinnedManifest() {
   const scene = sceneOf("ee");
   scene.state.topic = tiered();
-  const { backup, partition, store } = scene.written;
+  const { backup, store } = scene.written;
   const { second } = await withRetention(scene);
   await backup.pin("keep", second);
   store.remove(store.keys("/manifests/").at(-1)!);
+  return scene;
+}
+
+test("records below a tiered partition's log start expire once a pin with a lost manifest is removed", async () => {
+  const scene = await withLostPinnedManifest();
+  const { backup, partition } = scene.written;
   partition.publish({ logStart: offset(3), segments: [] });
   await scene.written.point([entryOf([], { logStart: 3 })]);
   await scene.after(10 * WINDOW_MS);
@@ -297,12 +304,8 @@ test("records below a tiered partition's log start expire once a pin with a lost
 });
 
 test("a damaged manifest below a tiered partition's log start stays while it precedes a lost pinned one", async () => {
-  const scene = sceneOf("ee");
-  scene.state.topic = tiered();
-  const { backup, partition, store } = scene.written;
-  const { second } = await withRetention(scene);
-  await backup.pin("keep", second);
-  store.remove(store.keys("/manifests/").at(-1)!);
+  const scene = await withLostPinnedManifest();
+  const { partition, store } = scene.written;
   const earlier = store.keys("/manifests/");
   for (const key of earlier) store.damage(key, -2);
   partition.publish({ logStart: offset(3), segments: [] });
