@@ -37,7 +37,7 @@ function kafkaSurface(): Surface {
   return { facts, demands: {} };
 }
 
-/** Who may change a key: whoever could still can. */
+/** The scopes in which a key can be changed. A key must keep every scope that a release allowed. */
 const CHANGERS = { readOnly: [], clusterWide: ["all brokers"], perBroker: ["all brokers", "each broker"] } as const;
 
 function configSurface(kind: string, keys: ReadonlyMap<string, ConfigKey>): Surface {

@@ -16,8 +16,8 @@ import { finishTieredLoad, STORE_CONFIG, startTieredLoad, supportsStore } from "
 
 /*
  * `make compat-roll`: a cluster of released processes becomes one of today's, process by process, while idempotent
- * clients write. After each step topics are made and deleted, records deleted and offsets committed: whoever leads then
- * has followers, and a controller, of the other code. Transactions, KIP-848 groups and share groups are
+ * clients write. After each step, clients create and delete topics, delete records and commit offsets, while a leader,
+ * its followers and the controller may run different versions. Transactions, KIP-848 groups and share groups are
  * advertised only while every process supports them. At the end everything acknowledged is there once and in order,
  * and no process has reported damage.
  *
@@ -101,7 +101,7 @@ const NEW_CONFIG = {
 
 interface Clients {
   readonly admin: Admin;
-  /** The client asks the same broker for records' deletion again and again: this one soon gives up, and looks anew. */
+  /** KafkaJS retries DeleteRecords on the same broker, so this client has few retries, and then reloads metadata. */
   readonly deleter: Admin;
 }
 

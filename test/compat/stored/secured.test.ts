@@ -21,7 +21,7 @@ const storedBy = (writer: Writer) =>
 let site: Site;
 afterEach(() => site?.dispose());
 
-/** Names of the topics that somebody sees who logs in so, or what the command says instead. */
+/** The names of the topics that this user can list, or the command's error. */
 async function seenBy(user: string, password: string): Promise<string> {
   const file = path.join(site.folder, `${user}.properties`);
   const login = `ScramLoginModule required username="${user}" password="${password}";`;
