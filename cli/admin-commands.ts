@@ -3,7 +3,7 @@ import { aclsCommand, quotasCommand, usersCommand } from "./access/command.ts";
 import { backupCommand } from "./backup/command.ts";
 import { mirrorCommand } from "./mirror/command.ts";
 import { reassignCommand } from "./reassign/command.ts";
-import { collect, adminCommand as command, partitionOption, integerIn } from "./terminal/command-options.ts";
+import { brokerIds, collect, adminCommand as command, partitionOption, integerIn } from "./terminal/command-options.ts";
 import { schemasCommand } from "./schemas/command.ts";
 import { setAsideCommand } from "./set-aside/command.ts";
 import { transactionsCommand } from "./transactions/command.ts";
@@ -92,6 +92,7 @@ const skipDamagedCommand = (): Command =>
     .argument("<topic>", "name of the topic")
     .requiredOption("--partition <n>", "number of the partition", integerIn(0, 2 ** 31 - 1))
     .option("--offsets <ranges>", "confirm the offsets that are lost, as --dry-run prints them: 10-19,25")
+    .option("--declare-lost <ids>", "declare the copies of these brokers lost; they must be down: 1,2", brokerIds)
     .option("--dry-run", "print the offsets, and skip nothing")
     .action(async (name: string, options) => (await import("./damage/skip-damaged.ts")).skipDamaged(name, options));
 

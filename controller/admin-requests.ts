@@ -36,7 +36,12 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
   if (request.kind === "listReassignments") {
     return { kind: "listReassignments", reassignments: links.reassigner.list(request.partitions) };
   }
-  if (request.kind === "skipDamaged") return skipDamaged(request, links);
+  if (request.kind === "skipDamaged") {
+    return skipDamaged(request, links, async (event) => {
+      const answer = await new Promise<EventResult | null>((done) => links.submit(event, done));
+      return answer?.kind === "admin" ? answer.response : failedOf(answer);
+    });
+  }
   if (request.kind === "alterMirror") {
     const answer = await alterMirror(request.change, links);
     return answer?.kind === "admin" ? answer.response : failedOf(answer);

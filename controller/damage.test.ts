@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { Incarnation } from "#base/ids.ts";
+import type { BrokerId, Incarnation } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { FakeBroker, TestCluster } from "./testing/cluster.ts";
 
@@ -163,6 +163,63 @@ describe("skipping damaged offsets", () => {
       errorCode: kafkaErrors.BROKER_NOT_AVAILABLE,
       errorMessage: expect.stringContaining("Broker 1 is unavailable"),
     });
+  });
+
+  const declare = (cluster: TestCluster, broker: number, validateOnly = false) =>
+    cluster.admin({ kind: "skipDamaged", topic: "t", partition: 0, validateOnly, declaredLost: [broker as BrokerId] });
+
+  /** Broker 2 is down and in the ELR. Broker 1 leads, and is damaged. */
+  async function withoutSecond(): Promise<TestCluster> {
+    const cluster = await started([1, 2], { "min.insync.replicas": "2" });
+    cluster.broker(1).logEnd = 100;
+    cluster.broker(2).die();
+    await cluster.pass(500);
+    await report(cluster, 1, { ranges: [range(10, 20)] });
+    return cluster;
+  }
+
+  test("proceeds without a broker that is down only with the option that the rejection names", async () => {
+    const cluster = await withoutSecond();
+    expect(await skip(cluster)).toMatchObject({ errorMessage: expect.stringContaining("--declare-lost 2") });
+    expect(await declare(cluster, 2, true)).toMatchObject({ errorCode: 0, ranges: [range(10, 20)] });
+    expect(cluster.row().elr).toEqual([2]);
+    await declare(cluster, 2);
+    await settle();
+    expect([cluster.row(), told(cluster).length]).toMatchObject([{ elr: [], declaredLost: [2] }, 1]);
+    expect([await declare(cluster, 2), await skip(cluster)]).toMatchObject([{ errorCode: 0 }, { errorCode: 0 }]);
+  });
+
+  test("declares no copy lost of a running broker, of an unrelated broker, or of an offline partition", async () => {
+    const cluster = await withoutSecond();
+    const responses = [await declare(cluster, 1), await declare(cluster, 3)];
+    cluster.broker(1).die();
+    await cluster.pass(500);
+    expect([...responses, await declare(cluster, 2)]).toMatchObject(
+      ["is running", "no copy", "no leader"].map((text) => ({ errorMessage: expect.stringContaining(text) })),
+    );
+  });
+
+  test("keeps a copy that was declared lost out of the ISR and of elections, until it is set aside", async () => {
+    const cluster = await withoutSecond();
+    await declare(cluster, 2);
+    const returned = new FakeBroker(2, { incarnation: "next" as Incarnation });
+    await cluster.join(returned);
+    const { topicId, partition, leaderEpoch, partitionEpoch } = cluster.row();
+    const isr = [
+      { broker: 1, brokerEpoch: 1 },
+      { broker: 2, brokerEpoch: 4 },
+    ];
+    cluster.broker(1).say({ type: "isrProposal", topicId, partition, leaderEpoch, partitionEpoch, isr, attempt: 1 });
+    await settle();
+    expect(cluster.broker(1).received.at(-1)).toMatchObject({ reason: expect.stringContaining("declared lost") });
+    cluster.broker(1).die();
+    await cluster.pass(500);
+    await cluster.admin({ kind: "electLeaders", election: "unclean", partitions: null });
+    expect(cluster.row().leader).toBe(-1);
+    returned.say({ type: "replicaRemoved", topicId, partition, leaderEpoch: cluster.row().leaderEpoch });
+    await cluster.pass(500);
+    expect(cluster.row()).not.toHaveProperty("declaredLost");
+    expect(cluster.row().leader).toBe(-1);
   });
 });
 

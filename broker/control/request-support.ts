@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import {
   DAMAGE_FEATURE,
+  DECLARED_LOST_FEATURE,
   GROUP_CONFIGS_FEATURE,
   LOAD_FEATURE,
   MIRRORING_FEATURE,
@@ -30,6 +31,7 @@ function featureOf(request: AdminRequest): string | undefined {
   if (request.kind === "alterReassignments") {
     return request.throttleBytesPerSecond === undefined ? undefined : MOVE_THROTTLE_FEATURE;
   }
+  if (request.kind === "skipDamaged" && (request.declaredLost?.length ?? 0) > 0) return DECLARED_LOST_FEATURE;
   if (request.kind === "offerRestore" && request.metadata.topics.some(needsMirroring)) return MIRRORING_FEATURE;
   if (request.kind !== "alterConfigs") return featuresOfRequests[request.kind];
   return request.resources.some(({ kind }) => kind === "group") ? GROUP_CONFIGS_FEATURE : undefined;
@@ -39,6 +41,7 @@ const wordsFor: Readonly<Record<string, string>> = {
   [SECURITY_FEATURE]: "users",
   [GROUP_CONFIGS_FEATURE]: "group configurations",
   [DAMAGE_FEATURE]: "repair of damaged replicas",
+  [DECLARED_LOST_FEATURE]: "declaring a copy lost",
   [TIERING_FEATURE]: "tiered storage",
   [LOAD_FEATURE]: "balancing by load",
   [MOVE_THROTTLE_FEATURE]: "throttles of single reassignments",

@@ -7,6 +7,7 @@ import { commonRanges, covers, describeRanges, type OffsetRanges, withRange } fr
 import { Semaphore } from "#base/semaphore.ts";
 import { EXTENSION_MS_MAX, type QueryLogEnds } from "#contract/control.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
+import { isDeclaredLost } from "#contract/declared-lost.ts";
 import { replicaShortageOf } from "#contract/removed-copies.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
@@ -232,8 +233,8 @@ export class RepairService implements Service {
     if (row === undefined) return null;
     const rank = (id: BrokerId): number =>
       (cluster.broker(id)?.isFenced === false ? 0 : 2) + (row.isr.includes(id) ? 0 : 1);
-    const others = row.replicas.filter((id) => id !== replicas.me).sort((one, other) => rank(one) - rank(other));
-    return others.map((id) => this.#sourceAt(id, replica));
+    const others = row.replicas.filter((id) => id !== replicas.me && !isDeclaredLost(row, id));
+    return others.sort((one, other) => rank(one) - rank(other)).map((id) => this.#sourceAt(id, replica));
   }
 
   /** The running brokers that keep a removed copy, which may be the last intact one. */
@@ -241,7 +242,9 @@ export class RepairService implements Service {
     const { cluster, replicas } = this.#host;
     const row = cluster.partition(replica.topicId, replica.partition);
     if (row === undefined || replicaShortageOf(row) === null) return [];
-    const keepers = row.removed.filter((id) => id !== replicas.me && cluster.broker(id)?.isFenced === false);
+    const keepers = row.removed.filter(
+      (id) => id !== replicas.me && !isDeclaredLost(row, id) && cluster.broker(id)?.isFenced === false,
+    );
     // A broker that has deleted its copy does not respond, and must not be awaited like a replica that is down.
     return keepers.map(
       (id) => async (request) => (await this.#sourceAt(id, replica)(request)) ?? { kind: "missing", to: request.to },

@@ -1,6 +1,7 @@
 import { Backoff } from "#base/backoff.ts";
 import { DamageReports } from "./damage/damage-reports.ts";
 import { FailedReplicas } from "./damage/failed-replicas.ts";
+import { hasLostCopy, setLostCopyAside } from "./damage/lost-copy.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import { concernsOneFolder } from "#base/errors.ts";
 import { type BrokerEpoch, type BrokerId, type Offset, type TopicId, partitionKey } from "#base/ids.ts";
@@ -359,7 +360,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   #onPartition(row: PartitionRow): void {
     const { topicId, partition } = row;
     const replica = this.#table.get(topicId, partition);
-    if (row.removed.includes(this.me)) return this.#onRemoved(row);
+    if (row.removed.includes(this.me) || hasLostCopy(this, row)) return this.#onRemoved(row);
     this.#removed.delete(partitionKey(row));
     this.#kept.forget(row);
     if (!row.replicas.includes(this.me)) {
@@ -436,7 +437,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   #wantedRow(name: StoredName): PartitionRow | undefined {
     if (this.#isStopped || this.cluster.isDeleted(name.topicId)) return undefined;
     const row = this.cluster.partition(name.topicId, name.partition);
-    return row?.replicas.includes(this.me) === true ? row : undefined;
+    return row?.replicas.includes(this.me) === true && !hasLostCopy(this, row) ? row : undefined;
   }
 
   #add(stored: StoredPartition): Replica {
@@ -452,9 +453,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   }
 
   #isKnown(replica: Replica): boolean {
-    if (this.cluster.isDeleted(replica.topicId)) return true;
-    const row = this.cluster.partition(replica.topicId, replica.partition);
-    return row?.replicas.includes(this.me) === true;
+    return this.cluster.isDeleted(replica.topicId) || this.#wantedRow(replica) !== undefined;
   }
 
   #onDeletion(row: DeletionRow): void {
@@ -487,8 +486,12 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const key = partitionKey({ topicId, partition });
     const [row, topic] = [this.cluster.partition(topicId, partition), this.cluster.topic(topicId)?.name];
     this.#removed.set(key, { topicId, partition });
-    if (topic === undefined || !row?.removed.includes(this.me)) return this.#confirmRemoval({ topicId, partition });
-    if (!this.#isStopped && !this.#beingOpened.has(key)) this.#kept.onRow({ topicId, partition, topic }, row);
+    if (topic === undefined || row === undefined) return this.#confirmRemoval({ topicId, partition });
+    if (!this.#wasRemoved(row)) return this.#onPartition(row);
+    if (this.#isStopped || this.#beingOpened.has(key)) return;
+    if (!hasLostCopy(this, row)) return this.#kept.onRow({ topicId, partition, topic }, row);
+    this.#kept.forget(row);
+    setLostCopyAside(this, { topicId, partition, topic });
   }
 
   isUnopened(name: StoredName): boolean {
@@ -501,7 +504,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     // Runs after all other work on the partition's directory.
     this.#inFolder(name, async () => {
       await this.#options.logs.removeUnopened(name);
-      this.#confirmRemoval(name);
+      const isLeft = this.isUnopened(name) && hasLostCopy(this, this.cluster.partition(name.topicId, name.partition));
+      if (!isLeft) this.#confirmRemoval(name);
     });
   }
 
@@ -509,16 +513,15 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   #confirmRemoval({ topicId, partition }: PartitionName): void {
     const key = partitionKey({ topicId, partition });
     const row = this.cluster.partition(topicId, partition);
-    if (row?.removed.includes(this.me) !== true) {
-      this.#removed.delete(key);
-      return;
-    }
+    if (row === undefined || !this.#wasRemoved(row)) return void this.#removed.delete(key);
     if (this.#isStopped || this.#hasFailed || this.#table.get(topicId, partition) !== undefined) return;
     this.controller.send({ type: "replicaRemoved", topicId, partition, leaderEpoch: row.leaderEpoch });
   }
 
+  /** A copy that was declared lost leaves the broker like a removed one, even if the broker stays a replica. */
   #wasRemoved({ topicId, partition }: PartitionName): boolean {
-    return this.cluster.partition(topicId, partition)?.removed.includes(this.me) === true;
+    const row = this.cluster.partition(topicId, partition);
+    return row?.removed.includes(this.me) === true || hasLostCopy(this, row);
   }
 
   /** Reports the progress of the replicas that are catching up with this broker's leaders. */

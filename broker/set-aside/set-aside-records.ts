@@ -1,7 +1,8 @@
 import { crc32c } from "#base/crc32c.ts";
-import { isTidemarkError } from "#base/errors.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, NO_EPOCH, NO_OFFSET, type Offset, type TopicId } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
+import { isDeclaredLost } from "#contract/declared-lost.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
@@ -23,6 +24,7 @@ const EXPIRY_CHECK_MS = 10_000;
 const COPIES_AT_ONCE = 4;
 /** Removed replicas that are compared with their leaders at a time. */
 const COMPARISONS_AT_ONCE = 64;
+const ALL_OFFSETS = { from: FIRST_OFFSET, to: Number.MAX_SAFE_INTEGER as Offset };
 const UNKNOWN_RANGE = { from: FIRST_OFFSET, to: NO_OFFSET, epochBefore: NO_EPOCH, lastEpoch: NO_EPOCH };
 
 export interface Copy extends CopyName {
@@ -205,8 +207,10 @@ export class SetAsideRecords implements RecordKeeper, Service {
     keepFrom?: Offset,
   ): Promise<boolean> {
     const { disk, cluster } = this.#host;
-    const lossyEpoch = cluster.partition(replica.topicId, replica.partition)?.lossyEpoch;
-    const isNeeded = "log" in replica ? keepFrom !== undefined : lossyEpoch !== undefined;
+    const row = cluster.partition(replica.topicId, replica.partition);
+    const isLost = isDeclaredLost(row, this.#host.me);
+    if (isLost) await this.pending.reportWithin(replica, ALL_OFFSETS);
+    const isNeeded = "log" in replica ? keepFrom !== undefined : isLost || row?.lossyEpoch !== undefined;
     if (!isNeeded || cluster.isDeleted(replica.topicId)) return false;
     const range = "log" in replica ? rangeOf(replica, keepFrom!) : UNKNOWN_RANGE;
     const name: CopyName = { ...this.#originOf(replica), ...range, reason: "removed" };
@@ -216,7 +220,12 @@ export class SetAsideRecords implements RecordKeeper, Service {
       await syncSegments(disk, folder, "log" in replica ? replica.log.syncedEnd : FIRST_OFFSET);
       await disk.syncFolder(folder);
     });
-    await rename(directoryOf(name));
+    await rename(directoryOf(name)).catch((cause: unknown) => {
+      // The caller tolerates a directory that stays, but a replica would open this one again.
+      throw isLost
+        ? new TidemarkError("DISK_FAILED", `cannot set ${folder} aside: ${String(cause)}`, { cause })
+        : cause;
+    });
     await this.#announce(name);
     return true;
   }

@@ -15,6 +15,7 @@ interface SkipOptions extends ClientOptions {
   readonly output: Output;
   readonly partition: number;
   readonly offsets?: string;
+  readonly declareLost?: readonly number[];
   readonly dryRun?: boolean;
 }
 
@@ -25,8 +26,9 @@ const SKIP_MS_MAX = 30_000;
 export async function skipDamaged(topic: string, options: SkipOptions): Promise<void> {
   const at = { topic, partition: options.partition };
   const name = `${topic}-${options.partition}`;
+  const declaredLost = options.declareLost ?? [];
   await withAdmin(options, async (client) => {
-    const lost = await requestSkip(client, at, { validateOnly: true });
+    const lost = await requestSkip(client, at, { validateOnly: true, declaredLost });
     const found = `${name} has no intact copy of offsets ${describeRanges(lost)}`;
     const advice = `to skip these records permanently, run \`${skipCommand({ ...at, noIntactCopy: lost }, options)}\``;
     if (options.dryRun === true) {
@@ -35,7 +37,7 @@ export async function skipDamaged(topic: string, options: SkipOptions): Promise<
     if (options.offsets?.replaceAll(" ", "") !== offsetsArgument(lost)) {
       throw new TidemarkError("BAD_INPUT", `--offsets must name the lost offsets: ${found}; ${advice}`);
     }
-    const ranges = await requestSkip(client, at, { validateOnly: false });
+    const ranges = await requestSkip(client, at, { validateOnly: false, declaredLost });
     await untilSkipped(client, at, ranges);
     const text = `${name}: skipped offsets ${describeRanges(ranges)}`;
     print(options.output, { json: { ...at, ranges, skipped: true }, rows: [[text]] });

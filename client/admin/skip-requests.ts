@@ -13,9 +13,9 @@ import { sendIfSupported } from "./damage-requests.ts";
 export async function requestSkip(
   client: AdminClient,
   { topic, partition }: TopicPartition,
-  { validateOnly }: { validateOnly: boolean },
+  options: { validateOnly: boolean; declaredLost: readonly number[] },
 ): Promise<OffsetRanges> {
-  const request = { topic, partition, validateOnly, timeoutMs: ADMIN_TIMEOUT_MS };
+  const request = { topic, partition, ...options, timeoutMs: ADMIN_TIMEOUT_MS };
   const response = await sendIfSupported(client, skipDamaged, request);
   if (response !== null) return checked(response, `${topic}-${partition}`).ranges;
   throw new TidemarkError("REFUSED", "the broker does not support skipping damaged offsets; upgrade all brokers");

@@ -17,7 +17,7 @@ import type { BackupReport, BackupRequest, BackupResponse, FlushBackup } from ".
 import type { MirrorRequest, MirrorResponse } from "./mirror.ts";
 import type { MoveCause } from "./balancing.ts";
 import type { ClusterEventMessage } from "./cluster-events.ts";
-import type { DamageReport, SkipDamaged } from "./damage.ts";
+import type { DamageReport, SkipDamaged, SkipRequest } from "./damage.ts";
 import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
 import type { LogTail } from "./log-tail.ts";
 import type { LoadReport, QueryLoad } from "./load.ts";
@@ -498,8 +498,7 @@ export type AdminRequest =
   | { readonly kind: "removeBroker"; readonly broker: BrokerId }
   /** Sets the racks and nodes of brokers that do not know their own. */
   | { readonly kind: "setRacks"; readonly racks: readonly BrokerRack[] }
-  /** Gives up the records of a partition that no replica can read. */
-  | { readonly kind: "skipDamaged"; readonly topic: string; readonly partition: number; readonly validateOnly: boolean }
+  | SkipRequest
   /** Lets the leaders of a topic serve that wait for the object store. `partition` null: all of them. */
   | {
       readonly kind: "skipStoreCheck";

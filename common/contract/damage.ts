@@ -33,6 +33,16 @@ export interface DamagedReplica extends ReplicaDamage {
   readonly broker: BrokerId;
 }
 
+/** An administrator asks the controller to skip the records of a partition that no replica can read. */
+export interface SkipRequest {
+  readonly kind: "skipDamaged";
+  readonly topic: string;
+  readonly partition: number;
+  readonly validateOnly: boolean;
+  /** Brokers that are down, and whose copies the skip does not wait for. Absent: none. */
+  readonly declaredLost?: readonly BrokerId[];
+}
+
 /** An administrator discards records that no replica can read. The controller sends this to every replica. */
 export interface SkipDamaged {
   readonly type: "skipDamaged";

@@ -24,6 +24,8 @@ export const LOAD_FEATURE = "load";
 export const MOVE_THROTTLE_FEATURE = "move-throttle";
 /** Of a controller: it decides on mirrored topics (`alterMirror`). */
 export const MIRRORING_FEATURE = "mirroring";
+/** Of a controller: it reads `SkipRequest.declaredLost`, and enforces and clears `PartitionRow.declaredLost`. */
+export const DECLARED_LOST_FEATURE = "declared-lost";
 
 /**
  * The kinds of messages and frames that this process understands beyond those of the first release. A process of the
@@ -45,6 +47,7 @@ export const FEATURES: readonly string[] = [
   LOAD_FEATURE,
   MOVE_THROTTLE_FEATURE,
   MIRRORING_FEATURE,
+  DECLARED_LOST_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

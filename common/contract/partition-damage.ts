@@ -74,6 +74,9 @@ export function partitionDamageOf(row: Row): PartitionDamage | null {
 /** The value of `--offsets`: "10-19,25". */
 export const offsetsArgument = (ranges: OffsetRanges): string => describeRanges(ranges).replaceAll(" ", "");
 
+export const declareLostArguments = (brokers: readonly number[]): string[] =>
+  brokers.length === 0 ? [] : ["--declare-lost", brokers.join(",")];
+
 /** The arguments of the `tidemark` command that skips these offsets, without the options that select the cluster. */
 export const skipArguments = (at: { topic: string; partition: number }, ranges: OffsetRanges): string[] => [
   ...["topics", "skip-damaged", at.topic],

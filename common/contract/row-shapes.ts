@@ -139,6 +139,7 @@ const lossCheck: Check = (value) =>
 /** The fields of a partition's row that are absent while nothing has gone wrong. */
 export const partitionFaults = {
   damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))),
+  declaredLost: optional(brokerIds),
   lossyEpoch: optional(whole(0)),
   lossCheck: optional(lossCheck),
   incomplete: optional(brokerIds),

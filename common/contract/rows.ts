@@ -80,6 +80,8 @@ export interface PartitionRow {
   readonly synced: boolean;
   /** The replicas that have reported damage. Absent: none. */
   readonly damaged?: readonly DamagedReplica[] | undefined;
+  /** Replicas and `removed` brokers that have yet to set their copies aside; see `isDeclaredLost`. Absent: none. */
+  readonly declaredLost?: readonly BrokerId[] | undefined;
   /**
    * The latest leader epoch in which committed records may have been lost: by an unclean election, by a log comparison
    * that was not clean, or by a log conflict (docs/adr/0043). Absent: none, or all replicas have been in sync since.

@@ -60,6 +60,7 @@ const ASKED: ReadonlySet<Event["kind"]> = new Set([
   "partitionsCreateRequested",
   "configsAlterRequested",
   "uncleanElectionRequested",
+  "lossDeclarationRequested",
   "storeCheckSkipRequested",
   "storeReported",
   "tieringReported",

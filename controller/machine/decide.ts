@@ -10,6 +10,7 @@ import { decideCircumstancesChanged } from "./decide/circumstances-changed.ts";
 import { decideClusterRestoreRequested } from "./decide/cluster-restore-requested.ts";
 import { decideConfigsAlterRequested } from "./decide/configs-alter-requested.ts";
 import { decideConflictChecked } from "./decide/conflict-checked.ts";
+import { decideLossDeclarationRequested } from "./decide/loss-declaration-requested.ts";
 import { decideDamageReported } from "./decide/damage-reported.ts";
 import { decideDamagedLeaderStuck } from "./decide/damaged-leader-stuck.ts";
 import { decideDiskShortageReported } from "./decide/disk-shortage-reported.ts";
@@ -139,6 +140,8 @@ function decideRequest(state: State, event: Extract<Event, { kind: `${string}Req
       return decideConfigsAlterRequested(state, event);
     case "uncleanElectionRequested":
       return decideUncleanElectionRequested(state, event);
+    case "lossDeclarationRequested":
+      return decideLossDeclarationRequested(state, event);
     case "storeCheckSkipRequested":
       return decideStoreCheckSkipRequested(state, event);
     case "clusterRestoreRequested":

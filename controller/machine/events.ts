@@ -122,6 +122,11 @@ export type Event =
   /** Follows `circumstancesChanged` in a cluster with an object store. */
   | { readonly kind: "tieringReviewed" }
   | { readonly kind: "storeCheckSkipRequested"; readonly request: Admin<"skipStoreCheck"> }
+  | {
+      readonly kind: "lossDeclarationRequested";
+      readonly partition: PartitionName;
+      readonly brokers: readonly BrokerId[];
+    }
   /** Follows `circumstancesChanged` in a cluster with a backup or a restore. */
   | { readonly kind: "backupReviewed" }
   /** `nowMs`: Unix time. */

@@ -1,5 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
 import { can, COMPARES_LOGS } from "#contract/abilities.ts";
+import { isDeclaredLost } from "#contract/declared-lost.ts";
 import { type ElectionWait, electionWaitOf } from "#contract/election-wait.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -30,4 +31,4 @@ export function waitsOf(
 }
 
 export const canReportEnd = (state: State, row: PartitionRow, broker: BrokerId): boolean =>
-  isAlive(state, broker) && !hasFailed(row, broker);
+  isAlive(state, broker) && !hasFailed(row, broker) && !isDeclaredLost(row, broker);

@@ -1,4 +1,5 @@
 import { type BrokerId, type LeaderEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
+import { isDeclaredLost, withCurrentDeclarations } from "#contract/declared-lost.ts";
 import { isUncompared } from "#contract/election-wait.ts";
 import { compactRow, isSameList, NO_BROKERS } from "#contract/packed-partitions.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
@@ -23,7 +24,8 @@ export const nextLeaderEpoch = (row: PartitionRow): LeaderEpoch => leaderEpoch(r
 
 /** The changed row with its next partition epoch, or the same object when nothing differs. */
 export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "partitionEpoch">>): PartitionRow {
-  const next = tidied(withCurrentLossCheck(row, withCurrentMove(withCurrentComparison({ ...row, ...changed }))));
+  const merged = withCurrentDeclarations(row, { ...row, ...changed });
+  const next = tidied(withCurrentLossCheck(row, withCurrentMove(withCurrentComparison(merged))));
   const isSame =
     next.leader === row.leader &&
     next.leaderEpoch === row.leaderEpoch &&
@@ -47,6 +49,7 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     isSameList(next.isr, row.isr) &&
     isSameList(next.elr, row.elr) &&
     isSameList(next.lost, row.lost) &&
+    isSameList(next.declaredLost ?? NO_BROKERS, row.declaredLost ?? NO_BROKERS) &&
     isSameList(next.uncompared ?? NO_BROKERS, row.uncompared ?? NO_BROKERS) &&
     isSameList(next.incomplete ?? NO_BROKERS, row.incomplete ?? NO_BROKERS);
   return isSame ? row : compactRow({ ...next, partitionEpoch: partitionEpoch(row.partitionEpoch + 1) });
@@ -121,7 +124,7 @@ export function elect(row: PartitionRow, membership: Membership, circumstances: 
       return ledBy(row, fromElr, settleMembership({ ...row, isr, elr, lost }, { isr: [fromElr] }));
     }
     // A replica that is still being added may be empty. Only an administrator may elect it.
-    const originals = row.replicas.filter((broker) => !row.adding.includes(broker));
+    const originals = row.replicas.filter((broker) => !row.adding.includes(broker) && !isDeclaredLost(row, broker));
     const fromAll = circumstances.isUncleanAllowed ? firstAlive(row, originals, circumstances) : null;
     if (fromAll !== null) return ledAlone(row, fromAll);
   }

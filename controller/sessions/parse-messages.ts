@@ -112,7 +112,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   setReplicationFactor: object({ topic: text, replicationFactor: int32 }),
   removeBroker: object({ broker: whole(0) }),
   setRacks: object({ racks: list(object({ broker: whole(0), rack: nullable(text), node: optional(text) })) }),
-  skipDamaged: object({ ...namedPartition, validateOnly: flag }),
+  skipDamaged: object({ ...namedPartition, validateOnly: flag, declaredLost: optional(brokerIds) }),
   skipStoreCheck: object({ topic: text, partition: nullable(int32), validateOnly: flag }),
   ownTopics: object({ topics: list(object({ topicId, owner: nullable(topicOwner) })) }),
   alterUsers: object({

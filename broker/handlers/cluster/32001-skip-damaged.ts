@@ -1,4 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import type { BrokerId } from "#base/ids.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import { type SkipDamagedRequest, type SkipDamagedResponse, skipDamaged } from "#protocol/apis/32001-skip-damaged.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
@@ -16,17 +17,26 @@ const NO_PARTITION = {
   errorMessage: "The partition does not exist.",
 } as const;
 
+const DECLARED_MAX = 1000;
+const INVALID_BROKERS = {
+  kind: "failed",
+  errorCode: kafkaErrors.INVALID_REQUEST,
+  errorMessage: `The brokers to declare lost must be at most ${DECLARED_MAX} broker ids.`,
+} as const;
+
 async function skip(
   request: SkipDamagedRequest,
   call: Call<SkipDamagedResponse>,
   broker: BrokerContext,
 ): Promise<void> {
   const { topic, partition, validateOnly, timeoutMs } = request;
+  const declaredLost = request.declaredLost as BrokerId[];
   const response =
     clusterDenial(call, "ALTER") ??
+    (declaredLost.length > DECLARED_MAX || declaredLost.some((id) => id < 0) ? INVALID_BROKERS : null) ??
     (topicNameProblem(topic) !== null || partition < 0
       ? NO_PARTITION
-      : await askController(broker, { kind: "skipDamaged", topic, partition, validateOnly }, timeoutMs));
+      : await askController(broker, { kind: "skipDamaged", topic, partition, validateOnly, declaredLost }, timeoutMs));
   const { errorCode, errorMessage } = response;
   call.answer({
     throttleTimeMs: 0,

@@ -11,6 +11,8 @@ const request = {
   partition: partitionIndex,
   validateOnly: boolean,
   timeoutMs: int32,
+  /** Brokers that are down, and whose copies the skip does not wait for. Version 0.4.0 ignores the field. */
+  declaredLost: array(int32).tagged(0),
 };
 
 const response = {

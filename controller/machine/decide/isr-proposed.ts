@@ -1,5 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { IsrProposal } from "#contract/control.ts";
+import { isDeclaredLost } from "#contract/declared-lost.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -57,6 +58,7 @@ function memberProblem(state: State, row: PartitionRow, proposal: IsrProposal): 
     }
     if (record.isShuttingDown && !row.isr.includes(broker)) return `broker ${broker} is shutting down`;
     if (hasFailed(row, broker) && !row.isr.includes(broker)) return `the replica on broker ${broker} has failed`;
+    if (isDeclaredLost(row, broker)) return `broker ${broker} has not set aside its copy, which was declared lost`;
   }
   return seen.has(row.leader) ? null : "the proposed ISR does not include the leader";
 }

@@ -3,6 +3,7 @@ import type { Event } from "../events.ts";
 import { settledLoss } from "../lossy-epoch.ts";
 import { revised } from "../partition-election.ts";
 import { partitionOf, type State } from "../state.ts";
+import { decideLostCopySetAside } from "./loss-declaration-requested.ts";
 
 /**
  * A broker has deleted the data of a removed replica. The report counts only under its own leader epoch: each removal
@@ -10,7 +11,8 @@ import { partitionOf, type State } from "../state.ts";
  */
 export function decideReplicaRemoved(state: State, event: Extract<Event, { kind: "replicaRemoved" }>): Decision {
   const row = partitionOf(state, event.partition);
-  if (row === null || row.leaderEpoch !== event.leaderEpoch || !row.removed.includes(event.broker)) return decided([]);
+  if (row === null || row.leaderEpoch !== event.leaderEpoch) return decided([]);
+  if (!row.removed.includes(event.broker)) return decideLostCopySetAside(row, event.broker);
   const removed = row.removed.filter((broker) => broker !== event.broker);
   return decided([{ kind: "partition", row: revised(row, { removed, ...settledLoss({ ...row, removed }) }) }]);
 }

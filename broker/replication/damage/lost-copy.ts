@@ -1,0 +1,28 @@
+import type { BrokerId, Offset, TopicId } from "#base/ids.ts";
+import { isDeclaredLost } from "#contract/declared-lost.ts";
+import { DECLARED_LOST_FEATURE } from "#contract/features.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { ControllerLink } from "../cluster-view.ts";
+import type { ComparedReplica, StoredName } from "../log-store.ts";
+
+/* A broker returns with a copy that an administrator has declared lost (docs/adr/0042). */
+
+interface LostCopyHost {
+  readonly me: BrokerId;
+  readonly controller: ControllerLink;
+  get(topicId: TopicId, partition: number): ComparedReplica | undefined;
+  deleteRemoved(name: StoredName, keepFrom?: Offset): void;
+}
+
+/**
+ * False before the first session, because the stored metadata may list a declaration that has ended. Also false under
+ * an older controller, which would never end the declaration.
+ */
+export const hasLostCopy = ({ me, controller }: LostCopyHost, row: PartitionRow | undefined): boolean =>
+  isDeclaredLost(row, me) && controller.hasFeature(DECLARED_LOST_FEATURE);
+
+/** Sets the whole log aside: a skip keeps the leader epochs, so no log comparison finds what the skip has changed. */
+export function setLostCopyAside(host: LostCopyHost, name: StoredName): void {
+  const log = host.get(name.topicId, name.partition)?.log;
+  host.deleteRemoved(name, log !== undefined && log.localStart < log.logEnd ? log.localStart : undefined);
+}
