@@ -159,3 +159,14 @@ test("a damaged range is reported until the row has it, and an entry that is out
   expect(reports().length).toBeGreaterThan(count);
   expect(reports().at(-1)?.ranges).toEqual([range]);
 });
+
+test("a leader that cannot open its directory reports a failure until the directory opens", async () => {
+  const { world, replica, commit, reports } = await leading();
+  const row = { partition: 2, replicas: [1, 2], isr: [1, 2] };
+  world.disk.refusedFolder = "orders-2";
+  await commit(row);
+  expect(reports()).toEqual([expect.objectContaining({ partition: 2, failure: expect.any(String) })]);
+  world.disk.refusedFolder = null;
+  await commit({ ...row, leader: 2, isr: [2], damaged: [{ broker: 1, ranges: [], failure: reports()[0]!.failure }] });
+  expect([replica(2).state, reports().at(-1)!.failure]).toEqual(["following", undefined]);
+});

@@ -6,6 +6,7 @@ import { TimeSlices } from "#base/time-slices.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
+import { newerEpochError } from "../replication/leader-epochs.ts";
 import type {
   CheckpointSource,
   ComparedReplica,
@@ -49,7 +50,10 @@ export interface LogFoldersPorts {
   readonly setAside?: Pick<SetAsideRecords, "keepRemoved" | "pending">;
 }
 
-type Opening = Pick<OpenOptions, "config" | "isCleanStart" | "hasPageCache" | "hasFailed" | "isIdKnown" | "summary">;
+type Opening = Pick<
+  OpenOptions,
+  "config" | "isCleanStart" | "hasPageCache" | "hasFailed" | "isIdKnown" | "summary" | "leaderEpochMax"
+>;
 
 /** The partitions of one data folder, for replication to open, remove and checkpoint. */
 export class LogFolders implements LogStore {
@@ -272,12 +276,19 @@ export class LogFolders implements LogStore {
 
   async reopen(name: StoredName, config: LogConfig, options: ReopenOptions = {}): Promise<StoredPartition | null> {
     const folder = folderOf(name.topic, name.partition);
-    if (options.syncedEnd !== undefined) this.#lowerRecoveryPoint(folder, options.syncedEnd);
+    const { syncedEnd, leaderEpochMax } = options;
+    if (syncedEnd !== undefined) this.#lowerRecoveryPoint(folder, syncedEnd);
     let stored: StoredPartition | null = null;
     try {
-      stored = await this.#openOrReplace(name, { config, isCleanStart: false, hasFailed: true }, options);
+      stored = await this.#openOrReplace(
+        name,
+        { config, isCleanStart: false, hasFailed: true, leaderEpochMax },
+        options,
+      );
       // Recovery may have lowered the checkpoint, which must be durable before other records reuse those offsets.
       await this.#folder.writeCheckpoints([]);
+      const error = leaderEpochMax === undefined ? null : newerEpochError(stored.log, leaderEpochMax);
+      if (error !== null) throw error;
       await this.#ports.disk.remove(`${folder}/${DAMAGE_NAME}`);
       this.#ports.logger.info("replica is online again after a storage error", { folder });
       return stored;

@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, test } from "@jest/globals";
-import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
 import { batchOf, valuesOf } from "../storage/testing/log-fixture.ts";
 import { DiskStore } from "./testing/disk-store.ts";
@@ -94,20 +93,6 @@ describe("with real logs", () => {
     await cluster.clock.advance(20);
     expect(again).toEqual({ kind: "appended", baseOffset: 1, errorCode: 0 });
     expect(await content(2)).toEqual(["a@1", "b@3"]);
-  });
-
-  test("a broker does not lead in an epoch older than its last record's, and leads in a newer one", async () => {
-    await started([1], 1);
-    await cluster.elect(1, [1]);
-    produce(1, "a");
-    await cluster.clock.advance(20);
-    await cluster.kill(1);
-    cluster.row = { ...cluster.row, leaderEpoch: 1 as LeaderEpoch };
-    await cluster.startBroker(1);
-    expect(produce(1, "refused")).toMatchObject({ kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER });
-    await cluster.commit({ leaderEpoch: 3 as LeaderEpoch });
-    expect(produce(1, "b")).toMatchObject({ kind: "appended", baseOffset: 1 });
-    expect(await content(1)).toEqual(["a@2", "b@3"]);
   });
 
   test("a leader that wrote nothing in its epoch follows one that has records of an epoch before", async () => {

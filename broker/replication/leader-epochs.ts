@@ -1,3 +1,4 @@
+import { TidemarkError } from "#base/errors.ts";
 import { type LeaderEpoch, NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
 import { historyStart } from "./log-history.ts";
 
@@ -30,4 +31,12 @@ export interface EpochLookup {
 export function epochBefore(log: EpochLookup, end: Offset): LeaderEpoch {
   if (end <= historyStart(log) || end > log.logEnd) return NO_EPOCH;
   return log.epochAt(plusRecords(end, -1));
+}
+
+/** Null unless the log has records of a later epoch than `issued`. Such a log must neither lead nor follow. */
+export function newerEpochError(log: EpochLookup, issued: LeaderEpoch): TidemarkError | null {
+  const lastEpoch = epochBefore(log, log.logEnd);
+  if (lastEpoch <= issued) return null;
+  const found = `the log has records of a newer leader epoch (${lastEpoch}) than the metadata (${issued})`;
+  return new TidemarkError("LOG_CORRUPT", `${found}; the log is damaged, or the metadata must be recovered`);
 }

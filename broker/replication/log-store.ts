@@ -32,6 +32,8 @@ export interface ReopenOptions {
   readonly mayDiscard?: boolean;
   /** The recovery point at the time of the failure, if a process that did not know of the failure may have moved it. */
   readonly syncedEnd?: Offset | undefined;
+  /** Records of a later leader epoch are truncated if that epoch is damaged. Otherwise the log stays closed. */
+  readonly leaderEpochMax?: LeaderEpoch | undefined;
 }
 
 /** Whether an intact leader has every committed record, and no election depends on the replica of `broker`. */

@@ -3,7 +3,6 @@ import { lowerOffset, type Offset } from "#base/ids.ts";
 import { emptyForCopy, whenToCopyAgain } from "./follower/compacted-copy.ts";
 import { Following } from "./follower/following.ts";
 import { SET_ASIDE_AGAIN_MS } from "./follower/possibly-committed.ts";
-import { epochBefore } from "./leader-epochs.ts";
 import type { LedPartition } from "./leader/leader-ports.ts";
 import { Leadership } from "./leader/leadership.ts";
 import type { SyncedReport } from "./leader/synced-report.ts";
@@ -141,7 +140,7 @@ export class ReplicaLifecycle {
     const copy = whenToCopyAgain(this.#replica, this.#host.me);
     if (copy === "now") return this.#copyAgain();
     this.#replica.scheduleTick();
-    if (state === "elected") return this.#mayLead() ? this.#lead() : this.#transition("fence");
+    if (state === "elected") return this.#lead();
     return row.leader < 0 || copy === "later" ? this.#transition("goOffline") : this.#follow();
   }
 
@@ -150,19 +149,6 @@ export class ReplicaLifecycle {
     const isWanted = (): boolean => this.#current === current;
     if (await emptyForCopy(this.#replica, this.#host, isWanted)) return await this.#enterRole();
     this.#host.clock.after(SET_ASIDE_AGAIN_MS, () => isWanted() && this.#queue.run(() => this.#enterRole()));
-  }
-
-  /**
-   * False if the log has records of a newer leader epoch than the row: the controller does not know of their leader.
-   * Records of the older epoch must not follow them. The partition waits for a row with a newer epoch.
-   */
-  #mayLead(): boolean {
-    const { topic, partition, log, row } = this.#replica;
-    const lastEpoch = epochBefore(log, log.logEnd);
-    if (lastEpoch <= row.leaderEpoch) return true;
-    const fields = { topic, partition, leaderEpoch: row.leaderEpoch, lastEpoch };
-    this.#host.logger.error("cannot lead a partition: its log has records of a newer leader epoch", fields);
-    return false;
   }
 
   #lead(): void {

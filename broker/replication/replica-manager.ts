@@ -24,7 +24,7 @@ import type { RecordKeeper } from "./follower/possibly-committed.ts";
 import { LinkToLeader, type LinkToLeaderHost } from "./transport/link-to-leader.ts";
 import { LinkToFollower, type LinkToFollowerHost } from "./transport/link-to-follower.ts";
 import { logEndsOf } from "./log-ends-answer.ts";
-import { isRedundant, type StoredName, type StoredPartition } from "./log-store.ts";
+import { isRedundant, type ReopenOptions, type StoredName, type StoredPartition } from "./log-store.ts";
 import { LogConflicts } from "./damage/log-conflicts.ts";
 import type { RemoteTier } from "./remote-tier.ts";
 import { RemovedReplicas } from "./removed-replicas.ts";
@@ -293,11 +293,13 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
    * Recovers the log of a failed replica; see `FailedReplicas`. The failed replica stays in the table until it is
    * replaced, so that a deletion still finds its directory.
    */
-  reopen(failed: Replica, syncedEnd?: Offset): Promise<boolean> {
+  reopen(failed: Replica, { syncedEnd, leaderEpochMax }: ReopenOptions): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     this.#inFolder(failed, async () => {
       if (this.#isStopped || !this.#isHosted(failed)) return resolve(true);
-      const options = { mayDiscard: isRedundant(this.#wantedRow(failed), this.me), syncedEnd };
+      const wanted = this.#wantedRow(failed);
+      // A removed replica neither leads nor follows, and must open so that its records can be set aside.
+      const options = { mayDiscard: isRedundant(wanted, this.me), syncedEnd, leaderEpochMax: wanted && leaderEpochMax };
       const stored = await this.#options.logs.reopen(failed, this.#options.logConfig(failed.topic), options);
       resolve(stored !== null);
       if (stored === null) return;
@@ -316,11 +318,11 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   }
 
   #applyRow(replica: Replica, row: PartitionRow): void {
-    this.#failed.adopt(replica, row);
+    this.#failed.check(replica, row);
     replica.log.resumeEpochSave();
     replica.applyRow(row);
     this.#reports.compare(replica);
-    this.#failed.onRow(replica);
+    this.#failed.onRow(replica, row);
   }
 
   onStorageFailure(error: unknown): void {
@@ -419,6 +421,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       if (!concernsOneFolder(error)) throw error;
       const { topic, partition } = name;
       this.logger.error("cannot open a partition; retrying", { topic, partition, why: error.message });
+      this.#failed.onUnopened(this.#wantedRow(name));
       const key = partitionKey(name);
       // Every new row triggers a retry too.
       const last = this.#retries.get(key);

@@ -21,9 +21,7 @@ export type ReplicaState =
   | "serving"
   /** Has stopped leading, because a follower has records that this log lacks. */
   | "resigned"
-  /** Elected, but the log has records of a newer leader epoch than the row. */
-  | "fenced"
-  /** A write or fsync has failed. Recovery creates a new replica. */
+  /** A write or fsync has failed, or the log has a newer leader epoch than the row. Recovery creates a new replica. */
   | "failed"
   | "closed";
 
@@ -62,7 +60,6 @@ export const PERMITS: Readonly<Record<ReplicaState, Permits>> = {
   replicatingRestore: { ...TERM, role: "opening", replicatesAs: "leader" },
   serving: { ...TERM, role: "leader", replicatesAs: "leader", write: true, read: true, tier: true, backUp: true },
   resigned: { ...TERM, role: "offline" },
-  fenced: { ...TERM, role: "offline" },
   failed: { ...NONE, role: "offline" },
   closed: { ...NONE, role: "offline" },
 };
@@ -86,7 +83,6 @@ const FROM_SOME = {
   loaded: { loading: "elected" },
   lead: { elected: "serving" },
   leadRestore: { elected: "replicatingRestore" },
-  fence: { elected: "fenced" },
   restored: { replicatingRestore: "serving", followingRestore: "following" },
   resign: { serving: "resigned", replicatingRestore: "resigned" },
   resume: { resigned: "elected" },

@@ -270,7 +270,8 @@ async function lacksAny(
     if (page === null) return true;
     for (const at of batchPositions(page.records)) {
       const [last, epoch] = [lastOffsetOf(page.records, at), leaderEpochOf(page.records, at)];
-      if (epoch < epochEnd && (await log.lacks(epoch, last))) return true;
+      // The epoch of a batch that did not fit its neighbours may be damaged, so it does not date the batch.
+      if (epoch < epochEnd ? await log.lacks(epoch, last) : copy.lastEpoch === NO_EPOCH) return true;
     }
     unreadBytes -= page.records.length;
     cursor = page.next;

@@ -11,8 +11,8 @@ export interface ReplicaDamage {
   /** The parts of `ranges` that no reachable replica supplied in the last repair attempt. Absent: none. */
   readonly unavailable?: OffsetRanges;
   /**
-   * A write or fsync failed, or the directory disappeared: the replica is offline and may lack records that it has
-   * acknowledged. The value identifies this failure in at most 128 characters.
+   * The replica is offline, for example after a failed write or fsync, and may lack records that it has acknowledged.
+   * The value identifies this failure in at most 128 characters.
    * Absent: the replica is online.
    */
   readonly failure?: string;

@@ -1,13 +1,22 @@
 import { backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { type BrokerEpoch, type BrokerId, type Offset, offset, partitionKey } from "#base/ids.ts";
+import {
+  type BrokerEpoch,
+  type BrokerId,
+  type LeaderEpoch,
+  NO_BROKER,
+  type Offset,
+  offset,
+  partitionKey,
+} from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { DAMAGE_FEATURE } from "#contract/features.ts";
 import { damageOf } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { ClusterView, ControllerLink } from "../cluster-view.ts";
-import type { LogStore } from "../log-store.ts";
+import type { ControllerLink } from "../cluster-view.ts";
+import { newerEpochError } from "../leader-epochs.ts";
+import type { LogStore, ReopenOptions } from "../log-store.ts";
 import type { Replica } from "../replica.ts";
 
 /** The broker stops if a failure is recorded neither on its disk nor in the partition's row after this time. */
@@ -20,11 +29,10 @@ interface FailureHost {
   readonly me: BrokerId;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly cluster: ClusterView;
   readonly controller: ControllerLink;
   brokerEpoch(): BrokerEpoch;
   /** Replaces the replica by one with a recovered log, unless it was removed. False if the log cannot be opened. */
-  reopen(replica: Replica, syncedEnd?: Offset): Promise<boolean>;
+  reopen(replica: Replica, options: ReopenOptions): Promise<boolean>;
   /** Stops the broker. */
   onStorageFailure(error: unknown): void;
 }
@@ -32,15 +40,19 @@ interface FailureHost {
 interface Failure {
   readonly error: unknown;
   /** Only for the failure of an earlier process; see `ReopenOptions`. */
-  readonly syncedEnd: Offset | undefined;
+  readonly syncedEnd?: Offset | undefined;
   /** Resolves when the log is closed and the attempt to store the failure has ended. */
   readonly settled: Promise<unknown>;
   /** The failure is recorded on disk, so that it survives a restart. */
   isStored: boolean;
   /** The controller has taken the replica out of the ISR. */
   isConfirmed: boolean;
+  /** The latest leader epoch that the log's records may have. */
+  leaderEpochMax: LeaderEpoch;
   timer: Timer;
 }
+
+type Cause = Pick<Failure, "error" | "syncedEnd" | "leaderEpochMax"> & { readonly id: string };
 
 /** Whether only the replica must go offline. A full disk or a bug affects all partitions, and stops the broker. */
 const concernsOneReplica = (error: unknown): boolean =>
@@ -53,8 +65,9 @@ function syncedEndOf(id: string): Offset | undefined {
 }
 
 /**
- * Replicas whose write or fsync failed. Each goes offline at once, and is recovered from its files only after the
- * controller has recorded that it may lack acknowledged records. The broker's other partitions continue.
+ * Replicas whose write or fsync failed, or whose log has a newer leader epoch than their row. Each goes offline at
+ * once, and is recovered from its files only after the controller has recorded that it may lack acknowledged records.
+ * The broker's other partitions continue.
  */
 export class FailedReplicas {
   readonly #host: FailureHost;
@@ -73,23 +86,38 @@ export class FailedReplicas {
   add(replica: Replica, error: unknown): void {
     if (this.#failures.has(replica)) return;
     if (!this.#canReport || !concernsOneReplica(error)) return this.#host.onStorageFailure(error);
-    const id = `${this.#host.brokerEpoch()}.${++this.#count}@${replica.log.recoveryPoint}`;
-    this.#takeOffline(replica, { id, error });
+    this.#takeOffline(replica, { id: this.#nextId(replica), error, leaderEpochMax: replica.leaderEpoch });
+  }
+
+  #nextId({ log }: Replica): string {
+    return `${this.#host.brokerEpoch()}.${++this.#count}@${log.recoveryPoint}`;
   }
 
   /**
    * Must see each row before the replica does. The row may list the failure of an earlier process. If that process
    * could not store it, this one has trusted a page cache that the disk may not match. So the log is recovered again.
    */
-  adopt(replica: Replica, row: PartitionRow): void {
+  check(replica: Replica, row: PartitionRow): void {
+    if (this.#failures.has(replica) || row.leaderEpoch < replica.leaderEpoch) return;
     const { failure: id } = damageOf(row, this.#host.me);
-    if (id === undefined || this.#failures.has(replica) || this.#last.get(partitionKey(replica))?.id === id) return;
-    const error = new TidemarkError("DISK_FAILED", "a write or fsync failed before the broker restarted");
-    this.#takeOffline(replica, { id, error, syncedEnd: syncedEndOf(id) });
+    const leaderEpochMax = row.leaderEpoch;
+    if (id !== undefined && this.#last.get(partitionKey(replica))?.id !== id) {
+      const error = new TidemarkError("DISK_FAILED", "the replica had failed before its log was opened");
+      return this.#takeOffline(replica, { id, error, leaderEpochMax, syncedEnd: syncedEndOf(id) });
+    }
+    const error = newerEpochError(replica.log, leaderEpochMax);
+    if (error !== null) this.#takeOffline(replica, { id: this.#nextId(replica), error, leaderEpochMax });
   }
 
-  #takeOffline(replica: Replica, cause: { id: string; error: unknown; syncedEnd?: Offset | undefined }): void {
-    const { id, error, syncedEnd } = cause;
+  /** An attempt to open the partition's directory has failed. A leader asks the controller to elect another replica. */
+  onUnopened(row: PartitionRow | undefined): void {
+    if (row?.leader !== this.#host.me || row.isr.length === 1 || !this.#canReport) return;
+    const { topicId, partition } = row;
+    const failure = `${this.#host.brokerEpoch()}.unopened.${row.leaderEpoch}`;
+    this.#host.controller.send({ type: "replicaDamage", topicId, partition, ranges: [], failure });
+  }
+
+  #takeOffline(replica: Replica, { id, error, syncedEnd, leaderEpochMax }: Cause): void {
     const { clock, logger } = this.#host;
     const { topic, partition } = replica;
     logger.error("replica is offline after a storage error", { topic, partition, error: String(error) });
@@ -98,6 +126,7 @@ export class FailedReplicas {
     const failure: Failure = {
       error,
       syncedEnd,
+      leaderEpochMax,
       settled: Promise.allSettled([stored, closed.promise]),
       isStored: false,
       isConfirmed: false,
@@ -119,12 +148,15 @@ export class FailedReplicas {
   }
 
   /** The replica's partition has a new row. */
-  onRow(replica: Replica): void {
+  onRow(replica: Replica, row: PartitionRow): void {
     const failure = this.#failures.get(replica);
-    if (failure === undefined || failure.isConfirmed) return;
-    const { cluster, me } = this.#host;
-    const stored = damageOf(cluster.partition(replica.topicId, replica.partition), me);
-    if (stored.failure !== replica.damageReport.failure) return;
+    if (failure === undefined || damageOf(row, this.#host.me).failure !== replica.damageReport.failure) return;
+    // A row that lists the failure is not late. Later leaders may reuse the epoch of the log's last records, so only a
+    // row without a leader, as after a recovery of the metadata, raises the limit again.
+    if (!failure.isConfirmed || row.leader === NO_BROKER) {
+      failure.leaderEpochMax = Math.max(failure.leaderEpochMax, row.leaderEpoch - 1) as LeaderEpoch;
+    }
+    if (failure.isConfirmed) return;
     failure.isConfirmed = true;
     this.#reopenLater(replica, failure);
   }
@@ -157,7 +189,7 @@ export class FailedReplicas {
 
   async #reopen(replica: Replica, failure: Failure): Promise<void> {
     await failure.settled;
-    if (!this.#isStopped && !(await this.#host.reopen(replica, failure.syncedEnd))) this.#reopenLater(replica, failure);
+    if (!this.#isStopped && !(await this.#host.reopen(replica, failure))) this.#reopenLater(replica, failure);
   }
 
   /** Each failure costs the partition a leader epoch, so a disk that keeps failing is retried less and less often. */

@@ -5,7 +5,6 @@ import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { RestartPoint } from "../../storage/remote/remote-state.ts";
 import type { FollowedPartition } from "../follower/following.ts";
 import { mayBeCommitted, type RecordKeeper } from "../follower/possibly-committed.ts";
-import { epochBefore } from "../leader-epochs.ts";
 import { agreedEnd, historyStart } from "../log-history.ts";
 import { closingMarkers } from "../producers/closing-markers.ts";
 import { isValidPoint } from "../tiered/remote-states.ts";
@@ -62,11 +61,9 @@ export class LogPreparation {
     return true;
   }
 
-  /** Appends the markers that an election has lost, and syncs them. False if the log has a newer leader epoch. */
-  async restoreMarkers(ends: readonly TransactionEnd[], nowMs: number): Promise<boolean> {
-    const { log, completeness } = this.#replica;
-    if (epochBefore(log, log.logEnd) > this.#leaderEpoch) return false;
-    completeness.onMarkersRestored();
+  /** Appends the markers that an election has lost, and syncs them. */
+  async restoreMarkers(ends: readonly TransactionEnd[], nowMs: number): Promise<true> {
+    this.#replica.completeness.onMarkersRestored();
     const markers = ends.map((end) => endMarker(end, nowMs));
     await this.#appendSynced(markers, nowMs);
     return true;

@@ -23,6 +23,8 @@ export function segmentPaths(folder: string, base: Offset, suffix: string) {
 }
 
 export const EPOCHS_NAME = "leader-epoch-checkpoint";
+/** Names the last batches if recovery has taken their leader epochs from the batch headers alone. */
+export const UNCONFIRMED_NAME = "unconfirmed-epochs";
 export const METADATA_NAME = "partition.metadata";
 /** Says that the log was cut below a recovery point that the broker's checkpoint may still show. */
 export const CUT_NAME = "cut-checkpoint";

@@ -14,6 +14,7 @@ import {
   REMOTE_STATE_NAME,
   SUPERSEDED_NAME,
   timeIndexName,
+  UNCONFIRMED_NAME,
 } from "../files/file-names.ts";
 import type { LogConfig } from "../log-config.ts";
 import type { LogFolder } from "../log-folder.ts";
@@ -27,6 +28,7 @@ import type { Tiers } from "../remote/tiers-state.ts";
 import type { Segment } from "../segment.ts";
 import { unlessFull } from "../files/unless-full.ts";
 import type { KeepStranded } from "./stranded-batches.ts";
+import { readUnconfirmed } from "./unconfirmed-tail.ts";
 
 export interface RecoveryOptions extends PreviousRun {
   /** The caller has just read the topic id in the folder. */
@@ -71,6 +73,7 @@ export async function readLogDirectory(
       checkpoint: names.has(EPOCHS_NAME) ? await folder.readEpochs() : null,
       copy: names.has(EPOCHS_NAME + CHECKED_SUFFIX) ? await folder.readEpochsCopy() : null,
     },
+    unconfirmed: names.has(UNCONFIRMED_NAME) ? await readUnconfirmed(folder) : undefined,
   };
   return { stored, segments };
 }

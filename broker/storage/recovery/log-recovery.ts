@@ -10,7 +10,15 @@ import {
 } from "#base/offset-ranges.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
 import { storeDamagedRanges } from "../damage/log-damage.ts";
-import { CHECKED_SUFFIX, CUT_NAME, DAMAGE_NAME, EPOCHS_NAME, logName, REMOTE_STATE_NAME } from "../files/file-names.ts";
+import {
+  CHECKED_SUFFIX,
+  CUT_NAME,
+  DAMAGE_NAME,
+  EPOCHS_NAME,
+  logName,
+  REMOTE_STATE_NAME,
+  UNCONFIRMED_NAME,
+} from "../files/file-names.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import { mustSync } from "../log-config.ts";
 import type { LogFolder } from "../log-folder.ts";
@@ -29,6 +37,7 @@ import { confirmedEpochs } from "./stored-epochs.ts";
 import { type LogEnd, strandedBatches } from "./stranded-batches.ts";
 import { rewriteTail } from "./tail-rewrite.ts";
 import { firstScanned, type ScanOptions, type PlacedStretch, scanTail } from "./tail-scan.ts";
+import { writeUnconfirmed } from "./unconfirmed-tail.ts";
 import { removeTiers, writeTiersUnlessFull } from "../remote/tiers-file.ts";
 import { firstReadable, type Tiers } from "../remote/tiers-state.ts";
 import { keepAside } from "../repair/quarantine.ts";
@@ -179,12 +188,16 @@ class LogRecovery {
     this.#addDamaged(plan.damaged);
     if (plan.isIncomplete) await this.#noteIncomplete();
     if (rejected !== null) {
-      await this.#keepStranded(rejected);
+      const hasRejectedEpoch = rejected.epoch !== null && rejected.epoch > epochs.latest;
+      await this.#keepStranded({ ...rejected, hasRejectedEpoch });
       await this.#removeAfter(rejected.segment);
     }
     if (plan.isEndDamaged) await this.#keepDamagedEnd(end);
     else if (rejected !== null) this.#cutBytes += await truncateFile(this.#folder, rejected.segment, rejected.position);
     if (plan.mustRescan) await this.#rescan(lowerOffset(evidence.knownEnd, end), plan);
+    const isOutdated = log.unconfirmed !== undefined && log.unconfirmed.to !== this.#active.endOffset;
+    if (plan.unconfirmed !== undefined) await unlessFull(writeUnconfirmed(this.#folder, plan.unconfirmed));
+    else if (isOutdated) await this.#folder.remove(UNCONFIRMED_NAME);
     return epochs;
   }
 

@@ -21,7 +21,7 @@ import { retryingReads } from "./retried-reads.ts";
 
 const BLOCK_BYTES = 1024 * 1024;
 
-/** The CRC does not cover the base offset, so only a batch that fits its neighbours may return to a log. */
+/** The CRC does not cover offset and leader epoch, so only a batch that fits its neighbours may return to a log. */
 export type StrandedBatch = Uint8Array & { readonly fitsNeighbours?: boolean };
 
 /** Durably stores stranded batches (docs/adr/0053). If it rejects, recovery fails and truncates nothing. */
@@ -33,6 +33,8 @@ export interface LogEnd {
   readonly position: number;
   /** The offset that belongs at `position`. */
   readonly from: Offset;
+  /** The batch at `position` is intact, but claims a new leader epoch that recovery has rejected. */
+  readonly hasRejectedEpoch?: boolean;
 }
 
 interface Found {
@@ -52,7 +54,11 @@ export async function* strandedBatches(
     if (file === null) continue;
     try {
       const start = segment === end.segment ? { position: end.position, offset: end.from } : startOf(segment);
-      yield* checkedByNeighbours(batchesIn(file, { position: start.position, from: segment.baseOffset }), start);
+      const found = batchesIn(file, { position: start.position, from: segment.baseOffset });
+      for await (const batch of checkedByNeighbours(found, start)) {
+        const isRejected = end.hasRejectedEpoch === true && baseOffsetOf(batch, 0) === end.from;
+        yield isRejected ? Object.assign(batch, { fitsNeighbours: false }) : batch;
+      }
     } finally {
       await file.close();
     }

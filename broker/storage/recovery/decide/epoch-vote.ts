@@ -33,6 +33,11 @@ export interface EpochEvidence {
   readonly reliableFrom: number;
 }
 
+/** The last batches of a log, if only their own headers have their leader epochs. */
+export interface UnconfirmedTail extends OffsetRange {
+  readonly lastEpoch: LeaderEpoch;
+}
+
 export interface EpochVote {
   readonly epochs: LeaderEpochCache;
   /** The number of stretches that stay in the log. It has to be truncated before the next one. */
@@ -41,6 +46,7 @@ export interface EpochVote {
   readonly damaged: readonly OffsetRange[];
   /** An epoch was accepted that nothing confirms. */
   readonly isDoubtful: boolean;
+  readonly unconfirmed: UnconfirmedTail | undefined;
 }
 
 export interface VoteRules {
@@ -56,6 +62,7 @@ export function voteOnEpochs(stretches: readonly Stretch[], evidence: EpochEvide
   const damaged: OffsetRange[] = [];
   let keptCount = 0;
   let isDoubtful = false;
+  let unconfirmed: UnconfirmedTail | undefined;
   for (const [index, stretch] of stretches.entries()) {
     const { epoch, from } = stretch;
     if (epoch === null || epoch < epochs.latest) continue;
@@ -74,11 +81,19 @@ export function voteOnEpochs(stretches: readonly Stretch[], evidence: EpochEvide
       }
       damaged.push(hole);
     }
+    const isConfirmed = epoch > epochs.latest ? confirmsEpoch(evidence, stretch) : unconfirmed === undefined;
+    unconfirmed = isConfirmed ? undefined : { from: unconfirmed?.from ?? from, to: stretch.to, lastEpoch: epoch };
     if (epoch > NO_EPOCH) epochs.assign(epoch, from);
     isDoubtful ||= verdict === "doubtful";
     keptCount = index + 1;
   }
-  return { epochs, keptCount, damaged, isDoubtful };
+  return { epochs, keptCount, damaged, isDoubtful, unconfirmed };
+}
+
+/** Batches confirm each other only where no file must have their epoch: they may belong to another partition. */
+function confirmsEpoch({ recorded, other, recordedEnd }: EpochEvidence, { epoch, from, batches }: Stretch): boolean {
+  if (epoch === 0 || recorded?.epochAt(from) === epoch || other?.epochAt(from) === epoch) return true;
+  return batches > 1 && (recorded === null || from >= recordedEnd);
 }
 
 function judge(

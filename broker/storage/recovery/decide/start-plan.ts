@@ -1,6 +1,6 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset, offset } from "#base/ids.ts";
 import { CUT_NAME } from "../../files/file-names.ts";
-import { droppedEnd, hasFailed, type StoredLog, wasClosed } from "./stored-log.ts";
+import { droppedEnd, hasFailed, type StoredLog, unissuedTail, wasClosed } from "./stored-log.ts";
 
 /** Where a log must start, and how much of it is trusted without a scan. */
 export interface StartPlan {
@@ -21,7 +21,8 @@ export type PlannedLog = StoredLog & StartPlan;
 export function planStart(log: StoredLog): StartPlan {
   const { checkpoint, cut, firstBase, snapshots } = log;
   const lostFrom = lostStart(log);
-  const recoveryPoint = checkpoint?.recoveryPoint ?? FIRST_OFFSET;
+  const checkpointed = checkpoint?.recoveryPoint ?? FIRST_OFFSET;
+  const recoveryPoint = lowerOffset(checkpointed, unissuedTail(log)?.from ?? checkpointed);
   // The checkpoint may be older than the last move of the local log start, which has flushed the log up to there.
   let trusted = higherOffset(lowerOffset(recoveryPoint, cut?.cutAt ?? recoveryPoint), droppedEnd(log.tiers));
   // Without `remote-state`, this snapshot shows that the log was flushed before its first segments were dropped.

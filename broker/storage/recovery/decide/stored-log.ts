@@ -1,8 +1,9 @@
-import { FIRST_OFFSET, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, type LeaderEpoch, type Offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import { DAMAGE_NAME } from "../../files/file-names.ts";
 import type { LeaderEpochCache } from "../../leader-epoch-cache.ts";
 import type { Tiers } from "../../remote/tiers-state.ts";
+import type { UnconfirmedTail } from "./epoch-vote.ts";
 import type { Cut } from "./log-marks.ts";
 
 /** What the broker's checkpoint files say of a partition. */
@@ -40,6 +41,8 @@ export interface PreviousRun {
   readonly isNewerThanCheckpoint?: boolean;
   /** No older version has used the data directory since its last checkpoint. Omitted: false. */
   readonly isOfThisVersion?: boolean;
+  /** According to the controller, no later leader epoch had begun when the log was last open. Omitted: unknown. */
+  readonly leaderEpochMax?: LeaderEpoch | undefined;
 }
 
 /**
@@ -70,6 +73,16 @@ export interface StoredLog extends PreviousRun {
   readonly damaged: OffsetRanges;
   readonly supersededEnd: Offset;
   readonly epochs: StoredEpochs;
+  /** An earlier recovery has copied the epochs of these batches into `epochs`. The log may have changed since. */
+  readonly unconfirmed?: UnconfirmedTail | undefined;
+}
+
+/**
+ * The last batches, if neither the controller nor an independent file has their last epoch. The controller alone proves
+ * nothing, because its metadata may have been rolled back.
+ */
+export function unissuedTail({ unconfirmed, leaderEpochMax }: StoredLog): UnconfirmedTail | undefined {
+  return unconfirmed !== undefined && unconfirmed.lastEpoch > (leaderEpochMax ?? Infinity) ? unconfirmed : undefined;
 }
 
 /** The last process closed the log, so the log ends at the recovery point. */

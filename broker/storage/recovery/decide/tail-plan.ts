@@ -2,9 +2,9 @@ import { FIRST_OFFSET, type Offset } from "#base/ids.ts";
 import { covers, type OffsetRange, withRange } from "#base/offset-ranges.ts";
 import type { LeaderEpochCache } from "../../leader-epoch-cache.ts";
 import type { EpochCandidate } from "./epoch-evidence.ts";
-import { type Stretch, type VoteRules, voteOnEpochs } from "./epoch-vote.ts";
+import { type Stretch, type UnconfirmedTail, type VoteRules, voteOnEpochs } from "./epoch-vote.ts";
 import type { PlannedLog } from "./start-plan.ts";
-import { droppedEnd, hasFailed } from "./stored-log.ts";
+import { droppedEnd, hasFailed, unissuedTail } from "./stored-log.ts";
 
 export interface GapRules {
   /** Whether the log may continue after these unreadable offsets. */
@@ -44,6 +44,7 @@ export interface TailPlan<S> {
   /** The offsets from `end` to the recovery point stay as a damaged range. Otherwise the log is truncated at `end`. */
   readonly isEndDamaged: boolean;
   readonly isIncomplete: boolean;
+  readonly unconfirmed: UnconfirmedTail | undefined;
   /** Indexes and producer state were derived from batches that turned out not to belong to the log. */
   readonly mustRescan: boolean;
 }
@@ -66,7 +67,7 @@ export function planTail<S extends ScannedStretch>(
 ): TailPlan<S> {
   const rules = gapRules(log);
   const canKeep = (range: OffsetRange): boolean => rules.canKeep(range) || covers(scan.written, range);
-  const vote = voteOnEpochs(scan.stretches, evidence, { ...rules, canKeep });
+  const vote = voteOnEpochs(issuedStretches(log, scan), evidence, { ...rules, canKeep });
   const rejected = scan.stretches[vote.keptCount] ?? null;
   const end = rejected?.from ?? scan.end;
   const isEndDamaged = end < log.trusted && isEndKnown(log, evidence, end);
@@ -79,8 +80,17 @@ export function planTail<S extends ScannedStretch>(
     isEndDamaged,
     // After a crash, more records may have followed the recovery point.
     isIncomplete: vote.isDoubtful || (isEndDamaged ? !log.isClean : rejected !== null),
+    unconfirmed: vote.unconfirmed,
     mustRescan: isEndDamaged || hasReadTooMuch || vote.damaged.length > 0,
   };
+}
+
+/** The stretches before the first one of an unissued epoch. Records that were appended to a tail have confirmed it. */
+function issuedStretches(log: PlannedLog, { stretches, end }: ScanResult<ScannedStretch>): readonly Stretch[] {
+  const tail = unissuedTail(log);
+  if (tail?.to !== end) return stretches;
+  const at = stretches.findIndex(({ from, epoch }) => from >= tail.from && (epoch ?? 0) > log.leaderEpochMax!);
+  return at < 0 ? stretches : stretches.slice(0, at);
 }
 
 /**
