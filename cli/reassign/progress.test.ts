@@ -28,12 +28,12 @@ test("a partition that does not move any more is there", () => {
   expect(progress.text(10)).toMatch(/^2 of 2 partitions \[#+\] 100 % {2}2\.0 kB of 2\.0 kB, 140 B\/s$/);
 });
 
-test("what is written meanwhile is part of the way, and a size that is not known for once stays as it was", () => {
+test("new records add to the total, and no progress is shown once a size becomes unknown", () => {
   const progress = new ReassignProgress([moving(0, 1000)]);
   progress.update([moving(0, 1200, 1500)]);
   expect(progress.text(0)).toContain("300 B of 1.5 kB");
   progress.update([moving(0, null, null)]);
-  expect(progress.text(0)).toContain("300 B of 1.5 kB");
+  expect(progress.text(10)).toBe("0 of 1 partitions; the size of 1 partition is unknown");
 });
 
 test("moves that copy nothing are counted by partitions", () => {

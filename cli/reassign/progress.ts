@@ -6,7 +6,7 @@ interface Leg {
   totalBytes: number;
   missingBytes: number;
   isThere: boolean;
-  /** No leader has reported the sizes yet, so both are 0. */
+  /** The latest poll has no sizes, so both are out of date or 0. */
   isUnknown: boolean;
 }
 
@@ -30,7 +30,7 @@ export class ReassignProgress {
       // What is written meanwhile is to be copied, too; what was not known yet is taken as it was.
       const missingBytes = one.missingBytes ?? before?.missingBytes ?? 0;
       const totalBytes = Math.max(one.totalBytes ?? 0, before?.totalBytes ?? 0, missingBytes);
-      const isUnknown = one.missingBytes === null && before?.isUnknown !== false;
+      const isUnknown = one.missingBytes === null;
       this.#legs.set(topicPartitionKey(one), { totalBytes, missingBytes, isThere: false, isUnknown });
     }
   }

@@ -13,6 +13,7 @@ import type { AdminClient } from "./admin-client.ts";
 import { describeBalancing, planReassignments } from "./balancing-requests.ts";
 import { denialText, KafkaError } from "../errors.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../topic-partition.ts";
+import { copyProgress } from "./copy-progress.ts";
 
 /** A broker that may be given replicas. */
 export interface Candidate {
@@ -122,18 +123,15 @@ export class ReassignAdmin {
     const { moves: automatic = [], throttledMoves = [] } = (await describeBalancing(this.#client)) ?? {};
     const rates = new Map(throttledMoves.map((move) => [topicPartitionKey(move), move.bytesPerSecond]));
     const causes = new Map(automatic.map((move) => [topicPartitionKey(move), move.cause]));
-    const { topics } = await this.#client.cluster([...byTopic(moving).keys()]);
+    const { brokers, topics } = await this.#client.cluster([...byTopic(moving).keys()]);
     const sizes = await this.#sizes(moving);
     return moving.map((move) => {
       const throttleBytesPerSecond = rates.get(topicPartitionKey(move));
       const throttle = throttleBytesPerSecond === undefined ? {} : { throttleBytesPerSecond };
       const one = { ...move, cause: causes.get(topicPartitionKey(move)) ?? null, ...throttle };
       const leader = topics.get(one.topic)?.[one.partition]?.leader ?? -1;
-      const leaderBytes = sizeOf(sizes, { ...one, leader });
-      if (leaderBytes === null) return { ...one, totalBytes: null, missingBytes: null };
-      const ofReplicas = sizes.get(topicPartitionKey(one));
-      const missing = one.adding.map((broker) => Math.max(0, leaderBytes - (ofReplicas?.get(broker) ?? 0)));
-      return { ...one, totalBytes: leaderBytes * one.adding.length, missingBytes: missing.reduce((a, b) => a + b, 0) };
+      const sizeOn = (broker: number): number | undefined => sizes.get(topicPartitionKey(one))?.get(broker);
+      return { ...one, ...copyProgress({ leader, adding: one.adding }, { sizeOn, isUp: (id) => brokers.has(id) }) };
     });
   }
 

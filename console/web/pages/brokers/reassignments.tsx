@@ -18,7 +18,7 @@ const REFRESH_MS = { active: 1500, idle: 15_000 };
 type Row = ReassignmentProgress;
 
 const doneShare = ({ totalBytes, missingBytes }: Row): number | null =>
-  totalBytes === null || missingBytes === null ? null : 1 - missingBytes / (totalBytes || 1);
+  missingBytes === null || !totalBytes ? null : 1 - missingBytes / totalBytes;
 
 function Progress({ share }: { share: number | null }): VNode {
   if (share === null) return <Unknown />;
