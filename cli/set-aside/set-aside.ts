@@ -9,6 +9,7 @@ import {
   setAsideCopies,
   survivingEnd,
 } from "../../client/admin/set-aside-requests.ts";
+import { SkippedOffsets } from "../../client/admin/skipped-offsets.ts";
 import { jsonLine } from "../../client/consumer/json-line.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { withAdmin } from "../client/with-admin.ts";
@@ -69,9 +70,11 @@ export async function exportCopies(topic: string, options: ExportOptions): Promi
       batches: () => batchesOfCopy(client, copy),
     }));
     for (const [partition, ofPartition] of Map.groupBy(copies, (copy) => copy.partition)) {
+      const skipped = new SkippedOffsets(client, { topic, partition });
       const chunks = judgedRecords(ofPartition, {
         survivingEnd: async (epoch) =>
           options.includePresent === true ? 0 : await survivingEnd(client, { topic, partition }, epoch),
+        isSkipped: (offset) => skipped.has(offset),
         onUnreadable: ({ id }, range) => {
           isDamaged = true;
           warn(`${topic}-${partition}: offsets ${offsetsText(range)} of copy ${id} are damaged`);

@@ -31,10 +31,11 @@ const copyOf = (
   },
 });
 
-async function judged(copies: readonly ExportedCopy[], survivingEnd = 0): Promise<string[]> {
+async function judged(copies: readonly ExportedCopy[], survivingEnd = 0, skipped = -1): Promise<string[]> {
   const lines: string[] = [];
   const chunks = judgedRecords(copies, {
     survivingEnd: async () => survivingEnd,
+    isSkipped: async (at) => at === skipped,
     onUnreadable: (_, { from }) => lines.push(`${from} unreadable`),
   });
   for await (const { verdict, records } of chunks)
@@ -79,4 +80,8 @@ test("a record in several copies appears once, with the outcome that any copy kn
 
 test("deleted records are omitted, and those that the leader has are marked", async () => {
   expect(await judged([{ ...copyOf(["a", "b", "c"].map(plain)), from: 1 }], 2)).toEqual(["b present", "c committed"]);
+});
+
+test("a skipped record is lost, although the partition has its leader epoch and offset", async () => {
+  expect(await judged([copyOf([plain("a"), plain("b")])], 2, 1)).toEqual(["a present", "b committed"]);
 });

@@ -31,6 +31,8 @@ export type Verdict = Outcome | "present";
 export interface ExportOptions<Copy> {
   /** The offset below which the partition has the records of this leader epoch. */
   survivingEnd(leaderEpoch: number): Promise<number>;
+  /** Whether a skip may have removed this offset, which is below the surviving end. */
+  isSkipped(offset: number): Promise<boolean>;
   onUnreadable(copy: Copy, range: { from: number; to: number }): void;
 }
 
@@ -60,7 +62,8 @@ export async function* judgedRecords<Copy extends ExportedCopy>(
   )) {
     if (current === null || current.epoch !== epoch)
       current = { epoch, next: 0n, survivingEnd: await options.survivingEnd(epoch) };
-    const verdict = lastOffsetOf(bytes, 0) < current.survivingEnd ? "present" : outcome;
+    const last = lastOffsetOf(bytes, 0);
+    const verdict = last < current.survivingEnd && !(await options.isSkipped(last)) ? "present" : outcome;
     if (from > current.next) current.next = BigInt(from);
     for (const { records, next } of chunksOf(
       topic,
