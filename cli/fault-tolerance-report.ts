@@ -13,5 +13,9 @@ export function faultToleranceLines(status: ControllerStatus): string[] {
   const brokers = status.brokers.filter(({ isDraining }) => !isDraining).length;
   const advice = clusterAdvice(fragileTopicsOf(status), brokers);
   if (advice.length === 0) return [];
-  return ["", ...advice, "To add replicas, set replicationFactor in the Topic, or run `tidemark reassign start`."];
+  return [
+    "",
+    ...advice,
+    "To add replicas, set replicationFactor in the Topic, or see `tidemark reassign start --help`.",
+  ];
 }

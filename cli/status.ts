@@ -1,11 +1,19 @@
 import { TidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
-import { shellCommand } from "#base/shell-command.ts";
+import { shellCommand, withClusterOptions } from "#base/shell-command.ts";
 import type { BrokerStatus, ControllerStatus, PartitionStatus } from "#contract/controller-status.ts";
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import { partitionDamageOf } from "#contract/partition-damage.ts";
 import type { DiskShortage } from "#contract/rows.ts";
-import { describeWait, END_WAIT_ADVICE, endWaitArguments, mergedWaits } from "#contract/wait-advice.ts";
+import { skipAdviceOf } from "#contract/skip-advice.ts";
+import {
+  describeWait,
+  END_WAIT_ADVICE,
+  electionScopeOf,
+  endWaitArguments,
+  hasRunningReplica,
+  mergedWaits,
+} from "#contract/wait-advice.ts";
 import { backupLines, disabledBackupLines, restoreLines } from "./backup/status-report.ts";
 import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
 import { topicHealth } from "../client/admin/topic-health.ts";
@@ -53,18 +61,22 @@ export async function status(options: StatusOptions): Promise<void> {
     ...(damaged.length > 0 && { damaged }),
     ...(fragileTopics.length > 0 && { fragileTopics }),
   };
-  const text =
-    options.output === "json" ? `${jsonText(json)}\n` : statusReport(running, answer, { ...options, damaged });
+  const text = options.output === "json" ? `${jsonText(json)}\n` : statusReport(running, answer, options);
   process.stdout.write(text);
 }
 
-function damagedIn({ topics, partitions }: ControllerStatus): DamagedPartition[] {
+const isUpAmong =
+  (brokers: readonly BrokerStatus[]) =>
+  (broker: number): boolean =>
+    brokers.some(({ id, isFenced }) => id === broker && !isFenced);
+
+function damagedIn({ brokers, topics, partitions }: ControllerStatus): DamagedPartition[] {
   const names = new Map(topics.map((topic) => [topic.topicId, topic.name]));
   return partitions.flatMap((row) => {
     const damage = partitionDamageOf(row);
-    return damage === null
-      ? []
-      : [{ topic: names.get(row.topicId) ?? row.topicId, partition: row.partition, ...damage }];
+    if (damage === null) return [];
+    const topic = names.get(row.topicId) ?? row.topicId;
+    return { topic, partition: row.partition, ...damage, ...skipAdviceOf(row, isUpAmong(brokers)) };
   });
 }
 
@@ -90,11 +102,7 @@ function brokerRows(running: ClusterFile, answer: ControllerStatus): string[][] 
   });
 }
 
-export function statusReport(
-  running: ClusterFile,
-  answer: ControllerStatus,
-  { data, damaged }: { data: string; damaged: readonly DamagedPartition[] },
-): string {
+export function statusReport(running: ClusterFile, answer: ControllerStatus, { data }: { data: string }): string {
   const schemas = running.schemaRegistry === undefined ? "" : `  schemas ${running.schemaRegistry}`;
   const lines = [
     `cluster ${answer.clusterId}  bootstrap ${running.bootstrap}${schemas}  controller ${running.controller.url}`,
@@ -124,8 +132,8 @@ export function statusReport(
   lines.push(...disabledBackupLines(answer.disabledBackup));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
   lines.push(...lossLines(answer), ...setAsideLines(answer.brokers));
-  lines.push(...damageLines(damaged, { data, isDataNamed: true }), ...faultToleranceLines(answer));
-  return `${lines.map(printable).join("\n")}\n`;
+  lines.push(...damageLines(damagedIn(answer), { data, isDataNamed: true }), ...faultToleranceLines(answer));
+  return `${lines.map((line) => printable(withClusterOptions(line, ["--data", data]))).join("\n")}\n`;
 }
 
 function setAsideLines(brokers: readonly BrokerStatus[]): string[] {
@@ -199,13 +207,23 @@ function troubledRows(answer: ControllerStatus): string[][] {
     ]);
 }
 
-function waitLines({ partitions }: ControllerStatus, data: string): string[] {
+function waitLines({ brokers, topics, partitions }: ControllerStatus, data: string): string[] {
   const waits = mergedWaits(
     partitions.flatMap(({ waitReason: reason, waitingFor: brokers = [] }) =>
       reason === undefined ? [] : { reason, brokers },
     ),
   );
   if (waits.length === 0) return [];
-  const command = shellCommand([...endWaitArguments(), "--data", data]);
-  return ["", ...waits.map(describeWait), `${END_WAIT_ADVICE}:`, `  ${command}`];
+  const names = new Map(topics.map((topic) => [topic.topicId, topic.name]));
+  const offline = partitions
+    .filter(({ leader }) => leader < 0)
+    .map((row) => ({
+      topic: names.get(row.topicId) ?? row.topicId,
+      partition: row.partition,
+      isElectable: hasRunningReplica(row, isUpAmong(brokers)),
+    }));
+  const scope = electionScopeOf(offline);
+  const advice =
+    scope === null ? [] : [`${END_WAIT_ADVICE}:`, `  ${shellCommand([...endWaitArguments(scope), "--data", data])}`];
+  return ["", ...waits.map(describeWait), ...advice];
 }

@@ -1,4 +1,6 @@
 import { printable } from "#base/printable.ts";
+import { withClusterOptions } from "#base/shell-command.ts";
+import { clusterArguments } from "./client/cluster-arguments.ts";
 import { withAdmin } from "./client/with-admin.ts";
 import { noSuchTopic } from "../client/admin/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
@@ -122,7 +124,9 @@ export async function showTopics(named: string | undefined, options: TopicOption
     const waiting = sorted.flatMap(([topic]) => tiers?.awaitingStore(topic).map((one) => `${topic}-${one}`) ?? []);
     if (waiting.length > 0)
       process.stdout.write(`\n${printable(`Waiting for the object store: ${waiting.join(", ")}`)}\n`);
-    for (const line of [...damageLines(damaged, options), ...mirrorLines(mirrored)]) printLine(line);
+    for (const line of [...damageLines(damaged, options), ...mirrorLines(mirrored)]) {
+      printLine(withClusterOptions(line, clusterArguments(options)));
+    }
   });
 }
 

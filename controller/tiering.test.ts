@@ -396,6 +396,7 @@ describe("elections", () => {
     const site = await Site.tiered();
     await site.electUncleanly();
     await site.kill(2);
+    expect(site.controller.status().tiering?.waitingPartitions).toEqual([]);
     expect(await site.admin(skip)).toMatchObject({ errorCode: kafkaErrors.INVALID_REQUEST });
     await site.join(new FakeBroker(2, withStore()));
     expect(site.row()).toMatchObject({ leader: 2, awaitsStore: true });

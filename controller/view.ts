@@ -1,4 +1,4 @@
-import type { TopicId } from "#base/ids.ts";
+import type { BrokerId, TopicId } from "#base/ids.ts";
 import type { Reassignment } from "#contract/control.ts";
 import type { ControllerCondition, ControllerStanding } from "#contract/controller-status.ts";
 import type { ElectionWait } from "#contract/election-wait.ts";
@@ -33,6 +33,8 @@ export interface ControllerView {
   partitionsOf(topicId: TopicId): readonly PartitionRow[];
   /** Partitions of a new topic that names no number. */
   defaultPartitionCount(): number;
+  /** Whether the broker is registered and not fenced. */
+  isUp(broker: BrokerId): boolean;
   /** What an offline partition waits for. */
   waitOf(row: PartitionRow): ElectionWait;
   reassignments(): readonly Reassignment[];
@@ -54,6 +56,7 @@ export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
   topicNamed: (name) => topicByName(state, name),
   partitionsOf: (topicId) => state.partitions.get(topicId) ?? [],
   defaultPartitionCount: () => clusterConfigOf(state).numPartitions,
+  isUp: (broker) => state.brokers.get(broker)?.isFenced === false,
   waitOf: waitsOf(state, runtime.unreadable),
   reassignments: runtime.reassignments,
   stallsOf: (rows) => runtime.stallMonitor?.stallsOf(rows) ?? [],

@@ -70,7 +70,7 @@ export function backupLines(status: BackupStatus | undefined): string[] {
 export function disabledBackupLines(backup: { readonly generation: string } | undefined): string[] {
   if (backup === undefined) return [];
   const kept = `any restore points and pins of generation ${backup.generation} keep deleted records`;
-  return ["", `backup is off: ${kept}; see \`tidemark backup remove\``];
+  return ["", `backup is off: ${kept}; see \`tidemark backup remove --help\``];
 }
 
 function progressLines(progress: BackupProgress): string[] {

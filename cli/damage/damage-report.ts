@@ -1,11 +1,13 @@
 import { describeRanges } from "#base/offset-ranges.ts";
-import { type DamageState, type PartitionDamage, skipArguments } from "#contract/partition-damage.ts";
+import type { DamageState, PartitionDamage } from "#contract/partition-damage.ts";
+import { describeSkip, SKIP_BLOCKED, type SkipAdvice, skipArguments } from "#contract/skip-advice.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import type { TopicPartition } from "../../client/topic-partition.ts";
 import { shellCommand } from "#base/shell-command.ts";
+import { clusterArguments } from "../client/cluster-arguments.ts";
 import { table } from "../terminal/table.ts";
 
-export type DamagedPartition = TopicPartition & PartitionDamage;
+export type DamagedPartition = TopicPartition & PartitionDamage & SkipAdvice;
 
 /** At most a screenful. The JSON output has all. */
 const PARTITIONS_MAX = 50;
@@ -17,28 +19,21 @@ const STATES: Readonly<Record<DamageState, string>> = {
   failed: "failed",
 };
 
-/** The options with which another command reaches the same cluster. */
-function clusterArguments(options: ClientOptions): string[] {
-  const given = {
-    "--data": options.isDataNamed === true ? options.data : undefined,
-    "--bootstrap": options.bootstrap,
-    "--cluster": options.cluster,
-    "--kubeconfig": options.kubeconfig,
-    "--context": options.context,
-    "--command-config": options.commandConfig,
-  };
-  return Object.entries(given).flatMap(([flag, value]) => (value === undefined ? [] : [flag, value]));
-}
+export const skipCommand = (skip: TopicPartition & SkipAdvice, options: ClientOptions): string =>
+  shellCommand([...skipArguments(skip), ...clusterArguments(options)]);
 
-export const skipCommand = (
-  damaged: TopicPartition & Pick<PartitionDamage, "noIntactCopy">,
-  options: ClientOptions,
-): string => shellCommand([...skipArguments(damaged, damaged.noIntactCopy), ...clusterArguments(options)]);
+function lossLines(one: DamagedPartition, options: ClientOptions): string[] {
+  const canSkip = one.skippable.length > 0;
+  const where = one.absentBrokers.length > 0 ? " on a running broker" : "";
+  const offsets = describeRanges(canSkip ? one.skippable : one.noIntactCopy);
+  const advice = canSkip ? [`${describeSkip(one)}:`, `  ${skipCommand(one, options)}`] : [SKIP_BLOCKED];
+  return ["", `${one.topic}-${one.partition} has no intact copy of offsets ${offsets}${where}.`, ...advice];
+}
 
 /** A table of the damaged replicas and the commands for lost offsets, after an empty line. Nothing without damage. */
 export function damageLines(damaged: readonly DamagedPartition[], options: ClientOptions): string[] {
   if (damaged.length === 0) return [];
-  const isLost = ({ noIntactCopy }: DamagedPartition): boolean => noIntactCopy.length > 0;
+  const isLost = ({ noIntactCopy, skippable }: DamagedPartition): boolean => noIntactCopy.length + skippable.length > 0;
   const shown = damaged.toSorted((a, b) => Number(isLost(b)) - Number(isLost(a))).slice(0, PARTITIONS_MAX);
   const rows = shown.flatMap(({ topic, partition, replicas }) =>
     replicas.map(({ broker, state, ranges }) => [
@@ -53,13 +48,6 @@ export function damageLines(damaged: readonly DamagedPartition[], options: Clien
     "",
     ...table([["DAMAGED", "BROKER", "OFFSETS", "STATE"], ...rows]),
     ...(omitted === 0 ? [] : [`and ${omitted} more partitions; --json lists all`]),
-    ...shown
-      .filter(isLost)
-      .flatMap((one) => [
-        "",
-        `${one.topic}-${one.partition} has no intact copy of offsets ${describeRanges(one.noIntactCopy)}.`,
-        "To skip these records permanently, run:",
-        `  ${skipCommand(one, options)}`,
-      ]),
+    ...shown.filter(isLost).flatMap((one) => lossLines(one, options)),
   ];
 }

@@ -1,6 +1,6 @@
 import { TidemarkError } from "#base/errors.ts";
 import { commonRanges, describeRanges, type OffsetRanges } from "#base/offset-ranges.ts";
-import { offsetsArgument } from "#contract/partition-damage.ts";
+import { offsetsArgument } from "#contract/skip-advice.ts";
 import { requestSkip } from "../../client/admin/skip-requests.ts";
 import { withAdmin } from "../client/with-admin.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
@@ -30,7 +30,8 @@ export async function skipDamaged(topic: string, options: SkipOptions): Promise<
   await withAdmin(options, async (client) => {
     const lost = await requestSkip(client, at, { validateOnly: true, declaredLost });
     const found = `${name} has no intact copy of offsets ${describeRanges(lost)}`;
-    const advice = `to skip these records permanently, run \`${skipCommand({ ...at, noIntactCopy: lost }, options)}\``;
+    const command = skipCommand({ ...at, skippable: lost, absentBrokers: declaredLost }, options);
+    const advice = `to skip these records permanently, run \`${command}\``;
     if (options.dryRun === true) {
       return print(options.output, { json: { ...at, ranges: lost, skipped: false }, rows: [[`${found}; ${advice}`]] });
     }

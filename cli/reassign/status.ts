@@ -1,8 +1,10 @@
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
+import { withClusterOptions } from "#base/shell-command.ts";
 import { describeThrottle } from "#contract/throttles.ts";
 import { kafkaErrorIn } from "../../client/errors.ts";
 import { RetryBudget, pause } from "../../client/retry-budget.ts";
+import { clusterArguments } from "../client/cluster-arguments.ts";
 import { endWithReader, INTERRUPTED } from "../terminal/exit.ts";
 import { StatusLine } from "../terminal/progress-line.ts";
 import { idCell, print } from "../terminal/table.ts";
@@ -26,16 +28,20 @@ const RETRY_BUDGET_MS = 30_000;
 /** `tidemark reassign status`: what moves and how far it is; with `--watch` until nothing does. */
 export async function showMoves(options: MovesOptions): Promise<void> {
   endWithReader();
+  const addressed = (text: string): string => withClusterOptions(text, clusterArguments(options));
   await withReassignAdmin(options, async (admin) => {
     const look = async (): Promise<Progressing[]> =>
       (await admin.progress()).filter(({ topic }) => options.topic === undefined || topic === options.topic);
     const first = await look();
-    const stalls = async (): Promise<string[]> => stallLines(await admin.stalledMoves()).map(printable);
+    const stalls = async (): Promise<string[]> =>
+      stallLines(await admin.stalledMoves())
+        .map(addressed)
+        .map(printable);
     if (options.watch === true) await watch(first, { look, stalls });
     const moving = options.watch === true ? [] : first;
     print(options.output, { json: moving, rows: rowsOf(moving) });
     if (options.output !== "table") return;
-    const keys = (await admin.throttles()).map((throttle) => describeThrottle(throttle));
+    const keys = (await admin.throttles()).map((throttle) => addressed(describeThrottle(throttle)));
     const running =
       moving.length === 0 ? [] : [new ReassignProgress(moving).text(0), ...moveThrottleLines(moving), ...keys];
     // A stalled drain may have no running reassignment.
@@ -52,7 +58,7 @@ function rowsOf(moving: readonly Progressing[]): string[][] {
     idCell(adding),
     idCell(removing),
     missingBytes === null ? "unknown" : bytesText(missingBytes),
-    missingBytes === null ? "-" : barText(totalBytes === 0 ? 1 : 1 - missingBytes / (totalBytes ?? 1)),
+    missingBytes === null || !totalBytes ? "-" : barText(1 - missingBytes / totalBytes),
     cause ?? "-",
   ]);
   return [["TOPIC", "PARTITION", "REPLICAS", "ADDING", "REMOVING", "STILL TO COPY", "DONE", "CAUSE"], ...rows];

@@ -1,4 +1,5 @@
 import type { PartitionDamage } from "#contract/partition-damage.ts";
+import type { SkipAdvice } from "#contract/skip-advice.ts";
 import type { Api } from "#protocol/api.ts";
 import { describeDamage } from "#protocol/apis/32000-describe-damage.ts";
 import type { Infer, Shape } from "#protocol/schema.ts";
@@ -24,7 +25,8 @@ export const sendIfSupported = <Q extends Shape, S extends Shape>(
 export async function damagedPartitions(
   client: AdminClient,
   topic: string | null,
-): Promise<(TopicPartition & PartitionDamage)[]> {
+): Promise<(TopicPartition & PartitionDamage & SkipAdvice)[]> {
   const response = await sendIfSupported(client, describeDamage, { topic });
-  return (response?.partitions ?? []) as (TopicPartition & PartitionDamage)[];
+  const partitions = response?.partitions.map((one) => ({ ...one, skippable: one.skippable ?? one.noIntactCopy }));
+  return (partitions ?? []) as (TopicPartition & PartitionDamage & SkipAdvice)[];
 }

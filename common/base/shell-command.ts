@@ -17,3 +17,14 @@ function quoted(word: string): string {
 
 /** A `tidemark` command that can be pasted into a POSIX shell. */
 export const shellCommand = (words: readonly string[]): string => ["tidemark", ...words.map(quoted)].join(" ");
+
+/**
+ * Appends the options that select a cluster to each `tidemark` command that the text has in backticks. Brokers and
+ * controllers write advice without them, because they do not know how an administrator reaches the cluster.
+ */
+export const withClusterOptions = (text: string, options: readonly string[]): string =>
+  text.replaceAll(/`(tidemark (?!up\b|verify\b|status\b)[^`]+)`/g, (whole, command: string) =>
+    / --(data|cluster|bootstrap|help)( |$)/.test(command)
+      ? whole
+      : `\`${[command, ...options.map(quoted)].join(" ")}\``,
+  );

@@ -1,5 +1,5 @@
 import type { BrokerId } from "../base/ids.ts";
-import { commonRanges, describeRanges, type OffsetRanges, withoutRange } from "../base/offset-ranges.ts";
+import { commonRanges, type OffsetRanges, withoutRange } from "../base/offset-ranges.ts";
 import { REPORTED_RANGES_MAX, type ReplicaDamage } from "./damage.ts";
 import type { PartitionRow } from "./rows.ts";
 
@@ -70,15 +70,3 @@ export function partitionDamageOf(row: Row): PartitionDamage | null {
   });
   return { replicas, noIntactCopy };
 }
-
-/** The value of `--offsets`: "10-19,25". */
-export const offsetsArgument = (ranges: OffsetRanges): string => describeRanges(ranges).replaceAll(" ", "");
-
-export const declareLostArguments = (brokers: readonly number[]): string[] =>
-  brokers.length === 0 ? [] : ["--declare-lost", brokers.join(",")];
-
-/** The arguments of the `tidemark` command that skips these offsets, without the options that select the cluster. */
-export const skipArguments = (at: { topic: string; partition: number }, ranges: OffsetRanges): string[] => [
-  ...["topics", "skip-damaged", at.topic],
-  ...["--partition", String(at.partition), "--offsets", offsetsArgument(ranges)],
-];

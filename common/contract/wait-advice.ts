@@ -1,4 +1,8 @@
+import type { BrokerId } from "../base/ids.ts";
+import { isDeclaredLost } from "./declared-lost.ts";
 import type { ElectionWait, WaitReason } from "./election-wait.ts";
+import { hasFailed } from "./partition-damage.ts";
+import type { PartitionRow } from "./rows.ts";
 
 /* How status, conditions and the console explain an offline partition. */
 
@@ -29,8 +33,35 @@ export function mergedWaits(waits: readonly ElectionWait[]): ElectionWait[] {
 
 export const END_WAIT_ADVICE = "To elect the best running replica now and risk losing acknowledged records, run";
 
-/** The arguments of the `tidemark` command that ends the waits of one topic, or of all. */
-export const endWaitArguments = (topic?: string): string[] => [
+/** Whether an unclean election has a candidate. */
+export const hasRunningReplica = (row: PartitionRow, isUp: (broker: BrokerId) => boolean): boolean =>
+  row.replicas.some((broker) => isUp(broker) && !hasFailed(row, broker) && !isDeclaredLost(row, broker));
+
+/** Selects all partitions, those of a topic, or one. */
+export interface ElectionScope {
+  readonly topic?: string | undefined;
+  readonly partition?: number;
+}
+
+/**
+ * The widest scope in which an unclean election succeeds for every offline partition; null if it succeeds for none.
+ * The scope does not depend on the order of `offline`, so that a condition's message is stable.
+ */
+export function electionScopeOf(
+  offline: readonly { topic: string; partition: number; isElectable: boolean }[],
+): ElectionScope | null {
+  const electable = offline.filter(({ isElectable }) => isElectable);
+  if (electable.length === 0) return null;
+  if (electable.length === offline.length) return {};
+  const { topic, partition } = electable.reduce((first, one) =>
+    (one.topic === first.topic ? one.partition < first.partition : one.topic < first.topic) ? one : first,
+  );
+  return offline.every((one) => one.isElectable || one.topic !== topic) ? { topic } : { topic, partition };
+}
+
+/** The arguments of the `tidemark` command that ends the waits. */
+export const endWaitArguments = ({ topic, partition }: ElectionScope): string[] => [
   ...["reassign", "elect", "--unclean"],
   ...(topic === undefined ? [] : ["--topic", topic]),
+  ...(partition === undefined ? [] : ["--partition", String(partition)]),
 ];

@@ -14,7 +14,7 @@ const ADVICE: Readonly<Record<HealingBlock, string>> = {
   NoLeader: "there is no leader to copy from. Start a broker that was in sync.",
   RecordsDamaged:
     "the leader has damaged records, and no available replica has an intact copy. Start the broker that is down. If " +
-    "it has no intact copy either, skip the records with `tidemark topics skip-damaged`.",
+    "it will not return or is damaged too, `tidemark topics show` prints the command that skips the records.",
   NoSpareBroker: "every available broker already has a replica. Add a broker, or replace the broker that is down.",
   NoSpareNode: "every spare broker shares a node with another replica. Add a broker on another node.",
   NoDiskSpace: "no spare broker has enough disk space. Enlarge the volumes, or add a broker.",

@@ -54,7 +54,7 @@ export function stallAdvice(state: State, { reason, broker }: StallCause): strin
     case "RecordsDamaged":
       return (
         "a replica has damaged records that are not repaired yet. Start the brokers that are down. If no intact " +
-        "copy exists, skip the records with `tidemark topics skip-damaged`."
+        "copy exists, `tidemark topics show` prints the command that skips the records."
       );
     case "TargetDown":
       return `broker ${broker} of the target assignment is down. Start or replace it, or cancel the reassignment.`;

@@ -4,8 +4,9 @@ import { commonRanges, type OffsetRanges, withRange } from "#base/offset-ranges.
 import type { AdminResponse, PartitionName } from "#contract/control.ts";
 import { REPORTED_RANGES_MAX, type SkipDamaged, type SkipRequest } from "#contract/damage.ts";
 import { copyHolders, isDeclaredLost } from "#contract/declared-lost.ts";
-import { damageOf, declareLostArguments, hasFailed } from "#contract/partition-damage.ts";
+import { damageOf, hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { declareLostArguments } from "#contract/skip-advice.ts";
 import { declarationProblem } from "../machine/decide/loss-declaration-requested.ts";
 import type { Event } from "../machine/events.ts";
 import { hasLeader, isAlive, partitionOf, type State, topicByName } from "../machine/state.ts";

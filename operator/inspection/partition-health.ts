@@ -3,7 +3,8 @@ import { withoutRange } from "#base/offset-ranges.ts";
 import { isUncompared } from "#contract/election-wait.ts";
 import { rangesOnlyOn, unreadableRanges } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { mergedWaits } from "#contract/wait-advice.ts";
+import { skipAdviceOf } from "#contract/skip-advice.ts";
+import { electionScopeOf, hasRunningReplica, mergedWaits } from "#contract/wait-advice.ts";
 import type { ControllerView } from "../../controller/view.ts";
 import type { PartitionHealth, Tally } from "../ports/cluster-overview.ts";
 
@@ -89,6 +90,13 @@ export function problemsOf(
   return {
     offline: tally(offline),
     waits: mergedWaits(offline.map((row) => view.waitOf(row))),
+    electionScope: electionScopeOf(
+      offline.map((row) => ({
+        topic: view.topic(row.topicId)?.name ?? row.topicId,
+        partition: row.partition,
+        isElectable: hasRunningReplica(row, view.isUp),
+      })),
+    ),
     awaitingStore: tally(rows.filter((row) => row.awaitsStore === true && !isOffline(row))),
     awaitingRestore: tally(rows.filter((row) => row.awaitsRestore === true)),
     underReplicated: tally(rows.filter(isUnderReplicated)),
@@ -112,7 +120,8 @@ function firstLossOf(rows: readonly PartitionRow[], view: ControllerView): Parti
     const topic = view.topic(row.topicId)?.name ?? row.topicId;
     const isEarlier: boolean =
       first === null || (topic === first.topic ? row.partition < first.partition : topic < first.topic);
-    if (isEarlier) first = { topic, partition: row.partition, ranges: unreadableRanges(row) };
+    if (!isEarlier) continue;
+    first = { topic, partition: row.partition, ranges: unreadableRanges(row), ...skipAdviceOf(row, view.isUp) };
   }
   return first;
 }

@@ -7,8 +7,10 @@ import type { CurrentUser } from "#contract/managed-user.ts";
 import type { MirrorFailure } from "#contract/mirror.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import type { SkipAdvice } from "#contract/skip-advice.ts";
 import type { StalledMoves } from "#contract/stalled-moves.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
+import type { ElectionScope } from "#contract/wait-advice.ts";
 
 /** Some partitions: how many, and the first few for a message. */
 export interface Tally {
@@ -23,6 +25,8 @@ export interface PartitionHealth {
   readonly offline: Tally;
   /** What the offline partitions wait for, by reason. */
   readonly waits: readonly ElectionWait[];
+  /** Where an unclean election would succeed; null if nowhere. */
+  readonly electionScope: ElectionScope | null;
   /** The leader does not serve until it has compared its log with the object store (`awaitsStore`). */
   readonly awaitingStore: Tally;
   /** The leader does not serve until it has loaded a restore point (`awaitsRestore`). */
@@ -41,7 +45,9 @@ export interface PartitionHealth {
   /** The brokers with damaged or failed replicas. */
   readonly damagedOn: readonly BrokerId[];
   /** The first partition of `noIntactCopy`; null if there is none. */
-  readonly firstLoss: { readonly topic: string; readonly partition: number; readonly ranges: OffsetRanges } | null;
+  readonly firstLoss:
+    | (SkipAdvice & { readonly topic: string; readonly partition: number; readonly ranges: OffsetRanges })
+    | null;
   readonly reassigning: number;
   /** Why moves of these partitions cannot progress. */
   readonly stalls: readonly StalledMoves[];
@@ -236,6 +242,7 @@ export const NO_PARTITIONS: PartitionHealth = {
   failed: NO_TALLY,
   noIntactCopy: NO_TALLY,
   damagedOn: [],
+  electionScope: null,
   firstLoss: null,
   reassigning: 0,
   stalls: [],

@@ -14,7 +14,8 @@ export function awaitedStoreOf(
   const { namespace, name } = options.cluster;
   const { topic } = options;
   const partitions = `${topic === undefined ? "" : "partition "}${listNames(awaitingStore)}`;
-  const command = `tidemark topics skip-store-check ${topic ?? "TOPIC"} --cluster ${namespace}/${name}`;
+  const first = topic ?? awaitingStore.names[0]?.replace(/-\d+$/, "");
+  const command = `tidemark topics skip-store-check ${first} --cluster ${namespace}/${name}`;
   // The command comes before the partitions, because a long message is truncated.
   const message =
     "A leader that may lack records must compare its log with the object store before it serves; see the Cluster's " +

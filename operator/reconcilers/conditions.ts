@@ -1,5 +1,7 @@
 import { printable } from "#base/printable.ts";
+import { withClusterOptions } from "#base/shell-command.ts";
 import type { Problem } from "#contract/backup.ts";
+import type { ObjectName } from "../ports/kubernetes.ts";
 import { type Condition, SUMMARY_CONDITIONS } from "../resources/conditions.ts";
 import type { ClusterResource } from "../specs/custom-resources.ts";
 
@@ -37,8 +39,15 @@ const cut = (message: string): string =>
 /** Builds the conditions to write. A condition whose status is unchanged keeps its transition time. */
 export function conditionsOf<Type extends string>(
   states: ConditionStates<Type>,
-  at: { readonly previous: readonly Condition[]; readonly generation: number; readonly now: string },
+  at: {
+    readonly previous: readonly Condition[];
+    readonly generation: number;
+    readonly now: string;
+    /** The Cluster that the commands in the messages must reach. */
+    readonly cluster?: ObjectName;
+  },
 ): Condition[] {
+  const options = at.cluster === undefined ? [] : ["--cluster", `${at.cluster.namespace}/${at.cluster.name}`];
   const before = new Map(at.previous.map((condition) => [condition.type, condition]));
   return (Object.entries(states) as [Type, ConditionState][]).map(([type, { status, reason, message }]) => {
     const old = before.get(type);
@@ -47,7 +56,7 @@ export function conditionsOf<Type extends string>(
       status,
       reason,
       // Messages quote names that tenants and clients choose, and kubectl prints them.
-      message: cut(printable(message)),
+      message: cut(printable(withClusterOptions(message, options))),
       observedGeneration: at.generation,
       lastTransitionTime: old?.status === status ? old.lastTransitionTime : at.now,
     };

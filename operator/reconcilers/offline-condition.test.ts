@@ -6,6 +6,7 @@ import { offlineConditionOf } from "./offline-condition.ts";
 test("the condition names the awaited broker, the reason, and the command that ends the wait", () => {
   const health: Partial<PartitionHealth> = {
     offline: { count: 1, names: ["4"] },
+    electionScope: {},
     waits: [{ reason: "ProvenLoss", brokers: [brokerId(2)] }],
   };
   const cluster = { namespace: "shop", name: "main" };

@@ -9,12 +9,13 @@ import { type ConditionState, condition } from "./conditions.ts";
  * @param options.topic  for a Topic, whose partitions are named by bare numbers.
  */
 export function offlineConditionOf(
-  { offline, waits }: PartitionHealth,
+  { offline, waits, electionScope }: PartitionHealth,
   { cluster, topic }: { cluster: ObjectName; topic?: string },
 ): ConditionState {
   const partitions = `No leader: ${topic === undefined ? "" : "partition "}${listNames(offline)}.`;
-  const command = shellCommand([...endWaitArguments(topic), "--cluster", `${cluster.namespace}/${cluster.name}`]);
-  const advice = waits.length === 0 ? [] : [...waits.map(describeWait), `${END_WAIT_ADVICE} \`${command}\`.`];
+  const election = endWaitArguments({ topic, ...electionScope });
+  const command = shellCommand([...election, "--cluster", `${cluster.namespace}/${cluster.name}`]);
+  const advice = waits.length === 0 || electionScope === null ? [] : [`${END_WAIT_ADVICE} \`${command}\`.`];
   // The partitions come last, because a long message is truncated.
-  return condition("False", "PartitionsOffline", [...advice, partitions].join(" "));
+  return condition("False", "PartitionsOffline", [...waits.map(describeWait), ...advice, partitions].join(" "));
 }

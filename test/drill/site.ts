@@ -153,7 +153,7 @@ export class Site extends FakePlatform {
     const brokers = status.brokers.map(({ id }) => ({ ...process, id, kafka: "-", http: "-" }));
     const controller = { ...process, url: "-" };
     const running = { clusterId: status.clusterId, bootstrap: "-", supervisor: { pid: 1 }, controller, brokers };
-    return statusReport(running, status, { data: "DIR", damaged: [] });
+    return statusReport(running, status, { data: "DIR" });
   }
 
   #runKubelets(): void {

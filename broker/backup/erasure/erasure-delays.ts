@@ -75,7 +75,7 @@ export class ErasureDelays {
   report({ window, failure, outage }: BackupHealth): Problem[] | undefined {
     const delays: Problem[] = [];
     const add = (reason: string, message: string): void => void delays.push({ reason, message });
-    const remedy = "see `tidemark backup remove`";
+    const remedy = "see `tidemark backup remove --help`";
     const old = this.#pins.filter(({ timeMs }) => timeMs < (window?.fromMs ?? 0)).sort((a, b) => a.timeMs - b.timeMs);
     const pins = old.map(({ name, timeMs }) => `${name} (${instantText(timeMs)})`);
     if (pins.length > 0) add("Pinned", `pins older than the window: ${listOf(pins, NAMES_MAX)}; ${remedy}`);

@@ -1,4 +1,6 @@
+import type { BrokerId } from "#base/ids.ts";
 import { partitionDamageOf } from "#contract/partition-damage.ts";
+import { skipAdviceOf } from "#contract/skip-advice.ts";
 import {
   type DescribeDamageRequest,
   type DescribeDamageResponse,
@@ -15,10 +17,16 @@ import { type Call, handler } from "../handler.ts";
 
 function describe(request: DescribeDamageRequest, call: Call<DescribeDamageResponse>, { image }: BrokerContext): void {
   const topics = request.topic === null ? image.topics() : [image.topicByName(request.topic) ?? []].flat();
+  const isUp = (id: BrokerId): boolean => image.broker(id)?.isFenced === false;
   const partitions = topics.flatMap(({ topicId, name: topic }) => {
     const rows = image.partitions(topicId).filter(({ damaged }) => damaged !== undefined);
     if (rows.length === 0 || !call.sees("DESCRIBE", "TOPIC", topic)) return [];
-    return rows.map((row) => ({ topic, partition: row.partition, ...partitionDamageOf(row)! }));
+    return rows.map((row) => ({
+      topic,
+      partition: row.partition,
+      ...partitionDamageOf(row)!,
+      ...skipAdviceOf(row, isUp),
+    }));
   });
   call.answer({ throttleTimeMs: 0, partitions });
 }

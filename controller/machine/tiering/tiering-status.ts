@@ -20,8 +20,9 @@ export function tieringStatusOf(state: State): TieringStatus | null {
     if (!usesStore(topic)) continue;
     tiered.push(topic.name);
     location = topic.tiering!.location;
-    for (const { awaitsStore, partition } of state.partitions.get(topic.topicId) ?? []) {
-      if (awaitsStore === true) waiting.push({ topic: topic.name, partition });
+    for (const { awaitsStore, leader, partition } of state.partitions.get(topic.topicId) ?? []) {
+      // An offline partition waits for a leader first, and its check cannot be skipped.
+      if (awaitsStore === true && leader >= 0) waiting.push({ topic: topic.name, partition });
     }
   }
   if (!hasObjectStore(state) && skipped.length + purgingTopicCount === 0) return null;

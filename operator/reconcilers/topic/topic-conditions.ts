@@ -191,7 +191,12 @@ export function topicStatus(observed: TopicObserved, plan: TopicPlan, now: strin
     observedGeneration: generation,
     topicName: topicNameOf(topic),
     ...counts,
-    conditions: conditionsOf(states, { previous: topic.status?.conditions ?? [], generation, now }),
+    conditions: conditionsOf(states, {
+      previous: topic.status?.conditions ?? [],
+      generation,
+      now,
+      cluster: clusterNameOf(topic),
+    }),
   };
 }
 

@@ -49,7 +49,7 @@ const REQUESTS: Readonly<Record<AdminRequest["kind"], object>> = {
   setReplicationFactor: { topic: "orders", replicationFactor: 2 },
   removeBroker: { broker: 1 },
   setRacks: { racks: [{ broker: 1, rack: "a", node: "node" }] },
-  skipDamaged: { ...named, validateOnly },
+  skipDamaged: { ...named, validateOnly, declaredLost: [1] },
   skipStoreCheck: { ...named, validateOnly },
   ownTopics: { topics: [{ topicId, owner }] },
   alterUsers: { changes: [{ user: "alice", mechanism: "SCRAM-SHA-256", verifier: VERIFIER }] },

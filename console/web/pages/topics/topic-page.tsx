@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { shellCommand } from "#base/shell-command.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
-import { END_WAIT_ADVICE, endWaitArguments } from "#contract/wait-advice.ts";
+import { END_WAIT_ADVICE, electionScopeOf, endWaitArguments } from "#contract/wait-advice.ts";
 import type { ClusterState, TopicState } from "../../../api/cluster-state.ts";
 import { exact } from "../../../api/format.ts";
 import { missingAcl } from "../../../api/missing-acl.ts";
@@ -80,8 +80,18 @@ function TopicFacts({ topic }: { topic: TopicState }): VNode {
   );
 }
 
-function WaitNotice({ topic }: { topic: TopicState }): VNode {
-  const command = shellCommand([...endWaitArguments(topic.name), ...currentSession().commandOptions]);
+function WaitNotice({ topic, state }: { topic: TopicState; state: ClusterState }): VNode {
+  const isUp = (broker: number): boolean => state.brokers.some(({ id, isAlive }) => id === broker && isAlive);
+  const scope = electionScopeOf(
+    topic.partitions.flatMap(({ leader, replicas }, partition) =>
+      leader < 0 ? { topic: topic.name, partition, isElectable: replicas.some(isUp) } : [],
+    ),
+  );
+  if (scope === null) return <Notice tone="bad">{topic.wait}</Notice>;
+  const command = shellCommand([
+    ...endWaitArguments({ topic: topic.name, ...scope }),
+    ...currentSession().commandOptions,
+  ]);
   return (
     <Notice tone="bad">
       <p>
@@ -132,7 +142,7 @@ function ExistingTopic({ topic, state, tab }: { topic: TopicState; state: Cluste
   return (
     <Page title={name} parent={PARENT} badges={badge} actions={actions}>
       <TopicFacts topic={topic} />
-      {topic.wait !== null && <WaitNotice topic={topic} />}
+      {topic.wait !== null && <WaitNotice topic={topic} state={state} />}
       {mirror !== null && <MirrorNotice topic={name} mirror={mirror} />}
       <FaultToleranceNotice topics={[topic]} brokers={state.brokers.length} />
       <Tabs label="Views of the topic" tabs={tabs} />

@@ -65,7 +65,8 @@ function processProblemOf({ processes, topics, lag }: MirrorFacts): ConditionSta
 
 function failuresOf({ failed, firstFailure }: MirrorOverview): string {
   const first = `${failed.names[0]}: ${firstFailure?.message.replace(/\.$/, "")}.`;
-  const next = "Promote a failed topic with tidemark mirror promote --force, or delete it to copy it again.";
+  const command = `tidemark mirror promote --force ${failed.names[0]}`;
+  const next = `Promote a failed topic with \`${command}\`, or delete it to copy it again.`;
   return `Mirroring has failed for ${listNames(failed)}. ${first} ${next}`;
 }
 
@@ -97,7 +98,7 @@ function progressOf({ cluster, topics, lag, processes }: MirrorFacts): Condition
     if (processes !== null && processes.runningMs < SILENCE_MS) return STARTING;
     const next =
       processes === null
-        ? "Mirrored topics reject producers: add spec.mirror, or run tidemark mirror promote --force."
+        ? "Mirrored topics reject producers: add spec.mirror, or run `tidemark mirror promote --force --all`."
         : `Check that the source is available, and see ${logsCommandOf(cluster)}`;
     const silence = `The mirror has not reported some partitions for ${seconds(lag.heartbeatAgeMs)}`;
     return condition("False", "MirrorStalled", `${silence}, so the lag is unknown. ${next}`);

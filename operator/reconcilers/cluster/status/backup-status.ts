@@ -83,7 +83,7 @@ export function newerBackupExistsOf(cluster: ClusterResource, status: ClusterOve
 function disabledStatusOf(backup: ClusterOverview["disabledBackup"]): BackupStatusField | undefined {
   if (backup === undefined) return undefined;
   const kept = `any restore points and pins of generation ${backup.generation} keep deleted records`;
-  return { erasureDelays: [`backup is off: ${kept}; see \`tidemark backup remove\``] };
+  return { erasureDelays: [`backup is off: ${kept}; see \`tidemark backup remove --help\``] };
 }
 
 /** `status.backup`. It changes at most once a minute, and never in an idle cluster. */

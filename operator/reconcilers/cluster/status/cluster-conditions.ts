@@ -534,6 +534,7 @@ export function clusterStatus(observed: ClusterObserved, facts: StatusFacts, now
     ...(restore && { restore }),
     ...counts,
     conditions: conditionsOf(states, {
+      cluster: objectNameOf(cluster),
       previous: cluster.status?.conditions ?? [],
       generation,
       now,

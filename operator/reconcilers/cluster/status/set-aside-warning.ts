@@ -8,6 +8,6 @@ export function setAsideWarning(brokers: ClusterOverview["brokers"]): string | n
   if (holders.length === 0) return null;
   return (
     `Possibly committed records are set aside on ${holders.join(", ")}. ` +
-    "List, export and release them with `tidemark set-aside`."
+    "To list, export and release them, see `tidemark set-aside --help`."
   );
 }

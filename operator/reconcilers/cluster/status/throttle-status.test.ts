@@ -16,7 +16,7 @@ const throttle: ThrottleStatus = {
 };
 
 test.each([
-  { config: {}, advice: `to remove it, run \`tidemark configs unset --broker all ${key}\`` },
+  { config: {}, advice: `to remove it, run \`tidemark configs unset --broker all ${key} --cluster apps/shop\`` },
   { config: { [key]: "50" }, advice: "raise or remove it in the Cluster's spec.config" },
 ])("Degraded names the key that delays a recovery: $advice", async ({ config, advice }) => {
   const world = new World();

@@ -1,0 +1,17 @@
+import { expect, test } from "@jest/globals";
+import { withCurrentDeclarations } from "./declared-lost.ts";
+import type { PartitionRow } from "./rows.ts";
+
+const fields = { replicas: [0, 1], isr: [0], elr: [], lost: [], removed: [], declaredLost: [1] };
+
+test.each([
+  ["stays when healing removes the replica", {}, { replicas: [0], removed: [1] }, [1]],
+  ["ends with the removal", { replicas: [0], removed: [1] }, { removed: [] }, undefined],
+  ["has ended if an older controller admitted the replica to the ISR", { isr: [0, 1] }, { isr: [0] }, undefined],
+])("a declaration %s", (_, state, change, declaredLost) => {
+  const [before, next] = [
+    { ...fields, ...state },
+    { ...fields, ...state, ...change },
+  ] as unknown as PartitionRow[];
+  expect(withCurrentDeclarations(before!, next!).declaredLost).toEqual(declaredLost);
+});

@@ -1,0 +1,44 @@
+import type { BrokerId } from "../base/ids.ts";
+import { describeRanges, type OffsetRanges } from "../base/offset-ranges.ts";
+import { copyHolders } from "./declared-lost.ts";
+import { hasFailed, unreadableRanges } from "./partition-damage.ts";
+import type { PartitionRow } from "./rows.ts";
+
+/* The `skip-damaged` command that status and conditions print. The controller must accept it in the same state. */
+
+export interface SkipAdvice {
+  /** The offsets that no running replica can read. Empty if the controller would reject a skip. */
+  readonly skippable: OffsetRanges;
+  /** The brokers that are down and have a copy. A skip must declare their copies lost. */
+  readonly absentBrokers: readonly number[];
+}
+
+export function skipAdviceOf(row: PartitionRow, isUp: (broker: BrokerId) => boolean): SkipAdvice {
+  const holders = copyHolders(row);
+  const absentBrokers = holders.filter((broker) => !isUp(broker));
+  const replicas = row.replicas.filter((broker) => holders.includes(broker) && isUp(broker));
+  const isBlocked = (row.leader < 0 && absentBrokers.length > 0) || replicas.some((broker) => hasFailed(row, broker));
+  return { skippable: isBlocked ? [] : unreadableRanges({ ...row, replicas }), absentBrokers };
+}
+
+export const SKIP_BLOCKED = "The records can be skipped once the partition has a leader and no failed replica.";
+
+/** The text that precedes the command. */
+export const describeSkip = ({ absentBrokers }: SkipAdvice): string =>
+  absentBrokers.length === 0
+    ? "To skip these records permanently, run"
+    : `Start broker ${absentBrokers.join(", ")}, which may have an intact copy. Only if it will not return, declare ` +
+      "its copy lost and skip these records permanently with";
+
+/** The value of `--offsets`: "10-19,25". */
+export const offsetsArgument = (ranges: OffsetRanges): string => describeRanges(ranges).replaceAll(" ", "");
+
+export const declareLostArguments = (brokers: readonly number[]): string[] =>
+  brokers.length === 0 ? [] : ["--declare-lost", brokers.join(",")];
+
+/** The arguments of the `tidemark` command, without the options that select the cluster. */
+export const skipArguments = (skip: SkipAdvice & { topic: string; partition: number }): string[] => [
+  ...["topics", "skip-damaged", skip.topic],
+  ...["--partition", String(skip.partition), "--offsets", offsetsArgument(skip.skippable)],
+  ...declareLostArguments(skip.absentBrokers),
+];

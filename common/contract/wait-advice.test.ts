@@ -1,0 +1,12 @@
+import { expect, test } from "@jest/globals";
+import { electionScopeOf } from "./wait-advice.ts";
+
+test.each([
+  [[true, true, true], {}],
+  [[false, true, true], { topic: "b" }],
+  [[false, false, true], { topic: "b", partition: 2 }],
+  [[false, false, false], null],
+])("an election is advised only for partitions with a running replica: %j", (running, scope) => {
+  const offline = ["a", "b", "b"].map((topic, partition) => ({ topic, partition, isElectable: running[partition]! }));
+  expect(electionScopeOf(offline)).toEqual(scope);
+});
