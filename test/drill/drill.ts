@@ -1,6 +1,7 @@
 import { clusterObject, topicObject } from "../../operator/reconcilers/testing/world.ts";
 import type { Condition } from "../../operator/resources/conditions.ts";
-import type { Incident, Row, Setup, Symptoms } from "./rows.ts";
+import { followAdvice, type RunbookSteps } from "./advice.ts";
+import type { Incident, Operation, Row, Setup, Symptoms } from "./rows.ts";
 import { Site } from "./site.ts";
 import { Writer } from "./writer.ts";
 
@@ -27,6 +28,10 @@ export interface DrillOptions {
 
 const lineOf = ({ type, status, reason, message }: Condition): string => `${type}=${status} ${reason}: ${message}`;
 
+/** Runs `work` outside any promise callback, where the simulation can run (see `Site`). */
+const simulate = <Value>(work: () => Value): Promise<Value> =>
+  new Promise((resolve) => setImmediate(() => resolve(work())));
+
 /** Runs one row of the table on a new Cluster. */
 export class Drill {
   readonly #site: Site;
@@ -41,19 +46,13 @@ export class Drill {
   }
 
   /** @returns what did not hold; empty if the row passed. */
-  run(row: Row): string[] {
+  async run(row: Row): Promise<string[]> {
     const site = this.#site;
-    this.#start(row);
+    await simulate(() => this.#start(row));
     if (!("cause" in row) || row.staysReady) site.onTick = () => this.#expectReady();
-    if ("cause" in row) this.#runIncident(row);
-    else {
-      row.operate(site);
-      site.pass(OPERATION_MS);
-      const brokers = site.controllerStatus()?.brokers.filter(({ assigned }) => assigned > 0).length;
-      if (brokers !== row.brokers) this.#failures.push(`${brokers} brokers have replicas, not ${row.brokers}`);
-      this.#expectQuiet("during the operation");
-    }
-    this.#expectHealthy("afterwards");
+    if ("cause" in row) await this.#runIncident(row);
+    else await simulate(() => this.#runOperation(row));
+    await simulate(() => this.#expectHealthy("afterwards"));
     const mismatch = site.prometheus.evaluate();
     return mismatch === null ? this.#failures : [...this.#failures, `alerts: ${mismatch}`];
   }
@@ -70,9 +69,39 @@ export class Drill {
     this.#expectQuiet("at the start");
   }
 
-  #runIncident(incident: Incident): void {
+  #runOperation(operation: Operation): void {
     const site = this.#site;
-    const healthyStatus = site.statusText();
+    operation.operate(site);
+    site.pass(OPERATION_MS);
+    const brokers = site.controllerStatus()?.brokers.filter(({ assigned }) => assigned > 0).length;
+    if (brokers !== operation.brokers)
+      this.#failures.push(`${brokers} brokers have replicas, not ${operation.brokers}`);
+    this.#expectQuiet("during the operation");
+  }
+
+  async #runIncident(incident: Incident): Promise<void> {
+    const site = this.#site;
+    const { later = incident, afterRemedy } = incident;
+    const healthyStatus = await simulate(() => site.statusText());
+    await simulate(() => this.#cause(incident));
+    await this.#followAdvice(incident);
+    await simulate(() => {
+      incident.remedy(site);
+      site.pass(RECOVERY_MS);
+    });
+    if (afterRemedy !== undefined) {
+      site.prometheus.expect(afterRemedy.alerts);
+      await this.#followAdvice(afterRemedy);
+      await simulate(() => site.pass(afterRemedy.clearsInMinutes * MINUTE_MS));
+    }
+    const statuses = `${healthyStatus}${await simulate(() => site.statusText())}`;
+    for (const pattern of new Set([...incident.status, ...later.status])) {
+      if (pattern.test(statuses)) this.#failures.push(`the status of a healthy cluster matches ${pattern}`);
+    }
+  }
+
+  #cause(incident: Incident): void {
+    const site = this.#site;
     incident.cause(site, this.#writer);
     const { later = incident, alertsInMinutes } = incident;
     site.pass(MINUTE_MS);
@@ -82,12 +111,14 @@ export class Drill {
     this.#expectSymptoms(later, `after ${alertsInMinutes} min`);
     site.prometheus.expect(incident.alerts);
     site.prometheus.expect(incident.alerts, { forMs: site.clock.monotonic() });
-    incident.remedy(site);
-    site.pass(RECOVERY_MS);
-    const statuses = `${healthyStatus}${site.statusText()}`;
-    for (const pattern of new Set([...incident.status, ...later.status])) {
-      if (pattern.test(statuses)) this.#failures.push(`the status of a healthy cluster matches ${pattern}`);
-    }
+  }
+
+  async #followAdvice(steps: RunbookSteps & { alerts: readonly string[] }): Promise<void> {
+    const status = await simulate(() => this.#site.statusText());
+    const printed = [status, ...this.#conditions().map(({ message }) => message)].join("\n");
+    const { failures, transcript } = await followAdvice(this.#site, { ...steps, printed });
+    if (this.#isTraced) console.log(`--- commands\n${transcript}`);
+    this.#failures.push(...failures);
   }
 
   #expectSymptoms({ conditions, status }: Symptoms, when: string): void {

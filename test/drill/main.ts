@@ -12,17 +12,15 @@ const { values, positionals } = parseArgs({
 });
 const options = { seed: Number(values.seed), isTraced: values.trace };
 
-function passes(row: Row): boolean {
-  const failures = new Drill(options).run(row);
+async function passes(row: Row): Promise<boolean> {
+  const failures = await new Drill(options).run(row);
   console.log(`${failures.length === 0 ? "ok    " : "FAILED"} ${row.name}`);
   for (const failure of failures) console.log(failure.replaceAll(/^/gm, "         "));
   return failures.length === 0;
 }
 
-// The scheduler cannot run promise callbacks while a module is being evaluated.
-setImmediate(() => {
-  const rows = [...incidents, ...operations].filter(({ name }) => name.includes(positionals.join(" ")));
-  const passed = rows.filter(passes).length;
-  console.log(`drill: ${passed} of ${rows.length} rows passed`);
-  process.exitCode = passed === rows.length && passed > 0 ? 0 : 1;
-});
+const rows = [...incidents, ...operations].filter(({ name }) => name.includes(positionals.join(" ")));
+let passed = 0;
+for (const row of rows) if (await passes(row)) passed++;
+console.log(`drill: ${passed} of ${rows.length} rows passed`);
+process.exitCode = passed === rows.length && passed > 0 ? 0 : 1;

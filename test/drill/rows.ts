@@ -1,8 +1,10 @@
+import { brokerId } from "#base/ids.ts";
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import { FOLLOWER_RATE_KEY } from "#contract/throttles.ts";
 import { topicObject } from "../../operator/reconcilers/testing/world.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
 import type { TopicSpec } from "../../operator/resources/topic.ts";
+import type { RunbookSteps } from "./advice.ts";
 import { MISSING_IMAGE, type Site } from "./site.ts";
 import type { Writer } from "./writer.ts";
 
@@ -21,10 +23,10 @@ export interface Symptoms {
 }
 
 /**
- * The symptoms appear within a minute of the cause. After the remedy, the conditions are healthy, no alert fires, and
- * no acknowledged record is lost.
+ * The symptoms appear within a minute of the cause. The advised commands succeed. After them and the remedy, the
+ * conditions are healthy, no alert fires, and no acknowledged record is lost.
  */
-export interface Incident extends Setup, Symptoms {
+export interface Incident extends Setup, Symptoms, RunbookSteps {
   cause(site: Site, writer: Writer): void;
   /** The Cluster's `Ready` is `True` at all times, and writes succeed. */
   readonly staysReady: boolean;
@@ -34,6 +36,8 @@ export interface Incident extends Setup, Symptoms {
   readonly alerts: readonly string[];
   readonly alertsInMinutes: number;
   remedy(site: Site): void;
+  /** The alerts that fire after the remedy, and the steps of their runbooks. */
+  readonly afterRemedy?: RunbookSteps & { readonly alerts: readonly string[]; readonly clearsInMinutes: number };
 }
 
 /** The Cluster stays `Ready`, no Warning is emitted, no alert fires, and no acknowledged record is lost. */
@@ -45,8 +49,8 @@ export interface Operation extends Setup {
 
 export type Row = Incident | Operation;
 
-function setRecoveryThrottle(site: Site, value: string | null): void {
-  const changes = [{ key: FOLLOWER_RATE_KEY, operation: value === null ? "delete" : "set", value } as const];
+function setRecoveryThrottle(site: Site, value: string): void {
+  const changes = [{ key: FOLLOWER_RATE_KEY, operation: "set", value } as const];
   site.admin({ kind: "alterConfigs", resources: [{ kind: "broker", name: "", changes }], validateOnly: false });
 }
 
@@ -73,6 +77,56 @@ function fill(writer: Writer): void {
 const BROKER_1_DOWN = /^Cluster shop Degraded=True BrokerUnreachable: Broker 1 .*shop-broker-1.*CrashLoopBackOff/m;
 const BROKER_1_AWAY = /^1 +away /m;
 const BROKER_DOWN_ALERTS = ["TidemarkBrokerLost", "TidemarkScrapeFails"];
+
+const PAIRS = { partitions: 1, replicationFactor: 2 };
+
+function reassignPairs(
+  site: Site,
+  brokers: readonly number[],
+  options: { throttleBytesPerSecond?: number } = {},
+): void {
+  const partitions = [{ topic: "pairs", partition: 0, replicas: brokers.map(brokerId) }];
+  site.admin({ kind: "alterReassignments", partitions, mayChangeReplicationFactor: false, ...options });
+  site.pass(10_000);
+}
+
+const DAMAGE_AND_LOST_BROKER: Omit<Incident, "name"> = {
+  topics: { pairs: PAIRS },
+  cause(site, writer) {
+    reassignPairs(site, [0, 1]);
+    writer.write();
+    writer.write();
+    site.pass(60_000);
+    site.crash(1);
+    site.pass(5000);
+    // The middle of the file is in the second of three batches. The scrub of the next process finds the damage.
+    const { volume } = site.volumeOf(0);
+    const file = volume.file(`pairs-0/${"0".repeat(20)}.log`)!;
+    volume.damage(file, file.content.with(file.content.length >> 1, 0xff));
+    volume.replace("scrub-checkpoint", null);
+    site.brokers.get(0)!.stop();
+    site.pass(120_000);
+  },
+  staysReady: false,
+  conditions: [/^Topic pairs ReplicasIntact=False NoIntactCopy: .*Start broker 1.*--offsets 1 --declare-lost 1/m],
+  status: [/skip-damaged pairs --partition 0 --offsets 1 --declare-lost 1/],
+  alerts: [...BROKER_DOWN_ALERTS, "TidemarkNoIntactCopy", "TidemarkPartitionsUnderMinIsr"],
+  alertsInMinutes: 7,
+  mitigations: [/--declare-lost/],
+  values: { TOPIC: "pairs", OFFSETS: "1", BROKER: "1" },
+  transcript: [/^ {2}tidemark topics skip-damaged .* --declare-lost 1/m, /^pairs-0: skipped offsets 1$/m],
+  remedy(site) {
+    site.pass(30_000);
+    site.repair(1);
+  },
+  afterRemedy: {
+    alerts: ["TidemarkRecordsSetAside"],
+    mitigations: [/set-aside export/, /produce/, /set-aside release/],
+    values: { TOPIC: "pairs", ID: /^[0-9a-f]{8}/m },
+    transcript: [/exported 1 record; omitted 2 that the topic has not lost/],
+    clearsInMinutes: 3,
+  },
+};
 
 export const incidents: readonly Incident[] = [
   {
@@ -102,7 +156,57 @@ export const incidents: readonly Incident[] = [
     status: [/^logs .* 2 offline/m, /^orders .* 4 below min ISR/m, /Waiting for broker 1, 2 to return/],
     alerts: [...BROKER_DOWN_ALERTS, "TidemarkPartitionsOffline", "TidemarkPartitionsUnderMinIsr"],
     alertsInMinutes: 7,
+    mitigations: [/configs set/],
     remedy: repair(1, 2),
+  },
+  {
+    name: "offline partitions with and without a running replica",
+    topics: {
+      logs: { partitions: 3, replicationFactor: 1 },
+      pairs: { ...PAIRS, config: { "min.insync.replicas": "1" } },
+    },
+    cause(site) {
+      reassignPairs(site, [1, 2]);
+      for (const step of [crash(2), crash(1), repair(2)]) {
+        step(site);
+        site.pass(10_000);
+      }
+    },
+    staysReady: false,
+    conditions: [/^Cluster shop Ready=False PartitionsOffline: .*elect --unclean --topic pairs --cluster/m],
+    status: [/^logs .* 1 offline/m, /elect --unclean --topic pairs --data/],
+    alerts: [...BROKER_DOWN_ALERTS, "TidemarkPartitionsOffline"],
+    alertsInMinutes: 7,
+    mitigations: [/reassign elect/],
+    values: { TOPIC: "pairs" },
+    transcript: [/^pairs-0 has a leader/m],
+    remedy: repair(1),
+  },
+  {
+    name: "a reassignment to a broker that dies",
+    cluster: { config: { [REASSIGN_AFTER_KEY]: "60000" } },
+    topics: { pairs: PAIRS },
+    cause(site, writer) {
+      reassignPairs(site, [0, 2]);
+      fill(writer);
+      reassignPairs(site, [0, 1], { throttleBytesPerSecond: 1024 });
+      site.crash(1);
+    },
+    staysReady: true,
+    conditions: [BROKER_1_DOWN],
+    status: [/TargetDown.*cancel the reassignment/],
+    alerts: [...BROKER_DOWN_ALERTS, "TidemarkPartitionsUnderReplicated", "TidemarkHealingBlocked"],
+    alertsInMinutes: 13,
+    mitigations: [/reassign cancel/],
+    values: { TOPIC: "pairs" },
+    remedy: repair(1),
+  },
+  { ...DAMAGE_AND_LOST_BROKER, name: "a damaged batch and a lost broker that returns as a replica" },
+  {
+    ...DAMAGE_AND_LOST_BROKER,
+    name: "a damaged batch and a lost broker that returns after healing",
+    cluster: { config: { [REASSIGN_AFTER_KEY]: "60000" } },
+    later: { conditions: [/^Topic pairs .*`tidemark topics show /m], status: [/RecordsDamaged/] },
   },
   {
     name: "a dead broker, then an operator restart and a short API server stall",
@@ -158,6 +262,8 @@ export const incidents: readonly Incident[] = [
     status: [/^1 +disk full /m, /^orders .* 4 rejecting writes \(disk full\)$/m],
     alerts: ["TidemarkDiskFull", "TidemarkDiskFilling"],
     alertsInMinutes: 7,
+    mitigations: [/configs set/, /reassign start/],
+    values: { MILLISECONDS: "3600000", "ID,ID,ID": "0,2" },
     remedy: (site) => site.volumeOf(1).setFreeBytes(2 ** 33),
   },
   {
@@ -217,7 +323,8 @@ export const incidents: readonly Incident[] = [
     status: [/throttled.rate=1024 is delaying .* on broker 1.*configs unset/],
     alerts: ["TidemarkPartitionsUnderReplicated"],
     alertsInMinutes: 12,
-    remedy: (site) => setRecoveryThrottle(site, null),
+    // The printed command has removed the throttle.
+    remedy: () => {},
   },
   {
     name: "a renamed Topic",
