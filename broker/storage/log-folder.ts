@@ -299,13 +299,13 @@ export class LogFolder {
     await overwriteFile(this.shared.disk, this.#at(EPOCHS_NAME + CHECKED_SUFFIX), epochs.encodeChecked());
   }
 
-  async syncEpochsCopy(): Promise<void> {
-    const file = await this.shared.disk.open(this.#at(EPOCHS_NAME + CHECKED_SUFFIX));
-    try {
-      await file?.sync();
-    } finally {
-      await file?.close();
-    }
+  /**
+   * Writes the copy again, and syncs it through the same descriptor: an fsync may not report a writeback that failed
+   * while the file was closed. Calls `onWritten` before the fsync.
+   */
+  async syncEpochsCopy(epochs: LeaderEpochCache, onWritten: () => void): Promise<void> {
+    const path = this.#at(EPOCHS_NAME + CHECKED_SUFFIX);
+    await overwriteFile(this.shared.disk, path, epochs.encodeChecked(), { mustSync: true, onWritten });
   }
 
   /** Null when missing or damaged. */

@@ -1,7 +1,8 @@
-import { expect, test } from "@jest/globals";
+import { expect, jest, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
 import { CHECKED_SUFFIX, EPOCHS_NAME, logName } from "../files/file-names.ts";
 import type { LogConfig } from "../log-config.ts";
+import { LogFolder } from "../log-folder.ts";
 import { putFile } from "../testing/file-damage.ts";
 import { FOLDER, LogFixture } from "../testing/log-fixture.ts";
 
@@ -102,6 +103,56 @@ test("recovery saves an epoch that the last process did not, so that damage to t
   fixture.disk.crash({ losesPageCache: false });
   fixture.disk.corrupt(`${FOLDER}/${COPY}`, 0);
   expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 2], damaged: [] });
+});
+
+/** Recovers after a power loss, with a damaged `leader-epoch-checkpoint`. */
+async function recoverFromCopy(fixture: LogFixture) {
+  await losePower(fixture);
+  await putFile(fixture.disk, EPOCHS_NAME, Buffer.from("damaged"));
+  return await recover(fixture);
+}
+
+test("a write of the copy that is lost while the file is closed costs no batch once the epochs are saved", async () => {
+  const fixture = await logOf([0, 0]);
+  const older = contentOf(fixture, COPY);
+  const { promise, resolve } = Promise.withResolvers<void>();
+  void fixture.shared.epochSaves.pass(() => promise);
+  await append(fixture, [2]);
+  await putFile(fixture.disk, COPY, older);
+  resolve();
+  await fixture.shared.epochSaves.pass(async () => undefined);
+  expect(await recoverFromCopy(fixture)).toEqual({ epochs: [0, 0, 2], damaged: [] });
+});
+
+test("recovery syncs the copy that it rewrites, so that a damaged checkpoint costs no batch", async () => {
+  const fixture = await logOf([0, 0]);
+  const older = contentOf(fixture, COPY);
+  await append(fixture, [2]);
+  await losePower(fixture);
+  await putFile(fixture.disk, COPY, older);
+  await recover(fixture);
+  expect(await recoverFromCopy(fixture)).toEqual({ epochs: [0, 0, 2], damaged: [] });
+});
+
+test("an epoch that begins during a save is synced in both files after a kill", async () => {
+  const fixture = await logOf([0]);
+  const { writeEpochs } = LogFolder.prototype;
+  const spy = jest.spyOn(LogFolder.prototype, "writeEpochs");
+  spy.mockImplementationOnce(async function (this: LogFolder, epochs) {
+    // Other logs keep the next save waiting.
+    void fixture.shared.epochSaves.pass(() => new Promise(() => undefined));
+    fixture.append(["abc"], { epoch: 2 });
+    await fixture.written();
+    await writeEpochs.call(this, epochs);
+  });
+  await append(fixture, [1]);
+  await spy.mock.results[0]!.value;
+  spy.mockRestore();
+  fixture.disk.crash({ losesPageCache: false });
+  await recover(fixture, { hasPageCache: true });
+  fixture.log.resumeEpochSave();
+  await fixture.clock.advance(0);
+  expect(await recoverFromCopy(fixture)).toEqual({ epochs: [0, 1, 2], damaged: [] });
 });
 
 /** The process is killed while the save of epoch 2 is still queued. */

@@ -113,10 +113,11 @@ export class LogPersistence {
 
   async #saveOnce(): Promise<void> {
     try {
-      await this.copyEpochs();
-      const { version } = this.#epochs;
+      while (this.#copying !== null) await this.#copying;
+      // Recovery takes equal files for saved, so the checkpoint must not get an epoch that begins during the fsync.
+      const [epochs, { version }] = [this.#epochs.copy(), this.#epochs];
       await this.#syncCopy();
-      await this.#folder.writeEpochs(this.#epochs);
+      await this.#folder.writeEpochs(epochs);
       this.#savedVersion = version;
     } finally {
       this.#saving = null;
@@ -125,8 +126,13 @@ export class LogPersistence {
 
   /** A failed fsync can revert the copy. Recovery would then take the first batch of the newest epoch for damage. */
   async #syncCopy(): Promise<void> {
+    const written = Promise.withResolvers<void>();
+    const synced = this.#folder.syncEpochsCopy(this.#epochs, written.resolve);
+    // The first record of a new epoch waits for this write, but not for the fsync.
+    this.#copying = this.#trackCopy(Promise.race([written.promise, synced]));
     try {
-      await this.#folder.syncEpochsCopy();
+      await this.#copying;
+      await synced;
     } catch (error) {
       this.#copiedVersion = -1;
       await this.copyEpochs();
@@ -154,13 +160,14 @@ export class LogPersistence {
 
   /** Needs no turn. */
   async copyEpochs(): Promise<void> {
-    while (this.mustCopyEpochs) await (this.#copying ??= this.#copyOnce());
+    while (this.mustCopyEpochs) await (this.#copying ??= this.#trackCopy(this.#folder.writeEpochsCopy(this.#epochs)));
   }
 
-  async #copyOnce(): Promise<void> {
+  /** `write` has just started, with the current epochs. */
+  async #trackCopy(write: Promise<void>): Promise<void> {
     const { version } = this.#epochs;
     try {
-      await this.#folder.writeEpochsCopy(this.#epochs);
+      await write;
       this.#copiedVersion = version;
     } finally {
       this.#copying = null;

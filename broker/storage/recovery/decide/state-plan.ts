@@ -16,7 +16,7 @@ export interface RecoveredState {
   readonly logStart: Offset;
   readonly tiers: Tiers | null;
   readonly recoveryPoint: Offset;
-  /** Whether `epochs` are other than what the folder's checkpoint says. */
+  /** Whether `epochs` may differ from what their files have durably. */
   readonly areEpochsDirty: boolean;
   /** Only a kill has interrupted the background save of the epochs: their copy is current, and in the page cache. */
   readonly mayResumeEpochSave?: boolean;
@@ -59,6 +59,7 @@ export function planState(
   const cut = cutAfterRecovery(log, recoveryPoint);
   const isCopyTorn = log.epochs.copy === null && names.has(EPOCHS_NAME + CHECKED_SUFFIX);
   const mustCopyEpochs = isCopyTorn || !(log.epochs.copy ?? new LeaderEpochCache()).within(bounds).equals(epochs);
+  const isCheckpointStale = !epochs.equals(log.epochs.checkpoint ?? new LeaderEpochCache());
   return {
     state: {
       epochs,
@@ -68,7 +69,8 @@ export function planState(
       // A power loss may have removed records that the store has. Other records may take their offsets.
       tiers: tiers && tiersBelow(tiers, logEnd),
       recoveryPoint,
-      areEpochsDirty: log.hasFailed === true || !epochs.equals(log.epochs.checkpoint ?? new LeaderEpochCache()),
+      // A power loss would revert an unsynced copy, which would then contradict the unsynced batches.
+      areEpochsDirty: log.hasFailed === true || isCheckpointStale || (mustCopyEpochs && recoveryPoint < logEnd),
       mayResumeEpochSave: log.hasPageCache === true && !hasFailed(log) && !mustCopyEpochs,
       cut,
       // Records above a truncation point were written later, and are not compacted.
