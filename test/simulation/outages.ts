@@ -8,8 +8,9 @@ import type { SeededRandom } from "./world/random.ts";
  * - `lull`: before the first outage the disks are slow, and then the logs are idle.
  * - `write-back`: the late broker stops, and the others lose power just after the kernel has written one replica of
  *   each partition back. The election then has logs of different lengths to choose from.
+ * - `blackout`: in the first outage all brokers lose power at once, which tears the transactions of copiers.
  */
-export type OutageVariant = "lull" | "write-back";
+export type OutageVariant = "lull" | "write-back" | "blackout";
 
 /** A late broker returns before or after the short waits of plan.ts have expired. */
 const LATE_MS = [700, 1800, 4000];
@@ -28,7 +29,7 @@ const LULL_MS = 2000;
 export class Outages {
   readonly #cluster: SimulatedCluster;
   readonly #client: SimulatedClient;
-  readonly #variant: OutageVariant | null;
+  #variant: OutageVariant | null;
   readonly #random: SeededRandom;
   /** Null: no election is forced. */
   readonly #forcing: SeededRandom | null;
@@ -87,7 +88,8 @@ export class Outages {
     const [cluster, random] = [this.#cluster, this.#random];
     const late = random.pick(cluster.brokers);
     const ways = ["stops", "stops", "crashes", "loses power", "loses power"];
-    const how = this.#variant === "write-back" ? "stops" : random.pick(ways);
+    const isBlackout = this.#variant === "blackout";
+    const how = this.#variant === "write-back" ? "stops" : isBlackout ? "loses power" : random.pick(ways);
     cluster.oracle.facts.counters.outages++;
     cluster.say(`fault outage: ${late.name} ${how}, and returns late`);
     late.isHeldDown = true;
@@ -95,6 +97,7 @@ export class Outages {
     if (how === "stops") cluster.stopBroker(late, () => cluster.startBroker(late));
     else if (how === "crashes") cluster.crashBroker(late);
     else cluster.powerOff([late.machine]);
+    if (isBlackout) return this.#takeOthersDown(late);
     // After a delay, the other brokers have committed records without the late one.
     this.#later(how === "stops" ? 800 : random.pick([0, 0, 800]), () => this.#takeOthersDown(late));
   }
@@ -103,7 +106,9 @@ export class Outages {
     const [cluster, random] = [this.#cluster, this.#random];
     const others = cluster.brokers.filter((slot) => slot !== late);
     if (this.#variant === "write-back") this.#writeBackOneReplica();
-    const powerShare = this.#variant === "write-back" ? 1 : random.pick([0, 0.5, 1, 1, 1]);
+    const isTotal = this.#variant === "write-back" || this.#variant === "blackout";
+    if (this.#variant === "blackout") this.#variant = null;
+    const powerShare = isTotal ? 1 : random.pick([0, 0.5, 1, 1, 1]);
     const machines = others.filter(() => random.chance(powerShare)).map(({ machine }) => machine);
     if (machines.length > 0) cluster.powerOff(machines);
     for (const slot of others) {
