@@ -267,7 +267,8 @@ export class Run {
     const isWhole = (): boolean => {
       if (this.#nowMs < checkedMs + 250) return false;
       checkedMs = this.#nowMs;
-      const clients = { unacked: this.#client.unacked, auditors: this.#auditors };
+      const { unacked, multiPartitionConsumer } = this.#client;
+      const clients = { unacked, multiPartitionConsumer, auditors: this.#auditors };
       why = this.#schemas?.notWhole() ?? this.#mirror?.notWhole() ?? notHealed(this.#facts, clients);
       why ??= this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
       why ??= this.#tiering?.notWhole(this.#backup?.namedKeys) ?? this.#backup?.notWhole() ?? null;

@@ -58,7 +58,7 @@ export interface ConsumerOptions {
 }
 
 /** Versions that name topics by name and by id. */
-const VERSIONS = [12, 17] as const;
+export const FETCH_VERSIONS = [12, 17] as const;
 const RETRY_MS = 60;
 /** What a request says that names all that it fetches. */
 const NO_SESSION: SessionTurn = { sessionId: 0, sessionEpoch: -1, isNamed: true };
@@ -86,7 +86,7 @@ export class SimulatedConsumer {
     this.name = name;
     this.#client = client;
     this.#options = options;
-    this.#version = client.random.pick(VERSIONS);
+    this.#version = client.random.pick(FETCH_VERSIONS);
     this.#session = options.keepsSession ? new ReaderSession() : null;
     client.onReady = () => this.#next();
   }
@@ -165,8 +165,7 @@ export class SimulatedConsumer {
       if (answer.errorCode !== 0) return this.#failed(connection, view, answer);
       if (answer.preferredReadReplica >= 0) return this.#readAt(answer.preferredReadReplica);
       this.highWatermark = answer.highWatermark;
-      const { bytes, isCorrupt } = checkedRecords(answer.records);
-      const reading: Reading = {
+      const request = {
         reader: this.name,
         topicId: view.topicId,
         partition,
@@ -174,22 +173,11 @@ export class SimulatedConsumer {
         isOfFollower: broker !== view.leader,
         leaderEpoch: view.leaderEpoch,
         fetchOffset: this.position,
-        highWatermark: answer.highWatermark,
-        bytes,
+        sentAtMs,
       };
-      const { observer, isCommitted } = this.#options;
-      const { lastStableOffset, logStartOffset: logStart, abortedTransactions } = answer;
-      this.position = isCommitted
-        ? observer.readCommitted({
-            ...reading,
-            sentAtMs,
-            lastStableOffset,
-            logStart,
-            aborted: abortedTransactions ?? [],
-          })
-        : observer.read(reading);
+      const { position, isCorrupt } = reportRecords(this.#options, request, answer);
+      this.position = position;
       if (!isCorrupt) return this.#continue();
-      observer.corrupt({ ...reading, sentAtMs });
       this.#retry();
     });
   }
@@ -212,8 +200,11 @@ export class SimulatedConsumer {
   ): void {
     const { topic, partition, observer } = this.#options;
     if (answer.errorCode === kafkaErrors.OFFSET_OUT_OF_RANGE) {
-      const place = observer.outOfRange(this.name, view.topicId, partition, this.position);
-      return this.#seek(connection, place === "end" ? LATEST : EARLIEST);
+      const to = observer.outOfRange(this.name, view.topicId, partition, this.position);
+      return resetOffset(connection, { ...this.#options, to }, (offset) => {
+        this.position = offset ?? this.position;
+        this.#retry();
+      });
     }
     if (!isRetriableCode(answer.errorCode)) {
       observer.misbehaved(`${this.name} was answered ${kafkaErrorName(answer.errorCode)}`);
@@ -221,18 +212,46 @@ export class SimulatedConsumer {
     this.#client.hint(topic, partition, answer.currentLeader);
     this.#retry();
   }
+}
 
-  #seek(connection: KafkaConnection, timestamp: number): void {
-    const { topic, partition } = this.#options;
-    const body = {
-      replicaId: -1,
-      isolationLevel: Number(this.#options.isCommitted),
-      topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp }] }],
-    } as unknown as Parameters<typeof listOffsets.writeRequest>[2];
-    connection.send(listOffsets, { version: 5, body }, (response) => {
-      const answer = response?.topics[0]?.partitions[0];
-      if (answer !== undefined && answer.errorCode === 0) this.position = answer.offset;
-      this.#retry();
-    });
-  }
+/** One partition of a fetch response, without an error. */
+export interface FetchedRecords {
+  readonly highWatermark: number;
+  readonly lastStableOffset: number;
+  readonly logStartOffset: number;
+  readonly abortedTransactions: readonly AbortedTransaction[] | null;
+  readonly records: Uint8Array | null;
+}
+
+/** Shows the observer one partition of a response. `position` is the offset to fetch next. */
+export function reportRecords(
+  { observer, isCommitted }: Pick<ConsumerOptions, "observer" | "isCommitted">,
+  request: Omit<Reading, "highWatermark" | "bytes"> & { readonly sentAtMs: number },
+  { highWatermark, lastStableOffset, logStartOffset: logStart, abortedTransactions, records }: FetchedRecords,
+): { position: number; isCorrupt: boolean } {
+  const { bytes, isCorrupt } = checkedRecords(records);
+  const reading = { ...request, highWatermark, bytes };
+  const position = isCommitted
+    ? observer.readCommitted({ ...reading, lastStableOffset, logStart, aborted: abortedTransactions ?? [] })
+    : observer.read(reading);
+  if (isCorrupt) observer.corrupt(reading);
+  return { position, isCorrupt };
+}
+
+/** Looks up the offset at which a consumer continues after OFFSET_OUT_OF_RANGE; null if the request fails. */
+export function resetOffset(
+  connection: KafkaConnection,
+  reset: Pick<ConsumerOptions, "topic" | "partition" | "isCommitted"> & { readonly to: "beginning" | "end" },
+  done: (offset: number | null) => void,
+): void {
+  const timestamp = reset.to === "end" ? LATEST : EARLIEST;
+  const body = {
+    replicaId: -1,
+    isolationLevel: Number(reset.isCommitted),
+    topics: [{ name: reset.topic, partitions: [{ partitionIndex: reset.partition, timestamp }] }],
+  } as unknown as Parameters<typeof listOffsets.writeRequest>[2];
+  connection.send(listOffsets, { version: 5, body }, (response) => {
+    const answer = response?.topics[0]?.partitions[0];
+    done(answer?.errorCode === 0 ? answer.offset : null);
+  });
 }

@@ -364,7 +364,7 @@ export class DamageFaults {
       return this.#later(1000, () => this.#destroyAllCopies());
     }
     partition.written.note(leader, leader.start);
-    for (let place = 0; place < batch.count; place++) partition.destroyed.add(batch.baseOffset + place);
+    for (let at = 0; at < batch.count; at++) partition.noteDestroyed({ ...batch, offset: batch.baseOffset + at });
     for (const { mirror, file, copy } of copies) {
       if (file === undefined || copy === undefined) continue;
       const content = withFlippedBit(file, copy);
@@ -398,8 +398,9 @@ function noteDestroyed(partition: PartitionFacts): void {
   for (const { from, to } of unreadableRanges(row)) {
     for (let offset = from; offset < to; offset++) {
       const leaderEpoch = partition.damage.get(row.leader)?.epochOfMissing(offset);
-      if (leaderEpoch === undefined || offset < (partition.remote?.end ?? 0) || partition.isDeletedAt(offset)) continue;
-      if (holdersOf(partition, { offset, leaderEpoch }).length === 0) partition.destroyed.add(offset);
+      if (leaderEpoch === undefined || offset < (partition.remote?.end ?? 0)) continue;
+      const place = { offset, leaderEpoch };
+      if (!partition.wasDeleted(place) && holdersOf(partition, place).length === 0) partition.noteDestroyed(place);
     }
   }
 }

@@ -16,15 +16,21 @@ export type CollisionResult =
 
 export const keyOfCollision = (id: number, place: number): string => `local-${id}-${place}`;
 
+/** The new producer's batch with that index. Each has `count` records. */
+export function batchOfCollision({ id, count, nowMs: timestamp }: Collision, index: number): Uint8Array {
+  const baseSequence = index * count;
+  const keys = Array.from({ length: count }, (_, place) => keyOfCollision(id, baseSequence + place));
+  const records = keys.map((key) => ({ key, value: key, timestamp }));
+  return buildBatch(records, { producer: { id, epoch: 0, baseSequence } });
+}
+
 /**
  * Writes the first batch of a new producer, until it is acknowledged. A leader that still knows the source's producer
  * takes the batch for a duplicate, or rejects its sequence or epoch.
  */
 export async function produceColliding(client: MirrorClient, collision: Collision): Promise<CollisionResult> {
-  const { partition, id, count, nowMs: timestamp } = collision;
-  const keys = Array.from({ length: count }, (_, place) => keyOfCollision(id, place));
-  const records = keys.map((key) => ({ key, value: key, timestamp }));
-  const bytes = buildBatch(records, { producer: { id, epoch: 0, baseSequence: 0 } });
+  const { partition, id } = collision;
+  const bytes = batchOfCollision(collision, 0);
   for (;;) {
     const result = await client.produce(partition, bytes);
     if (result?.errorCode === 0) return { baseOffset: result.baseOffset, bytes };

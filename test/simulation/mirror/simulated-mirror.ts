@@ -10,7 +10,7 @@ import { MirroredLog, PRODUCER_MEMORY, PRODUCERS_FORGOTTEN } from "../oracle/inv
 import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import type { SeededRandom } from "../world/random.ts";
-import { produceColliding } from "./colliding-producer.ts";
+import { batchOfCollision, type Collision, produceColliding } from "./colliding-producer.ts";
 import { GeneratedLog } from "./generated-log.ts";
 import { MIRRORED_TOPIC, type MirrorPlan, PRODUCERS_MAX } from "./mirror-plan.ts";
 
@@ -224,11 +224,13 @@ export class SimulatedMirror {
       if (isClosing && free.length > 0 && used.size < COLLISIONS_MAX && (used.size === 0 || random.chance(0.3))) {
         const [id, records] = random.pick(free);
         used.add(id);
-        const result = await produceColliding(client, { partition, id, count: records, nowMs });
+        const collision = { partition, id, count: records, nowMs };
+        const result = await produceColliding(client, collision);
         if ("problem" in result)
           return this.#facts.fail(PRODUCERS_FORGOTTEN, `${log.partition.name}: ${result.problem}`);
         this.#acked(log, result);
         this.#facts.counters.collidingProducers++;
+        await this.#continueSequence(client, collision);
       } else {
         const bytes = buildBatch([{ key: `key-${count % 5}`, value: `local-${count}`, timestamp: nowMs }]);
         const result = await client.produce(partition, bytes);
@@ -237,6 +239,15 @@ export class SimulatedMirror {
       await sleep(this.#clock, random.between(1, 4 * POLL_MS));
     }
     this.#writerCount--;
+  }
+
+  /** Sends the producer's next batches, with a duplicate and with one that is too early. Invariant 5 checks the log. */
+  async #continueSequence(client: MirrorClient, collision: Collision): Promise<void> {
+    for (const index of [2, 1, 1, 2]) {
+      const bytes = batchOfCollision(collision, index);
+      const result = await client.produce(collision.partition, bytes);
+      if (result?.errorCode === 0) this.#acked(this.#logs[collision.partition]!, { ...result, bytes });
+    }
   }
 
   #acked({ partition }: MirroredLog, { baseOffset, bytes }: { baseOffset: number; bytes: Uint8Array }): void {

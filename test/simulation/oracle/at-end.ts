@@ -1,4 +1,5 @@
 import type { SimulatedConsumer } from "../clients/consumer.ts";
+import type { MultiPartitionConsumer } from "../clients/multi-partition-consumer.ts";
 import { everWritten, holds, lastOfKeys, mayBeGone, placeOf } from "./compacted-records.ts";
 import { expectedFrom } from "./committed-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
@@ -12,7 +13,11 @@ const alive = (facts: Facts): PartitionFacts[] =>
 /** What is not yet as it must be once all faults are over; null when everything is. */
 export function notHealed(
   facts: Facts,
-  clients: { unacked: number; auditors: readonly SimulatedConsumer[] },
+  clients: {
+    unacked: number;
+    auditors: readonly SimulatedConsumer[];
+    multiPartitionConsumer: MultiPartitionConsumer | null;
+  },
 ): string | null {
   for (const partition of alive(facts)) {
     const { name, row } = partition;
@@ -41,6 +46,8 @@ export function notHealed(
     if (auditor === undefined || auditor.position < end) {
       return `${partition.name} was read up to ${auditor?.position}, mark ${auditor?.highWatermark}, of ${end}`;
     }
+    const position = clients.multiPartitionConsumer?.positionOf(facts.nameOf(partition.topicId), partition.partition);
+    if ((position ?? end) < end) return `${partition.name}: the multi-partition consumer is at ${position} of ${end}`;
   }
   return null;
 }

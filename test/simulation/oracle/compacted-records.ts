@@ -27,8 +27,9 @@ export function holds(
   const held = mirror?.idAt(offset);
   if (held === id) return true;
   if (mirror === undefined || held !== GONE) return false;
-  if (partition.damage.size > 0 && partition.isDeletedAt(offset)) return true;
-  if (!partition.isCompacted) return partition.destroyed.has(offset);
+  const written = partition.ledger.writtenAt(offset);
+  if (partition.damage.size > 0 && written.some((one) => one.id === id && partition.wasDeleted(one))) return true;
+  if (!partition.isCompacted) return written.some((one) => one.id === id && partition.wasDestroyed(one));
   if (standingOf(partition, partition.goneIn[offset] ?? -1, offset) === "nothing") return true;
   const last = lastOfKeys(facts, partition, mirror).get(facts.contents.record(id)?.key ?? "");
   if (last === undefined) return false;
@@ -45,7 +46,7 @@ export const placeOf = ({ leaderEpoch, offset }: Pick<WrittenRecord, "leaderEpoc
  * Repair also writes placeholders for records below the log start.
  */
 export function mayBeGone(partition: PartitionFacts, last: WrittenRecord): boolean {
-  if (partition.damage.size > 0 && partition.isDeletedAt(last.offset)) return true;
+  if (partition.damage.size > 0 && partition.wasDeleted(last)) return true;
   const place = placeOf(last);
   return partition.expired.has(place) || (partition.supersededBy.get(place) ?? -1) >= partition.lostFrom;
 }

@@ -1,3 +1,4 @@
+import { brokerId } from "#base/ids.ts";
 import type { ToController } from "#contract/control.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -57,7 +58,9 @@ export class ElectionPermits {
     const answers = this.#answers.get(partition) ?? [];
     const permit = this.rowCommitted(change);
     if (permit === null || before === null) return null;
-    const present = before.replicas.filter(
+    // A broker that a reassignment has removed is present for as long as it has its copy.
+    const brokers = new Set([...before.replicas, ...partition.mirrors.keys().map(brokerId)]);
+    const present = [...brokers].filter(
       (id) =>
         this.#facts.registry.get(id)?.isFenced === false &&
         !this.#facts.isUnsettled(partition, id) &&

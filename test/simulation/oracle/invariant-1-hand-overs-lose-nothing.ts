@@ -18,7 +18,10 @@ export function handOversLoseNothing(facts: Facts): Invariant {
   const check = ({ partition, before, after }: RowChange & { before: PartitionRow }): void => {
     const heir = partition.mirrors.get(after.leader);
     for (const [offset, id] of acked.get(partition) ?? []) {
-      if (partition.isMissing(after.leader, offset) || partition.destroyed.has(offset)) continue;
+      const isDestroyed = partition.ledger
+        .writtenAt(offset)
+        .some((one) => one.id === id && partition.wasDestroyed(one));
+      if (partition.isMissing(after.leader, offset) || isDestroyed) continue;
       const held = heir?.idAt(offset);
       if (held === id || offset < (heir?.start ?? 0) || (held !== undefined && partition.isCompacted)) continue;
       const what = `acked with acks=1, was lost by a hand-over from ${before.leader} to ${after.leader}`;

@@ -7,7 +7,7 @@ import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
 import { knowsDeletions } from "./invariant-1-deleted-stays-deleted.ts";
 import type { PermittedElection } from "./ledger.ts";
-import { holdersOf } from "./ledger-evidence.ts";
+import { evidenceOf, holdersOf } from "./ledger-evidence.ts";
 import { noteLossyElection } from "./lossy-elections.ts";
 import { GONE } from "./record-names.ts";
 import { noteRecoveryTruncation } from "./recovery-truncations.ts";
@@ -147,8 +147,12 @@ function checkRemoved(
   const { offset, batch } = what.gone;
   // Repair fills destroyed offsets below the log start with placeholders, also in a compacted log. Before that, it
   // resolves the transactions that are open at the gap, whose earlier records are below the log start too.
-  const gapAt = partition.damage.get(what.mirror.broker)?.firstMissingFrom(offset) ?? null;
-  const isDeleted = gapAt !== null && (gapAt === offset || batch.isTransactional) && partition.isDeletedAt(gapAt);
+  const damage = partition.damage.get(what.mirror.broker);
+  const gapAt = damage?.firstMissingFrom(offset) ?? null;
+  const isDeleted =
+    gapAt !== null &&
+    (gapAt === offset || batch.isTransactional) &&
+    partition.wasDeleted({ offset: gapAt, leaderEpoch: damage?.epochOfMissing(gapAt) });
   if (partition.isCompacted && !isDeleted) {
     // A repair copies what another replica has compacted, and that replica was checked.
     const isCopied = partition.isMissing(what.mirror.broker, offset) && partition.goneIn[offset] !== undefined;
@@ -156,8 +160,13 @@ function checkRemoved(
     return;
   }
   partition.goneIn[offset] = batch.leaderEpoch;
-  if (partition.destroyed.has(offset)) return void facts.counters.skippedRecords++;
-  if (partition.isDeletedAt(offset)) return;
+  const place = { offset, leaderEpoch: batch.leaderEpoch };
+  const record = partition.ledger.find(place);
+  if (record !== undefined && partition.wasDestroyed(record)) {
+    record.skip ??= evidenceOf(facts, partition, { record, permit: null });
+    return void facts.counters.skippedRecords++;
+  }
+  if (partition.wasDeleted(place)) return;
   facts.fail(
     1,
     `${partition.name}: broker ${what.mirror.broker} skipped offset ${offset}, of which an intact copy existed`,

@@ -16,7 +16,7 @@ export function checkSetAside(
   const leader =
     partition.row?.leader === mirror.broker ? undefined : partition.mirrors.get(partition.row?.leader ?? -1);
   const lost = deleted.filter(
-    ({ offset, id, loss }) => loss !== null && !partition.isDeletedAt(offset) && leader?.idAt(offset) !== id,
+    (record) => record.loss !== null && !partition.wasDeleted(record) && leader?.idAt(record.offset) !== record.id,
   );
   if (lost.length === 0) return;
   const batches = [...batchesSetAside(mirror)];

@@ -30,8 +30,6 @@ export class MirroredLog implements Invariant {
   readonly partition: PartitionFacts;
   readonly #facts: Facts;
   readonly #source: GeneratedLog;
-  /** By offset: the names of the source's records that were sent. */
-  readonly #ids: number[] = [];
   /** The abort markers with which any leader has closed the log. */
   readonly #closingAborts: ClosingAbort[] = [];
 
@@ -54,7 +52,7 @@ export class MirroredLog implements Invariant {
     const records = batches
       .flatMap(({ baseOffset, bytes }) => namesOf(bytes, 0).map((id, place) => ({ offset: baseOffset + place, id })))
       .filter(({ id }) => id !== GONE);
-    for (const { offset, id } of records) this.#ids[offset] = id;
+    for (const { offset, id } of records) partition.sourceIds[offset] = id;
     return () => {
       for (const record of records) commit(this.#facts, partition, { ...record, isAcked: true });
       this.#facts.counters.mirroredRecords += records.length;
@@ -102,7 +100,7 @@ export class MirroredLog implements Invariant {
       return;
     }
     const isClosed = before === undefined || before.forgetsProducers || this.#isLocalData(replica, before);
-    if (!isClosed && !this.partition.isDeletedAt(before.baseOffset)) {
+    if (!isClosed && !this.partition.wasDeleted({ ...before, offset: before.baseOffset })) {
       fail(PRODUCERS_FORGOTTEN, "no marker that forgets the source's producers before its first local record");
     }
   }
@@ -115,11 +113,14 @@ export class MirroredLog implements Invariant {
   #originOf(replica: ReplicaMirror, batch: MirroredBatch): "source" | "local" | null {
     const ids = replica.idsOf(batch);
     if (ids.every((id) => id === GONE)) return null;
-    return ids.every((id, place) => id === GONE || id === this.#ids[batch.baseOffset + place]) ? "source" : "local";
+    const { sourceIds } = this.partition;
+    return ids.every((id, place) => id === GONE || id === sourceIds[batch.baseOffset + place]) ? "source" : "local";
   }
 
   mirrorCleaned(partition: PartitionFacts, { broker }: ReplicaMirror, records: readonly GoneRecord[]): void {
-    const marker = records.find(({ batch, offset }) => batch.forgetsProducers && !partition.isDeletedAt(offset));
+    const marker = records.find(
+      ({ batch, offset }) => batch.forgetsProducers && !partition.wasDeleted({ ...batch, offset }),
+    );
     if (partition !== this.partition || marker === undefined) return;
     const what = `has compacted the marker at ${marker.offset}, so a new replica would learn the source's producers`;
     this.#facts.fail(PRODUCERS_FORGOTTEN, `${partition.name}: broker ${broker} ${what}`);

@@ -50,9 +50,22 @@ export function wasDeletedBeforeCopy(partition: PartitionFacts, retry: MirroredB
 export function wasSkipped(partition: PartitionFacts, retry: MirroredBatch, leader: number): boolean {
   const mirror = partition.mirrors.get(leader);
   return [...partition.ledger.written()].some(
-    (record) =>
-      isSameBatch(record, retry) && partition.destroyed.has(record.offset) && mirror?.idAt(record.offset) === GONE,
+    (record) => isSameBatch(record, retry) && partition.wasDestroyed(record) && mirror?.idAt(record.offset) === GONE,
   );
+}
+
+/**
+ * The order of a mirrored log is its source's (invariant 37), and new producers reuse the source's ids. So the check
+ * starts at the marker that closes the log, or at the first local record if that marker was deleted unread.
+ */
+function isAfterSource(partition: PartitionFacts, state: Progress, batch: MirroredBatch): boolean {
+  if (partition.sourceGaps === null || state.nextOffset > 0) return true;
+  const { baseOffset: offset, leaderEpoch, isControl, forgetsProducers } = batch;
+  const id = partition.ledger.find({ offset, leaderEpoch })?.id ?? GONE;
+  if (!forgetsProducers && (isControl || id === GONE || id === partition.sourceIds[offset])) return false;
+  state.nextOffset = offset;
+  state.hasJumped = !forgetsProducers;
+  return true;
 }
 
 /** Records of one producer session keep their order, each once, with none left out. */
@@ -80,6 +93,7 @@ export function orderOfProducers(facts: Facts): Invariant {
     const isRetired = known === undefined ? state.hasJumped : isCopiedWithout(partition, known.endOffset);
     const isLost = (): boolean =>
       (known?.endOffset ?? 0) <= logStartOf(partition) && mayHaveSequenceGap(partition, batch);
+    if (partition.sourceGaps !== null) facts.counters.promotedSequences++;
     const expected = known?.sequence ?? 0;
     if (batch.baseSequence !== expected && !isRetired && !facts.isVolatile(partition.topicId) && !isLost()) {
       const what = `sequence ${batch.baseSequence} where ${expected} must come, offset ${batch.baseOffset}`;
@@ -102,6 +116,7 @@ export function orderOfProducers(facts: Facts): Invariant {
     }
   };
   const followAll = (partition: PartitionFacts, state: Progress, batch: MirroredBatch): void => {
+    if (!isAfterSource(partition, state, batch)) return;
     followGone(partition, state, { end: batch.baseOffset, leaderEpoch: null });
     const { leaderEpoch } = batch;
     // A place for several batches, of no producer; others without a record keep their producer's word.
@@ -110,8 +125,6 @@ export function orderOfProducers(facts: Facts): Invariant {
   };
   return {
     read(partition, _reading, batches) {
-      // The order of a mirrored log is its source's, and new producers reuse the ids; see invariants 37 and 39.
-      if (partition.sourceGaps !== null) return;
       const state = progressOf(partition);
       for (const batch of batches) {
         // A delayed response may have lost records. The batches that replace them are checked instead.

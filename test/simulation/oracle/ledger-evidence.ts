@@ -76,8 +76,8 @@ export function evidenceOf(
     isStranded: (record.strandedOn?.size ?? 0) > 0,
     permit: permit?.permit ?? null,
     present: permit?.present.filter((broker) => !skipped.includes(broker)) ?? [],
-    isObsolete: isCompacted || partition.isDeletedAt(offset),
-    isDestroyed: partition.destroyed.has(offset),
+    isObsolete: isCompacted || partition.wasDeleted(record),
+    isDestroyed: partition.wasDestroyed(record),
     hadPowerLoss: partition.powerLostAtMs >= record.writtenAtMs,
     mustBeSynced: facts.syncsEveryRecord(partition.topicId),
   };

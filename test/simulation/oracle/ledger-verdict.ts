@@ -14,7 +14,7 @@ export function judgeLedgers(facts: Facts, { isHealed }: { isHealed: boolean }):
     if (partition.isDeleted || facts.isVolatile(partition.topicId)) continue;
     for (const record of partition.ledger.entries) {
       if ((!isHealed && record.loss === null) || !isMissing(facts, partition, record)) continue;
-      const evidence = record.loss ?? evidenceOf(facts, partition, { record, permit: null });
+      const evidence = record.loss ?? record.skip ?? evidenceOf(facts, partition, { record, permit: null });
       const cause = causeOf(evidence);
       if (cause !== null) lost[cause]++;
       // The earliest violation is reported, because it may have caused the others.
@@ -27,10 +27,11 @@ export function judgeLedgers(facts: Facts, { isHealed }: { isHealed: boolean }):
   return lost;
 }
 
-function isMissing(facts: Facts, partition: PartitionFacts, { offset, id, loss }: LedgerRecord): boolean {
+function isMissing(facts: Facts, partition: PartitionFacts, record: LedgerRecord): boolean {
+  const { offset, id, loss } = record;
   const mirror = partition.mirrors.get(partition.row?.leader ?? -1);
   if (mirror?.idAt(offset) === id) return false;
-  if (loss !== null || partition.destroyed.has(offset)) return true;
+  if (loss !== null || partition.wasDestroyed(record)) return true;
   return offset >= expectedFrom(partition, mirror) && !holds(facts, partition, { mirror, offset, id });
 }
 

@@ -66,6 +66,12 @@ export function causeOf(evidence: Evidence): LossCause | null {
   return evidence.isStranded ? "afterGap" : "powerLoss";
 }
 
+/** Identifies a record. An offset alone does not, because new records reuse the offsets that an election has lost. */
+export interface RecordPlace {
+  readonly offset: number;
+  readonly leaderEpoch: number | undefined;
+}
+
 /** A record that a leader has written. */
 export interface LedgerRecord extends RecordMeaning {
   readonly offset: number;
@@ -78,6 +84,8 @@ export interface LedgerRecord extends RecordMeaning {
   strandedOn?: Set<number>;
   /** Null unless the record was committed, and has left the log. */
   loss: Evidence | null;
+  /** The evidence when a replica first skipped the record. A disk that reverts afterwards does not change it. */
+  skip?: Evidence;
 }
 
 /** Every record that was ever committed in one partition. No election and no fault removes an entry. */
@@ -103,7 +111,7 @@ export class Ledger {
     for (const records of this.#written.values()) yield* records;
   }
 
-  find(place: { offset: number; leaderEpoch: number | undefined }): LedgerRecord | undefined {
+  find(place: RecordPlace): LedgerRecord | undefined {
     return this.writtenAt(place.offset).find(({ leaderEpoch }) => leaderEpoch === place.leaderEpoch);
   }
 

@@ -237,7 +237,7 @@ export class ReplicaMirror {
 }
 
 /** Which batch holds `offset`; the number of all when none does, and it lies behind them. */
-function batchIndexOf(batches: readonly MirroredBatch[], offset: number): number {
+export function batchIndexOf(batches: readonly MirroredBatch[], offset: number): number {
   let [low, high] = [0, batches.length];
   while (low < high) {
     const middle = (low + high) >> 1;

@@ -59,7 +59,7 @@ export class StrandedCopies {
       if (isInLog) return facts.fail(1, `${partition.name}: broker ${broker} deleted its only synced copy of ${what}`);
       record.deletedBy.push(broker);
       const isRestored = partition.mirrors.get(partition.row?.leader ?? -1)?.idAt(offset) === id;
-      if (record.loss === null || isRestored || partition.isDeletedAt(offset)) continue;
+      if (record.loss === null || isRestored || partition.wasDeleted(record)) continue;
       facts.fail(1, `${partition.name}: broker ${broker} deleted ${what}, which followed a gap, without reporting it`);
     }
   }

@@ -240,6 +240,11 @@ export const injectedBugs: readonly InjectedBug[] = [
     needs: "copiers",
   },
   {
+    name: "idle-responses-by-position",
+    replaces: "broker/fetch-sessions/last-fetch.ts",
+    story: "an idle partition gets the high watermark of the partition that had its position in the previous fetch",
+  },
+  {
     name: "aborted-list-cut-short",
     replaces: "broker/storage/producers/aborted-transactions.ts",
     story: "the list of aborted transactions ends at the length of a fetch instead of its last offset",
