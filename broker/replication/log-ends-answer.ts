@@ -3,7 +3,7 @@ import type { LogEnds, QueryLogEnds } from "#contract/control.ts";
 import { awaitedReplicas } from "#contract/election-wait.ts";
 import { COMPARISON_FEATURE } from "#contract/features.ts";
 import type { ClusterView, ControllerLink } from "./cluster-view.ts";
-import type { RecordKeeper } from "./follower/possibly-committed.ts";
+import type { RecordKeeper } from "./follower/record-keeper.ts";
 import { logTailOf } from "./log-tail.ts";
 import type { Replica } from "./replica.ts";
 import { returnedLogOf } from "./returned-logs.ts";

@@ -8,7 +8,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { Scheduler } from "../tasks/scheduler.ts";
 import type { Task } from "../tasks/task.ts";
 import type { ClusterView, ControllerLink } from "./cluster-view.ts";
-import type { RecordKeeper } from "./follower/possibly-committed.ts";
+import type { RecordKeeper } from "./follower/record-keeper.ts";
 import type { StoredName } from "./log-store.ts";
 import type { Replica } from "./replica.ts";
 

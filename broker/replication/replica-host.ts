@@ -1,6 +1,6 @@
 import type { ClusterView } from "./cluster-view.ts";
 import type { Following } from "./follower/following.ts";
-import type { RecordKeeper } from "./follower/possibly-committed.ts";
+import type { RecordKeeper } from "./follower/record-keeper.ts";
 import type { LeaderPorts } from "./leader/leader-ports.ts";
 import type { CheckpointSource } from "./log-store.ts";
 import type { ProducerGate } from "./producers/producer-limit.ts";

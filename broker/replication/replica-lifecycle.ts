@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import { emptyForCopy, whenToCopyAgain } from "./follower/compacted-copy.ts";
 import { Following } from "./follower/following.ts";
-import { SET_ASIDE_AGAIN_MS } from "./follower/possibly-committed.ts";
+import { SET_ASIDE_AGAIN_MS } from "./follower/record-keeper.ts";
 import type { LedPartition } from "./leader/leader-ports.ts";
 import { Leadership } from "./leader/leadership.ts";
 import type { SyncedReport } from "./leader/synced-report.ts";

@@ -20,7 +20,7 @@ import { copyProgressOf } from "./copy-progress.ts";
 import { Deadlines } from "./deadlines.ts";
 import { CopySpace } from "./follower/copy-space.ts";
 import type { Following } from "./follower/following.ts";
-import type { RecordKeeper } from "./follower/possibly-committed.ts";
+import type { RecordKeeper } from "./follower/record-keeper.ts";
 import { LinkToLeader, type LinkToLeaderHost } from "./transport/link-to-leader.ts";
 import { LinkToFollower, type LinkToFollowerHost } from "./transport/link-to-follower.ts";
 import { logEndsOf } from "./log-ends-answer.ts";

@@ -1,8 +1,9 @@
-import { type LeaderEpoch, lowerOffset, NO_BROKER, type Offset, plusRecords } from "#base/ids.ts";
+import { FIRST_OFFSET, type LeaderEpoch, lowerOffset, NO_BROKER, type Offset } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { offsetForLeaderEpoch } from "#protocol/apis/23-offset-for-leader-epoch.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import { EARLIEST, offsetRequest } from "../peers/offset-request.ts";
+import { type Comparison, comparisonOf, epochRangesOf } from "../replication/discard-rule.ts";
 import type { EpochEnd } from "../storage/leader-epoch-cache.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 
@@ -21,8 +22,7 @@ export class LeaderLog {
   readonly #ask: AskBroker;
   readonly #topic: string;
   readonly #row: PartitionRow;
-  readonly #ends = new Map<LeaderEpoch, EpochEnd>();
-  #logStart: Offset | undefined;
+  readonly #comparisons = new Map<LeaderEpoch, Comparison>();
 
   constructor(ask: AskBroker, topic: string, row: PartitionRow) {
     this.#ask = ask;
@@ -30,42 +30,36 @@ export class LeaderLog {
     this.#row = row;
   }
 
-  /** The first local offset of `log` from which the leader's log differs; the log end if there is none (KIP-279). */
-  async divergenceOf(log: PartitionLog): Promise<Offset> {
-    for (let end = log.logEnd; end > log.localStart; ) {
-      const epoch = log.epochAt(plusRecords(end, -1));
-      const start = log.epochStart(epoch);
-      if (start === null) break;
-      const found = await this.endOf(epoch);
-      if (found.epoch === epoch) return lowerOffset(end, found.endOffset);
-      end = start;
+  /** The latest leader epoch that both logs have shows where they diverge (KIP-279). */
+  async compareLog(log: PartitionLog): Promise<Comparison> {
+    let found: Comparison = { commonEnd: FIRST_OFFSET, deletedEnd: FIRST_OFFSET };
+    for (const { epoch, to } of epochRangesOf(log)) {
+      found = await this.compare(epoch);
+      if (found.commonEnd > FIRST_OFFSET) return { ...found, commonEnd: lowerOffset(to, found.commonEnd) };
     }
-    return log.localStart;
+    return found;
   }
 
-  /** Whether the leader neither has this record nor has deleted its offset. */
-  async lacks(epoch: LeaderEpoch, offset: Offset): Promise<boolean> {
-    const found = await this.endOf(epoch);
-    return (found.epoch !== epoch || offset >= found.endOffset) && offset >= (await this.logStart());
+  async compare(epoch: LeaderEpoch): Promise<Comparison> {
+    const found =
+      this.#comparisons.get(epoch) ??
+      comparisonOf(epoch, { end: await this.endOf(epoch), logStart: await this.#logStart() });
+    this.#comparisons.set(epoch, found);
+    return found;
   }
 
   /** See `LeaderEpochCache.endOffsetFor`. */
   async endOf(leaderEpoch: LeaderEpoch): Promise<EpochEnd> {
-    const known = this.#ends.get(leaderEpoch);
-    if (known !== undefined) return known;
     const { leader, partition, leaderEpoch: currentLeaderEpoch } = this.#row;
     const topics = [{ topic: this.#topic, partitions: [{ partition, currentLeaderEpoch, leaderEpoch }] }];
     const question = { api: offsetForLeaderEpoch, version: 2, timeoutMs: TIMEOUT_MS, lane: LANE };
     const asked = await this.#ask(leader, { ...question, body: { replicaId: NO_BROKER, topics } });
     const found = asked.kind === "answered" ? asked.body.topics[0]?.partitions[0] : undefined;
     if (found?.errorCode !== 0) throw new LeaderUnavailable();
-    const end = { epoch: found.leaderEpoch, endOffset: found.endOffset } as EpochEnd;
-    this.#ends.set(leaderEpoch, end);
-    return end;
+    return { epoch: found.leaderEpoch, endOffset: found.endOffset } as EpochEnd;
   }
 
-  async logStart(): Promise<Offset> {
-    if (this.#logStart !== undefined) return this.#logStart;
+  async #logStart(): Promise<Offset> {
     const { leader, partition } = this.#row;
     const question = offsetRequest(new Map([[this.#topic, [partition]]]), {
       timestamp: EARLIEST,
@@ -74,7 +68,6 @@ export class LeaderLog {
     const asked = await this.#ask(leader, { ...question, lane: LANE });
     const found = asked.kind === "answered" ? asked.body.topics[0]?.partitions[0] : undefined;
     if (found?.errorCode !== 0) throw new LeaderUnavailable();
-    this.#logStart = found.offset as Offset;
-    return this.#logStart;
+    return found.offset as Offset;
   }
 }

@@ -8,15 +8,18 @@ import {
   type Offset,
   type PartitionIndex,
   partitionKey,
+  plusRecords,
   type TopicId,
 } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { type OffsetRange, overlaps } from "#base/offset-ranges.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { PartitionName } from "#contract/control.ts";
+import { type KnownLoss, NO_LOSS } from "#contract/known-loss.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
+import { type Comparison, comparisonOf, lossSince, mustKeepBatch } from "../replication/discard-rule.ts";
 import type { StoredName } from "../replication/log-store.ts";
 import type { Replica } from "../replication/replica.ts";
 import type { StrandedBatch } from "../storage/recovery/stranded-batches.ts";
@@ -47,10 +50,10 @@ export interface PendingHost {
 
 interface PendingCopy extends CopyName {
   /**
-   * The latest `lossyEpoch` since the copy was made. The controller clears the row's field once all replicas are in
-   * sync, so this is infinite for a copy of an earlier process.
+   * The losses since the copy was made. The controller clears the row's `lossyEpoch` once all replicas are in sync, so
+   * they are unknown (null) for a copy of an earlier process.
    */
-  lossyEpoch: number;
+  loss: KnownLoss | null;
   /** Where the last read ended. A copy has no index. */
   cursor?: Cursor | null;
 }
@@ -87,7 +90,7 @@ export class PendingCopies {
 
   /** Adds a copy that an earlier process left. */
   adopt(name: CopyName): void {
-    this.#add({ ...name, lossyEpoch: Number.POSITIVE_INFINITY });
+    this.#add({ ...name, loss: null });
   }
 
   /** See KeepStranded. */
@@ -97,7 +100,7 @@ export class PendingCopies {
     const newOrigin = () => ({ topicId, partition, atMs: Math.max(Math.floor(clock.now()), this.#lastAtMs + 1) });
     try {
       for await (const name of writePending(disk, batches, newOrigin)) {
-        this.#add({ ...name, lossyEpoch: NO_EPOCH });
+        this.#add({ ...name, loss: NO_LOSS });
         const fields = { topic, partition, from: name.from, to: name.to };
         logger.info("copied the intact batches after a gap before removing them from the log", fields);
       }
@@ -109,9 +112,9 @@ export class PendingCopies {
     }
   }
 
-  noteRow({ topicId, partition, lossyEpoch = NO_EPOCH }: PartitionRow): void {
-    for (const copy of this.#copies.get(partitionKey({ topicId, partition })) ?? []) {
-      copy.lossyEpoch = Math.max(copy.lossyEpoch, lossyEpoch);
+  noteRow(row: PartitionRow): void {
+    for (const copy of this.#copies.get(partitionKey(row)) ?? []) {
+      if (copy.loss !== null) copy.loss = lossSince(copy.loss, row);
     }
   }
 
@@ -159,11 +162,9 @@ export class PendingCopies {
    * @throws LeaderUnavailable
    */
   async settleRemoved(leader: LeaderLog, { row, isWanted }: { row: PartitionRow; isWanted(): boolean }): Promise<void> {
-    this.noteRow(row);
     for (const copy of this.#copies.get(partitionKey(row)) ?? []) {
       await this.#settle(copy, async () => {
-        const epochEnd = Math.min(copy.lossyEpoch, row.leaderEpoch);
-        const isLost = epochEnd > 0 && (await lacksAny(this.#host.disk, leader, { copy, epochEnd }));
+        const isLost = await hasLostBatch(this.#host.disk, copy, { row, compare: (epoch) => leader.compare(epoch) });
         if (!isWanted()) return "wait";
         return isLost ? "report" : "release";
       });
@@ -212,7 +213,7 @@ export class PendingCopies {
     });
   }
 
-  async #report({ lossyEpoch: _, cursor: __, ...copy }: PendingCopy): Promise<void> {
+  async #report({ loss: _, cursor: __, ...copy }: PendingCopy): Promise<void> {
     const { disk, clock } = this.#host;
     if (!(await disk.list("")).includes(directoryOf(copy))) return;
     // Retention counts from the time at which an administrator can know of the copy.
@@ -240,28 +241,22 @@ export class PendingCopies {
     if (!hasAllCommitted()) return "wait";
     // The copy may be the only synced one.
     await log.flush();
-    const epochEnd = Math.min(copy.lossyEpoch, row.leaderEpoch);
-    const isLost = epochEnd > 0 && (await lacksAny(this.#host.disk, recordsOf(log), { copy, epochEnd }));
+    const compare = async (epoch: LeaderEpoch): Promise<Comparison> =>
+      comparisonOf(epoch, { end: log.endOffsetFor(epoch), logStart: log.logStart });
+    const isLost = await hasLostBatch(this.#host.disk, copy, { row, compare });
     if (!hasAllCommitted()) return "wait";
     return isLost ? "report" : "release";
   }
 }
 
-interface Records {
-  /** Whether the log neither has this record nor has deleted its offset. */
-  lacks(epoch: LeaderEpoch, offset: Offset): boolean | Promise<boolean>;
-}
-
-const recordsOf = (log: Replica["log"]): Records => ({
-  lacks: (epoch, offset) => offset >= log.logStart && (offset >= log.logEnd || log.epochAt(offset) !== epoch),
-});
-
-/** Whether the log may lack a batch of the copy that is not deleted, and whose leader epoch is below `epochEnd`. */
-async function lacksAny(
+/** Whether the copy has a batch that must be kept, or bytes that cannot be read. */
+async function hasLostBatch(
   disk: Disk,
-  log: Records,
-  { copy, epochEnd }: { copy: CopyName; epochEnd: number },
+  copy: PendingCopy,
+  { row, compare }: { row: PartitionRow; compare(epoch: LeaderEpoch): Promise<Comparison> },
 ): Promise<boolean> {
+  const loss = lossSince(copy.loss, row);
+  if (loss.lossyEpoch <= 0) return false;
   let unreadBytes = 0;
   await forEachSegment(disk, directoryOf(copy), (file) => (unreadBytes += file.sizeBytes));
   let cursor: Cursor | null = null;
@@ -271,7 +266,8 @@ async function lacksAny(
     for (const at of batchPositions(page.records)) {
       const [last, epoch] = [lastOffsetOf(page.records, at), leaderEpochOf(page.records, at)];
       // The epoch of a batch that did not fit its neighbours may be damaged, so it does not date the batch.
-      if (epoch < epochEnd ? await log.lacks(epoch, last) : copy.lastEpoch === NO_EPOCH) return true;
+      if (epoch >= loss.lossyEpoch && copy.lastEpoch === NO_EPOCH) return true;
+      if (mustKeepBatch({ epoch, from: last, to: plusRecords(last, 1) }, await compare(epoch), loss)) return true;
     }
     unreadBytes -= page.records.length;
     cursor = page.next;

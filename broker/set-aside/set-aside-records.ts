@@ -6,7 +6,8 @@ import { isDeclaredLost } from "#contract/declared-lost.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
-import { mayBeCommitted, type RecordKeeper, type RemovedReplica } from "../replication/follower/possibly-committed.ts";
+import { keptFrom } from "../replication/discard-rule.ts";
+import type { RecordKeeper, RemovedReplica } from "../replication/follower/record-keeper.ts";
 import { epochBefore } from "../replication/leader-epochs.ts";
 import type { ComparedReplica, StoredName } from "../replication/log-store.ts";
 import { folderOf } from "../storage/directory/data-folder.ts";
@@ -186,10 +187,7 @@ export class SetAsideRecords implements RecordKeeper, Service {
       await leader.endOf(row.leaderEpoch);
       await this.pending.settleRemoved(leader, request);
       if (!("log" in replica)) return "none";
-      const divergence = await leader.divergenceOf(replica.log);
-      if (!mayBeCommitted(replica, row, divergence)) return "none";
-      const from = higherOffset(divergence, await leader.logStart());
-      return mayBeCommitted(replica, row, from) ? from : "none";
+      return keptFrom(replica, row, await leader.compareLog(replica.log)) ?? "none";
     } catch (error) {
       if (!(error instanceof LeaderUnavailable)) throw error;
       return "retry";

@@ -5,11 +5,12 @@ import type { PartitionRow } from "./rows.ts";
 
 /* When a partition can spare the copies of its `removed` brokers (docs/adr/0011). */
 
-/** The intact in-sync replicas that sync their logs on the leader's request. Departing followers do not. */
+/** The in-sync replicas that sync their logs on the leader's request. Departing followers do not. */
+export const syncingReplicas = ({ isr, leader, removing }: PartitionRow): BrokerId[] =>
+  isr.filter((id) => id === leader || !removing.includes(id));
+
 export const intactHolders = (row: PartitionRow): BrokerId[] =>
-  row.isr.filter(
-    (id) => (id === row.leader || !row.removing.includes(id)) && !isDamaged(row, id) && !isUncompared(row, id),
-  );
+  syncingReplicas(row).filter((id) => !isDamaged(row, id) && !isUncompared(row, id));
 
 /** Why a removed broker must keep its copy, as an administrator reads it. */
 export const KEEP_REASONS = {

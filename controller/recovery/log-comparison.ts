@@ -9,8 +9,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
 import { mayElect } from "../machine/decide/log-ends-reported.ts";
 import type { Event, PartitionEnds, ReplicaEnd } from "../machine/events.ts";
-import { greatestEnd } from "../machine/log-comparison/best-log.ts";
-import { type Findings, findingsOf } from "../machine/log-comparison/findings.ts";
+import { extensionOf, type Findings, findingsOf } from "../machine/log-comparison/findings.ts";
 import { hasWaitExpired, SILENCE_MS_MAX } from "../machine/log-comparison/wait-limits.ts";
 import { canReportEnd, needsComparison } from "../machine/offline-partitions.ts";
 import { clusterConfigOf, hasLeader, isAlive, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
@@ -290,16 +289,12 @@ export class LogComparison {
     this.#links.send(broker, { type: "queryLogEnds", query: ++this.#query, partitions });
   }
 
-  /** Before an election, lets the best log append the batches that replicas have after a gap (docs/adr/0053). */
-  #awaitsExtension(comparison: Comparison, { row, ends, wait }: Findings): boolean {
-    // A crashed candidate may have lost its end unnoticed. Only the other last members can confirm that it has not.
-    const isConfirmed = wait.reason === "UncleanShutdown" && wait.brokers.length === 0 && row.lost.length === 0;
-    if (isConfirmed || row.awaitsRestore === true) return false;
-    const best = greatestEnd(row, ends)!;
-    const sources = ends.filter(({ strandedEnd = 0 }) => strandedEnd > best.logEnd);
-    if (sources.length === 0) return false;
+  #awaitsExtension(comparison: Comparison, findings: Findings): boolean {
+    const planned = extensionOf(findings);
+    if (planned === null) return false;
+    const { broker, extendFrom } = planned;
     const nowMs = this.#clock.monotonic();
-    const processes = ends
+    const processes = findings.ends
       .map(({ brokerEpoch }) => brokerEpoch)
       .sort((one, other) => one - other)
       .join();
@@ -308,11 +303,10 @@ export class LogComparison {
       if (attempt > EXTENSION_ATTEMPTS_MAX) return false;
       const query = ++this.#query;
       comparison.extension = { query, processes, attempt, askedAtMs: nowMs, isDone: false };
-      const extendFrom = sources.map(({ broker }) => broker);
-      this.#links.send(best.broker, { type: "queryLogEnds", query, partitions: [comparison.name], extendFrom });
+      this.#links.send(broker, { type: "queryLogEnds", query, partitions: [comparison.name], extendFrom });
     }
     const { isDone, askedAtMs } = comparison.extension;
-    return !isDone && nowMs < Math.max(askedAtMs, this.#extendedAtMs.get(best.broker) ?? askedAtMs) + EXTENSION_MS_MAX;
+    return !isDone && nowMs < Math.max(askedAtMs, this.#extendedAtMs.get(broker) ?? askedAtMs) + EXTENSION_MS_MAX;
   }
 
   #submitIfDue(comparison: Comparison, row: PartitionRow, limits: WaitLimits): void {

@@ -29,7 +29,7 @@ export function onConflictReported(
 }
 
 /** The leader epoch from which the follower has every committed record at the offsets in conflict; −1 if unknown. */
-function completeFromEpochOf(row: PartitionRow, follower: BrokerId, conflict: LogConflict): LeaderEpoch {
+export function completeFromEpochOf(row: PartitionRow, follower: BrokerId, conflict: LogConflict): LeaderEpoch {
   // The follower may not know yet that records are committed without it.
   const isEligible = row.isr.includes(follower) || row.elr.includes(follower);
   const reported = isEligible ? conflict.completeFromEpoch : NO_EPOCH;

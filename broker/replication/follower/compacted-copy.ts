@@ -2,8 +2,9 @@ import { type BrokerId, FIRST_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { isLate } from "../discard-rule.ts";
 import type { ComparedReplica } from "../log-store.ts";
-import { isLate, type RecordKeeper } from "./possibly-committed.ts";
+import type { RecordKeeper } from "./record-keeper.ts";
 
 /*
  * A compacted log that has lost its end lacks, for some keys, both the newest record and those that compaction removed

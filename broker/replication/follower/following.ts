@@ -2,7 +2,6 @@ import { assert } from "#base/assert.ts";
 import type { Timer } from "#base/clock.ts";
 import {
   type BrokerId,
-  FIRST_OFFSET,
   type LeaderEpoch,
   lowerOffset,
   NO_OFFSET,
@@ -12,14 +11,11 @@ import {
 } from "#base/ids.ts";
 import type { TruncateLog } from "#contract/log-conflict.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "../../storage/log-config.ts";
 import type { RemoteState, RestartPoint } from "../../storage/remote/remote-state.ts";
 import { remoteBelow } from "../../storage/remote/tiers-state.ts";
 import { batchPositions, isPlaceholder, isSourceGap } from "#protocol/records/record-batch.ts";
-import type { OpenedFrame } from "../transport/frames.ts";
 import { epochBefore } from "../leader-epochs.ts";
-import { historyStart } from "../log-history.ts";
 import type { ProducerGate } from "../producers/producer-limit.ts";
 import type { ReplicaStart } from "../replica-start.ts";
 import { isNewer } from "../tiered/remote-states.ts";
@@ -32,8 +28,8 @@ import {
   type TierPorts,
   truncateBothTiers,
 } from "../tiered/tiered-replica.ts";
-import { mayBeCommitted, type RecordKeeper, SET_ASIDE_AGAIN_MS } from "./possibly-committed.ts";
-import { type Cut, truncationPoint } from "./truncation.ts";
+import { type Mismatch, truncationOf } from "./mismatch.ts";
+import { type RecordKeeper, SET_ASIDE_AGAIN_MS } from "./record-keeper.ts";
 import { type GuardPorts, TruncationGuard } from "./truncation-guard.ts";
 
 type FollowerPorts = GuardPorts & TierPorts & { readonly me: BrokerId; readonly keeper: RecordKeeper | undefined };
@@ -118,14 +114,10 @@ export class Following {
     partition.alignedEpoch = this.epoch;
   }
 
-  /** Whether `truncate` or `restart` may follow this response. If not, the follower keeps its log and asks again. */
-  mayTruncate(frame: Extract<OpenedFrame, { outcome: "diverged" | "restart" }>): boolean {
-    // The leader has deleted everything that is committed here.
-    if (frame.outcome === "restart" && this.partition.highWatermark < frame.logStart) return true;
-    const from =
-      frame.outcome === "restart" ? frame.logStart : lowerOffset(this.#cutFor(frame.end).offset, frame.end.endOffset);
-    this.#guard ??= new TruncationGuard(this.#ports, this.partition, this.epoch);
-    return this.#guard.mayTruncate(from, frame.claim);
+  /** Whether `truncate` may follow this response. If not, the follower keeps its log and asks again. */
+  mayTruncate(mismatch: Mismatch): boolean {
+    this.#guard ??= new TruncationGuard(this.#ports, this.partition);
+    return this.#guard.mayTruncate(mismatch);
   }
 
   /** The leader has sent its remote state on an aligned channel. */
@@ -270,39 +262,19 @@ export class Following {
     });
   }
 
-  /** The leader's log differs: cuts this one where the leader epochs part, then calls `done`. */
-  truncate(leaderEnd: EpochEnd, done: () => void): void {
-    this.#cut(done, () => {
-      const { log } = this.partition;
-      const { offset, isLoss } = this.#cutFor(leaderEnd);
-      assert(offset <= log.logEnd, "a truncation point does not exceed the log end offset");
-      // This truncation empties a compacted log, although the next comparison could find an earlier divergence.
-      const isAll =
-        offset < log.compaction.supersededEnd && log.endOffsetFor(leaderEnd.epoch).epoch !== leaderEnd.epoch;
-      return this.#discard({ offset: isAll ? FIRST_OFFSET : offset, isLoss }, () =>
-        truncateBothTiers(this.partition, offset),
-      );
-    });
+  /** Removes the records that differ from the leader's, then calls `done`. */
+  truncate(mismatch: Mismatch, done: () => void): void {
+    this.#cut(done, () => this.#discard(mismatch));
   }
 
-  #cutFor(leaderEnd: EpochEnd): Cut {
-    const { log, highWatermark } = this.partition;
-    const ownEnd = log.endOffsetFor(leaderEnd.epoch);
-    return truncationPoint({ logStart: historyStart(log), logEnd: log.logEnd, highWatermark, ownEnd }, leaderEnd);
-  }
-
-  /** The two logs have no record in common: empties this one, to go on at `logStart`, then calls `done`. */
-  restart(logStart: Offset, done: () => void): void {
-    const cut = { offset: logStart, isLoss: logStart < this.partition.highWatermark };
-    this.#cut(done, () => this.#discard(cut, () => this.partition.start.resetLog(logStart)));
-  }
-
-  /** Runs `remove`, which deletes the records from `from` on, after the possibly committed ones are set aside. */
-  async #discard({ offset: from, isLoss }: Cut, remove: () => Promise<void>): Promise<"postponed" | undefined> {
-    const { topic, partition, log, highWatermark, row } = this.partition;
+  async #discard(mismatch: Mismatch): Promise<"postponed" | undefined> {
+    const { topic, partition, log, highWatermark, start } = this.partition;
     const { logger, keeper } = this.#ports;
+    const { offset, isLoss, keepFrom } = truncationOf(this.partition, mismatch);
+    assert(mismatch.outcome === "restart" || offset <= log.logEnd, "a truncation point does not exceed the log end");
+    const from = keepFrom ?? offset;
     const fields = { topic, partition, leaderEpoch: this.epoch, from, to: log.logEnd, highWatermark };
-    if (mayBeCommitted(this.partition, row, from)) {
+    if (keepFrom !== null) {
       const isWanted = (): boolean => this.#state === "cutting";
       if ((await keeper?.keep(this.partition, { from, isWanted })) === false || !isWanted()) return "postponed";
       logger.warn("truncating possibly committed records: the log diverges from the leader's log", fields);
@@ -312,7 +284,7 @@ export class Following {
       logger.info("truncating uncommitted records: the log diverges from the leader's log", fields);
     }
     assert(this.epoch === this.partition.row.leaderEpoch, "only the current leader causes a truncation");
-    await remove();
+    await (mismatch.outcome === "restart" ? start.resetLog(offset) : truncateBothTiers(this.partition, offset));
     await this.partition.lowerHighWatermark();
     return undefined;
   }

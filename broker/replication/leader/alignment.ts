@@ -1,5 +1,6 @@
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
+import { historyStart, type LogHistory } from "../log-history.ts";
 
 /** What a leader answers to a follower that opens with (last epoch, log end). */
 export type Alignment =
@@ -18,6 +19,17 @@ export interface LeaderLogView {
   readonly firstEpoch: LeaderEpoch;
   readonly lastEpoch: LeaderEpoch;
   endOffsetFor(epoch: LeaderEpoch): EpochEnd;
+}
+
+export function logViewOf(log: LogHistory, leaderEpoch: LeaderEpoch): LeaderLogView {
+  const first = historyStart(log);
+  return {
+    copyStart: first,
+    logEnd: log.logEnd,
+    firstEpoch: log.logEnd > first ? log.epochAt(first) : leaderEpoch,
+    lastEpoch: leaderEpoch,
+    endOffsetFor: (epoch) => log.endOffsetFor(epoch),
+  };
 }
 
 /** Compares an opening follower's log with the leader's (KIP-101, KIP-279). */

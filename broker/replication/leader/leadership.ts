@@ -13,7 +13,7 @@ import { isUncompared } from "#contract/election-wait.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
-import { type Alignment, alignmentOf } from "./alignment.ts";
+import { type Alignment, alignmentOf, logViewOf } from "./alignment.ts";
 import { brokerEpochOf } from "../cluster-view.ts";
 import { highWatermarkMembers, nextHighWatermark } from "./high-watermark.ts";
 import { IsrProposals } from "./isr-proposals.ts";
@@ -273,7 +273,7 @@ export class Leadership {
     const follower = this.#follower(broker);
     if (follower === undefined) return null;
     this.#partition.scheduleTick();
-    const view = this.#logView();
+    const view = logViewOf(this.log, this.epoch);
     const alignment: Alignment = this.#hidesHistory(broker, open)
       ? { kind: "restart", copyStart: view.copyStart }
       : alignmentOf(view, open);
@@ -526,18 +526,6 @@ export class Leadership {
 
   #view(): { nowMs: number; logEnd: Offset } {
     return { nowMs: this.#ports.clock.monotonic(), logEnd: this.#partition.log.logEnd };
-  }
-
-  #logView(): Parameters<typeof alignmentOf>[0] {
-    const { log } = this.#partition;
-    const first = historyStart(log);
-    return {
-      copyStart: first,
-      logEnd: log.logEnd,
-      firstEpoch: log.logEnd > first ? log.epochAt(first) : this.epoch,
-      lastEpoch: this.epoch,
-      endOffsetFor: (epoch) => log.endOffsetFor(epoch),
-    };
   }
 
   #name(): { topicId: string; partition: number; leaderEpoch: number } {

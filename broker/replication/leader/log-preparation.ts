@@ -1,10 +1,11 @@
 import { assert } from "#base/assert.ts";
-import { higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
 import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { RestartPoint } from "../../storage/remote/remote-state.ts";
+import { keptFrom } from "../discard-rule.ts";
 import type { FollowedPartition } from "../follower/following.ts";
-import { mayBeCommitted, type RecordKeeper } from "../follower/possibly-committed.ts";
+import type { RecordKeeper } from "../follower/record-keeper.ts";
 import { agreedEnd, historyStart } from "../log-history.ts";
 import { closingMarkers } from "../producers/closing-markers.ts";
 import { isValidPoint } from "../tiered/remote-states.ts";
@@ -54,8 +55,8 @@ export class LogPreparation {
     const logStart = lowerOffset(higherOffset(point.logStart, lowerOffset(start.confirmed, commonEnd)), offset);
     if (offset !== remote.endOffset || !isValidPoint({ ...point, logStart })) return false;
     const isWanted = this.#isWanted;
-    const mustKeep = mayBeCommitted(replica, replica.row, commonEnd);
-    if (mustKeep && (await this.#keeper?.keep(replica, { from: commonEnd, isWanted })) === false) return false;
+    const from = keptFrom(replica, replica.row, { commonEnd, deletedEnd: FIRST_OFFSET });
+    if (from !== null && (await this.#keeper?.keep(replica, { from, isWanted })) === false) return false;
     replica.completeness.forget();
     await this.restartAt({ ...point, logStart });
     return true;

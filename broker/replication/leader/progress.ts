@@ -147,7 +147,8 @@ export const isBehindItsAcks = ({ caughtUpAtMs }: FollowerProgress): boolean =>
   caughtUpAtMs === Number.NEGATIVE_INFINITY;
 
 /** The follower's log has been a prefix of the leader's in this leader epoch. */
-export const hasFollowed = (progress: FollowerProgress): boolean => progress.isAligned || progress.logEnd !== null;
+export const hasFollowed = (progress: Pick<FollowerProgress, "isAligned" | "logEnd">): boolean =>
+  progress.isAligned || progress.logEnd !== null;
 
 /** Whether the follower has yet to compare its log, and still has time to. Its sample dates from the epoch's start. */
 export const isAwaited = (progress: FollowerProgress, leader: LeaderView, timeoutMs: number): boolean =>

@@ -3,7 +3,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { type LogConfig, mustSync } from "../../storage/log-config.ts";
 import type { ControllerLink } from "../cluster-view.ts";
 import type { Leadership } from "./leadership.ts";
-import { isRemovalDue, TargetSync } from "./target-sync.ts";
+import { needsTargetSync, TargetSync } from "./target-sync.ts";
 
 /**
  * A leader's report whether all in-sync replicas have synced what they acknowledged. The controller keeps the answer in
@@ -36,7 +36,7 @@ export class SyncedReport {
     },
   ): void {
     const { row, config, highWatermark, log } = partition;
-    if (row.awaitsSync === true || (row.removing.length > 0 && isRemovalDue(row))) {
+    if (needsTargetSync(row)) {
       this.#targetSync ??= new TargetSync(this.#controller, leadership, partition);
       this.#targetSync.check();
     }

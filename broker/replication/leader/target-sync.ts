@@ -1,4 +1,5 @@
 import { higherOffset, type Offset } from "#base/ids.ts";
+import { syncingReplicas } from "#contract/removed-copies.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ControllerLink } from "../cluster-view.ts";
 import type { Leadership } from "./leadership.ts";
@@ -6,6 +7,9 @@ import type { Leadership } from "./leadership.ts";
 /** The target of a reassignment is in sync, and includes the leader. */
 export const isRemovalDue = ({ replicas, removing, isr, leader }: PartitionRow): boolean =>
   !removing.includes(leader) && replicas.every((id) => removing.includes(id) || isr.includes(id));
+
+export const needsTargetSync = (row: PartitionRow): boolean =>
+  row.awaitsSync === true || (row.removing.length > 0 && isRemovalDue(row));
 
 /**
  * The last step of a reassignment, for one version of the partition's row: the target replicas sync the records that
@@ -38,10 +42,8 @@ export class TargetSync {
   /** Requests the missing syncs, or reports that none is missing. */
   check(): void {
     if (this.#isDone) return;
-    const { topicId, partition, leader, leaderEpoch, partitionEpoch, isr, removing } = this.#row;
-    const ends = isr
-      .filter((id) => id === leader || !removing.includes(id))
-      .map((id) => this.#leadership.requestSync(id, this.#end));
+    const { topicId, partition, leaderEpoch, partitionEpoch } = this.#row;
+    const ends = syncingReplicas(this.#row).map((id) => this.#leadership.requestSync(id, this.#end));
     if (Math.min(...ends) < this.#end) return;
     this.#isDone = true;
     const report = { topicId, partition, leaderEpoch, missing: [], syncedEpoch: partitionEpoch };

@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { LeaderEpoch } from "#base/ids.ts";
-import type { RecordKeeper } from "../follower/possibly-committed.ts";
+import type { RecordKeeper } from "../follower/record-keeper.ts";
 import type { Permits } from "../replica-state.ts";
 import { LogPreparation, type PreparedReplica } from "./log-preparation.ts";
 

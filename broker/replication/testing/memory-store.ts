@@ -1,6 +1,6 @@
 import type { Offset } from "#base/ids.ts";
 import type { LogStore, StoredName, StoredPartition } from "../log-store.ts";
-import type { RecordKeeper } from "../follower/possibly-committed.ts";
+import type { RecordKeeper } from "../follower/record-keeper.ts";
 import { MemoryLog } from "./memory-log.ts";
 
 /** A data folder that outlives the processes that use it. */

@@ -388,9 +388,7 @@ export class LinkToLeader {
     const mayTruncate = following.mayTruncate(frame);
     this.#noteFailure(following, mayTruncate ? frame.outcome : "conflict");
     if (!mayTruncate) return this.#openLater(following);
-    const openAgain = (): void => this.#open(following);
-    if (frame.outcome === "diverged") following.truncate(frame.end, openAgain);
-    else following.restart(frame.logStart, openAgain);
+    following.truncate(frame, () => this.#open(following));
   }
 
   #onRecords(frame: DataFrame): void {

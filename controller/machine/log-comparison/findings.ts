@@ -56,3 +56,13 @@ function committedEndOf(row: PartitionRow, end: ReplicaEnd): Offset {
   // A member may have lost the very records that would show its high watermark to be current.
   return isLastMember(row, broker) ? missingEnd : FIRST_OFFSET;
 }
+
+/** Before an election, the best log appends the batches that replicas have after a gap (docs/adr/0053). */
+export function extensionOf({ row, ends, wait }: Findings): { broker: BrokerId; extendFrom: BrokerId[] } | null {
+  // A crashed candidate may have lost its end unnoticed. Only the other last members can confirm that it has not.
+  const isConfirmed = wait.reason === "UncleanShutdown" && wait.brokers.length === 0 && row.lost.length === 0;
+  if (isConfirmed || row.awaitsRestore === true) return null;
+  const best = greatestEnd(row, ends)!;
+  const extendFrom = ends.filter(({ strandedEnd = 0 }) => strandedEnd > best.logEnd).map(({ broker }) => broker);
+  return extendFrom.length === 0 ? null : { broker: best.broker, extendFrom };
+}

@@ -60,7 +60,10 @@ function highWatermarkOf({ logEnd }: PartitionLog, { highWatermark, isVerified }
 }
 
 /** The proof that committed records are missing must outlast further restarts, until an election has used it. */
-function missingEndOf({ logEnd }: PartitionLog, stored: PartitionCheckpoint): Offset | undefined {
+export function missingEndOf(
+  { logEnd }: Pick<PartitionLog, "logEnd">,
+  stored: Pick<PartitionCheckpoint, "highWatermark" | "missingEnd" | "isVerified">,
+): Offset | undefined {
   const committedEnd = higherOffset(stored.highWatermark, stored.missingEnd ?? FIRST_OFFSET);
   return stored.isVerified && logEnd < committedEnd ? committedEnd : undefined;
 }

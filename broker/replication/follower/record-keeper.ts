@@ -1,4 +1,4 @@
-import { higherOffset, NO_EPOCH, type Offset, type TopicId } from "#base/ids.ts";
+import type { Offset, TopicId } from "#base/ids.ts";
 import type { PartitionName } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ComparedReplica, StoredName } from "../log-store.ts";
@@ -32,13 +32,3 @@ export interface RecordKeeper {
   };
   deleteTopic(topicId: TopicId): Promise<void>;
 }
-
-/** Whether a local record at or above `from` may have been committed. */
-export function mayBeCommitted({ log, highWatermark }: ComparedReplica, row: PartitionRow, from: Offset): boolean {
-  const first = higherOffset(from, log.localStart);
-  return first < log.logEnd && (first < highWatermark || log.epochAt(first) < (row.lossyEpoch ?? NO_EPOCH));
-}
-
-/** Whether the replica has records, and has not been compared with a leader since a possibly lossy election. */
-export const isLate = ({ log, alignedEpoch }: ComparedReplica, row: PartitionRow): boolean =>
-  log.localStart < log.logEnd && Math.max(alignedEpoch, log.lastEpoch) < (row.lossyEpoch ?? NO_EPOCH);

@@ -1,0 +1,90 @@
+import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
+import { anyLossBefore, bothLosses, type KnownLoss, lossOf } from "#contract/known-loss.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { EpochEnd } from "../storage/leader-epoch-cache.ts";
+import type { PartitionLog } from "../storage/partition-log.ts";
+
+/* Which records a broker must set aside before it deletes them (docs/adr/0053). */
+
+/** Consecutive records of one leader epoch. `to` is exclusive. */
+export interface EpochRange {
+  readonly epoch: LeaderEpoch;
+  readonly from: Offset;
+  readonly to: Offset;
+}
+
+/** The result of a comparison with the leader's log. */
+export interface Comparison {
+  /** Below this offset, the leader's log has or had the same records. */
+  readonly commonEnd: Offset;
+  /** The leader has deleted its own records below this offset. */
+  readonly deletedEnd: Offset;
+}
+
+export interface DiscardedLog {
+  readonly log: Pick<PartitionLog, "localStart" | "logEnd" | "lastEpoch" | "epochAt" | "epochStart">;
+  readonly highWatermark: Offset;
+  /** See ComparedReplica. */
+  readonly alignedEpoch: LeaderEpoch;
+}
+
+/**
+ * The rule for followers, removed replicas and pending copies: a possibly committed record is kept, unless the leader
+ * has that record or has deleted it.
+ * @returns the first offset to keep; null if the whole range may be discarded.
+ */
+function firstToKeep(
+  { epoch, from, to }: EpochRange,
+  { commonEnd, deletedEnd }: Comparison,
+  { highWatermark, loss }: { highWatermark: Offset; loss: KnownLoss },
+): Offset | null {
+  const precedesLoss = epoch < loss.lossyEpoch;
+  // A replica's high watermark lags, and only a leader that has lost nothing proves a record to be uncommitted.
+  const committedEnd = precedesLoss ? to : lowerOffset(to, highWatermark);
+  const first = [from, commonEnd, deletedEnd].reduce(higherOffset);
+  return first < committedEnd ? first : null;
+}
+
+/** The offset from which a replica must set its log aside; null if it may discard all of it. */
+export function keptFrom(replica: DiscardedLog, row: PartitionRow, comparison: Comparison): Offset | null {
+  const { log, highWatermark } = replica;
+  const loss = lossOf(row);
+  const firsts = epochRangesOf(log, comparison.commonEnd).map((range) =>
+    firstToKeep(range, comparison, { highWatermark, loss }),
+  );
+  return firsts.findLast((first) => first !== null) ?? null;
+}
+
+/** Whether a batch of a pending copy must be reported. Such a copy has no high watermark. */
+export const mustKeepBatch = (batch: EpochRange, comparison: Comparison, loss: KnownLoss): boolean =>
+  firstToKeep(batch, comparison, { highWatermark: FIRST_OFFSET, loss }) !== null;
+
+/**
+ * The losses that a pending copy may be affected by.
+ * @param seen  those of earlier rows; null for the copy of an earlier process, which may have missed a row.
+ */
+export const lossSince = (seen: KnownLoss | null, row: PartitionRow): KnownLoss =>
+  bothLosses(seen ?? anyLossBefore(row.leaderEpoch), lossOf(row));
+
+/** Compares the records of `epoch` with a leader's responses to OffsetForLeaderEpoch and, after that, ListOffsets. */
+export function comparisonOf(epoch: LeaderEpoch, { end, logStart }: { end: EpochEnd; logStart: Offset }): Comparison {
+  // A leader returns its log start as the end of any epoch that precedes its records, even one that it never had.
+  const isProven = end.epoch === epoch && end.endOffset > logStart;
+  return { commonEnd: isProven ? end.endOffset : FIRST_OFFSET, deletedEnd: logStart };
+}
+
+/** The leader epochs that have local records at or above `first`, the latest epoch first. */
+export function epochRangesOf(log: DiscardedLog["log"], first: Offset = FIRST_OFFSET): EpochRange[] {
+  const ranges: EpochRange[] = [];
+  for (let to = log.logEnd; to > higherOffset(first, log.localStart); ) {
+    const epoch = log.epochAt(plusRecords(to, -1));
+    const from = higherOffset(log.epochStart(epoch) ?? FIRST_OFFSET, log.localStart);
+    ranges.push({ epoch, from, to });
+    to = from;
+  }
+  return ranges;
+}
+
+/** Whether the replica has not been compared with a leader since a possibly lossy election. */
+export const isLate = ({ log, alignedEpoch }: DiscardedLog, row: PartitionRow): boolean =>
+  Math.max(alignedEpoch, log.lastEpoch) < lossOf(row).lossyEpoch;
