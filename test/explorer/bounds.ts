@@ -1,0 +1,88 @@
+/** Why a broker is down. */
+export type Outage = "stop" | "crash" | "powerLoss" | "diskLoss";
+
+/**
+ * - `powerLoss`: any unsynced end of the log is lost.
+ * - `gap`: a power loss takes one unsynced record, and leaves the later ones.
+ * - `lostEnd`: a crash, after which any end of the log is missing.
+ * - `damage`: one offset of a replica becomes unreadable.
+ * - `lag`: a follower leaves the ISR.
+ * - `delay`: a broker's rows and ISR proposals arrive late, and the controller may fence it meanwhile.
+ */
+export type Fault = Outage | "gap" | "lostEnd" | "damage" | "lag" | "delay";
+
+/** How often each kind of step may occur in one history. Omitted: never. */
+export interface Budget {
+  readonly writes: number;
+  readonly faults: number;
+  /** Reassignments, cancellations and healing. */
+  readonly moves?: number;
+  readonly deletions?: number;
+  /** Expired waits and forced elections. */
+  readonly endedWaits?: number;
+}
+
+export interface Bounds {
+  readonly brokers: number;
+  readonly replicas: readonly number[];
+  readonly minIsr: number;
+  readonly faults: readonly Fault[];
+  readonly budget: Budget;
+  /** `flush.messages=1`. */
+  readonly isFlushed?: true;
+  /** The assignments that an administrator may request. */
+  readonly targets?: readonly (readonly number[])[];
+  readonly heals?: true;
+}
+
+const PAIR = { brokers: 2, replicas: [0, 1] };
+const PAIR_AND_SPARE = { brokers: 3, replicas: [0, 1] };
+const THREE = { brokers: 3, replicas: [0, 1, 2], minIsr: 2 };
+
+/** The searches of `make ci`. */
+export const SMALL = {
+  outages: { ...THREE, faults: ["crash", "powerLoss", "diskLoss"], budget: { writes: 1, faults: 2 } },
+  "lost-ends": { ...PAIR, minIsr: 1, faults: ["crash", "lostEnd"], budget: { writes: 2, faults: 2, endedWaits: 1 } },
+  cancellations: {
+    ...PAIR_AND_SPARE,
+    minIsr: 2,
+    faults: ["lag", "diskLoss"],
+    targets: [[0, 1, 2]],
+    budget: { writes: 1, faults: 2, moves: 2 },
+  },
+  removals: {
+    brokers: 2,
+    replicas: [0],
+    minIsr: 1,
+    faults: ["powerLoss", "diskLoss"],
+    targets: [[1]],
+    budget: { writes: 1, faults: 2, moves: 2, endedWaits: 1 },
+  },
+  healing: {
+    ...PAIR_AND_SPARE,
+    minIsr: 2,
+    faults: ["stop", "diskLoss"],
+    heals: true,
+    budget: { writes: 1, faults: 2, moves: 1 },
+  },
+  deletions: { ...PAIR, minIsr: 1, faults: ["stop"], budget: { writes: 2, faults: 2, deletions: 1, endedWaits: 1 } },
+  gaps: { ...PAIR, minIsr: 2, faults: ["powerLoss", "gap"], budget: { writes: 2, faults: 2, endedWaits: 1 } },
+  flushed: { ...PAIR, minIsr: 2, isFlushed: true, faults: ["powerLoss", "diskLoss"], budget: { writes: 2, faults: 2 } },
+  damage: {
+    ...PAIR,
+    minIsr: 1,
+    faults: ["damage", "powerLoss"],
+    targets: [[1]],
+    budget: { writes: 1, faults: 2, moves: 1 },
+  },
+  delays: { ...PAIR, minIsr: 1, faults: ["delay", "lag", "diskLoss"], budget: { writes: 1, faults: 3 } },
+} as const satisfies Record<string, Bounds>;
+
+/** The searches of `make nightly`. */
+export const LARGE = {
+  "three-outages": {
+    ...THREE,
+    faults: ["crash", "powerLoss", "diskLoss", "lag"],
+    budget: { writes: 1, faults: 3, endedWaits: 1 },
+  },
+} as const satisfies Record<string, Bounds>;

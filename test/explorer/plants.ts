@@ -1,0 +1,72 @@
+import { registerHooks } from "node:module";
+import type { SMALL } from "./bounds.ts";
+import type { Property } from "./properties.ts";
+
+/** A bug that is injected into the product's source, to show that a search detects it. */
+export interface Plant {
+  readonly file: string;
+  readonly edit: readonly [original: string, replacement: string];
+  readonly search: keyof typeof SMALL;
+  readonly violates: Property;
+}
+
+export const PLANTS: Readonly<Record<string, Plant>> = {
+  "rebooted-replica-stays-eligible": {
+    file: "controller/machine/restart.ts",
+    edit: ["|| row.synced ?", "|| true ?"],
+    search: "gaps",
+    violates: "kept",
+  },
+  "shortest-log-wins": {
+    file: "controller/machine/log-comparison/best-log.ts",
+    edit: ["rank(best) : order) > 0", "rank(best) : -order) > 0"],
+    search: "gaps",
+    violates: "kept",
+  },
+  "crashed-replica-leads": {
+    file: "controller/machine/decide/broker-registered.ts",
+    edit: ["if (mustCompare &&", "if (false &&"],
+    search: "lost-ends",
+    violates: "kept",
+  },
+  "expired-wait-is-clean": {
+    file: "controller/machine/partition-election.ts",
+    edit: ["lossyEpoch: epoch,", ""],
+    search: "deletions",
+    violates: "reported",
+  },
+  "high-watermark-bounds-commits": {
+    file: "broker/replication/discard-rule.ts",
+    edit: ["precedesLoss ? to :", "false ? to :"],
+    search: "gaps",
+    violates: "exportable",
+  },
+  "follower-keeps-divergent-end": {
+    file: "broker/replication/follower/truncation.ts",
+    edit: ["ownEnd.endOffset < leaderEnd.endOffset ?", "true ?"],
+    search: "deletions",
+    violates: "available",
+  },
+  "proposed-member-not-awaited": {
+    file: "broker/replication/leader/high-watermark.ts",
+    edit: ["= maximalIsr(state)", "= state.isr"],
+    search: "delays",
+    violates: "kept",
+  },
+};
+
+/** To be called before the product is imported. The import fails if the edit no longer applies. */
+export function inject({ file, edit: [original, replacement] }: Plant): void {
+  const target = new URL(`../../${file}`, import.meta.url).href;
+  registerHooks({
+    load(url, context, nextLoad) {
+      const loaded = nextLoad(url, context);
+      if (url !== target) return loaded;
+      const parts = Buffer.from(loaded.source as Uint8Array)
+        .toString()
+        .split(original);
+      if (parts.length !== 2) throw new Error(`${file} must contain "${original}" once; update the plant`);
+      return { ...loaded, source: parts.join(replacement) };
+    },
+  });
+}

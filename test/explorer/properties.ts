@@ -1,0 +1,146 @@
+import type { Offset } from "#base/ids.ts";
+import { keepReasonOf } from "#contract/removed-copies.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { Event } from "../../controller/machine/events.ts";
+import { waitsOf } from "../../controller/machine/offline-partitions.ts";
+import { isReassigning } from "../../controller/machine/reassignment.ts";
+import { reassignmentObstacle } from "../../controller/moves/stall-causes.ts";
+import { endOf, has, hasIntact, includes, lastEpochOf, type RecordId, recordsOf } from "./log.ts";
+import { type Broker, type CommittedRecord, isConnected, type Limit, type World } from "./world.ts";
+
+/** The promises of docs/guarantees.md. */
+export const PROPERTIES = {
+  kept: "a committed record that a broker has intact stays in the partition",
+  reported: "a committed record leaves the partition only after a loss was reported",
+  exportable: "a broker sets a committed record aside before it deletes a copy that the leader lacks",
+  available: "without further faults, the partition gets a working leader or names what it waits for",
+} as const;
+
+export type Property = keyof typeof PROPERTIES;
+
+export class Violation extends Error {
+  readonly property: Property;
+
+  constructor(property: Property, detail: string) {
+    super(detail);
+    this.property = property;
+  }
+}
+
+interface Election {
+  readonly before: PartitionRow;
+  readonly event: Event;
+}
+
+const nameOf = ({ epoch, offset }: RecordId): string => `offset ${offset} of leader epoch ${epoch}`;
+
+const hasPending = ({ pending }: Broker, record: RecordId): boolean =>
+  pending !== null && includes(pending.records, record);
+
+const holds = (broker: Broker, record: RecordId): boolean =>
+  hasIntact(broker.log, record) || hasPending(broker, record);
+
+/** The limit of docs/guarantees.md that permits the election of a leader without this record; null if none does. */
+function limitOf(world: World, record: CommittedRecord, { before, event }: Election): Limit | null {
+  const { row } = world;
+  const isForced = event.kind === "uncleanElectionRequested";
+  const isWaitEnded = isForced || (event.kind === "logEndsReported" && event.expired !== null);
+  const { log } = world.broker(row.leader);
+  const canExtend = !isForced && record.offset === endOf(log) && record.epoch === lastEpochOf(log);
+  const holders = world.brokers.filter((one) => hasIntact(one.log, record) || (canExtend && hasPending(one, record)));
+  // Limit 7: every last in-sync replica has lost the record, and nothing shows it.
+  const isShared = !holders.some(({ id }) => [...before.isr, ...before.elr, ...before.lost].includes(id));
+  if (record.hasVanished && isShared && row.lossyEpoch !== row.leaderEpoch) return "sharedLoss";
+  // Limit 6: the record follows a gap that the elected log does not fill.
+  if (holders.length === 0) return "afterGap";
+  if (holders.some(isConnected)) return null;
+  // Limit 1: only absent replicas have the record, and the wait for them has expired or was ended.
+  if (isWaitEnded) return "lateReplica";
+  // "Waits": the copies exist only because their brokers were down when they should have deleted them.
+  return holders.every(({ wasSpare }) => wasSpare) ? "spareCopy" : null;
+}
+
+/** The controller has changed the row. */
+export function noteRow(world: World, election: Election): void {
+  const { row } = world;
+  for (const broker of world.brokers) {
+    broker.wasSpare = row.removed.includes(broker.id) && (broker.wasSpare || keepReasonOf(row) === "uncompared");
+  }
+  if (row.leader < 0 || (world.broker(row.leader).outage !== null && election.event.kind !== "brokerRegistered"))
+    return;
+  const isElection = row.leaderEpoch !== election.before.leaderEpoch;
+  world.ledger = world.ledger.map((record) => {
+    if (has(world.broker(row.leader).log, record)) return record;
+    const isReported = record.isReported || (row.lossyEpoch ?? -1) > record.epoch;
+    return { ...record, isReported, limit: record.limit ?? (isElection ? limitOf(world, record, election) : null) };
+  });
+}
+
+/** A log conflict can still restore a record that the leader lacks. After `cause`, nothing can. */
+function checkLeaving(record: CommittedRecord, cause: string): void {
+  if (record.limit === null) throw new Violation("kept", `${cause}, and no documented limit applies`);
+  if (!record.isReported && record.limit !== "sharedLoss") throw new Violation("reported", cause);
+}
+
+/** The leader has raised its high watermark from `previous`. */
+export function noteCommits(world: World, leader: Broker, previous: Offset): void {
+  for (const record of recordsOf(leader.log).filter(({ offset }) => offset >= previous)) {
+    if (record.offset >= leader.highWatermark || includes([...world.ledger, ...world.deleted], record)) continue;
+    for (const replaced of world.ledger.filter(({ offset }) => offset === record.offset)) {
+      checkLeaving(replaced, `broker ${leader.id} commits another record in place of ${nameOf(replaced)}`);
+    }
+    world.ledger = [...world.ledger, { ...record, hasVanished: false, isReported: false, limit: null }];
+  }
+}
+
+export function noteDeletion(world: World, records: readonly RecordId[]): void {
+  world.deleted = [...world.deleted, ...records];
+  world.ledger = world.ledger.filter((record) => !includes(records, record));
+}
+
+/** Checks the copies that a step other than a fault has deleted. */
+export function checkDiscards(world: World, { before }: { before: World }): void {
+  for (const record of world.ledger) {
+    for (const broker of world.brokers) {
+      if (!holds(before.broker(broker.id), record) || holds(broker, record)) continue;
+      const isLed = world.brokers.some(({ leadership, log }) => leadership !== null && has(log, record));
+      const isRedundant = world.brokers.some(({ log }) => hasIntact(log, record));
+      if (has(broker.log, record) || (isLed && isRedundant)) continue;
+      const cause = `broker ${broker.id} deletes ${nameOf(record)}`;
+      checkLeaving(record, cause);
+      const isSetAside = includes(world.setAside, record);
+      if (!isSetAside && record.limit !== "sharedLoss") throw new Violation("exportable", cause);
+    }
+  }
+}
+
+/** Limits 2 and 5: nothing is promised for a record without an intact copy. */
+export function forgetDestroyed(world: World): void {
+  world.ledger = world.ledger.filter((record) => world.brokers.some((broker) => holds(broker, record)));
+}
+
+/** Checks a state in which the cluster takes no further step automatically. */
+export function checkAtRest(world: World): void {
+  const { row, state, brokers } = world;
+  const expect = (isMet: boolean, detail: string): void => {
+    if (!isMet) throw new Violation("available", detail);
+  };
+  if (row.leader < 0) return expect(waitsOf(state)(row).brokers.length > 0, "the offline partition awaits no broker");
+  const leader = world.leaderOf(row);
+  if (leader === null) return expect(false, `broker ${row.leader} does not lead`);
+  expect(!isReassigning(row) || reassignmentObstacle(state, row, () => false) !== null, "a stalled move has no cause");
+  // Limit 5: status names the damaged offsets that no running broker can supply.
+  if (row.damaged !== undefined) return;
+  const running = row.replicas.filter((id) => isConnected(world.broker(id)));
+  // Limit 9: a last in-sync replica whose whole log is deleted waits until the leader has repeated that deletion.
+  const isAhead = ({ log }: Broker): boolean => lastEpochOf(log) < 0 && log.logStart > leader.log.logStart;
+  if (running.some((id) => isAhead(world.broker(id)))) return;
+  expect(running.length === row.isr.length, "a running replica stays out of sync");
+  if (row.isr.length >= row.minIsr) expect(leader.highWatermark === endOf(leader.log), "a record stays uncommitted");
+  if (!brokers.every(isConnected)) return;
+  for (const record of world.ledger.filter((one) => !has(leader.log, one))) {
+    checkLeaving(record, `every broker runs, and the leader lacks ${nameOf(record)}`);
+  }
+  expect(!isReassigning(row) && row.removed.length === 0, "a move stays incomplete");
+  expect(row.uncompared === undefined && brokers.every(({ pending }) => pending === null), "a copy stays uncompared");
+}

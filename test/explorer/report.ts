@@ -1,0 +1,42 @@
+import type { PartitionRow } from "#contract/rows.ts";
+import { PROPERTIES, Violation } from "./properties.ts";
+import type { Counterexample } from "./search.ts";
+import type { Broker } from "./world.ts";
+
+const LISTS = ["replicas", "adding", "removing", "removed", "isr", "elr", "lost", "incomplete", "uncompared"] as const;
+
+const LEGEND = "A log lists the leader epoch at each offset: (e0) is deleted, e0! is damaged, and _ has no file.";
+
+function describeRow(row: PartitionRow): string {
+  return [
+    `${row.leader < 0 ? "no leader" : `leader ${row.leader}`} in epoch ${row.leaderEpoch}`,
+    ...LISTS.flatMap((name) => (row[name]?.length ? `${name} ${row[name].join()}` : [])),
+    ...(row.lossyEpoch === undefined ? [] : [`lossy epoch ${row.lossyEpoch}`]),
+  ].join("; ");
+}
+
+function describeBroker({ id, outage, log, highWatermark, checkpoint, pending }: Broker): string {
+  const records = log.epochs.map((epoch, at) => {
+    if (at < log.logStart) return epoch < 0 ? "_" : `(e${epoch})`;
+    return `e${epoch}${at === log.damagedOffset ? "!" : ""}`;
+  });
+  return [
+    `broker ${id}: [${records.join(" ")}]`,
+    outage === null ? `high watermark ${highWatermark}` : `down, checkpoint ${checkpoint}`,
+    ...(pending?.records ?? []).map(({ epoch, offset }) => `pending e${epoch} at ${offset}`),
+  ].join(", ");
+}
+
+/** Numbered steps, each with the parts of the state that it has changed. */
+export function describe({ error, trace }: Counterexample): string {
+  const states = trace.map(({ world }) => [describeRow(world.row), ...world.brokers.map(describeBroker)]);
+  const steps = trace.flatMap(({ label }, at) => [
+    `${String(at).padStart(3)}. ${label}`,
+    ...states[at]!.filter((part, place) => part !== states[at - 1]?.[place]).map((part) => `         ${part}`),
+  ]);
+  const verdict =
+    error instanceof Violation
+      ? `violates "${error.property}" (${PROPERTIES[error.property]}): ${error.message}`
+      : (error.stack ?? error.message);
+  return [LEGEND, ...steps, verdict].join("\n");
+}
