@@ -1,5 +1,5 @@
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
-import { anyLossBefore, bothLosses, type KnownLoss, lossOf } from "#contract/known-loss.ts";
+import { anyLossBefore, bothLosses, type KnownLoss, lossOf, NO_LOSS } from "#contract/known-loss.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { EpochEnd } from "../storage/leader-epoch-cache.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
@@ -30,7 +30,7 @@ export interface DiscardedLog {
 
 /**
  * The rule for followers, removed replicas and pending copies: a possibly committed record is kept, unless the leader
- * has that record or has deleted it.
+ * has that record or has deleted that very record.
  * @returns the first offset to keep; null if the whole range may be discarded.
  */
 function firstToKeep(
@@ -41,19 +41,27 @@ function firstToKeep(
   const precedesLoss = epoch < loss.lossyEpoch;
   // A replica's high watermark lags, and only a leader that has lost nothing proves a record to be uncommitted.
   const committedEnd = precedesLoss ? to : lowerOffset(to, highWatermark);
-  const first = [from, commonEnd, deletedEnd].reduce(higherOffset);
+  // New records reuse the offsets of lost ones, so the leader's log start says nothing about a lost record.
+  const keptEnd = epoch <= loss.keptEpoch ? loss.keptEnd : FIRST_OFFSET;
+  const first = [from, commonEnd, precedesLoss ? lowerOffset(deletedEnd, keptEnd) : deletedEnd].reduce(higherOffset);
   return first < committedEnd ? first : null;
 }
 
 /** The offset from which a replica must set its log aside; null if it may discard all of it. */
 export function keptFrom(replica: DiscardedLog, row: PartitionRow, comparison: Comparison): Offset | null {
-  const { log, highWatermark } = replica;
-  const loss = lossOf(row);
+  const { log, highWatermark, alignedEpoch } = replica;
+  const { lossyEpoch } = lossOf(row);
+  // The records of a log that has matched a leader's log since the election have all survived the election.
+  const loss = Math.max(alignedEpoch, log.lastEpoch) < lossyEpoch ? lossOf(row) : { ...NO_LOSS, lossyEpoch };
   const firsts = epochRangesOf(log, comparison.commonEnd).map((range) =>
     firstToKeep(range, comparison, { highWatermark, loss }),
   );
   return firsts.findLast((first) => first !== null) ?? null;
 }
+
+/** The first record that a lossy election may have taken from the partition; null if the log has none. */
+export const lostFrom = (replica: DiscardedLog, row: PartitionRow): Offset | null =>
+  keptFrom(replica, row, { commonEnd: FIRST_OFFSET, deletedEnd: replica.log.logEnd });
 
 /** Whether a batch of a pending copy must be reported. Such a copy has no high watermark. */
 export const mustKeepBatch = (batch: EpochRange, comparison: Comparison, loss: KnownLoss): boolean =>
@@ -84,7 +92,3 @@ export function epochRangesOf(log: DiscardedLog["log"], first: Offset = FIRST_OF
   }
   return ranges;
 }
-
-/** Whether the replica has not been compared with a leader since a possibly lossy election. */
-export const isLate = ({ log, alignedEpoch }: DiscardedLog, row: PartitionRow): boolean =>
-  Math.max(alignedEpoch, log.lastEpoch) < lossOf(row).lossyEpoch;

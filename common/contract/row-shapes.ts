@@ -141,6 +141,7 @@ export const partitionFaults = {
   damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))),
   declaredLost: optional(brokerIds),
   lossyEpoch: optional(whole(0)),
+  knownLoss: optional(object({ lossyEpoch: whole(0), keptEpoch: whole(-1), keptEnd: whole(0) })),
   lossCheck: optional(lossCheck),
   incomplete: optional(brokerIds),
   uncompared: optional(brokerIds),

@@ -14,6 +14,7 @@ import type { Able } from "./abilities.ts";
 import type { BackupRow, CappedReplication, TopicRestore } from "./backup.ts";
 import type { MoveCause } from "./balancing.ts";
 import type { Substitute } from "./healing.ts";
+import type { KnownLoss } from "./known-loss.ts";
 import type { LossCheck } from "./loss-check.ts";
 import type { ClosedLog, PromotionRow, TopicMirror } from "./mirror.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
@@ -87,6 +88,8 @@ export interface PartitionRow {
    * that was not clean, or by a log conflict (docs/adr/0043). Absent: none, or all replicas have been in sync since.
    */
   readonly lossyEpoch?: LeaderEpoch | undefined;
+  /** Narrows `lossyEpoch` down to records. Read it with `lossOf`. */
+  readonly knownLoss?: KnownLoss | undefined;
   /** Whether the latest lossy election has lost records. Only reports use it. Absent: there was none recently. */
   readonly lossCheck?: LossCheck | undefined;
   /**

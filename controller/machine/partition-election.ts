@@ -72,8 +72,8 @@ function withCurrentMove(row: PartitionRow): PartitionRow {
 
 /** Omits the fields of log comparison that do not apply to the row's leader and members. */
 function withCurrentComparison(row: PartitionRow): PartitionRow {
-  if (!("uncompared" in row || "missingEnd" in row || "missedDeletion" in row)) return row;
-  const { uncompared: _, missingEnd, missedDeletion, ...rest } = row;
+  if (!("uncompared" in row || "missingEnd" in row || "missedDeletion" in row || "knownLoss" in row)) return row;
+  const { uncompared: _, missingEnd, missedDeletion, knownLoss, ...rest } = row;
   const isEligible = (broker: BrokerId): boolean => row.isr.includes(broker) || row.elr.includes(broker);
   const uncompared = row.replicas.filter((broker) => isEligible(broker) && isUncompared(row, broker));
   return {
@@ -81,6 +81,7 @@ function withCurrentComparison(row: PartitionRow): PartitionRow {
     ...(uncompared.length === 0 ? {} : { uncompared }),
     ...(missingEnd === undefined || row.leader !== NO_BROKER ? {} : { missingEnd }),
     ...(missedDeletion?.leaderEpoch === row.leaderEpoch ? { missedDeletion } : {}),
+    ...(knownLoss !== undefined && knownLoss.lossyEpoch === row.lossyEpoch ? { knownLoss } : {}),
   };
 }
 

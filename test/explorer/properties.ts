@@ -134,7 +134,7 @@ export function checkAtRest(world: World): void {
   const running = row.replicas.filter((id) => isConnected(world.broker(id)));
   // Limit 9: a last in-sync replica whose whole log is deleted waits until the leader has repeated that deletion.
   const isAhead = ({ log }: Broker): boolean => lastEpochOf(log) < 0 && log.logStart > leader.log.logStart;
-  if (running.some((id) => isAhead(world.broker(id)))) return;
+  if ([...row.isr, ...row.elr, ...row.lost].some((id) => isAhead(world.broker(id)))) return;
   expect(running.length === row.isr.length, "a running replica stays out of sync");
   if (row.isr.length >= row.minIsr) expect(leader.highWatermark === endOf(leader.log), "a record stays uncommitted");
   if (!brokers.every(isConnected)) return;

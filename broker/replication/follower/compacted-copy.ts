@@ -2,7 +2,7 @@ import { type BrokerId, FIRST_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { isLate } from "../discard-rule.ts";
+import { lostFrom } from "../discard-rule.ts";
 import type { ComparedReplica } from "../log-store.ts";
 import type { RecordKeeper } from "./record-keeper.ts";
 
@@ -29,7 +29,8 @@ export async function emptyForCopy(
   isWanted: () => boolean,
 ): Promise<boolean> {
   const { topic, row, log } = replica;
-  if (isLate(replica, row) && (await keeper?.keep(replica, { from: FIRST_OFFSET, isWanted })) === false) return false;
+  const from = lostFrom(replica, row);
+  if (from !== null && (await keeper?.keep(replica, { from, isWanted })) === false) return false;
   const fields = { topic, partition: row.partition, logEnd: log.logEnd, supersededEnd: log.compaction.supersededEnd };
   logger.warn("compacted log lost its tail; deleting the local log and replicating it from the leader", fields);
   await log.resetTo(FIRST_OFFSET);

@@ -4,7 +4,7 @@ import type { LogConflict } from "#contract/log-conflict.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import { isCompleteIn } from "../completeness.ts";
-import { type DiscardedLog, keptFrom } from "../discard-rule.ts";
+import { type DiscardedLog, keptFrom, lostFrom } from "../discard-rule.ts";
 import { epochBefore } from "../leader-epochs.ts";
 import { historyStart, type LogHistory } from "../log-history.ts";
 import type { LeaderClaim } from "../transport/frames.ts";
@@ -63,7 +63,7 @@ export function conflictOf(
   const { claim } = mismatch;
   // The leader has deleted every offset that is committed here.
   if (claim === undefined || (mismatch.outcome === "restart" && highWatermark < mismatch.logStart)) return null;
-  const { offset } = truncationOf(follower, mismatch);
+  const { offset, isPrefixCommon } = truncationOf(follower, mismatch);
   const from = mismatch.outcome === "restart" ? offset : lowerOffset(offset, mismatch.end.endOffset);
   const first = higherOffset(from, historyStart(log));
   // Nothing readable is removed, and the leader epochs of a damaged end may be wrong.
@@ -73,6 +73,8 @@ export function conflictOf(
   // A follower that is behind the leader's log start could not hide the deleted records if it were elected.
   if (!isCommitted && (isCompleteIn(firstEpoch, claim) || highWatermark < claim.logStart)) return null;
   const deletedEnd = lowerOffset(claim.logStart, from);
+  // The leader may have deleted other records at these offsets. The truncation sets the follower's records aside.
+  if (!isPrefixCommon && (lostFrom(follower, row) ?? deletedEnd) < deletedEnd) return null;
   const { topicId, partition, leaderEpoch } = row;
   const { completeFromEpoch } = follower.completeness;
   const epochs = { leaderEpoch, epochBefore: epochBefore(log, from), firstEpoch, lastEpoch, completeFromEpoch };

@@ -14,6 +14,7 @@ export type Alignment =
 export interface LeaderLogView {
   /** Of the first record that is still there, in either tier. */
   readonly copyStart: Offset;
+  readonly logStart: Offset;
   readonly logEnd: Offset;
   /** Of the first record that is left, or of the leader's own epoch when none is. */
   readonly firstEpoch: LeaderEpoch;
@@ -25,6 +26,7 @@ export function logViewOf(log: LogHistory, leaderEpoch: LeaderEpoch): LeaderLogV
   const first = historyStart(log);
   return {
     copyStart: first,
+    logStart: log.logStart,
     logEnd: log.logEnd,
     firstEpoch: log.logEnd > first ? log.epochAt(first) : leaderEpoch,
     lastEpoch: leaderEpoch,
@@ -32,14 +34,19 @@ export function logViewOf(log: LogHistory, leaderEpoch: LeaderEpoch): LeaderLogV
   };
 }
 
-/** Compares an opening follower's log with the leader's (KIP-101, KIP-279). */
+/**
+ * Compares an opening follower's log with the leader's (KIP-101, KIP-279).
+ * @param follower  `mayStartOver`: no election depends on its log end.
+ */
 export function alignmentOf(
   leader: LeaderLogView,
-  follower: { readonly lastEpoch: LeaderEpoch; readonly logEnd: Offset },
+  follower: { readonly lastEpoch: LeaderEpoch; readonly logEnd: Offset; readonly mayStartOver?: boolean },
 ): Alignment {
   const { copyStart, logEnd } = leader;
   const restart: Alignment = { kind: "restart", copyStart };
   if (follower.logEnd < copyStart) return restart;
+  // An empty log that starts above the leader's would never get the records in between, and as a leader hide them.
+  if (follower.lastEpoch < 0 && follower.logEnd > leader.logStart && follower.mayStartOver === true) return restart;
   // An empty log holds nothing that could differ.
   if (follower.lastEpoch < 0) return follower.logEnd <= logEnd ? { kind: "aligned" } : restart;
   // All that the leader had of the follower's epochs is deleted: nobody can tell whether the follower's end was right.

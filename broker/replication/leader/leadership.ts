@@ -273,10 +273,8 @@ export class Leadership {
     const follower = this.#follower(broker);
     if (follower === undefined) return null;
     this.#partition.scheduleTick();
-    const view = logViewOf(this.log, this.epoch);
-    const alignment: Alignment = this.#hidesHistory(broker, open)
-      ? { kind: "restart", copyStart: view.copyStart }
-      : alignmentOf(view, open);
+    const mayStartOver = !this.electableReplicas().includes(broker);
+    const alignment = alignmentOf(logViewOf(this.log, this.epoch), { ...open, mayStartOver });
     const isAligned = alignment.kind === "aligned";
     const { brokerEpoch, logEnd } = open;
     const { row, highWatermark, isRestoring } = this.#partition;
@@ -289,16 +287,6 @@ export class Leadership {
     if (outcome === "lostWrites") this.#reportLostWrites(broker, logEnd);
     this.deletion.reopened(broker);
     return alignment;
-  }
-
-  /**
-   * The follower's log is empty and starts above this one, as after tiering was disabled. Its acks do not count, and
-   * as a leader it would hide records. It starts over once no election depends on it.
-   */
-  #hidesHistory(broker: BrokerId, open: { lastEpoch: LeaderEpoch; logEnd: Offset }): boolean {
-    const { log, tiering } = this.#partition;
-    if (open.lastEpoch >= 0 || open.logEnd <= log.logStart || tiering === null) return false;
-    return !this.electableReplicas().includes(broker);
   }
 
   /** A follower acks its log end; `target` is the channel on which the ack arrived. */
@@ -395,8 +383,8 @@ export class Leadership {
 
   #onLeft(broker: BrokerId): void {
     const follower = this.#follower(broker);
-    // See #hidesHistory.
-    if (follower?.progress.logEnd === null && this.#partition.tiering !== null) follower.target?.end();
+    // The follower may now start over; see `alignmentOf`.
+    if (follower?.progress.logEnd === null) follower.target?.end();
     else if (this.mustAskStart(broker)) follower?.target?.wakeStart();
   }
 

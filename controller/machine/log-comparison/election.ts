@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
-import { type BrokerId, FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import { type BrokerId, FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import { anyLossBefore, bothLosses, type KnownLoss, lossOf } from "#contract/known-loss.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { settleMembership } from "../elr.ts";
 import type { ReplicaEnd } from "../events.ts";
@@ -7,7 +8,7 @@ import { ledAlone, nextLeaderEpoch } from "../partition-election.ts";
 import { isLeaving, type State } from "../state.ts";
 import { greatestEnd, isCurrent, isLastIsrKnown, isLastMember } from "./best-log.ts";
 import type { Findings } from "./findings.ts";
-import { compareEnds } from "./log-order.ts";
+import { compareEnds, epochsOf } from "./log-order.ts";
 import { checkOfElection } from "./loss-check.ts";
 
 /**
@@ -23,10 +24,24 @@ export function electBestLog(state: State, findings: Findings): PartitionRow {
   const led = wait.reason === "UncleanShutdown" ? afterCrash(state, findings, winner) : afterLoss(findings, winner);
   const { leaderEpoch, lossyEpoch } = led;
   const isLossy = lossyEpoch === leaderEpoch;
-  const next = isLossy ? { ...led, lossCheck: checkOfElection(state, findings, { best, leaderEpoch }) } : led;
+  const next = isLossy
+    ? {
+        ...led,
+        knownLoss: bothLosses(lossOf(row), lossByElection(row, best, leaderEpoch)),
+        lossCheck: checkOfElection(state, findings, { best, leaderEpoch }),
+      }
+    : led;
   const logStart = lowerOffset(deletedEndOf(findings), best.logEnd);
   if (logStart <= (best.logStart ?? FIRST_OFFSET)) return next;
   return { ...next, missedDeletion: { leaderEpoch, logStart } };
+}
+
+/** A log with a committed record of some leader epoch has every committed record of the earlier epochs. */
+function lossByElection(row: PartitionRow, best: ReplicaEnd, lossyEpoch: LeaderEpoch): KnownLoss {
+  // Recovered metadata may have missed an earlier loss.
+  if (best.highWatermark === undefined || !isLastIsrKnown(row)) return anyLossBefore(lossyEpoch);
+  const { epoch, endOffset } = epochsOf(best)[0]!;
+  return { lossyEpoch, keptEpoch: epoch, keptEnd: endOffset };
 }
 
 interface Winner {

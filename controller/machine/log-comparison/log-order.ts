@@ -4,7 +4,7 @@ import type { EpochEnd, LogTail } from "#contract/log-tail.ts";
 /* Compares the logs of two replicas (docs/adr/0043). A positive result means that `a` should lead, 0 that both may. */
 
 /** From the leader epoch of the last committed record to that of the last record. */
-const epochsOf = ({ earlierEpochs = [], lastEpoch, logEnd }: LogTail): EpochEnd[] => [
+export const epochsOf = ({ earlierEpochs = [], lastEpoch, logEnd }: LogTail): EpochEnd[] => [
   ...earlierEpochs,
   { epoch: lastEpoch, endOffset: logEnd },
 ];

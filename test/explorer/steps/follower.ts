@@ -18,7 +18,7 @@ import {
 } from "../log.ts";
 import { lowerMissingEnd, submit } from "../metadata.ts";
 import { type Broker, isConnected, ownCompleteness, type Step, type World } from "../world.ts";
-import { ackedEndOf, propose, setProgress } from "./leader.ts";
+import { propose, setProgress } from "./leader.ts";
 
 /** Two running replicas in the same leader epoch. */
 interface Channel {
@@ -32,14 +32,13 @@ export function* followerSteps(world: World, follower: Broker): Generator<Step> 
   const leader = world.leaderOf(row);
   if (leader === null || !row.replicas.includes(id) || !world.rowOf(leader).replicas.includes(id)) return;
   const channelIn = (next: World): Channel => ({ leader: next.broker(leader.id), follower: next.broker(id) });
-  if (!leader.leadership!.followers[id]!.isAligned || endOf(log) < copyStartOf(leader.log)) {
+  const { isAligned, logEnd: ackedEnd } = leader.leadership!.followers[id]!;
+  if (!isAligned || ackedEnd === null || endOf(log) < copyStartOf(leader.log)) {
     const label = (): string => `broker ${id} compares its log with that of leader ${leader.id}`;
     yield { label, isAutomatic: true, run: (next) => open(next, channelIn(next)) };
-  } else if (
-    ackedEndOf(leader, id) !== endOf(leader.log) ||
-    follower.highWatermark < leader.highWatermark ||
-    log.logStart < leader.log.logStart
-  ) {
+  }
+  const hasMarks = follower.highWatermark >= leader.highWatermark && log.logStart >= leader.log.logStart;
+  if (isAligned && endOf(log) >= copyStartOf(leader.log) && !(hasMarks && ackedEnd === endOf(leader.log))) {
     const label = (): string => `broker ${id} replicates from leader ${leader.id}`;
     yield { label, isAutomatic: true, run: (next) => replicate(next, channelIn(next)) };
   }
@@ -48,10 +47,11 @@ export function* followerSteps(world: World, follower: Broker): Generator<Step> 
 function open(world: World, channel: Channel): void {
   const { leader, follower } = channel;
   const { id } = follower;
-  const { leaderEpoch, isr } = world.rowOf(leader);
+  const { leaderEpoch, isr, elr, lost } = world.rowOf(leader);
   const logEnd = endOf(follower.log);
   const view = logViewOf(viewOf(leader.log, leaderEpoch), leaderEpoch);
-  const alignment = alignmentOf(view, { lastEpoch: lastEpochOf(follower.log), logEnd });
+  const mayStartOver = ![...isr, ...elr, ...lost].includes(id);
+  const alignment = alignmentOf(view, { lastEpoch: lastEpochOf(follower.log), logEnd, mayStartOver });
   const isInIsr = isr.includes(id);
   const progress = { ...newProgress(id, { nowMs: 0, logEnd, isInIsr }), ...leader.leadership!.followers[id] };
   const outcome = noteOpen(progress, {
