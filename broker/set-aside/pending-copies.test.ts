@@ -120,6 +120,17 @@ test("the batches after a lost write are reported once the replica is in sync af
   expect(await copies()).toEqual({ pending: 0, reported: `ce${large}` });
 });
 
+test.each([
+  ["reported if the election has lost them", 1, "cef"],
+  ["released if the elected log had them", 6, ""],
+])("below the log start, they are %s", async (_, keptEnd, reported) => {
+  const { append, publish, copies } = await start(await withLostWrites());
+  (await append("uvwxyz", EPOCH)).advanceLogStart(offset(7));
+  const knownLoss = { lossyEpoch: EPOCH, keptEpoch: leaderEpoch(0), keptEnd: offset(keptEnd) };
+  await publish({ lossyEpoch: EPOCH, knownLoss });
+  expect(await copies()).toEqual({ pending: 0, reported });
+});
+
 test("they are released once the log has them again, and is synced", async () => {
   const disk = await withLostWrites();
   const { append, publish, copies } = await start(disk);

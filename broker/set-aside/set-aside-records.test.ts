@@ -5,6 +5,7 @@ import { silent } from "#base/logging.ts";
 import type { FakeClock } from "#base/testing/fake-clock.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Disk } from "#ports/disk.ts";
+import { applyRetention } from "../replication/cleanup/retention-round.ts";
 import type { StoredName } from "../replication/log-store.ts";
 import { DiskStore } from "../replication/testing/disk-store.ts";
 import { TestCluster } from "../replication/testing/test-cluster.ts";
@@ -197,14 +198,27 @@ test.each([
   expect([store().removed, await setAside(), isConfirmed()]).toEqual([[FOLDER], kept, true]);
 });
 
-test("a removed replica sets aside nothing that the leader has deleted", async () => {
+const ELECTED_WITH_ONE_RECORD = { lossyEpoch: leaderEpoch(2), keptEpoch: leaderEpoch(1), keptEnd: offset(1) };
+const AS_FOLLOWER = { replicas: ids(1, 2), removed: [] };
+
+test.each([
+  ["a removed replica", { knownLoss: ELECTED_WITH_ONE_RECORD }, ["b", "c"]],
+  ["a follower", { knownLoss: ELECTED_WITH_ONE_RECORD, ...AS_FOLLOWER }, ["b", "c"]],
+  ["a follower under an older controller", AS_FOLLOWER, ["a", "b", "c"]],
+])("%s sets aside lost records whose offsets the leader has reused and deleted", async (_, change, kept) => {
   await diverge();
   await cluster.commit({ leader: 2 as BrokerId, isr: ids(2), leaderEpoch: leaderEpoch(2) });
-  for (const value of "xy") cluster.replica(2).writes.append(batchOf([value]), { acks: 1, nowMs: 0 });
+  const leader = cluster.replica(2);
+  for (const value of "xyz") leader.writes.append(batchOf([value]), { acks: 1, nowMs: 0 });
   await pass(50);
-  cluster.replica(2).deleteRecords(offset(2), { timeoutMs: 1000 }, () => undefined);
-  await remove();
-  expect(store().keeper.copies).toMatchObject([{ from: 2, to: 3, reason: "removed" }]);
+  leader.deleteRecords(offset(4), { timeoutMs: 1000 }, () => undefined);
+  await pass(50);
+  const round = { clock: cluster.clock, logs: cluster.stores.get(2)!, producerIdExpirationMs: 1000 };
+  void applyRetention([leader], { ...round, isStopped: () => false, onProducersExpired: () => undefined });
+  await pass(50);
+  await remove(change);
+  await pass(2000);
+  expect([leader.log.copyStart, await setAside()]).toEqual([4, kept]);
 });
 
 test("a removed replica without space for a copy sets aside its directory", async () => {

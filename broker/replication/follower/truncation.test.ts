@@ -39,6 +39,7 @@ function converge(leader: Model, leaderEpoch: number, follower: Model): number {
     const answer = alignmentOf(
       {
         copyStart: leader.logStart,
+        logStart: leader.logStart,
         logEnd: leader.logEnd,
         firstEpoch: (leader.epochs[0] ?? leaderEpoch) as LeaderEpoch,
         lastEpoch: leaderEpoch as LeaderEpoch,

@@ -117,6 +117,19 @@ describe("a stream between brokers", () => {
     expect(cluster.proposals().at(-1)?.isr).toHaveLength(2);
   });
 
+  test("restarts an empty follower whose log starts above the leader's log start", async () => {
+    const cluster = new TestCluster([1, 2], { minIsr: 1 });
+    await cluster.start();
+    const log = cluster.log(2);
+    await cluster.kill(2);
+    await cluster.commit({ isr: [1 as BrokerId] });
+    for (const value of "ab") cluster.replica(1).writes.append(batchOf(value, 1), { acks: 1, nowMs: 0 });
+    await log.resetTo(offset(1));
+    await cluster.startBroker(2);
+    await cluster.clock.advance(1000);
+    expect(cluster.log(2).content).toEqual(["0:a@1", "1:b@1"]);
+  });
+
   test.each([
     ["replication channel keeps reopening", (cluster: TestCluster) => cluster.elect(1, [1, 2], { late: [1] })],
     [
