@@ -199,11 +199,13 @@ export async function cancelMoves(file: string | undefined, options: CancelOptio
   await withReassignAdmin(options, async (admin) => {
     const moving = (await admin.inProgress()).filter(isChosen);
     if (moving.length === 0) throw new TidemarkError("REFUSED", "no matching reassignment is in progress");
-    report(
-      options.output,
-      await admin.alter(moving.map((one) => ({ ...one, replicas: null }))),
-      "reverts to its previous replicas",
-    );
+    const outcomes = await admin.alter(moving.map((one) => ({ ...one, replicas: null })));
+    report(options.output, outcomes, "reverts to its previous replicas");
+    const cancelled = new Set(outcomes.filter(({ refusal }) => refusal === null).map(topicPartitionKey));
+    for (const move of await admin.inProgress()) {
+      if (!cancelled.has(topicPartitionKey(move)) || move.adding.length > 0) continue;
+      warn(`${nameOf(move)} keeps its replica on broker ${move.removing.join(", ")} until the partition can spare it`);
+    }
   });
 }
 

@@ -9,8 +9,11 @@ import type { PartitionRow } from "./rows.ts";
 export const syncingReplicas = ({ isr, leader, removing }: PartitionRow): BrokerId[] =>
   isr.filter((id) => id === leader || !removing.includes(id));
 
+export const isIntactHolder = (row: PartitionRow, id: BrokerId): boolean =>
+  !isDamaged(row, id) && !isUncompared(row, id);
+
 export const intactHolders = (row: PartitionRow): BrokerId[] =>
-  syncingReplicas(row).filter((id) => !isDamaged(row, id) && !isUncompared(row, id));
+  syncingReplicas(row).filter((id) => isIntactHolder(row, id));
 
 /** Why a removed broker must keep its copy, as an administrator reads it. */
 export const KEEP_REASONS = {

@@ -150,6 +150,7 @@ export const partitionFaults = {
   moveCause: optional(text),
   moveThrottle: optional(whole(1)),
   substitutes: optional(list(object({ broker: whole(0), replaces: whole(0) }))),
+  surplus: optional(brokerIds),
   awaitsSync: mark,
   awaitsStore: mark,
   awaitsRestore: mark,

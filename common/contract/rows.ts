@@ -48,6 +48,11 @@ export interface PartitionRow {
   readonly removed: readonly BrokerId[];
   /** The `removed` brokers keep their data until min ISR intact replicas have synced the committed records. */
   readonly awaitsSync?: true | undefined;
+  /**
+   * Brokers of neither the original nor the target assignment, whose copies the partition has not been able to spare
+   * yet. Each is in `removing`, or in `removed` until `awaitsSync` ends. Absent: none.
+   */
+  readonly surplus?: readonly BrokerId[] | undefined;
   /** −1 while the partition is offline. */
   readonly leader: BrokerId;
   readonly leaderEpoch: LeaderEpoch;

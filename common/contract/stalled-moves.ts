@@ -8,6 +8,8 @@ export type StallReason =
   | "TargetDown"
   /** A write of a target replica has failed. */
   | "TargetFailed"
+  /** A cancelled or finished move keeps a surplus replica, because an assigned replica is down or has failed. */
+  | "ReplicaNeeded"
   /** A broker has paused its copies, because its disk is nearly full. */
   | "CopyPaused"
   | "UpgradeRequired"

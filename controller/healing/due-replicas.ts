@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { replacedOf } from "#contract/assignments.ts";
 import type { MoveCause, MoveOptions } from "#contract/balancing.ts";
 import { shareNode } from "#contract/failure-domains.ts";
 import type { HealingBlock } from "#contract/healing.ts";
@@ -121,7 +122,7 @@ const byDanger = (a: PartitionRow, b: PartitionRow): number => a.isr.length - b.
 
 /** Each departing replica takes its successor's position, so that the preferred leader is restored too. */
 function reversalOf(row: PartitionRow, cause: MoveCause): PlannedMove {
-  const target = targetOf(row).map((broker) => row.removing[row.adding.indexOf(broker)] ?? broker);
+  const target = targetOf(row).map((broker) => replacedOf(row)[row.adding.indexOf(broker)] ?? broker);
   return moveOf(row, target, cause);
 }
 
@@ -130,14 +131,15 @@ export function cancellationOf(state: State, row: PartitionRow): PlannedMove | n
   if (row.moveCause !== "healing") return null;
   const from = targetOf(row);
   const isInSync = (broker: BrokerId): boolean => row.isr.includes(broker);
-  const returned = row.removing.filter((broker) => isInSync(broker) && !isDraining(state, broker));
+  const replaced = replacedOf(row);
+  const returned = replaced.filter((broker) => isInSync(broker) && !isDraining(state, broker));
   const target = from.map((broker) => {
     const owner = row.substitutes?.find((one) => one.broker === broker)?.replaces;
     if (owner === undefined || !row.adding.includes(broker) || broker === row.leader) return broker;
     // A complete copy stays while the partition lacks another replica.
     if (isInSync(broker) && !from.every(isInSync)) return broker;
     // The replica that is being replaced may itself have been a substitute.
-    const index = row.removing.includes(owner) ? returned.indexOf(owner) : row.removing.length === 1 ? 0 : -1;
+    const index = replaced.includes(owner) ? returned.indexOf(owner) : replaced.length === 1 ? 0 : -1;
     return index < 0 ? broker : (returned.splice(index, 1)[0] ?? broker);
   });
   if (target.every((broker, index) => broker === from[index])) return null;

@@ -1,9 +1,9 @@
+import { changesAssignment } from "#contract/assignments.ts";
 import { isExcludedTopic, type MoveOptions } from "#contract/balancing.ts";
 import { saturated } from "#contract/config-text.ts";
 import { brokerValue } from "#contract/config-values.ts";
 import { type HealingBlock, REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
-import { isReassigning } from "./reassignment.ts";
 import { hasLeader, isAlive, type State, topicLayers } from "./state.ts";
 
 /* When healing must not start. The planner checks nodes, disk space and the partition limit of the target. */
@@ -36,7 +36,7 @@ function areTooManyDown(state: State): boolean {
 export function partitionGuard(state: State, row: PartitionRow): HealingBlock | null {
   if (!hasLeader(row)) return "NoLeader";
   if (state.topics.get(row.topicId)?.restore !== undefined) return "RestoreInProgress";
-  if (isReassigning(row) && row.moveCause === undefined) return "ReassignmentInProgress";
+  if (changesAssignment(row) && row.moveCause === undefined) return "ReassignmentInProgress";
   return null;
 }
 

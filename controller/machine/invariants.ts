@@ -4,6 +4,7 @@ import { REPORTED_RANGES_MAX } from "#contract/damage.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { type Change, SINGLE_KINDS } from "./changes.ts";
+import { originalOf } from "./reassignment.ts";
 import { partitionsWhere, type BrokerRecord, partitionOf, type State } from "./state.ts";
 
 /** Asserts the invariants between the state and the changes about to be committed. A violation stops the process. */
@@ -95,6 +96,7 @@ function checkStep(before: PartitionRow | null, after: PartitionRow, name: strin
   assert(!added.some((broker) => after.isr.includes(broker)), `${name}: a new replica is not in the ISR yet`);
   const isLastGone = before.isr.length + before.elr.length > 0 && after.isr.length + after.elr.length === 0;
   assert(gone.length === 0 || !isLastGone, `${name}: the last complete replica is not removed`);
+  assert(gone.length === 0 || after.leader !== NO_BROKER, `${name}: an offline partition keeps its replicas`);
   if (after.damaged !== undefined) checkDamageStep(before, after, name);
   if (after.leader === before.leader) return;
   assert(after.leaderEpoch > before.leaderEpoch, `${name}: a leader change bumps the leader epoch`);
@@ -112,9 +114,7 @@ function checkDamageStep(before: PartitionRow, after: PartitionRow, name: string
     assert(!isEligible(broker), `${name}: a replica that fails leaves the ISR and the ELR`);
     assert(after.leaderEpoch > before.leaderEpoch, `${name}: a failure bumps the leader epoch`);
   }
-  const isRemoving = before.replicas.some(
-    (broker) => !before.adding.includes(broker) && !after.replicas.includes(broker),
-  );
+  const isRemoving = originalOf(before).some((broker) => !after.replicas.includes(broker));
   const isIntact = !after.replicas.some((broker) => isDamaged(after, broker));
   assert(!isRemoving || isIntact, `${name}: no replica is removed while a remaining one is damaged`);
 }

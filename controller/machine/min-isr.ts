@@ -1,3 +1,4 @@
+import { type Assigned, replacedOf, smallerFactorOf } from "#contract/assignments.ts";
 import { topicValue } from "#contract/config-values.ts";
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
@@ -23,14 +24,14 @@ export function minIsrSettingOf(state: State, topic: TopicRow): MinIsrSetting {
 }
 
 /** `minIsr` is absent for the partitions of a new topic. */
-type Sized = Pick<PartitionRow, "replicas" | "adding" | "removing"> & { readonly minIsr?: number | undefined };
+type Sized = Assigned & { readonly minIsr?: number | undefined };
 
 /**
  * The min ISR of a row, which brokers of every version enforce. It is capped at the number of replicas. During a
  * reassignment the smaller assignment counts: a growing partition must not reject writes until the copies are made.
  */
 export function minIsrOf(setting: MinIsrSetting, row: Sized): number {
-  const factor = row.replicas.length - Math.max(row.adding.length, row.removing.length);
+  const factor = smallerFactorOf(row);
   const wanted = setting.isDefault ? defaultFor(setting, row, factor) : setting.value;
   return Math.max(1, Math.min(wanted, factor));
 }
@@ -44,7 +45,7 @@ export function minIsrOf(setting: MinIsrSetting, row: Sized): number {
 function defaultFor({ value, isInternal }: MinIsrSetting, row: Sized, factor: number): number {
   if (factor >= FULL_FACTOR) return defaultMinIsrFor(factor);
   const current = row.minIsr ?? value;
-  return isInternal || row.removing.length > row.adding.length ? Math.min(current, value) : current;
+  return isInternal || replacedOf(row).length > row.adding.length ? Math.min(current, value) : current;
 }
 
 /**

@@ -7,7 +7,6 @@ import { ids, rowWith } from "./testing/rows.ts";
 const alive = (...numbers: number[]): Circumstances => ({
   isAlive: (broker) => ids(...numbers).includes(broker),
   isLeaving: () => false,
-  isUncleanAllowed: false,
 });
 
 const membership = (isr: number[], elr: number[] = [], lost: number[] = []) => ({
@@ -55,17 +54,6 @@ describe("election", () => {
     const row = elect(rowWith({ isr: ids(1) }), membership([], [1]), alive(2, 3));
     expect(row).toMatchObject({ leader: NO_BROKER, leaderEpoch: 6, isr: [], elr: ids(1) });
     expect(elect(row, row, alive(2, 3))).toBe(row);
-  });
-
-  test("an unclean election elects any live replica, and clears the ELR", () => {
-    const offline = rowWith({ leader: NO_BROKER, isr: [], elr: ids(1), lost: ids(2), synced: true });
-    const row = elect(offline, offline, { ...alive(3), isUncleanAllowed: true });
-    expect(row).toMatchObject({ leader: 3, leaderEpoch: 6, isr: ids(3), elr: [], lost: [], synced: false });
-  });
-
-  test("no unclean election takes place while an ELR member is alive", () => {
-    const offline = rowWith({ leader: NO_BROKER, isr: [], elr: ids(3) });
-    expect(elect(offline, offline, { ...alive(1, 3), isUncleanAllowed: true }).leader).toBe(3);
   });
 
   test("a restarted leader leads in a new epoch", () => {

@@ -1,5 +1,6 @@
 import { type BrokerId, type LeaderEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
-import { isDeclaredLost, withCurrentDeclarations } from "#contract/declared-lost.ts";
+import { isSurplus } from "#contract/assignments.ts";
+import { withCurrentDeclarations } from "#contract/declared-lost.ts";
 import { isUncompared } from "#contract/election-wait.ts";
 import { compactRow, isSameList, NO_BROKERS } from "#contract/packed-partitions.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
@@ -14,8 +15,6 @@ export interface Circumstances {
   isAlive(broker: BrokerId): boolean;
   /** Whether the broker is shutting down. Such a broker is elected only when no other replica can lead. */
   isLeaving(broker: BrokerId): boolean;
-  /** The topic has `unclean.leader.election.enable`, and the cluster does not compare the live replicas first. */
-  readonly isUncleanAllowed: boolean;
   /** Elected, if it can lead, instead of the first replica in assignment order. */
   readonly successor?: BrokerId | undefined;
 }
@@ -46,6 +45,7 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     isSameList(next.adding, row.adding) &&
     isSameList(next.removing, row.removing) &&
     isSameList(next.removed, row.removed) &&
+    isSameList(next.surplus ?? NO_BROKERS, row.surplus ?? NO_BROKERS) &&
     isSameList(next.isr, row.isr) &&
     isSameList(next.elr, row.elr) &&
     isSameList(next.lost, row.lost) &&
@@ -57,8 +57,9 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
 
 /** Omits the fields of moves that do not apply to the row's assignment. */
 function withCurrentMove(row: PartitionRow): PartitionRow {
-  if (!("moveCause" in row || "moveThrottle" in row || "substitutes" in row)) return row;
-  const { moveCause, moveThrottle: _, substitutes: listed = [], ...rest } = row;
+  if (!("moveCause" in row || "moveThrottle" in row || "substitutes" in row || "surplus" in row)) return row;
+  const { moveCause, moveThrottle: _, substitutes: listed = [], surplus: __, ...rest } = row;
+  const surplus = [...row.removing, ...(row.awaitsSync === true ? row.removed : [])].filter((id) => isSurplus(row, id));
   const moveThrottle = moveThrottleOf(row);
   const isTarget = (broker: BrokerId): boolean => row.replicas.includes(broker) && !row.removing.includes(broker);
   const substitutes = listed.filter(({ broker, replaces }) => isTarget(broker) && !isTarget(replaces));
@@ -67,6 +68,7 @@ function withCurrentMove(row: PartitionRow): PartitionRow {
     ...(moveCause === undefined || row.adding.length + row.removing.length === 0 ? {} : { moveCause }),
     ...(moveThrottle === undefined ? {} : { moveThrottle }),
     ...(substitutes.length === 0 ? {} : { substitutes }),
+    ...(surplus.length === 0 ? {} : { surplus }),
   };
 }
 
@@ -107,48 +109,24 @@ function tidied(row: PartitionRow): PartitionRow {
 /**
  * Computes a partition's row from a new membership and the live brokers. The leader stays if it can. Otherwise a
  * live member of the ISR leads: the `successor`, or else the first one. If the ISR is empty, an ELR member leads as the
- * only in-sync replica. If there is none and unclean elections are allowed, any live replica leads. Otherwise the
- * partition is offline. In each group, intact replicas are preferred to damaged ones. Members that are `uncompared`
- * are skipped.
+ * only in-sync replica. Otherwise the partition is offline, and log comparison takes over. Intact replicas are
+ * preferred to damaged ones. Members that are `uncompared` are skipped.
  *
  * @returns the row to commit; the same object when nothing changes.
  */
 export function elect(row: PartitionRow, membership: Membership, circumstances: Circumstances): PartitionRow {
   const { isr, elr, lost } = membership;
   if (isr.includes(row.leader) && circumstances.isAlive(row.leader)) return revised(row, { isr, elr, lost });
-  const mayLead = (broker: BrokerId): boolean => !isUncompared(row, broker);
-  const fromIsr = firstAlive(row, isr.filter(mayLead), circumstances);
-  if (fromIsr !== null) return ledBy(row, fromIsr, membership);
-  if (isr.length === 0) {
-    const fromElr = firstAlive(row, elr.filter(mayLead), circumstances);
-    if (fromElr !== null) {
-      return ledBy(row, fromElr, settleMembership({ ...row, isr, elr, lost }, { isr: [fromElr] }));
-    }
-    // A replica that is still being added may be empty. Only an administrator may elect it.
-    const originals = row.replicas.filter((broker) => !row.adding.includes(broker) && !isDeclaredLost(row, broker));
-    const fromAll = circumstances.isUncleanAllowed ? firstAlive(row, originals, circumstances) : null;
-    if (fromAll !== null) return ledAlone(row, fromAll);
+  const candidates = (isr.length > 0 ? isr : elr).filter((broker) => !isUncompared(row, broker));
+  const leader = firstAlive(row, candidates, circumstances);
+  if (leader !== null) {
+    const members =
+      isr.length > 0 ? { isr, elr, lost } : settleMembership({ ...row, isr, elr, lost }, { isr: [leader] });
+    return revised(row, { leader, leaderEpoch: nextLeaderEpoch(row), ...members });
   }
   // A new epoch, so that followers and clients reject the old leader.
   const epoch = row.leader === NO_BROKER ? row.leaderEpoch : nextLeaderEpoch(row);
   return revised(row, { leader: NO_BROKER, leaderEpoch: epoch, isr, elr, lost });
-}
-
-const ledBy = (row: PartitionRow, leader: BrokerId, { isr, elr, lost }: Membership): PartitionRow =>
-  revised(row, { leader, leaderEpoch: nextLeaderEpoch(row), isr, elr, lost });
-
-/** Elects a replica that may lack acknowledged records. Its log is authoritative from then on. */
-export function ledAlone(row: PartitionRow, leader: BrokerId): PartitionRow {
-  const epoch = nextLeaderEpoch(row);
-  return revised(row, {
-    leader,
-    leaderEpoch: epoch,
-    lossyEpoch: epoch,
-    isr: [leader],
-    elr: [],
-    lost: [],
-    synced: false,
-  });
 }
 
 function firstAlive(

@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { changesAssignment } from "#contract/assignments.ts";
 import type { MoveCause } from "#contract/balancing.ts";
 import type { PartitionName } from "#contract/control.ts";
 import type { Substitute } from "#contract/healing.ts";
@@ -40,10 +41,10 @@ export function startedRow(state: State, move: PlannedMove): PartitionRow | null
   const row = partitionOf(state, move.partition);
   if (row === null || !isSameList(targetOf(row), move.from) || !mayStart(state, row, move)) return null;
   // A drain that changes a running reassignment does not take it over from an administrator or from healing.
-  const keepsCause = isReassigning(row) && (row.moveCause === undefined || row.moveCause === "healing");
+  const keepsCause = changesAssignment(row) && (row.moveCause === undefined || row.moveCause === "healing");
   const moveCause = keepsCause ? row.moveCause : move.cause;
   const next = retargeted(row, move.target, state, { moveCause, substitutes: substitutesAfter(state, row, move) });
-  return typeof next === "string" || next === row ? null : next;
+  return next === row ? null : next;
 }
 
 function mayStart(state: State, row: PartitionRow, move: PlannedMove): boolean {

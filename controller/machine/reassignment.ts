@@ -1,7 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
-import { withoutRange } from "#base/offset-ranges.ts";
 import { can, SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
-import { damagedOnAll, damageOf, isDamaged } from "#contract/partition-damage.ts";
+import { isSurplus } from "#contract/assignments.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
 import { replicaShortageOf } from "#contract/removed-copies.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { moveThrottleOf } from "#contract/throttles.ts";
@@ -9,6 +9,7 @@ import { settleMembership } from "./elr.ts";
 import { minIsrOf, minIsrSettingOf, withMinIsr } from "./min-isr.ts";
 import { nextLeaderEpoch, revised } from "./partition-election.ts";
 import { hasLeader, type State } from "./state.ts";
+import { hasSpareLeader, spareReplicasOf } from "./surplus-copies.ts";
 
 export const isReassigning = ({ adding, removing }: PartitionRow): boolean => adding.length + removing.length > 0;
 
@@ -17,8 +18,8 @@ export const targetOf = ({ replicas, removing }: PartitionRow): BrokerId[] =>
   replicas.filter((broker) => !removing.includes(broker));
 
 /** The assignment that a partition has, or reverts to when its reassignment is cancelled. */
-export const originalOf = ({ replicas, adding }: PartitionRow): BrokerId[] =>
-  replicas.filter((broker) => !adding.includes(broker));
+export const originalOf = (row: PartitionRow): BrokerId[] =>
+  row.replicas.filter((id) => !row.adding.includes(id) && !(row.removing.includes(id) && isSurplus(row, id)));
 
 /**
  * Removes replicas from the assignment. The partition gets a new leader epoch even when its leader stays: if a replica
@@ -36,21 +37,13 @@ function withoutReplicas(row: PartitionRow, out: readonly BrokerId[]): Partition
     elr: row.elr.filter(stays),
     lost: row.lost.filter(stays),
     removed: [...row.removed, ...out.filter((broker) => !row.removed.includes(broker))].sort((a, b) => a - b),
+    surplus: [...(row.surplus ?? []), ...out],
   };
 }
 
-/** Why a partition cannot get the requested target. */
-export type RetargetProblem =
-  /** The leader would be removed immediately. It must transfer leadership first. */
-  | "leaderWouldGo"
-  /** The partition is offline, so no remaining replica is known to have every record. */
-  | "nobodyWouldBeLeft"
-  /** A replica that would be removed immediately may have the only intact copy of some records. */
-  | "repairPending";
-
 /**
- * The row with a new target. Missing replicas are added, and surplus replicas are removed once the target is in sync.
- * Replicas that an earlier reassignment was adding and that the new target does not list are removed immediately. A
+ * The row with a new target. Missing replicas are added, and the others are removed once the target is in sync.
+ * Replicas that an earlier reassignment was adding and that the new target does not list become `surplus`. A
  * cancellation is a reassignment with the original assignment as its target.
  *
  * @param target  ≥ 1 brokers, each once. Source: KIP-455.
@@ -61,34 +54,16 @@ export function retargeted(
   target: readonly BrokerId[],
   state: State,
   move: Pick<PartitionRow, "moveCause" | "moveThrottle" | "substitutes"> = {},
-): PartitionRow | RetargetProblem {
+): PartitionRow {
   const original = originalOf(row);
-  const dropped = row.adding.filter((broker) => !target.includes(broker));
-  if (dropped.includes(row.leader)) return "leaderWouldGo";
-  // An eligible replica may return without its unsynced records, and log comparison then needs every other copy.
-  if (dropped.length > 0 && !hasLeader(row)) return "nobodyWouldBeLeft";
-  if (dropped.length > 0 && mayHoldOnlyCopy(row, dropped)) return "repairPending";
   const adding = target.filter((broker) => !original.includes(broker));
-  const removing = original.filter((broker) => !target.includes(broker));
-  const base = withoutReplicas(row, dropped);
-  const removed = base.removed.filter((broker) => !target.includes(broker));
+  const removing = row.replicas.filter((broker) => !target.includes(broker));
+  const removed = row.removed.filter((broker) => !target.includes(broker));
+  const surplus = [...(row.surplus ?? []), ...removing].filter((broker) => !original.includes(broker));
   const fields = { moveCause: undefined, substitutes: undefined, moveThrottle: moveThrottleOf(row), ...move };
-  const aimed = { ...base, replicas: [...target, ...removing], adding, removing, removed, ...fields };
+  const aimed = { ...row, replicas: [...target, ...removing], adding, removing, removed, surplus, ...fields };
   const next = sized(inOrder(row, aimed), state);
   return revised(row, completed(row, next, { state }));
-}
-
-/**
- * Whether repair may still need replicas that were being added. A replica that is stuck behind a range which no replica
- * could supply is not needed, so its reassignment can be cancelled.
- */
-function mayHoldOnlyCopy(row: PartitionRow, out: readonly BrokerId[]): boolean {
-  const staying = row.isr.filter((broker) => !out.includes(broker));
-  const unavailable = staying.flatMap((broker) => damageOf(row, broker).unavailable ?? []);
-  const atRisk = damagedOnAll(row, staying);
-  const isIntactMember = (broker: BrokerId): boolean =>
-    (row.isr.includes(broker) || row.elr.includes(broker)) && !isDamaged(row, broker);
-  return (out.some(isIntactMember) ? atRisk : unavailable.reduce(withoutRange, atRisk)).length > 0;
 }
 
 /** Membership in assignment order, as `settleMembership` returns it. */
@@ -111,6 +86,10 @@ export const isTargetInSync = (row: PartitionRow): boolean =>
   hasLeader(row) &&
   targetOf(row).every((broker) => row.isr.includes(broker) && (row.removing.length === 0 || !isDamaged(row, broker)));
 
+/** Whether only a leadership transfer to the target keeps the leader from being removed. */
+export const mustHandOver = (row: PartitionRow): boolean =>
+  row.removing.includes(row.leader) && (isTargetInSync(row) || hasSpareLeader(row));
+
 /**
  * Whether replicas are removed only after the leader has reported that the target has synced its logs. Otherwise a
  * power loss on the target could lose records of any age. Brokers before version 0.3.0 cannot sync on request.
@@ -127,8 +106,8 @@ export const canSync = (state: State, brokers: readonly BrokerId[]): boolean =>
   brokers.every((id) => can(state.brokers.get(id) ?? {}, SYNCS_REASSIGNMENTS));
 
 /**
- * The row after the last step of its reassignment, if that step is possible: the entire target is in sync and includes
- * the leader. A departing leader transfers leadership first, so that not even a record sent with acks=1 is lost.
+ * The row without its spare replicas, and after the last step of its reassignment if the entire target is in sync and
+ * includes the leader. A departing leader transfers leadership first, so that no record sent with acks=1 is lost.
  *
  * @param before  The committed row that `after` succeeds. If `after` starts a leader epoch, no second one is started.
  */
@@ -137,12 +116,13 @@ export function completed(
   after: PartitionRow,
   { state, isTargetSynced = false }: { state: State; isTargetSynced?: boolean },
 ): PartitionRow {
+  const row = withoutReplicas(after, spareReplicasOf(after));
   const isDone =
-    isTargetInSync(after) &&
-    !after.removing.includes(after.leader) &&
-    !awaitsUpgrade(state, after) &&
-    (isTargetSynced || !awaitsTargetSync(state, after));
-  const left = isDone ? withoutReplicas(after, after.removing) : after;
+    isTargetInSync(row) &&
+    !row.removing.includes(row.leader) &&
+    !awaitsUpgrade(state, row) &&
+    (isTargetSynced || !awaitsTargetSync(state, row));
+  const left = isDone ? withoutReplicas(row, row.removing) : row;
   const next = isDone ? sized({ ...left, adding: [], removing: [] }, state) : left;
   const isSmaller = before.replicas.some((broker) => !next.replicas.includes(broker));
   const isShort = next.removed.length > 0 && replicaShortageOf(next) !== null;

@@ -39,8 +39,7 @@ export function begin(state: State, plan: RelocationPlan, countMax: number): Cha
     // A partition that is already being reassigned needs no additional slot.
     if (underWay + changes.length >= countMax && !isReassigning(row)) continue;
     const next = retargeted(row, target, state);
-    // A partition that cannot be retargeted now is considered again later.
-    if (typeof next !== "string" && next !== row) changes.push({ kind: "partition", row: next });
+    if (next !== row) changes.push({ kind: "partition", row: next });
   }
   return changes;
 }
@@ -122,7 +121,7 @@ function firstShortage(state: State, { moves }: Plan<RowPartition>, sizes?: Know
   const ledger = new CopyLedger(state, sizes);
   for (const { partition, target } of moves) {
     const next = retargeted(partition.row, target, state);
-    const shortage = typeof next === "string" ? null : ledger.admit(partition.row, next);
+    const shortage = ledger.admit(partition.row, next);
     if (shortage !== null) return shortage;
   }
   return null;

@@ -177,11 +177,12 @@ describe("a reassignment", () => {
     await cluster.pass(300);
     expect(cluster.row()).toMatchObject({ leader: 3, adding: ids(3, 4), isr: ids(3, 2) });
     cluster.broker(3).isObliging = false;
-    const refused = reassign(cluster, null);
+    const cancelled = reassign(cluster, null);
     await cluster.pass(2000);
-    expect(await refused).toMatchObject({ partitions: [{ errorCode: 7 }] });
+    expect(await cancelled).toMatchObject({ partitions: [{ errorCode: 0 }] });
+    expect(cluster.row()).toMatchObject({ leader: 3, adding: [], removing: ids(3), removed: ids(4) });
     cluster.broker(3).isObliging = true;
-    expect(await reassign(cluster, null)).toMatchObject({ partitions: [{ errorCode: 0 }] });
+    await cluster.pass(6000);
     expect(cluster.row()).toMatchObject({ leader: 2, replicas: ids(1, 2), adding: [], removed: ids(3, 4) });
   });
 

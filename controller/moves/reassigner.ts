@@ -7,7 +7,7 @@ import type { Change } from "../machine/changes.ts";
 import type { EventResult, Move } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 import { canTakeOver } from "../machine/leader-moves.ts";
-import { awaitsTargetSync, isReassigning, isTargetInSync, originalOf, targetOf } from "../machine/reassignment.ts";
+import { completed, isReassigning, mustHandOver, originalOf, targetOf } from "../machine/reassignment.ts";
 import { partitionsWhere, partitionOf, type State, topicByName } from "../machine/state.ts";
 import type { HandOvers } from "./hand-overs.ts";
 import { RestingPartitions } from "./resting-partitions.ts";
@@ -114,7 +114,7 @@ export class Reassigner {
     });
   }
 
-  /** If a new target or a cancellation removes the leader immediately, transfers leadership before the decision. */
+  /** If a new target or a cancellation drops the leader, transfers leadership first, so that it need not wait. */
   async prepare(request: AlterRequest): Promise<void> {
     const state = this.#links.state();
     const moves = request.partitions.flatMap(({ topic: name, partition, replicas }): Move[] => {
@@ -156,13 +156,15 @@ export class Reassigner {
 
   async #handOver(): Promise<void> {
     if (this.#isHandingOver) return;
-    const ready = this.#ready();
-    if (ready.some((row) => !row.removing.includes(row.leader) && !awaitsTargetSync(this.#links.state(), row))) {
-      // The target is in sync and includes the leader, as after an election. Only the removal of old replicas remains.
+    const state = this.#links.state();
+    this.#forgetDeleted();
+    const rows = this.rows();
+    // An election can leave only the removal of replicas to do.
+    if (rows.some((row) => state.topics.has(row.topicId) && completed(row, row, { state }).removing !== row.removing)) {
       this.#links.submit({ kind: "circumstancesChanged" }, () => {});
     }
-    const moves = ready
-      .filter((row) => row.removing.includes(row.leader) && !this.#resting.has(row))
+    const moves = rows
+      .filter((row) => mustHandOver(row) && !this.#resting.has(row))
       .flatMap((row) => this.#moveTo(targetOf(row), row));
     if (moves.length === 0) return;
     this.#isHandingOver = true;
@@ -171,17 +173,11 @@ export class Reassigner {
     this.#resting.afterMoves(moves, moved);
   }
 
-  /** Partitions whose entire target is in sync. */
-  #ready(): PartitionRow[] {
-    const state = this.#links.state();
-    const ready: PartitionRow[] = [];
+  #forgetDeleted(): void {
     for (const [key, name] of this.#open) {
-      const row = partitionOf(state, name);
-      if (row === null) {
-        this.#open.delete(key);
-        this.#progress.delete(key);
-      } else if (isTargetInSync(row)) ready.push(row);
+      if (partitionOf(this.#links.state(), name) !== null) continue;
+      this.#open.delete(key);
+      this.#progress.delete(key);
     }
-    return ready;
   }
 }

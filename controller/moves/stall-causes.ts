@@ -1,8 +1,10 @@
 import type { BrokerId } from "#base/ids.ts";
+import { changesAssignment } from "#contract/assignments.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import { replicaShortageOf } from "#contract/removed-copies.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { StallReason } from "#contract/stalled-moves.ts";
+import { canReportEnd } from "../machine/offline-partitions.ts";
 import { isDraining } from "../machine/planned-moves.ts";
 import { awaitsUpgrade, isTargetInSync, targetOf } from "../machine/reassignment.ts";
 import { hasLeader, isAlive, type State } from "../machine/state.ts";
@@ -22,6 +24,7 @@ export function reassignmentObstacle(
   if (isTargetInSync(row)) return awaitsUpgrade(state, row) ? { reason: "UpgradeRequired" } : null;
   const target = targetOf(row);
   for (const broker of target.filter((id) => !row.isr.includes(id))) {
+    if (!changesAssignment(row) && !canReportEnd(state, row, broker)) return { reason: "ReplicaNeeded", broker };
     if (!isAlive(state, broker)) return { reason: "TargetDown", broker };
     if (hasFailed(row, broker)) return { reason: "TargetFailed", broker };
     if (row.adding.includes(broker) && isCopyPaused(broker)) return { reason: "CopyPaused", broker };
@@ -60,6 +63,11 @@ export function stallAdvice(state: State, { reason, broker }: StallCause): strin
       return `broker ${broker} of the target assignment is down. Start or replace it, or cancel the reassignment.`;
     case "TargetFailed":
       return `writes fail on broker ${broker}. Check its log and its disk, or cancel the reassignment.`;
+    case "ReplicaNeeded":
+      return (
+        "a replica that is no longer assigned stays until min.insync.replicas other replicas are in sync. " +
+        `Start, repair or replace broker ${broker}.`
+      );
     case "CopyPaused":
       return (
         `broker ${broker} has paused the copy, because its disk is nearly full. Expand the disk, delete records, or ` +

@@ -310,7 +310,7 @@ export class LogComparison {
   }
 
   #submitIfDue(comparison: Comparison, row: PartitionRow, limits: WaitLimits): void {
-    if (comparison.isSubmitted || comparison.ends.length === 0) return;
+    if (comparison.isSubmitted || comparison.ends.length + row.removed.length === 0) return;
     const state = this.#links.state();
     const findings = findingsOf(state, row, comparison.ends);
     const ageMs = (sinceMs: number | null): number => (sinceMs === null ? -1 : this.#clock.monotonic() - sinceMs);

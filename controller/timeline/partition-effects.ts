@@ -1,10 +1,11 @@
 import type { BrokerId } from "#base/ids.ts";
+import { changesAssignment } from "#contract/assignments.ts";
 import type { EventEffect } from "#contract/cluster-events.ts";
 import { isSameList } from "#contract/packed-partitions.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { isLossy, isProvenLossless } from "../machine/election-counts.ts";
-import { isReassigning, originalOf, targetOf } from "../machine/reassignment.ts";
+import { originalOf, targetOf } from "../machine/reassignment.ts";
 import { hasLeader } from "../machine/state.ts";
 
 /** One change of a partition's row. */
@@ -49,10 +50,11 @@ function isrEffects(revision: Revision): EventEffect[] {
 const isUnderMinIsr = ({ isr, minIsr }: PartitionRow): boolean => isr.length < minIsr;
 
 function reassignmentEffect({ before, after }: Revision): EventEffect | null {
-  if (isReassigning(after)) return isSameList(targetOf(before), targetOf(after)) ? null : "reassignment-started";
-  if (!isReassigning(before)) return isSameList(before.replicas, after.replicas) ? null : "reassignment-completed";
-  const original = originalOf(before);
-  const isReverted = original.length === after.replicas.length && original.every((id) => after.replicas.includes(id));
+  if (changesAssignment(after)) return isSameList(targetOf(before), targetOf(after)) ? null : "reassignment-started";
+  if (!changesAssignment(before))
+    return isSameList(targetOf(before), targetOf(after)) ? null : "reassignment-completed";
+  const [original, target] = [originalOf(before), targetOf(after)];
+  const isReverted = original.length === target.length && original.every((id) => target.includes(id));
   return isReverted ? "reassignment-cancelled" : "reassignment-completed";
 }
 

@@ -80,9 +80,60 @@ export const SMALL = {
 
 /** The searches of `make nightly`. */
 export const LARGE = {
-  "three-outages": {
+  "three-outages": { ...THREE, faults: ["crash", "powerLoss", "lag"], budget: { writes: 1, faults: 3, endedWaits: 1 } },
+  "three-lost-ends": { ...THREE, faults: ["crash", "lostEnd"], budget: { writes: 1, faults: 3, endedWaits: 1 } },
+  "three-delays": { ...THREE, faults: ["delay", "lag", "diskLoss"], budget: { writes: 1, faults: 3 } },
+  "three-flushed": {
     ...THREE,
-    faults: ["crash", "powerLoss", "diskLoss", "lag"],
+    isFlushed: true,
+    faults: ["powerLoss", "lag"],
     budget: { writes: 1, faults: 3, endedWaits: 1 },
+  },
+  "long-moves": {
+    ...PAIR_AND_SPARE,
+    minIsr: 2,
+    faults: ["lag", "powerLoss"],
+    targets: [[2, 1]],
+    budget: { writes: 1, faults: 3, moves: 2 },
+  },
+  "long-healing": {
+    ...PAIR_AND_SPARE,
+    minIsr: 1,
+    faults: ["stop", "diskLoss"],
+    heals: true,
+    budget: { writes: 1, faults: 3, moves: 1, endedWaits: 1 },
+  },
+  "delayed-moves": {
+    brokers: 2,
+    replicas: [0],
+    minIsr: 1,
+    faults: ["delay", "diskLoss"],
+    targets: [[1]],
+    budget: { writes: 1, faults: 3, moves: 3 },
+  },
+  "long-deletions": {
+    ...PAIR,
+    minIsr: 1,
+    faults: ["stop"],
+    budget: { writes: 3, faults: 3, deletions: 2, endedWaits: 2 },
+  },
+  "removed-deletions": {
+    ...PAIR,
+    minIsr: 1,
+    faults: ["powerLoss"],
+    targets: [[0]],
+    budget: { writes: 2, faults: 2, moves: 1, deletions: 1, endedWaits: 1 },
+  },
+  "long-gaps": {
+    ...PAIR,
+    minIsr: 1,
+    faults: ["powerLoss", "gap"],
+    budget: { writes: 3, faults: 2, deletions: 1, endedWaits: 1 },
+  },
+  "long-damage": {
+    ...PAIR,
+    minIsr: 2,
+    faults: ["damage", "powerLoss"],
+    budget: { writes: 2, faults: 3, endedWaits: 1 },
   },
 } as const satisfies Record<string, Bounds>;

@@ -11,6 +11,24 @@ export interface Plant {
 }
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
+  "removed-copy-ignored": {
+    file: "controller/machine/surplus-copies.ts",
+    edit: ["isAlive(state, id) || isSurplus(row, id)", "false"],
+    search: "removals",
+    violates: "kept",
+  },
+  "removed-copy-not-awaited": {
+    file: "controller/machine/surplus-copies.ts",
+    edit: ["|| isSurplus(row, id)", ""],
+    search: "removals",
+    violates: "kept",
+  },
+  "deleted-by-offset": {
+    file: "broker/replication/discard-rule.ts",
+    edit: ["lowerOffset(deletedEnd, keptEnd)", "deletedEnd"],
+    search: "deletions",
+    violates: "exportable",
+  },
   "rebooted-replica-stays-eligible": {
     file: "controller/machine/restart.ts",
     edit: ["|| row.synced ?", "|| true ?"],
@@ -29,9 +47,9 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     search: "lost-ends",
     violates: "kept",
   },
-  "expired-wait-is-clean": {
-    file: "controller/machine/partition-election.ts",
-    edit: ["lossyEpoch: epoch,", ""],
+  "forced-election-is-clean": {
+    file: "controller/machine/log-comparison/election.ts",
+    edit: ["lossyEpoch: leaderEpoch, isr", "isr"],
     search: "deletions",
     violates: "reported",
   },

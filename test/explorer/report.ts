@@ -3,7 +3,18 @@ import { PROPERTIES, Violation } from "./properties.ts";
 import type { Counterexample } from "./search.ts";
 import type { Broker } from "./world.ts";
 
-const LISTS = ["replicas", "adding", "removing", "removed", "isr", "elr", "lost", "incomplete", "uncompared"] as const;
+const LISTS = [
+  "replicas",
+  "adding",
+  "removing",
+  "removed",
+  "surplus",
+  "isr",
+  "elr",
+  "lost",
+  "incomplete",
+  "uncompared",
+] as const;
 
 const LEGEND = "A log lists the leader epoch at each offset: (e0) is deleted, e0! is damaged, and _ has no file.";
 

@@ -1,3 +1,4 @@
+import { smallerFactorOf } from "#contract/assignments.ts";
 import { configSources, type DescribedConfig } from "#contract/config-description.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
@@ -8,8 +9,7 @@ import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
  */
 export function withEffectiveMinIsr(config: DescribedConfig, rows: readonly PartitionRow[]): DescribedConfig {
   if (config.name !== MIN_ISR_KEY || config.source === configSources.topic) return config;
-  const applies = ({ minIsr, replicas, adding, removing }: PartitionRow): boolean =>
-    minIsr === Math.min(Number(config.value), replicas.length - Math.max(adding.length, removing.length));
+  const applies = (row: PartitionRow): boolean => row.minIsr === Math.min(Number(config.value), smallerFactorOf(row));
   if (rows.every(applies)) return config;
   return { ...config, value: String(rows.reduce((most, { minIsr }) => Math.max(most, minIsr), 1)) };
 }

@@ -128,10 +128,10 @@ function consequencesOf(state: State, known: BrokerRecord, registration: Registr
   const mustCompare =
     can(registration, COMPARES_LOGS) && comparesLogs(state) && !hasStoppedCleanly(known, registration);
   const successors = known.isFenced ? null : successorsOf(state, new Set([known.id]));
-  for (const { topic, row } of partitionsWhere(state, ({ replicas }) => replicas.includes(known.id))) {
+  for (const { row } of partitionsWhere(state, ({ replicas }) => replicas.includes(known.id))) {
     const damaged = damageAfterRestart(row, known, registration);
     const base = damaged === row.damaged ? row : { ...row, damaged };
-    const circumstances = circumstancesOf(state, topic, { successor: successors?.get(row) });
+    const circumstances = circumstancesOf(state, { successor: successors?.get(row) });
     const restart = { row: base, known, registration, mustCompare };
     const lossCheck = checkAfterRestart(state, restart);
     const next = rowAfterRestart(
@@ -175,7 +175,7 @@ function rowAfterRestart(
   if (!isConcerned) return row;
   const remainder = remainderOf(known, registration, row);
   if (remainder === "whole") {
-    if (mustCompare && row.replicas.length > 1) return rowAfterCrash(row, broker, circumstances);
+    if (mustCompare && row.replicas.length + row.removed.length > 1) return rowAfterCrash(row, broker, circumstances);
     if (row.leader !== broker) return row;
     return revised(row, { leaderEpoch: leaderEpochAfterRestart(row) });
   }

@@ -19,9 +19,9 @@ export function decideBrokersLost(state: State, event: Extract<Event, { kind: "b
   const changes: Change[] = [];
   const isDead = (broker: BrokerId): boolean => dead.has(broker);
   const successors = successorsOf(state, dead);
-  for (const { topic, row } of partitionsWhere(state, ({ isr }) => isr.some(isDead))) {
+  for (const { row } of partitionsWhere(state, ({ isr }) => isr.some(isDead))) {
     const isr = row.isr.filter((broker) => !dead.has(broker));
-    const circumstances = circumstancesOf(state, topic, { dead, successor: successors.get(row) });
+    const circumstances = circumstancesOf(state, { dead, successor: successors.get(row) });
     const next = elect(row, settleMembership(row, { isr }), circumstances);
     changes.push({ kind: "partition", row: next });
   }

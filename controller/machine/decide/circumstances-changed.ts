@@ -37,7 +37,7 @@ export function decideCircumstancesChanged(state: State): Decision {
     if (topic.mirror?.state === "checking") changes.push({ kind: "topic", row: withoutMirror(topic) });
     const setting = minIsrSettingOf(state, topic);
     const mayBeSynced = rows.some(({ synced }) => synced) && topicConfigOf(state, topic).flushMessages === 1;
-    const circumstances = circumstancesOf(state, topic);
+    const circumstances = circumstancesOf(state);
     for (const row of rows) {
       const synced = row.synced && mayBeSynced;
       const minIsr = minIsrOf(setting, row);
@@ -63,9 +63,9 @@ function repairedTopic(topic: TopicRow): TopicRow {
 /** True for nearly every row, and much cheaper than finding out that `fitted` changes nothing. */
 function isSteady(state: State, row: PartitionRow, circumstances: Circumstances): boolean {
   if (isReassigning(row) || row.removed.length > 0 || listsFormerReplicas(row)) return false;
-  // A controller of version 0.2.0 keeps these fields when it changes the assignment.
-  if (row.moveCause !== undefined || row.substitutes !== undefined) return false;
-  if (needsComparison(row)) return !circumstances.isUncleanAllowed;
+  // An older controller keeps these fields when it changes the assignment.
+  if (row.moveCause !== undefined || row.substitutes !== undefined || row.surplus !== undefined) return false;
+  if (needsComparison(row)) return true;
   if (row.missingEnd !== undefined || mayStayUncompared(state, row)) return false;
   for (const broker of row.isr) if (!circumstances.isAlive(broker)) return false;
   return row.isr.includes(row.leader);

@@ -52,7 +52,7 @@ function afterResignation(state: State, row: PartitionRow, { broker, conflict, f
   const lacking = isCommitted ? { incomplete: withIncomplete(row, [broker, ...followers]) } : {};
   if (isCommitted && uncompared.length > 0) {
     // The leader has lost committed records, so it is treated as if its recovery had noticed that.
-    const circumstances = circumstancesOf(state, state.topics.get(row.topicId)!);
+    const circumstances = circumstancesOf(state);
     return elect({ ...row, ...lacking }, settleMembership(row, { isr: row.isr, notWhole }), circumstances);
   }
   // This also happens without damage, so the partition waits for no broker that is down. The follower cannot commit

@@ -17,12 +17,11 @@ import { hasLeader, partitionOf, type State } from "../state.ts";
 export function decideDamageReported(state: State, event: Extract<Event, { kind: "damageReported" }>): Decision {
   const { broker, brokerEpoch, report } = event;
   const row = partitionOf(state, report);
-  const topic = state.topics.get(report.topicId);
-  if (row === null || topic === undefined || !row.replicas.includes(broker)) return decided([]);
+  if (row === null || !state.topics.has(row.topicId) || !row.replicas.includes(broker)) return decided([]);
   if (state.brokers.get(broker)?.epoch !== brokerEpoch) return decided([]);
   const damaged = withDamage(row, broker, report);
   if (damaged === row.damaged) return decided([]);
-  const circumstances = circumstancesOf(state, topic);
+  const circumstances = circumstancesOf(state);
   let next: PartitionRow = { ...row, damaged };
   if (report.failure !== undefined && report.failure !== damageOf(row, broker).failure) {
     next = afterFailure(next, broker, circumstances);

@@ -16,10 +16,9 @@ export function decideDamagedLeaderStuck(
   { move }: Extract<Event, { kind: "damagedLeaderStuck" }>,
 ): Decision {
   const row = partitionOf(state, move);
-  const topic = state.topics.get(move.topicId);
-  if (row === null || topic === undefined || row.leaderEpoch !== move.leaderEpoch) return decided([]);
+  if (row === null || !state.topics.has(row.topicId) || row.leaderEpoch !== move.leaderEpoch) return decided([]);
   if (!movesFromDamaged(state, row).some(({ target }) => target === move.target)) return decided([]);
   const membership = settleMembership(row, { isr: row.isr.filter((broker) => broker !== row.leader) });
-  const circumstances = { ...circumstancesOf(state, topic), isAlive: (broker: BrokerId) => broker === move.target };
+  const circumstances = { ...circumstancesOf(state), isAlive: (broker: BrokerId) => broker === move.target };
   return decided([{ kind: "partition", row: elect(row, membership, circumstances) }]);
 }

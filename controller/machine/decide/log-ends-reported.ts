@@ -1,4 +1,5 @@
 import { isUncompared } from "#contract/election-wait.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import { allowsUncleanElection } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
@@ -7,6 +8,7 @@ import { type Findings, findingsOf } from "../log-comparison/findings.ts";
 import { rebootedMembers } from "../log-comparison/wait-limits.ts";
 import { canReportEnd, comparesLogs } from "../offline-partitions.ts";
 import { revised } from "../partition-election.ts";
+import { completed, originalOf } from "../reassignment.ts";
 import { hasLeader, partitionOf, type State } from "../state.ts";
 
 /** The replicas of an offline partition have reported their logs. The best log leads once the wait is over. */
@@ -18,9 +20,12 @@ export function decideLogEndsReported(state: State, event: Extract<Event, { kind
   const { reason } = findings.wait;
   const hasTimer = reason !== "EligibleReplicaDown" || rebootedMembers(findings).length > 0;
   const isExpired = event.expired === reason && hasTimer;
-  const next = mayElect(state, findings, { isExpired }) ? revised(row, electBestLog(state, findings)) : findings.row;
+  const next = mayElect(state, findings, { isExpired }) ? rowAfterElection(state, row, findings) : findings.row;
   return decided(next === row ? [] : [{ kind: "partition", row: next }]);
 }
+
+export const rowAfterElection = (state: State, row: PartitionRow, findings: Findings): PartitionRow =>
+  revised(row, completed(row, electBestLog(state, findings), { state }));
 
 export function mayElect(state: State, findings: Findings, { isExpired }: { isExpired: boolean }): boolean {
   const { row, ends, wait, unanswered } = findings;
@@ -30,8 +35,8 @@ export function mayElect(state: State, findings: Findings, { isExpired }: { isEx
   // An older broker does not respond for a log that it cannot open.
   if (unanswered.length > 0) return isExpired && !comparesLogs(state);
   if (wait.brokers.length === 0 || isExpired) return true;
-  // A replica that is still being added may be empty. Only an administrator may elect it.
-  const hasOriginal = ends.some(({ broker }) => !row.adding.includes(broker));
+  // An added or surplus replica may be empty, so it does not end the wait.
+  const hasOriginal = ends.some(({ broker }) => originalOf(row).includes(broker));
   const topic = state.topics.get(row.topicId);
   return hasOriginal && topic !== undefined && allowsUncleanElection(state, topic);
 }

@@ -8,7 +8,7 @@ import type { Change } from "../changes.ts";
 import { CopyLedger } from "../copy-ledger.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { isReassigning, originalOf, type RetargetProblem, retargeted, targetOf } from "../reassignment.ts";
+import { isReassigning, originalOf, retargeted, targetOf } from "../reassignment.ts";
 import { type State, topicByName } from "../state.ts";
 import { drainConflict } from "../staying-brokers.ts";
 
@@ -86,25 +86,8 @@ function aimed(
   if (conflict !== null) return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage: conflict };
   // A repeated request is the same reassignment. Another target is a new one, which inherits no throttle.
   const kept = isSameList(target, targetOf(row)) ? moveThrottleOf(row) : undefined;
-  const next = retargeted(row, target, state, { moveThrottle: asked.throttleBytesPerSecond ?? kept });
-  return typeof next === "string" ? refusals[next] : next;
+  return retargeted(row, target, state, { moveThrottle: asked.throttleBytesPerSecond ?? kept });
 }
-
-const refusals: Readonly<Record<RetargetProblem, Problem>> = {
-  leaderWouldGo: {
-    errorCode: kafkaErrors.REQUEST_TIMED_OUT,
-    errorMessage: "The reassignment removes the leader, and the leadership transfer timed out; retry the request.",
-  },
-  repairPending: {
-    errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT,
-    errorMessage:
-      "This would remove a replica that may have the only intact copy of some records. Retry after the repair.",
-  },
-  nobodyWouldBeLeft: {
-    errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT,
-    errorMessage: "This would remove a replica of an offline partition. Retry when the partition has a leader.",
-  },
-};
 
 function targetProblem(state: State, target: readonly BrokerId[]): string | null {
   if (target.length === 0) return "The target assignment must list at least one broker.";

@@ -1,18 +1,17 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { partitionIndex, type TopicId } from "#base/ids.ts";
 import type { AdminResponse, PartitionName } from "#contract/control.ts";
-import type { PartitionRow, TopicRow } from "#contract/rows.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event, ReplicaEnd } from "../events.ts";
-import { electBestLog } from "../log-comparison/election.ts";
 import { findingsOf } from "../log-comparison/findings.ts";
 import { SILENCE_MS_MAX } from "../log-comparison/wait-limits.ts";
 import { canReportEnd } from "../offline-partitions.ts";
-import { elect, ledAlone, revised } from "../partition-election.ts";
-import { originalOf } from "../reassignment.ts";
+import { elect } from "../partition-election.ts";
 import { allPartitions, hasLeader, type State, topicByName } from "../state.ts";
+import { rowAfterElection } from "./log-ends-reported.ts";
 
 type Answered = Extract<AdminResponse, { kind: "electLeaders" }>["partitions"][number];
 type Result = Pick<Answered, "errorCode" | "errorMessage">;
@@ -27,8 +26,8 @@ export function decideUncleanElectionRequested(
   const done = new Set<string>();
   const partitions: Answered[] = [];
   for (const asked of event.partitions ?? offlinePartitions(state)) {
-    const { topic, row } = find(state, asked);
-    const outcome = topic === null || row === null ? UNKNOWN : electUnclean(state, { topic, row }, ends);
+    const row = find(state, asked);
+    const outcome = row === null ? UNKNOWN : electUnclean(state, row, ends);
     const isRejected = "errorCode" in outcome;
     if (!isRejected && !done.has(nameOf(outcome))) {
       done.add(nameOf(outcome));
@@ -58,20 +57,19 @@ function* offlinePartitions(state: State): Generator<{ topic: string; partition:
   }
 }
 
-function find(state: State, asked: { topic: string; partition: number }) {
+function find(state: State, asked: { topic: string; partition: number }): PartitionRow | null {
   const topic = topicByName(state, asked.topic);
-  if (topic === null || asked.partition < 0) return { topic, row: null };
-  return { topic, row: state.partitions.get(topic.topicId)?.[partitionIndex(asked.partition)] ?? null };
+  if (topic === null || asked.partition < 0) return null;
+  return state.partitions.get(topic.topicId)?.[partitionIndex(asked.partition)] ?? null;
 }
 
 function electUnclean(
   state: State,
-  { topic, row }: { topic: TopicRow; row: PartitionRow },
+  row: PartitionRow,
   ends: ReadonlyMap<string, readonly ReplicaEnd[]>,
 ): PartitionRow | Result {
   if (hasLeader(row)) return NOT_NEEDED;
-  const circumstances = circumstancesOf(state, topic);
-  const clean = elect(row, row, { ...circumstances, isUncleanAllowed: false });
+  const clean = elect(row, row, circumstancesOf(state));
   if (hasLeader(clean)) return clean;
   const findings = findingsOf(state, row, ends.get(nameOf(row)) ?? []);
   if (findings.unanswered.length > 0) {
@@ -80,8 +78,8 @@ function electUnclean(
         `best one. Retry: a replica counts as absent after ${SILENCE_MS_MAX / 1000} s without a response.`,
     );
   }
-  if (findings.ends.length > 0) return revised(row, electBestLog(state, findings));
-  // Replicas that are only being added come last, because they may be empty.
-  const any = [...row.elr, ...originalOf(row), ...row.adding].find((broker) => canReportEnd(state, row, broker));
-  return any === undefined ? unavailable("No replica of the partition is online.") : ledAlone(row, any);
+  if (findings.ends.length > 0) return rowAfterElection(state, row, findings);
+  const running = row.replicas.filter((broker) => canReportEnd(state, row, broker));
+  if (running.length === 0) return unavailable("No replica of the partition is online.");
+  return unavailable(`Broker ${running.join(", ")} cannot read its replica. The broker's log says why.`);
 }

@@ -4,7 +4,7 @@ import { anyLossBefore, bothLosses, type KnownLoss, lossOf } from "#contract/kno
 import type { PartitionRow } from "#contract/rows.ts";
 import { settleMembership } from "../elr.ts";
 import type { ReplicaEnd } from "../events.ts";
-import { ledAlone, nextLeaderEpoch } from "../partition-election.ts";
+import { nextLeaderEpoch } from "../partition-election.ts";
 import { isLeaving, type State } from "../state.ts";
 import { greatestEnd, isCurrent, isLastIsrKnown, isLastMember } from "./best-log.ts";
 import type { Findings } from "./findings.ts";
@@ -77,12 +77,13 @@ function afterCrash(state: State, { row, wait }: Findings, { leader, equal, shor
  * comparison needs the other members again.
  */
 function afterLoss({ row, ends }: Findings, { leader, equal }: Winner): PartitionRow {
-  const led = ledAlone(row, leader);
+  const leaderEpoch = nextLeaderEpoch(row);
+  const led = { ...row, leader, leaderEpoch, lossyEpoch: leaderEpoch, isr: [leader], elr: [], lost: [], synced: false };
   if (row.minIsr === 1) return led;
   const others = row.lost.filter((id) => id !== leader && ends.some(({ broker }) => broker === id));
   const elr = others.filter((broker) => equal.includes(broker));
   const lost = isLastIsrKnown(row) ? others.filter((broker) => !elr.includes(broker)) : [];
-  return { ...led, elr, lost, incomplete: row.incomplete, uncompared: undefined };
+  return { ...led, elr, lost, uncompared: undefined };
 }
 
 /** Another replica's log start may date from before a lossy election, which has reused the offsets. */

@@ -6,11 +6,12 @@ import type { ReplicaEnd } from "../events.ts";
 import { canReportEnd, comparesLogs } from "../offline-partitions.ts";
 import { revised } from "../partition-election.ts";
 import type { State } from "../state.ts";
+import { withRemovedCopies } from "../surplus-copies.ts";
 import { greatestEnd, isCurrent, isLastMember } from "./best-log.ts";
 
 /** What the responses to a log comparison show so far. */
 export interface Findings {
-  /** The partition's row with the losses that the responses prove; the same object if they prove nothing new. */
+  /** The row with its removed copies, or else with the losses that the responses prove. Unchanged: the same object. */
   readonly row: PartitionRow;
   /** The readable logs of the registered processes. */
   readonly ends: readonly ReplicaEnd[];
@@ -21,6 +22,9 @@ export interface Findings {
 
 /** @param offline  has no leader. */
 export function findingsOf(state: State, offline: PartitionRow, reported: readonly ReplicaEnd[]): Findings {
+  // No log counts until every copy that takes part is a replica in the committed row.
+  const extended = withRemovedCopies(state, offline);
+  if (extended !== offline) return findingsOf(state, extended, []);
   const live = offline.replicas.filter((broker) => canReportEnd(state, offline, broker));
   const responses = reported.filter(
     ({ broker, brokerEpoch }) => live.includes(broker) && state.brokers.get(broker)?.epoch === brokerEpoch,

@@ -331,7 +331,7 @@ export class Scenario {
           const [topic, partition] = split(word, "-");
           return { topic, partition: Number(partition) };
         });
-        const ends = unreadableEnds(this.#state);
+        const ends = emptyEnds(this.#state, { isUnreadable: words.value("logs") === "unreadable" });
         return { kind: "uncleanElectionRequested", partitions: partitions.length === 0 ? null : partitions, ends };
       }
       default:
@@ -525,9 +525,9 @@ function locationOf([id, place]: readonly [string, string]) {
   return { broker: brokerId(Number(id)), rack: rack || null, ...(node === undefined ? {} : { node }) };
 }
 
-/** Every broker has responded, but none could open its logs. */
-function unreadableEnds(state: State): PartitionEnds[] {
-  const tail = { lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET, isUnreadable: true };
+/** Every broker has responded that its logs are empty, or unreadable. */
+function emptyEnds(state: State, { isUnreadable }: { isUnreadable: boolean }): PartitionEnds[] {
+  const tail = { lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET, isUnreadable };
   const ends = [...state.brokers.values()].map(({ id, epoch }) => ({ ...tail, broker: id, brokerEpoch: epoch }));
   return [...allPartitions(state)].map(({ row: { topicId, partition } }) => ({ topicId, partition, ends }));
 }

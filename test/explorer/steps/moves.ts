@@ -3,7 +3,7 @@ import { cancellationOf } from "../../../controller/healing/due-replicas.ts";
 import type { Event } from "../../../controller/machine/events.ts";
 import { movesFromDamaged } from "../../../controller/machine/leader-moves.ts";
 import { moveOf } from "../../../controller/machine/planned-moves.ts";
-import { isReassigning, isTargetInSync, targetOf } from "../../../controller/machine/reassignment.ts";
+import { isReassigning, mustHandOver, targetOf } from "../../../controller/machine/reassignment.ts";
 import { isAlive } from "../../../controller/machine/state.ts";
 import { PARTITION, TOPIC } from "../controller.ts";
 import { endOf } from "../log.ts";
@@ -33,8 +33,7 @@ export function* moveSteps(world: World): Generator<Step> {
   }
   const leader = world.leaderOf(row);
   if (leader === null || !isConnected(leader)) return;
-  const isDeparting = isTargetInSync(row) && row.removing.includes(leader.id);
-  for (const target of isDeparting ? targetOf(row) : fromDamaged.map((move) => move.target)) {
+  for (const target of mustHandOver(row) ? targetOf(row) : fromDamaged.map((move) => move.target)) {
     if (ackedEndOf(leader, target) !== endOf(leader.log)) continue;
     const transfer = { broker: leader.id, partition: PARTITION, leaderEpoch: row.leaderEpoch, target };
     const label = (): string => `broker ${leader.id} transfers leadership to broker ${target}`;
