@@ -5,7 +5,6 @@ import { silent } from "#base/logging.ts";
 import type { FakeClock } from "#base/testing/fake-clock.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Disk } from "#ports/disk.ts";
-import { applyRetention } from "../replication/cleanup/retention-round.ts";
 import type { StoredName } from "../replication/log-store.ts";
 import { DiskStore } from "../replication/testing/disk-store.ts";
 import { TestCluster } from "../replication/testing/test-cluster.ts";
@@ -205,16 +204,10 @@ test.each([
   ["a removed replica", { knownLoss: ELECTED_WITH_ONE_RECORD }, ["b", "c"]],
   ["a follower", { knownLoss: ELECTED_WITH_ONE_RECORD, ...AS_FOLLOWER }, ["b", "c"]],
   ["a follower under an older controller", AS_FOLLOWER, ["a", "b", "c"]],
-])("%s sets aside lost records whose offsets the leader has reused and deleted", async (_, change, kept) => {
+])("%s sets aside lost records below the leader's log start", async (_, change, kept) => {
   await diverge();
-  await cluster.commit({ leader: 2 as BrokerId, isr: ids(2), leaderEpoch: leaderEpoch(2) });
   const leader = cluster.replica(2);
-  for (const value of "xyz") leader.writes.append(batchOf([value]), { acks: 1, nowMs: 0 });
-  await pass(50);
-  leader.deleteRecords(offset(4), { timeoutMs: 1000 }, () => undefined);
-  await pass(50);
-  const round = { clock: cluster.clock, logs: cluster.stores.get(2)!, producerIdExpirationMs: 1000 };
-  void applyRetention([leader], { ...round, isStopped: () => false, onProducersExpired: () => undefined });
+  void leader.log.resetTo(offset(4)).then(() => leader.lowerHighWatermark());
   await pass(50);
   await remove(change);
   await pass(2000);

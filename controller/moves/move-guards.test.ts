@@ -191,6 +191,21 @@ describe("status", () => {
     expect(cluster.controller.status().reassignments.map((one) => one.missingBytes)).toEqual([null, null]);
   });
 
+  test("names the broker that a cancellation waits for", async () => {
+    const cluster = new SizedCluster();
+    await cluster.start(3);
+    await cluster.createTopic("t", [[1, 2]], { "min.insync.replicas": "2" });
+    cluster.broker(2).die();
+    await cluster.pass(300);
+    await cluster.reassign({ 0: [1, 2, 3] });
+    const isr = [1, 3].map((broker) => ({ broker, brokerEpoch: cluster.broker(broker).registered!.brokerEpoch }));
+    cluster.broker(1).propose(cluster.row(), isr);
+    await cluster.pass(20);
+    expect(await cluster.reassign({ 0: null })).toEqual([null]);
+    await cluster.pass(STALLED_MS);
+    expect([cluster.row().isr, cluster.stalls]).toMatchObject([[1, 3], [{ reason: "ReplicaNeeded", broker: 2 }]]);
+  });
+
   test("reports a broker's copies only when none of them progresses", async () => {
     const cluster = await new SizedCluster().startWith(2, [[1], [1]]);
     await cluster.reassign({ 0: [2], 1: [2] });

@@ -33,12 +33,12 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     file: "controller/machine/restart.ts",
     edit: ["|| row.synced ?", "|| true ?"],
     search: "gaps",
-    violates: "kept",
+    violates: "reported",
   },
-  "shortest-log-wins": {
-    file: "controller/machine/log-comparison/best-log.ts",
-    edit: ["rank(best) : order) > 0", "rank(best) : -order) > 0"],
-    search: "gaps",
+  "earliest-epoch-wins": {
+    file: "controller/machine/log-comparison/log-order.ts",
+    edit: ["a.lastEpoch - b.lastEpoch", "b.lastEpoch - a.lastEpoch"],
+    search: "removals",
     violates: "kept",
   },
   "crashed-replica-leads": {

@@ -10,10 +10,12 @@ interface Case {
   readonly damagedFrom?: number;
   readonly isCommitted?: boolean;
   readonly completeFromEpoch?: number;
+  /** The follower has deleted its first two records, and has missed a lossy election. */
+  readonly isLate?: boolean;
 }
 
 /** The follower has two records of epoch 1, then records of epoch 4. */
-function verdict({ epochs, highWatermark, damagedFrom, isCommitted = true, completeFromEpoch = -1 }: Case) {
+function verdict({ epochs, highWatermark, damagedFrom, isCommitted = true, completeFromEpoch = -1, isLate }: Case) {
   const endOf = (epoch: number) => offset(epochs.findLastIndex((one) => one <= epoch) + 1);
   const logEnd = offset(epochs.length);
   const leader = {
@@ -24,11 +26,16 @@ function verdict({ epochs, highWatermark, damagedFrom, isCommitted = true, compl
     },
     damaged: damagedFrom === undefined ? [] : [{ from: offset(damagedFrom), to: logEnd }],
     ...{ logStart: offset(0), highWatermark: offset(highWatermark), epochStart: endOf(8) },
-    ...{ completeFromEpoch: leaderEpoch(9), hasFollowed: false },
+    ...{ completeFromEpoch: leaderEpoch(9), hasFollowed: false, lossyEpoch: leaderEpoch(isLate ? 9 : -1) },
   };
   return conflictVerdict(leader, {
     ...{ topicId: TOPIC, partition: partitionIndex(0), leaderEpoch: leaderEpoch(9), logStart: offset(0) },
-    ...{ from: offset(2), epochBefore: leaderEpoch(1), firstEpoch: leaderEpoch(4), lastEpoch: leaderEpoch(4) },
+    ...{
+      from: offset(2),
+      epochBefore: leaderEpoch(isLate ? -1 : 1),
+      firstEpoch: leaderEpoch(4),
+      lastEpoch: leaderEpoch(4),
+    },
     ...{ isCommitted, completeFromEpoch: leaderEpoch(completeFromEpoch) },
   });
 }
@@ -50,6 +57,12 @@ test.each<[string, string, Case]>([
     { epochs: [1, 1, 1], highWatermark: 2, isCommitted: false },
   ],
   ["older records that it has committed", "superseded", { epochs: [1, 1, 1], highWatermark: 3 }],
+  [
+    "committed records that a late follower may not have had",
+    "superseded",
+    { epochs: [1, 1], highWatermark: 2, isLate: true },
+  ],
+  ["the records that a late follower has deleted", "resigned", { epochs: [4, 4], highWatermark: 2, isLate: true }],
   ["a damaged end that it takes for older", "resigned", { epochs: [1, 1, 1], highWatermark: 3, damagedFrom: 2 }],
   ["a damaged end of a later epoch", "superseded", { epochs: [1, 1, 6], highWatermark: 3, damagedFrom: 2 }],
 ])("a leader with %s responds %s", (_, expected, leader) => {

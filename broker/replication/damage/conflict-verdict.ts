@@ -16,6 +16,8 @@ export interface LeaderInConflict {
   /** Log end at the start of the leader epoch. */
   readonly epochStart: Offset;
   readonly completeFromEpoch: LeaderEpoch;
+  /** Of the row; −1 if it has none. */
+  readonly lossyEpoch: LeaderEpoch;
   /** The follower's log has been a prefix of the leader's in this leader epoch. */
   readonly hasFollowed: boolean;
 }
@@ -35,8 +37,12 @@ export function conflictVerdict(leader: LeaderInConflict, conflict: LogConflict)
 }
 
 /** The offset up to which the two logs are the same; −1 if the report does not show it. */
-function commonEndOf({ log }: LeaderInConflict, { from, epochBefore: epoch }: LogConflict): Offset {
-  if (epoch < 0 || from <= historyStart(log)) return from;
+function commonEndOf({ log, logStart, lossyEpoch }: LeaderInConflict, conflict: LogConflict): Offset {
+  const { from, epochBefore: epoch, firstEpoch, lastEpoch } = conflict;
+  if (from <= historyStart(log)) return from;
+  // A follower that has missed a lossy election may have deleted other records than the leader has at those offsets.
+  if (epoch < 0)
+    return lastEpoch < lossyEpoch && epochBefore(log, from) !== firstEpoch ? lowerOffset(from, logStart) : from;
   const end = log.endOffsetFor(epoch);
   return end.epoch === epoch ? lowerOffset(from, end.endOffset) : NO_OFFSET;
 }

@@ -1,5 +1,6 @@
 import type { Logger } from "#base/logging.ts";
 import { DAMAGE_FEATURE } from "#contract/features.ts";
+import { lossOf } from "#contract/known-loss.ts";
 import type { CheckConflict, ConflictChecked } from "#contract/log-conflict.ts";
 import type { ControllerLink } from "../cluster-view.ts";
 import { conflictVerdict } from "./conflict-verdict.ts";
@@ -22,13 +23,21 @@ export class LogConflicts {
     if (replica === undefined || leadership?.epoch !== conflict.leaderEpoch || progress === undefined) return;
     const { topic, partition, log, highWatermark } = replica;
     const { completeFromEpoch } = replica.completeness;
+    const { lossyEpoch } = lossOf(replica.row);
     const followers = replica.row.replicas.filter((broker) => {
       const other = leadership.progressOf(broker);
       return other !== undefined && hasFollowed(other);
     });
     const offsets = { logStart: replica.start.propagated, highWatermark, epochStart: leadership.epochStart };
     const verdict = conflictVerdict(
-      { log, damaged: log.damage.ranges, ...offsets, completeFromEpoch, hasFollowed: hasFollowed(progress) },
+      {
+        log,
+        damaged: log.damage.ranges,
+        ...offsets,
+        completeFromEpoch,
+        lossyEpoch,
+        hasFollowed: hasFollowed(progress),
+      },
       conflict,
     );
     if (verdict === null) return;

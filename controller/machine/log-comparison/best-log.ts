@@ -37,8 +37,11 @@ export function greatestEnd(row: PartitionRow, ends: readonly ReplicaEnd[]): Rep
     compareCommits(end, best) > 0 &&
     isCurrent(row, end) &&
     (committedEpochOf(end) > best.lastEpoch || isIncomplete(row, best.broker));
+  // A member that has lost everything above its log start has no record by which to recognize its continuation.
+  const isEmptied = best.lastEpoch < 0 && row.lost.includes(best.broker);
+  const isLonger = (end: LogTail): boolean => (isEmptied ? end.logEnd > best.logEnd : continues(end, { prefix: best }));
   // A member wins a tie: only members are known to have the log start of every confirmed deletion.
-  const better = ends.filter((end) => continues(end, { prefix: best }) || hasLostCommits(end));
+  const better = ends.filter((end) => isLonger(end) || hasLostCommits(end));
   // Records were committed without these replicas, so an earlier epoch among them may be an uncommitted end.
   return greatestOf(row, better, compareOthers) ?? best;
 }

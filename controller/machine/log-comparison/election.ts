@@ -27,7 +27,7 @@ export function electBestLog(state: State, findings: Findings): PartitionRow {
   const next = isLossy
     ? {
         ...led,
-        knownLoss: bothLosses(lossOf(row), lossByElection(row, best, leaderEpoch)),
+        knownLoss: lossAfterElection(row, best, leaderEpoch),
         lossCheck: checkOfElection(state, findings, { best, leaderEpoch }),
       }
     : led;
@@ -37,11 +37,12 @@ export function electBestLog(state: State, findings: Findings): PartitionRow {
 }
 
 /** A log with a committed record of some leader epoch has every committed record of the earlier epochs. */
-function lossByElection(row: PartitionRow, best: ReplicaEnd, lossyEpoch: LeaderEpoch): KnownLoss {
-  // Recovered metadata may have missed an earlier loss.
-  if (best.highWatermark === undefined || !isLastIsrKnown(row)) return anyLossBefore(lossyEpoch);
+function lossAfterElection(row: PartitionRow, best: ReplicaEnd, lossyEpoch: LeaderEpoch): KnownLoss {
   const { epoch, endOffset } = epochsOf(best)[0]!;
-  return { lossyEpoch, keptEpoch: epoch, keptEnd: endOffset };
+  // That is false if an earlier election has lost that record. Recovered metadata may not know of such an election.
+  const isInHistory = isLastIsrKnown(row) && (isCurrent(row, best) || epoch <= lossOf(row).keptEpoch);
+  if (best.highWatermark === undefined || !isInHistory) return anyLossBefore(lossyEpoch);
+  return bothLosses(lossOf(row), { lossyEpoch, keptEpoch: epoch, keptEnd: endOffset });
 }
 
 interface Winner {

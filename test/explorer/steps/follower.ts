@@ -137,9 +137,9 @@ function isResolvedForLeader(world: World, { leader, follower }: Channel, report
   const followers = row.replicas.filter((id) => hasFollowed(progress[id]!));
   const log = viewOf(leader.log, row.leaderEpoch);
   const offsets = { logStart: log.logStart, highWatermark: leader.highWatermark, epochStart };
-  const { completeFromEpoch } = leader.completeness;
+  const epochs = { completeFromEpoch: leader.completeness.completeFromEpoch, lossyEpoch: row.lossyEpoch ?? NO_EPOCH };
   const verdict = conflictVerdict(
-    { log, damaged: log.damage.ranges, ...offsets, completeFromEpoch, hasFollowed: followers.includes(follower.id) },
+    { log, damaged: log.damage.ranges, ...offsets, ...epochs, hasFollowed: followers.includes(follower.id) },
     conflict,
   );
   if (verdict === null) return false;
