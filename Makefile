@@ -32,6 +32,7 @@ INTEGRATION := \
 	test/compat/stored/ \
 	test/console/ \
 	test/e2e/ \
+	test/explorer/ \
 	test/golden/ \
 	test/object-store/ \
 	test/simulation/simulation.test.ts
@@ -178,6 +179,10 @@ client-state: setup ## Compare the broker's memory estimates for groups, ids and
 	@$(NODE) --expose-gc test/scale/client-state.ts
 
 ##@ Simulation
+
+.PHONY: explore
+explore: setup ## Check every interleaving of one partition's writes, faults and elections (ARGS=--large, or a search's name)
+	@$(NODE) test/explorer/main.ts $(ARGS)
 
 .PHONY: sim-store
 sim-store: setup ## Simulate controllers that share MetadataShards (SEED, SEEDS; ARGS=--released adds old versions)

@@ -7,6 +7,7 @@ export const ci: Suite = {
   steps: [
     { target: "test" },
     { target: "check" },
+    { target: "explore" },
     // With fewer seeds, the share of tiering and of healing misses the required coverage.
     { target: "sim-ci", variables: { ARGS: "100 --no-plants" }, inBackground: true },
     { target: "test-integration" },

@@ -59,6 +59,7 @@ const seededParts = (SEED: number): readonly Suite[] => [
 ];
 
 const fixedParts: readonly Suite[] = [
+  { name: "explorer", needs: [], steps: [{ target: "explore", variables: { ARGS: "--large" } }] },
   {
     name: "releases",
     needs: [],
