@@ -22,6 +22,7 @@ jobs:
           - plants
           - fuzzing
           - faults
+          - explorer
           - releases
           - clients
           - clients-secure

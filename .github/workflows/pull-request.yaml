@@ -22,6 +22,7 @@ jobs:
           - check test
           - test-integration
           - compat compat-roll package-check chart-lint
+          - explore
           - sim-ci ARGS="100 --no-plants"
           - e2e-kubernetes S=core
     steps:

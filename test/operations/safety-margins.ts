@@ -1,4 +1,5 @@
 import type { TopicId } from "#base/ids.ts";
+import { smallerFactorOf } from "#contract/assignments.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { State } from "../../controller/machine/state.ts";
 
@@ -14,9 +15,10 @@ interface Margins {
 
 const KINDS = ["writes", "records", "acknowledgements"] as const;
 
-function marginsOf({ replicas, adding, removing, isr, minIsr }: PartitionRow): Margins {
-  // The surplus replicas of a running reassignment are temporary.
-  const factor = replicas.length - Math.max(adding.length, removing.length);
+function marginsOf(row: PartitionRow): Margins {
+  const { isr, minIsr } = row;
+  // The additional replicas of a running reassignment are temporary.
+  const factor = smallerFactorOf(row);
   const inSync = Math.min(isr.length, factor);
   return { writes: inSync - minIsr, records: inSync - 1, acknowledgements: minIsr - 1 };
 }

@@ -1,5 +1,6 @@
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import { type BrokerId, NO_BROKER, partitionKey } from "#base/ids.ts";
+import { changesAssignment } from "#contract/assignments.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
 import type { BrokerRecord } from "../../../controller/machine/state.ts";
@@ -73,7 +74,7 @@ export class MoveGuards {
     if (moves.isPaused) return "the cluster is paused";
     if (moves.balancing.excludedTopics.includes(oracle.facts.nameOf(row.topicId))) return "the topic is excluded";
     if (row.leader === NO_BROKER) return "the partition has no leader";
-    const isManual = row.adding.length + row.removing.length > 0 && row.moveCause === undefined;
+    const isManual = changesAssignment(row) && row.moveCause === undefined;
     return isManual ? "an administrator is reassigning the partition" : null;
   }
 

@@ -1,3 +1,4 @@
+import { isSurplus, replacedOf } from "#contract/assignments.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Facts } from "./facts.ts";
 import type { Invariant } from "./invariant.ts";
@@ -16,10 +17,19 @@ function flawOf(row: PartitionRow): string | null {
 
 /** A move ends, and its old replicas go, only when all of the new ones are in sync. */
 function flawOfMove(before: PartitionRow, after: PartitionRow): string | null {
-  const gone = before.removing.filter((id) => !after.replicas.includes(id));
+  const gone = replacedOf(before).filter((id) => !after.replicas.includes(id));
   if (gone.length === 0 || after.removing.length > 0) return null;
   const late = after.replicas.filter((id) => !after.isr.includes(id));
   return late.length === 0 ? null : `replicas ${gone.join()} went while ${late.join()} were not in sync`;
+}
+
+/** Only an added or removed replica becomes surplus. An in-sync replica leaves only if min ISR others are in sync. */
+function flawOfSurplus(before: PartitionRow, after: PartitionRow): string | null {
+  const unassigned = [...before.adding, ...before.removed, ...(before.surplus ?? [])];
+  const assigned = after.replicas.find((id) => isSurplus(after, id) && !unassigned.includes(id));
+  if (assigned !== undefined) return `the assigned replica ${assigned} became surplus`;
+  const needed = before.isr.find((id) => !after.replicas.includes(id) && after.isr.length < after.minIsr);
+  return needed === undefined ? null : `the in-sync replica ${needed} was removed below min ISR`;
 }
 
 function flawOfChange(before: PartitionRow, after: PartitionRow): string | null {
@@ -30,7 +40,7 @@ function flawOfChange(before: PartitionRow, after: PartitionRow): string | null 
   if (after.leaderEpoch === before.leaderEpoch && after.leader !== before.leader && after.leader >= 0) {
     return `leaders ${before.leader} and ${after.leader} in leader epoch ${after.leaderEpoch}`;
   }
-  return flawOfMove(before, after);
+  return flawOfMove(before, after) ?? flawOfSurplus(before, after);
 }
 
 /** Leader ∈ ISR ⊆ replicas, or none; at most one leader a leader epoch; epochs never fall. */
