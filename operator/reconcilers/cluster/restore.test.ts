@@ -77,6 +77,8 @@ test("a Cluster is Ready once its partitions are loaded, and Restored once it ne
   expect(states()).toEqual(["False PointNotFound", "False PointNotFound", "True PointNotFound"]);
   await report(world, { ...COPYING, phase: "Loading", partitionCount: 3, loadingPartitionCount: 1 });
   expect(world.condition("Ready")).toMatchObject({ status: "False", message: expect.stringContaining("2 of 3") });
+  await report(world, COPYING);
+  expect(world.condition("Restored")?.message).toMatch(/^Brokers are copying history/);
   const unpinned = { ...source, unpinnedUntilMs: 86_400_000, warnings: ["a descendant has newer restore points"] };
   await report(world, { ...COPYING, source: unpinned, copiedBytes: 1, historyBytes: 2 });
   expect(states()).toEqual(["True Serving", "False CopyingHistory", "False CopyingHistory"]);

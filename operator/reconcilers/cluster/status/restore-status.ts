@@ -65,7 +65,9 @@ function progressOf(restore: RestoreStatus): ConditionState {
     const [copied, total] = [restore.copiedBytes, restore.historyBytes].map((bytes) => Math.ceil(bytes / MEBIBYTE));
     const topics =
       restoringTopicCount === 0 ? "" : ` Remaining: ${namesOf(restoringTopicCount, restore.restoringTopics)}.`;
-    return condition("False", "CopyingHistory", `${copied} of ${total} MiB of history are copied.${topics}`);
+    // The total is 0 until a broker has reported its copies.
+    const progress = total === 0 ? "Brokers are copying history." : `${copied} of ${total} MiB of history are copied.`;
+    return condition("False", "CopyingHistory", `${progress}${topics}`);
   }
   return condition("True", "Completed", "The restore is complete; the cluster no longer depends on its source.");
 }
