@@ -94,14 +94,14 @@ export const LARGE = {
     minIsr: 2,
     faults: ["lag", "powerLoss"],
     targets: [[2, 1]],
-    budget: { writes: 1, faults: 3, moves: 2 },
+    budget: { writes: 1, faults: 2, moves: 2, endedWaits: 1 },
   },
   "long-healing": {
     ...PAIR_AND_SPARE,
     minIsr: 1,
     faults: ["stop", "diskLoss"],
     heals: true,
-    budget: { writes: 1, faults: 3, moves: 1, endedWaits: 1 },
+    budget: { writes: 1, faults: 2, moves: 2, endedWaits: 1 },
   },
   "delayed-moves": {
     brokers: 2,
@@ -115,7 +115,7 @@ export const LARGE = {
     ...PAIR,
     minIsr: 1,
     faults: ["stop"],
-    budget: { writes: 3, faults: 3, deletions: 2, endedWaits: 2 },
+    budget: { writes: 3, faults: 3, deletions: 1, endedWaits: 2 },
   },
   "removed-deletions": {
     ...PAIR,

@@ -109,7 +109,7 @@ export class Controller {
   #indexOf(state: State): number {
     // Only reports read `lossCheck`.
     const { lossCheck: _, ...found } = partitionOf(state, PARTITION)!;
-    const row = { ...found, partitionEpoch: CURRENT_EPOCH };
+    const row = { ...found, partitionEpoch: CURRENT_EPOCH, ...(found.surplus && { surplusEpoch: CURRENT_EPOCH }) };
     const fields = Object.entries(row).toSorted(([a], [b]) => a.localeCompare(b));
     const rowIndex = getOrCreate(this.#rowIndexes, JSON.stringify(fields), () => this.rows.push(row) - 1);
     const alive = [...state.brokers.keys()].filter((id) => isAlive(state, id));

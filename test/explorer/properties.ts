@@ -40,13 +40,21 @@ const hasPending = ({ pending }: Broker, record: RecordId): boolean =>
 const holds = (broker: Broker, record: RecordId): boolean =>
   hasIntact(broker.log, record) || hasPending(broker, record);
 
+/** Whether the pending copies of running brokers lead from the leader's log end to this record, in one leader epoch. */
+function continuesWithoutGap(world: World, { epoch, offset }: RecordId): boolean {
+  const { log } = world.broker(world.row.leader);
+  for (let at = endOf(log); at < offset; at++) {
+    if (!world.brokers.some((one) => isConnected(one) && hasPending(one, { epoch, offset: at }))) return false;
+  }
+  return epoch === lastEpochOf(log);
+}
+
 /** The limit of docs/guarantees.md that permits the election of a leader without this record; null if none does. */
 function limitOf(world: World, record: CommittedRecord, { before, event }: Election): Limit | null {
   const { row } = world;
   const isForced = event.kind === "uncleanElectionRequested";
   const isWaitEnded = isForced || (event.kind === "logEndsReported" && event.expired !== null);
-  const { log } = world.broker(row.leader);
-  const canExtend = !isForced && record.offset === endOf(log) && record.epoch === lastEpochOf(log);
+  const canExtend = !isForced && continuesWithoutGap(world, record);
   const holders = world.brokers.filter((one) => hasIntact(one.log, record) || (canExtend && hasPending(one, record)));
   // Limit 7: every last in-sync replica has lost the record, and nothing shows it.
   const isShared = !holders.some(({ id }) => [...before.isr, ...before.elr, ...before.lost].includes(id));
@@ -85,7 +93,11 @@ function checkLeaving(record: CommittedRecord, cause: string): void {
 /** The leader has raised its high watermark from `previous`. */
 export function noteCommits(world: World, leader: Broker, previous: Offset): void {
   for (const record of recordsOf(leader.log).filter(({ offset }) => offset >= previous)) {
-    if (record.offset >= leader.highWatermark || includes([...world.ledger, ...world.deleted], record)) continue;
+    if (record.offset >= leader.highWatermark || includes(world.deleted, record)) continue;
+    // A record that is committed again is no longer covered by the limit under which it had left.
+    const known = world.ledger.find((one) => includes([one], record));
+    if (known?.limit === null) continue;
+    world.ledger = world.ledger.filter((one) => one !== known);
     for (const replaced of world.ledger.filter(({ offset }) => offset === record.offset)) {
       checkLeaving(replaced, `broker ${leader.id} commits another record in place of ${nameOf(replaced)}`);
     }
@@ -129,18 +141,29 @@ export function checkAtRest(world: World): void {
   const leader = world.leaderOf(row);
   if (leader === null) return expect(false, `broker ${row.leader} does not lead`);
   expect(!isReassigning(row) || reassignmentObstacle(state, row, () => false) !== null, "a stalled move has no cause");
+  for (const record of brokers.every(isConnected) ? world.ledger : []) {
+    if (!has(leader.log, record)) checkLeaving(record, `every broker runs, and the leader lacks ${nameOf(record)}`);
+  }
+  const running = row.replicas.map((id) => world.broker(id)).filter(isConnected);
   // Limit 5: status names the damaged offsets that no running broker can supply.
-  if (row.damaged !== undefined) return;
-  const running = row.replicas.filter((id) => isConnected(world.broker(id)));
-  // Limit 9: a last in-sync replica whose whole log is deleted waits until the leader has repeated that deletion.
-  const isAhead = ({ log }: Broker): boolean => lastEpochOf(log) < 0 && log.logStart > leader.log.logStart;
-  if ([...row.isr, ...row.elr, ...row.lost].some((id) => isAhead(world.broker(id)))) return;
-  expect(running.length === row.isr.length, "a running replica stays out of sync");
+  const isUnrepairable = ({ log: { epochs, damagedOffset: offset } }: Broker): boolean =>
+    offset !== null &&
+    !brokers.some((one) => isConnected(one) && hasIntact(one.log, { epoch: epochs[offset]!, offset }));
+  if (running.some(isUnrepairable)) return expect(row.damaged !== undefined, "damage is not reported");
+  expect(
+    running.every(({ log }) => log.damagedOffset === null),
+    "a replica stays damaged",
+  );
+  // Limit 9: a last in-sync replica has deleted its whole log, and the leader has missed that deletion.
+  const isAhead = ({ id, log }: Broker): boolean =>
+    [...row.isr, ...row.elr, ...row.lost].includes(id) && lastEpochOf(log) < 0 && log.logStart > leader.log.logStart;
+  expect(
+    running.every((one) => row.isr.includes(one.id) || isAhead(one)),
+    "a running replica stays out of sync",
+  );
+  if (running.some(isAhead)) return;
   if (row.isr.length >= row.minIsr) expect(leader.highWatermark === endOf(leader.log), "a record stays uncommitted");
   if (!brokers.every(isConnected)) return;
-  for (const record of world.ledger.filter((one) => !has(leader.log, one))) {
-    checkLeaving(record, `every broker runs, and the leader lacks ${nameOf(record)}`);
-  }
   expect(!isReassigning(row) && row.removed.length === 0, "a move stays incomplete");
   expect(row.uncompared === undefined && brokers.every(({ pending }) => pending === null), "a copy stays uncompared");
 }
