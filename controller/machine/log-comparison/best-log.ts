@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { lossOf } from "#contract/known-loss.ts";
 import type { LogTail } from "#contract/log-tail.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -19,6 +20,16 @@ export const isLastIsrKnown = (row: PartitionRow): boolean =>
   !originalOf(row).every((broker) => isIncomplete(row, broker));
 
 /**
+ * Whether a log continues that of a member which has lost everything above its log start. Such a member has no leader
+ * epoch to compare, so offsets decide, unless the log may have records that a lossy election has replaced.
+ */
+export function continuesEmptied(row: PartitionRow, end: LogTail, member: ReplicaEnd): boolean {
+  if (member.lastEpoch >= 0 || !row.lost.includes(member.broker) || end.logEnd <= member.logEnd) return false;
+  const { lossyEpoch, keptEpoch, keptEnd } = lossOf(row);
+  return end.lastEpoch >= lossyEpoch || (end.lastEpoch <= keptEpoch && member.logEnd <= keptEnd);
+}
+
+/**
  * The log that leads: the best of the last members, which together had every committed record. Another replica leads
  * only if it continues that log, or has committed records that the member has lost: its last epoch may be uncommitted.
  * A member with an empty log may have lost its directory, so it is ignored.
@@ -37,9 +48,7 @@ export function greatestEnd(row: PartitionRow, ends: readonly ReplicaEnd[]): Rep
     compareCommits(end, best) > 0 &&
     isCurrent(row, end) &&
     (committedEpochOf(end) > best.lastEpoch || isIncomplete(row, best.broker));
-  // A member that has lost everything above its log start has no record by which to recognize its continuation.
-  const isEmptied = best.lastEpoch < 0 && row.lost.includes(best.broker);
-  const isLonger = (end: LogTail): boolean => (isEmptied ? end.logEnd > best.logEnd : continues(end, { prefix: best }));
+  const isLonger = (end: LogTail): boolean => continues(end, { prefix: best }) || continuesEmptied(row, end, best);
   // A member wins a tie: only members are known to have the log start of every confirmed deletion.
   const better = ends.filter((end) => isLonger(end) || hasLostCommits(end));
   // Records were committed without these replicas, so an earlier epoch among them may be an uncommitted end.

@@ -37,3 +37,15 @@ test.each([
   const row = rowAfter(...first, "register 2", "register 1 life=c disk=9", `ends t-0 1=-1:0 ${end}`);
   expect(lossOf(row)).toEqual({ lossyEpoch: 6, ...kept });
 });
+
+test("an elected log without records vouches for the records below its log start", () => {
+  expect(lossOf(rowAfter("lost 2", "ends t-0 1=-1:20:0:20:20"))).toMatchObject({ keptEpoch: 3, keptEnd: 20 });
+});
+
+test.each([
+  ["adopts the deletion of records that survived", 20, { leader: 2, missedDeletion: { logStart: 20 } }],
+  ["does not lead after its offsets were reused and deleted", 22, { leader: 1 }],
+])("a late replica %s", (_, start, expected) => {
+  const history = ["lost 2", "ends t-0 1=0:20:0:0:5", "register 2", "register 1 life=c boot=3"];
+  expect(rowAfter(...history, `ends t-0 1=-1:${start}:0:${start}:${start} 2=0:25:0:0:20`)).toMatchObject(expected);
+});

@@ -6,7 +6,7 @@ import { settleMembership } from "../elr.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { nextLeaderEpoch } from "../partition-election.ts";
 import { isLeaving, type State } from "../state.ts";
-import { greatestEnd, isCurrent, isLastIsrKnown, isLastMember } from "./best-log.ts";
+import { continuesEmptied, greatestEnd, isCurrent, isLastIsrKnown, isLastMember } from "./best-log.ts";
 import type { Findings } from "./findings.ts";
 import { compareEnds, epochsOf } from "./log-order.ts";
 import { checkOfElection } from "./loss-check.ts";
@@ -31,17 +31,21 @@ export function electBestLog(state: State, findings: Findings): PartitionRow {
         lossCheck: checkOfElection(state, findings, { best, leaderEpoch }),
       }
     : led;
-  const logStart = lowerOffset(deletedEndOf(findings), best.logEnd);
+  const logStart = lowerOffset(deletedEndOf(findings, best), best.logEnd);
   if (logStart <= (best.logStart ?? FIRST_OFFSET)) return next;
   return { ...next, missedDeletion: { leaderEpoch, logStart } };
 }
 
-/** A log with a committed record of some leader epoch has every committed record of the earlier epochs. */
 function lossAfterElection(row: PartitionRow, best: ReplicaEnd, lossyEpoch: LeaderEpoch): KnownLoss {
+  // Recovered metadata may not know of an earlier loss.
+  if (best.highWatermark === undefined || !isLastIsrKnown(row)) return anyLossBefore(lossyEpoch);
   const { epoch, endOffset } = epochsOf(best)[0]!;
-  // That is false if an earlier election has lost that record. Recovered metadata may not know of such an election.
-  const isInHistory = isLastIsrKnown(row) && (isCurrent(row, best) || epoch <= lossOf(row).keptEpoch);
-  if (best.highWatermark === undefined || !isInHistory) return anyLossBefore(lossyEpoch);
+  // Before the first loss, an offset identifies a committed record, so all of them below a log start were deleted.
+  if (epoch < 0 && row.lossyEpoch === undefined) {
+    return { lossyEpoch, keptEpoch: row.leaderEpoch, keptEnd: best.logStart ?? FIRST_OFFSET };
+  }
+  // A log has every committed record before its last committed one, unless an earlier election has lost that record.
+  if (!isCurrent(row, best) && epoch > lossOf(row).keptEpoch) return anyLossBefore(lossyEpoch);
   return bothLosses(lossOf(row), { lossyEpoch, keptEpoch: epoch, keptEnd: endOffset });
 }
 
@@ -88,7 +92,8 @@ function afterLoss({ row, ends }: Findings, { leader, equal }: Winner): Partitio
 }
 
 /** Another replica's log start may date from before a lossy election, which has reused the offsets. */
-function deletedEndOf({ row, ends }: Findings): Offset {
-  const isWitness = (end: ReplicaEnd): boolean => isLastMember(row, end.broker) && isCurrent(row, end);
+function deletedEndOf({ row, ends }: Findings, best: ReplicaEnd): Offset {
+  const isWitness = (end: ReplicaEnd): boolean =>
+    isLastMember(row, end.broker) && (isCurrent(row, end) || (isLastIsrKnown(row) && continuesEmptied(row, best, end)));
   return ends.filter(isWitness).reduce((highest, end) => higherOffset(highest, end.logStart ?? highest), FIRST_OFFSET);
 }
