@@ -151,6 +151,7 @@ export const partitionFaults = {
   moveThrottle: optional(whole(1)),
   substitutes: optional(list(object({ broker: whole(0), replaces: whole(0) }))),
   surplus: optional(brokerIds),
+  surplusEpoch: optional(whole(0)),
   awaitsSync: mark,
   awaitsStore: mark,
   awaitsRestore: mark,

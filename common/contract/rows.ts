@@ -49,10 +49,12 @@ export interface PartitionRow {
   /** The `removed` brokers keep their data until min ISR intact replicas have synced the committed records. */
   readonly awaitsSync?: true | undefined;
   /**
-   * Brokers of neither the original nor the target assignment, whose copies the partition has not been able to spare
-   * yet. Each is in `removing`, or in `removed` until `awaitsSync` ends. Absent: none.
+   * Brokers of neither the original nor the target assignment that an election must wait for. Each is in `removing`, or
+   * in `removed` until `awaitsSync` first ends. Absent: none.
    */
   readonly surplus?: readonly BrokerId[] | undefined;
+  /** The partition epoch, if there is a `surplus`. A controller before version 0.5.0 updates neither field. */
+  readonly surplusEpoch?: PartitionEpoch | undefined;
   /** −1 while the partition is offline. */
   readonly leader: BrokerId;
   readonly leaderEpoch: LeaderEpoch;

@@ -1,6 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
+import { changesAssignment } from "#contract/assignments.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
-import { isReassigning } from "../machine/reassignment.ts";
 import { isAvailable, type State } from "../machine/state.ts";
 
 /* When continuous balancing starts no move. Each function returns the reason for administrators, or null. */
@@ -29,7 +29,7 @@ export function partitionPause(state: State): string | null {
     for (const row of state.partitions.get(topic.topicId) ?? []) {
       if (row.damaged !== undefined) return "a damaged replica is being repaired";
       if (row.isr.length < row.replicas.length - row.adding.length) return "a partition is under-replicated";
-      if (isReassigning(row) && row.moveCause === undefined) return "a requested reassignment is in progress";
+      if (changesAssignment(row) && row.moveCause === undefined) return "a requested reassignment is in progress";
     }
   }
   return null;

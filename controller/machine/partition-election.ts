@@ -52,13 +52,22 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     isSameList(next.declaredLost ?? NO_BROKERS, row.declaredLost ?? NO_BROKERS) &&
     isSameList(next.uncompared ?? NO_BROKERS, row.uncompared ?? NO_BROKERS) &&
     isSameList(next.incomplete ?? NO_BROKERS, row.incomplete ?? NO_BROKERS);
-  return isSame ? row : compactRow({ ...next, partitionEpoch: partitionEpoch(row.partitionEpoch + 1) });
+  if (isSame) return row;
+  const epoch = partitionEpoch(row.partitionEpoch + 1);
+  return compactRow({ ...next, partitionEpoch: epoch, ...(next.surplus === undefined ? {} : { surplusEpoch: epoch }) });
 }
 
 /** Omits the fields of moves that do not apply to the row's assignment. */
 function withCurrentMove(row: PartitionRow): PartitionRow {
   if (!("moveCause" in row || "moveThrottle" in row || "substitutes" in row || "surplus" in row)) return row;
-  const { moveCause, moveThrottle: _, substitutes: listed = [], surplus: __, ...rest } = row;
+  const {
+    moveCause,
+    moveThrottle: _,
+    substitutes: listed = [],
+    surplus: _surplus,
+    surplusEpoch: _epoch,
+    ...rest
+  } = row;
   const surplus = [...row.removing, ...(row.awaitsSync === true ? row.removed : [])].filter((id) => isSurplus(row, id));
   const moveThrottle = moveThrottleOf(row);
   const isTarget = (broker: BrokerId): boolean => row.replicas.includes(broker) && !row.removing.includes(broker);

@@ -144,7 +144,7 @@ export const FIRST_VERSION: MetadataVersion = { controllerEpoch: controllerEpoch
 export const collisionKey = (name: string): string => name.replaceAll(".", "_");
 
 export function stateOf(stored: StoredState, version: MetadataVersion, staticConfig: ConfigMap): State {
-  const allRows = stored.partitions.map(wholeRow);
+  const allRows = stored.partitions.map((row) => withoutStaleSurplus(wholeRow(row)));
   const holdings = new HoldingsDraft();
   for (const row of allRows) holdings.count(row, 1);
   const partitions = Map.groupBy(allRows, ({ topicId }) => topicId);
@@ -178,6 +178,13 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
 /** A row as it is read from a store: one written before there was reassignment names nobody as removed. */
 export const wholeRow = (row: Omit<PartitionRow, "removed"> & Partial<PartitionRow>): PartitionRow =>
   row.removed === undefined ? { ...row, removed: NO_BROKERS } : (row as PartitionRow);
+
+/** An older controller may have assigned the partition to a broker that `surplus` still lists. */
+function withoutStaleSurplus(row: PartitionRow): PartitionRow {
+  if (row.surplus === undefined || row.surplusEpoch === row.partitionEpoch) return row;
+  const { surplus: _surplus, surplusEpoch: _epoch, ...rest } = row;
+  return rest;
+}
 
 export const wholeRecord = (record: Omit<BrokerRecord, "isDraining"> & Partial<BrokerRecord>): BrokerRecord => ({
   ...record,

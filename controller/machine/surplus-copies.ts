@@ -16,7 +16,7 @@ import { hasLeader, isAlive, type State } from "./state.ts";
 const canSpare = (row: PartitionRow, brokers: readonly BrokerId[]): boolean =>
   row.isr.filter((id) => !brokers.includes(id) && isIntactHolder(row, id)).length >= row.minIsr;
 
-/** Such a leader transfers leadership, and is then removed. */
+/** Whether the leader is a surplus replica that could be removed after a leadership transfer. */
 export const hasSpareLeader = (row: PartitionRow): boolean => isSurplus(row, row.leader) && canSpare(row, row.surplus!);
 
 /** The surplus replicas that may be removed now. They keep their copies until the other replicas have synced. */
@@ -28,12 +28,13 @@ export function spareReplicasOf(row: PartitionRow): BrokerId[] {
   // Repair may need any replica, until it has requested the damaged offsets from all of them in vain.
   const requested = staying.flatMap((id) => damageOf(row, id).unavailable ?? []);
   if (requested.reduce(withoutRange, damagedOnAll(row, staying)).length > 0) return [];
+  // The last in-sync replicas have every committed record, so only they must stay eligible.
   return surplus.filter((id) => ![...row.isr, ...row.elr, ...row.lost].includes(id));
 }
 
 /**
- * Makes the removed brokers of an offline partition replicas again. The exception is an absent broker that would have
- * deleted its copy if it had been running: a broker that healing has replaced must not delay every later election.
+ * Makes the removed brokers of an offline partition replicas again, except absent brokers that were already permitted
+ * to delete their copies. A broker that healing has replaced must not delay every later election.
  */
 export function withRemovedCopies(state: State, row: PartitionRow): PartitionRow {
   const needed = row.removed.filter((id) => (isAlive(state, id) || isSurplus(row, id)) && !isDeclaredLost(row, id));

@@ -53,8 +53,10 @@ export function overviewOf(
     const serving = rows.filter(({ awaitsStore, awaitsRestore }) => awaitsStore !== true && awaitsRestore !== true);
     const isLastCopy = ({ isr, elr }: PartitionRow): boolean =>
       isr.every((member) => member === id) && elr.every((member) => member === id);
-    const peersIn = ({ replicas, adding, removing }: PartitionRow): BrokerId[] =>
-      replicas.filter((other) => other !== id && !(removing.includes(id) && adding.includes(other)));
+    const peersIn = ({ replicas, adding, removing, surplus = [] }: PartitionRow): BrokerId[] =>
+      replicas.filter(
+        (other) => other !== id && !surplus.includes(other) && !(removing.includes(id) && adding.includes(other)),
+      );
     return {
       ...broker,
       leads: census.leads.get(id) ?? 0,

@@ -63,8 +63,8 @@ function repairedTopic(topic: TopicRow): TopicRow {
 /** True for nearly every row, and much cheaper than finding out that `fitted` changes nothing. */
 function isSteady(state: State, row: PartitionRow, circumstances: Circumstances): boolean {
   if (isReassigning(row) || row.removed.length > 0 || listsFormerReplicas(row)) return false;
-  // An older controller keeps these fields when it changes the assignment.
-  if (row.moveCause !== undefined || row.substitutes !== undefined || row.surplus !== undefined) return false;
+  // A controller of version 0.2.0 keeps these fields when it changes the assignment.
+  if (row.moveCause !== undefined || row.substitutes !== undefined) return false;
   if (needsComparison(row)) return true;
   if (row.missingEnd !== undefined || mayStayUncompared(state, row)) return false;
   for (const broker of row.isr) if (!circumstances.isAlive(broker)) return false;
