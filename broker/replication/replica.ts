@@ -319,12 +319,7 @@ export class Replica implements LogListener {
     if (this.isClosed || !acceptsRow(change)) return;
     this.#row = row;
     if (row.lossyEpoch !== undefined) this.#host.keeper?.pending.noteRow(row);
-    this.#lossyEpoch = row.lossyEpoch ?? this.#lossyEpoch;
-    // A partition with one replica keeps its `lossyEpoch`, so a restart alone must not count as a new loss.
-    const isOldLoss = current === null && row.replicas.length === 1 && row.lossyEpoch !== row.leaderEpoch;
-    if (row.lossyEpoch !== undefined && row.lossyEpoch !== current?.lossyEpoch && !isOldLoss) {
-      this.#lossyElectionAtMs = this.#host.clock.monotonic();
-    }
+    this.#noteLossyElection(change);
     this.completeness.onRow(change);
     this.scheduleTick();
     if (current !== null && row.leader === this.#host.me) countIsrChange(this.#traffic, current.isr, row.isr);
@@ -334,6 +329,18 @@ export class Replica implements LogListener {
     this.syncedReport.forget();
     this.#reportIfSynced();
     this.notify();
+  }
+
+  #noteLossyElection({ current, next }: { current: PartitionRow | null; next: PartitionRow }): void {
+    const { lossyEpoch, lossCheck } = next;
+    // The row keeps `lossCheck` for at least an hour, so a restarted or added replica learns of the election too.
+    const checkedEpoch = lossCheck === undefined || lossCheck.result === "none" ? NO_EPOCH : lossCheck.leaderEpoch;
+    const isMissedLoss = checkedEpoch > this.#lossyEpoch;
+    // A partition with one replica keeps its `lossyEpoch`, so a restart alone must not count as a new loss.
+    const isOldLoss = current === null && next.replicas.length === 1 && lossyEpoch !== next.leaderEpoch;
+    const isNewLoss = lossyEpoch !== undefined && lossyEpoch !== current?.lossyEpoch && !isOldLoss;
+    if (isNewLoss || isMissedLoss) this.#lossyElectionAtMs = this.#host.clock.monotonic();
+    this.#lossyEpoch = lossyEpoch ?? (isMissedLoss ? checkedEpoch : this.#lossyEpoch);
   }
 
   configure(config: LogConfig): void {

@@ -6,6 +6,7 @@ import {
   type Offset,
   type PartitionIndex,
 } from "#base/ids.ts";
+import type { LossCheck } from "#contract/loss-check.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
@@ -62,8 +63,11 @@ export class Alone {
     return this.#manager;
   }
 
-  /** @param lossy  the topics whose election in this epoch is reported as possibly lossy. */
-  async start(epoch: number, lossy: readonly string[] = []): Promise<void> {
+  /**
+   * @param lossy  the topics whose election in this epoch is reported as possibly lossy.
+   * @param checks  the `lossCheck` of an earlier election, by topic.
+   */
+  async start(epoch: number, lossy: readonly string[] = [], checks: Record<string, LossCheck> = {}): Promise<void> {
     const { partitions = 1, hasGroups = false, otherTopics = [], ...options } = this.#options;
     const clock = new FakeClock();
     const random = { next: () => 0.5, id: () => "f".repeat(32) };
@@ -107,6 +111,7 @@ export class Alone {
         leaderEpoch: epoch as LeaderEpoch,
         partitionEpoch: (epoch + 100) as never,
         ...(lossy.includes(topic.name) ? { lossyEpoch: epoch as LeaderEpoch } : {}),
+        ...(topic.name in checks ? { lossCheck: checks[topic.name] } : {}),
       })),
     );
     this.broker.apply({ partitions: rows });

@@ -271,7 +271,7 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     if (decision.kind === "takesProducerId") return void this.#withProducerId(request);
     const { answer } = decision;
     if (decision.kind === "change") {
-      const next: Transaction = { ...decision.next, coordinatorEpoch: this.epoch };
+      const next = stateToStore(decision.next, entry, this.epoch);
       const isUnsyncedCommit = next.status === "PrepareCommit" && request.synced !== state.transaction;
       if (isUnsyncedCommit && this.ports.sync.isRequired(next)) return void this.#syncAndCommit(request, entry!);
       const growth = partitionsBytes(next) - (entry?.partitionsBytes ?? 0);
@@ -469,7 +469,7 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     const state = { transaction: entry.transaction, isChanging: false };
     const decision = decide(state, { kind: "complete" }, { nowMs: this.ports.clock.now(), newProducerId: null });
     assert(decision.kind === "change", "a prepared transaction can always be completed");
-    const completed: Transaction = { ...decision.next, coordinatorEpoch: this.epoch };
+    const completed = stateToStore(decision.next, entry, this.epoch);
     const withEvidence = (hasRoom: boolean): Transaction => {
       const options = { isAbortInSameEpoch: isAbortInSameEpoch(entry.transaction), hasRoom };
       return { ...completed, ...evidenceAfter(completed, entry.written ?? [], options) };
@@ -519,7 +519,7 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
       entry.isInDoubt = mustSync || isAbortInSameEpoch(transaction);
       // The state that follows a synced one is synced too, so it cannot have been lost.
       entry.mayBeOutdated = !mustSync && (transaction.coordinatorEpoch ?? -1) < this.lossyEpoch;
-      entry.mayLackPartitions = entry.mayBeOutdated;
+      entry.mayLackPartitions = entry.mayBeOutdated || transaction.mayLackPartitions === true;
       // The previous coordinator may have died between the end of a transaction and its last marker.
       if (isPrepared(transaction)) this.#resume(transactionalId, entry, transaction);
     }
@@ -531,11 +531,20 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
   }
 }
 
+const endsTransaction = (next: Transaction): boolean => next.status === "Empty" || isPrepared(next);
+
+/** The new epoch hides a lossy election from the next coordinator, so the state includes `mayLackPartitions`. */
+function stateToStore(next: Transaction, entry: Entry | undefined, coordinatorEpoch: number): Transaction {
+  if (entry?.mayLackPartitions !== true) return { ...next, coordinatorEpoch };
+  const { mayLackPartitions: _, ...rest } = next;
+  return { ...rest, coordinatorEpoch, ...(endsTransaction(next) ? {} : { mayLackPartitions: true }) };
+}
+
 function apply(entry: Entry, next: Transaction | null, monotonicMs: number): void {
   if (next?.status === "Ongoing" && entry.transaction?.status !== "Ongoing") entry.startedAtMs = monotonicMs;
   if (next === null || !isPrepared(next)) entry.written = null;
   if (next?.producerId !== entry.transaction?.producerId) entry.mayBeOutdated = false;
-  if (next === null || next.status === "Empty" || isPrepared(next)) entry.mayLackPartitions = false;
+  if (next === null || endsTransaction(next)) entry.mayLackPartitions = false;
   entry.transaction = next;
 }
 

@@ -25,6 +25,7 @@ const FENCES_OTHER_IDS_TAG = 10_001;
 const COORDINATOR_EPOCH_TAG = 10_002;
 const WRITTEN_MARKERS_TAG = 10_003;
 const ABORT_EVIDENCE_TAG = 10_004;
+const MAY_LACK_PARTITIONS_TAG = 10_005;
 /** The index is the stored value. */
 const ABORT_EVIDENCE = [undefined, "listed", "dropped"] as const;
 
@@ -57,6 +58,7 @@ const valueShape = {
   coordinatorEpoch: int32.since(1).default(NONE).tagged(COORDINATOR_EPOCH_TAG).ignorable(),
   writtenMarkers: array(writtenMarkerShape).since(1).tagged(WRITTEN_MARKERS_TAG).ignorable(),
   abortEvidence: int8.since(1).tagged(ABORT_EVIDENCE_TAG).ignorable(),
+  mayLackPartitions: boolean.since(1).default(false).tagged(MAY_LACK_PARTITIONS_TAG).ignorable(),
 };
 
 type Value = Infer<typeof valueShape>;
@@ -129,6 +131,7 @@ function transactionOf(value: Value): Transaction | null {
     ...(value.coordinatorEpoch === NONE ? {} : { coordinatorEpoch: value.coordinatorEpoch }),
     ...(value.writtenMarkers.length === 0 ? {} : { writtenMarkers: value.writtenMarkers }),
     ...(value.abortEvidence === 0 ? {} : { abortEvidence: ABORT_EVIDENCE[value.abortEvidence] ?? "dropped" }),
+    ...(value.mayLackPartitions ? { mayLackPartitions: true } : {}),
   };
 }
 
@@ -151,6 +154,7 @@ const valueOf = (transaction: Transaction): Value => ({
   coordinatorEpoch: transaction.coordinatorEpoch ?? NONE,
   writtenMarkers: [...(transaction.writtenMarkers ?? [])],
   abortEvidence: ABORT_EVIDENCE.indexOf(transaction.abortEvidence),
+  mayLackPartitions: transaction.mayLackPartitions ?? false,
 });
 
 function written(write: (writer: Writer, value: unknown) => void, version: number, value: unknown): Uint8Array {

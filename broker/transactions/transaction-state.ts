@@ -49,6 +49,8 @@ export interface Transaction extends Producer, Evidence {
   readonly fencesOtherIds?: true;
   /** The epoch of the coordinator that decided this state. Absent in a state of an older version. */
   readonly coordinatorEpoch?: number;
+  /** A lossy election may have discarded states that added partitions to the producer's current transaction. */
+  readonly mayLackPartitions?: true;
 }
 
 /** A transactional id at one moment. */

@@ -97,7 +97,7 @@ export interface PartitionRow {
   readonly lossyEpoch?: LeaderEpoch | undefined;
   /** Narrows `lossyEpoch` down to records. Read it with `lossOf`. */
   readonly knownLoss?: KnownLoss | undefined;
-  /** Whether the latest lossy election has lost records. Only reports use it. Absent: there was none recently. */
+  /** Whether the latest lossy election has lost records. Outlives `lossyEpoch`. Absent: there was none recently. */
   readonly lossCheck?: LossCheck | undefined;
   /**
    * The topic is tiered, and a leader was elected that may lack records which are in the object store. No leader serves

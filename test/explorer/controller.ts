@@ -107,7 +107,7 @@ export class Controller {
   }
 
   #indexOf(state: State): number {
-    // Only reports read `lossCheck`.
+    // Elections and replication do not depend on `lossCheck`.
     const { lossCheck: _, ...found } = partitionOf(state, PARTITION)!;
     const row = { ...found, partitionEpoch: CURRENT_EPOCH, ...(found.surplus && { surplusEpoch: CURRENT_EPOCH }) };
     const fields = Object.entries(row).toSorted(([a], [b]) => a.localeCompare(b));

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { offset, type PartitionIndex } from "#base/ids.ts";
+import { offset, type PartitionIndex, controllerEpoch, leaderEpoch } from "#base/ids.ts";
+import type { LossCheck } from "#contract/loss-check.ts";
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { Network } from "#ports/network.ts";
 import { Peers } from "../../peers/peers.ts";
@@ -30,6 +31,7 @@ const TWO_ROUNDS_MS = 25_000;
 let disk: MemoryDisk;
 let alone: Alone;
 let epoch: number;
+let lossChecks: Record<string, LossCheck>;
 /** The API keys of the broker's requests to itself. */
 let asked: number[];
 let droppedKey: number | null;
@@ -45,13 +47,14 @@ beforeEach(async () => {
   ];
   alone = new Alone(disk, { servesTransactions: true, hasGroups: true, otherTopics });
   epoch = 0;
+  lossChecks = {};
   await start({ lossy: [], nowMs: 0 });
 });
 
 afterEach(() => expect(alone.broker.bugs).toEqual([]));
 
 async function start({ lossy, nowMs }: { lossy: readonly string[]; nowMs: number }): Promise<void> {
-  await alone.start(++epoch, lossy);
+  await alone.start(++epoch, lossy, lossChecks);
   [asked, droppedKey, beforeOutcomes] = [[], null, async () => {}];
   editOutcomes = (body) => body;
   const { broker } = alone;
@@ -74,6 +77,11 @@ async function start({ lossy, nowMs }: { lossy: readonly string[]; nowMs: number
 async function losePower(lossy = TOPICS): Promise<void> {
   disk.crash({ losesPageCache: true });
   await start({ lossy, nowMs: alone.broker.clock.now() });
+}
+
+async function restart(): Promise<void> {
+  disk.crash({ losesPageCache: false });
+  await start({ lossy: [], nowMs: alone.broker.clock.now() });
 }
 
 async function pass(ms: number): Promise<void> {
@@ -184,6 +192,39 @@ describe("a transaction that includes a topic with flush.messages=1", () => {
     if (when === "after") await losePower([PLAIN, TRANSACTIONS_TOPIC]);
     expect((await end(producer)).errorCode).toBe(kafkaErrors.INVALID_TXN_STATE);
     expect(await stateIn(SYNCED)).toBe("aborted");
+  });
+
+  test("is aborted if it lost its offsets, and their leader has restarted since", async () => {
+    const producer = await begin(await init(), SYNCED);
+    await losePower([OFFSETS_TOPIC]);
+    lossChecks[OFFSETS_TOPIC] = { leaderEpoch: leaderEpoch(epoch), result: "possible" };
+    await restart();
+    expect([(await end(producer)).errorCode, await groupOffset()]).toEqual([kafkaErrors.INVALID_TXN_STATE, -1]);
+  });
+
+  test.each(["before", "after"])("is aborted if it lost state, with a restart %s it added that topic", async (when) => {
+    const producer = await init();
+    await sync(TRANSACTIONS_TOPIC);
+    await write(producer, PLAIN);
+    await losePower([PLAIN, TRANSACTIONS_TOPIC]);
+    lossChecks[TRANSACTIONS_TOPIC] = { leaderEpoch: leaderEpoch(epoch), result: "possible" };
+    if (when === "before") await restart();
+    await write(producer, SYNCED);
+    if (when === "after") await restart();
+    expect([(await end(producer)).errorCode, await stateIn(SYNCED)]).toEqual([
+      kafkaErrors.INVALID_TXN_STATE,
+      "aborted",
+    ]);
+    const next = await begin(await init(), SYNCED);
+    await restart();
+    expect((await end(next)).errorCode).toBe(0);
+  });
+
+  test("can commit after a restart if no election has lost records", async () => {
+    const producer = await begin(await init(), PLAIN, SYNCED);
+    lossChecks[PLAIN] = { leaderEpoch: leaderEpoch(++epoch), result: "none", controllerEpoch: controllerEpoch(1) };
+    await restart();
+    expect([(await end(producer)).errorCode, await groupOffset()]).toEqual([0, 5]);
   });
 
   test("can commit after a power loss if all its topics are synced", async () => {

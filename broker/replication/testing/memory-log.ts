@@ -56,9 +56,10 @@ export class MemoryLog {
   readonly damage = { ranges: [], firstFrom: () => undefined };
   unwrittenBytes = 0;
   readonly compaction = { hasHole: false, cleanedEnd: 0, supersededEnd: 0 };
-  producers: { check(bytes: Uint8Array, at: number): ProducerCheck; committed(): void } = {
+  producers: { check(bytes: Uint8Array, at: number): ProducerCheck; committed(): void; openTransactionOf(): null } = {
     check: () => ({ kind: "append" }),
     committed: () => undefined,
+    openTransactionOf: () => null,
   };
   /** Transactions are tried with real logs. */
   readonly aborted = { version: 0, inMemory: () => [], between: async () => [] };
