@@ -1,4 +1,12 @@
-import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
+import {
+  FIRST_OFFSET,
+  higherOffset,
+  type LeaderEpoch,
+  lowerOffset,
+  NO_EPOCH,
+  type Offset,
+  plusRecords,
+} from "#base/ids.ts";
 import { anyLossBefore, bothLosses, type KnownLoss, lossOf, NO_LOSS } from "#contract/known-loss.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { EpochEnd } from "../storage/leader-epoch-cache.ts";
@@ -51,10 +59,14 @@ function firstToKeep(
 export function keptFrom(replica: DiscardedLog, row: PartitionRow, comparison: Comparison): Offset | null {
   const { log, highWatermark, alignedEpoch } = replica;
   const { lossyEpoch } = lossOf(row);
+  const isIssued = (epoch: LeaderEpoch): boolean => epoch <= row.leaderEpoch;
+  const lastIssued = [log.lastEpoch, ...epochRangesOf(log).map(({ epoch }) => epoch)].find(isIssued) ?? NO_EPOCH;
   // The records of a log that has matched a leader's log since the election have all survived the election.
-  const loss = Math.max(alignedEpoch, log.lastEpoch) < lossyEpoch ? lossOf(row) : { ...NO_LOSS, lossyEpoch };
+  const loss = Math.max(alignedEpoch, lastIssued) < lossyEpoch ? lossOf(row) : { ...NO_LOSS, lossyEpoch };
+  // A removed replica may have a damaged epoch. Its records precede the election, unless earlier records rule that out.
+  const assumed = Math.max(lastIssued, lossyEpoch - 1) as LeaderEpoch;
   const firsts = epochRangesOf(log, comparison.commonEnd).map((range) =>
-    firstToKeep(range, comparison, { highWatermark, loss }),
+    firstToKeep(isIssued(range.epoch) ? range : { ...range, epoch: assumed }, comparison, { highWatermark, loss }),
   );
   return firsts.findLast((first) => first !== null) ?? null;
 }
