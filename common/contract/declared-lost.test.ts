@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { withCurrentDeclarations } from "./declared-lost.ts";
+import { comparedReplicas, electionWaitOf } from "./election-wait.ts";
 import type { PartitionRow } from "./rows.ts";
 
 const fields = { replicas: [0, 1], isr: [0], elr: [], lost: [], removed: [], declaredLost: [1] };
@@ -15,3 +16,12 @@ test.each([
   ] as unknown as PartitionRow[];
   expect(withCurrentDeclarations(before!, next!).declaredLost).toEqual(declaredLost);
 });
+
+test.each([{ elr: [0] }, { lost: [0] }, { lost: [0], incomplete: [0] }, { lost: [0], missingEnd: 5 }])(
+  "an election with %j neither awaits nor compares a copy that was declared lost",
+  (state) => {
+    const row = { ...fields, isr: [], minIsr: 2, ...state } as unknown as PartitionRow;
+    const { brokers } = electionWaitOf(row, { isPresent: (broker) => broker === 0, comparesLogs: true });
+    expect([brokers, comparedReplicas(row)]).toEqual([[], [0]]);
+  },
+);

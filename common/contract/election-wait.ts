@@ -1,4 +1,5 @@
 import type { BrokerId } from "../base/ids.ts";
+import { isDeclaredLost } from "./declared-lost.ts";
 import type { PartitionRow } from "./rows.ts";
 
 /* Which replicas an offline partition waits for, and why (docs/adr/0043). */
@@ -41,17 +42,18 @@ export const awaitedReplicas = ({ replicas, lost, incomplete = [] }: PartitionRo
   lost.every((broker) => incomplete.includes(broker)) ? replicas : lost;
 
 /** The replicas whose logs a clean election compares. @param row  has an ISR or ELR. */
-export function comparedReplicas({ replicas, isr, elr, lost, minIsr }: PartitionRow): readonly BrokerId[] {
+export function comparedReplicas(row: PartitionRow): readonly BrokerId[] {
+  const { replicas, isr, elr, lost, minIsr } = row;
   const eligible = [...isr, ...elr];
   // A member that may have lost records, or its whole disk, cannot confirm the candidate's log end.
-  return lost.length > 0 || eligible.length < minIsr ? replicas : eligible;
+  return lost.length > 0 || eligible.length < minIsr ? replicas.filter((id) => !isDeclaredLost(row, id)) : eligible;
 }
 
 /** @param row  has no leader. */
 export function electionWaitOf(row: PartitionRow, attendance: Attendance): ElectionWait {
   const wait = (reason: WaitReason, awaited: readonly BrokerId[]): ElectionWait => ({
     reason,
-    brokers: awaited.filter((broker) => !attendance.isPresent(broker)),
+    brokers: awaited.filter((broker) => !attendance.isPresent(broker) && !isDeclaredLost(row, broker)),
   });
   const eligible = [...row.isr, ...row.elr];
   if (eligible.some((broker) => attendance.isPresent(broker))) return wait("UncleanShutdown", comparedReplicas(row));
