@@ -74,7 +74,7 @@ export async function exportCopies(topic: string, options: ExportOptions): Promi
       const chunks = judgedRecords(ofPartition, {
         survivingEnd: async (epoch) =>
           options.includePresent === true ? 0 : await survivingEnd(client, { topic, partition }, epoch),
-        isSkipped: (offset) => skipped.has(offset),
+        isSkipped: (offset, batch) => skipped.has(offset, batch),
         onUnreadable: ({ id }, range) => {
           isDamaged = true;
           warn(`${topic}-${partition}: offsets ${offsetsText(range)} of copy ${id} are damaged`);

@@ -32,7 +32,7 @@ export interface ExportOptions<Copy> {
   /** The offset below which the partition has the records of this leader epoch. */
   survivingEnd(leaderEpoch: number): Promise<number>;
   /** Whether a skip may have removed this offset, which is below the surviving end. */
-  isSkipped(offset: number): Promise<boolean>;
+  isSkipped(offset: number, batch: { isTransactional: boolean }): Promise<boolean>;
   onUnreadable(copy: Copy, range: { from: number; to: number }): void;
 }
 
@@ -63,7 +63,8 @@ export async function* judgedRecords<Copy extends ExportedCopy>(
     if (current === null || current.epoch !== epoch)
       current = { epoch, next: 0n, survivingEnd: await options.survivingEnd(epoch) };
     const last = lastOffsetOf(bytes, 0);
-    const verdict = last < current.survivingEnd && !(await options.isSkipped(last)) ? "present" : outcome;
+    const batch = { isTransactional: isTransactional(bytes, 0) };
+    const verdict = last < current.survivingEnd && !(await options.isSkipped(last, batch)) ? "present" : outcome;
     if (from > current.next) current.next = BigInt(from);
     for (const { records, next } of chunksOf(
       topic,

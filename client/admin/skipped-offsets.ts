@@ -1,5 +1,11 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { baseOffsetOf, isSkipped, lastOffsetOf } from "#protocol/records/record-batch.ts";
+import {
+  baseOffsetOf,
+  isSkipped,
+  isPlaceholder,
+  lastOffsetOf,
+  recordsCountOf,
+} from "#protocol/records/record-batch.ts";
 import { type PartitionResponse, sendFetch } from "../consumer/fetch-request.ts";
 import { batchesIn } from "../consumer/fetched-records.ts";
 import { KafkaError } from "../errors.ts";
@@ -11,20 +17,18 @@ import type { AdminClient } from "./admin-client.ts";
 const FETCH_BYTES = 1024 * 1024;
 /** The leader may have to download a remote segment. */
 const WAIT_MS = 5000;
-/** The offset is deleted, not yet committed, or damaged. */
-const NOT_SERVED: readonly number[] = [
-  kafkaErrors.OFFSET_OUT_OF_RANGE,
-  kafkaErrors.OFFSET_NOT_AVAILABLE,
-  kafkaErrors.KAFKA_STORAGE_ERROR,
-];
+/** The offset is deleted or damaged. */
+const NOT_SERVED: readonly number[] = [kafkaErrors.OFFSET_OUT_OF_RANGE, kafkaErrors.KAFKA_STORAGE_ERROR];
 
 /** Finds the placeholders of `skip-damaged` in a leader's log. They keep the leader epochs of the lost records. */
 export class SkippedOffsets {
   readonly #client: AdminClient;
   readonly #at: TopicPartition;
   #logStart: bigint | undefined;
-  /** The offsets that the last fetch covered, and the placeholders among them. */
-  #known = { from: 0, to: 0, skipped: [] as Uint8Array[] };
+  /** The high watermark, once a fetch has reached it. */
+  #servedEnd = Infinity;
+  /** The offsets that the last fetch covered, and the batches without records among them. */
+  #known = { from: 0, to: 0, empty: [] as Uint8Array[] };
 
   constructor(client: AdminClient, at: TopicPartition) {
     this.#client = client;
@@ -32,19 +36,26 @@ export class SkippedOffsets {
   }
 
   /** Reads each part of the log once if the offsets ascend. @throws TidemarkError */
-  async has(offset: number): Promise<boolean> {
+  async has(offset: number, { isTransactional }: { isTransactional: boolean }): Promise<boolean> {
     this.#logStart ??= [...(await this.#client.offsetsAt([this.#at], EARLIEST)).values()][0] ?? 0n;
     if (offset < this.#logStart) return false;
+    if (offset >= this.#servedEnd) return true;
     if (offset < this.#known.from || offset >= this.#known.to) {
       const response = await this.#client.call((kafka) => kafka.withRetries(() => this.#fetch(kafka, offset)));
       const batches = [...batchesIn(response.batches)];
-      const isUncommitted = response.errorCode === kafkaErrors.NONE && offset >= response.highWatermark;
-      // A record that the leader cannot read may be skipped later, so an export must not omit it.
-      if (batches.length === 0 && !isUncommitted) return response.errorCode !== kafkaErrors.OFFSET_NOT_AVAILABLE;
-      const to = batches.length === 0 ? Infinity : lastOffsetOf(batches.at(-1)!, 0) + 1;
-      this.#known = { from: offset, to, skipped: batches.filter((batch) => isSkipped(batch, 0)) };
+      if (response.errorCode === kafkaErrors.NONE && offset >= response.highWatermark) {
+        this.#servedEnd = response.highWatermark;
+      }
+      // A record that the leader does not serve may be skipped, now or later, so an export must not omit it.
+      if (batches.length === 0) return true;
+      const empty = batches.filter((batch) => recordsCountOf(batch, 0) === 0);
+      this.#known = { from: offset, to: lastOffsetOf(batches.at(-1)!, 0) + 1, empty };
     }
-    return this.#known.skipped.some((batch) => baseOffsetOf(batch, 0) <= offset && offset <= lastOffsetOf(batch, 0));
+    const found = this.#known.empty.find(
+      (batch) => baseOffsetOf(batch, 0) <= offset && offset <= lastOffsetOf(batch, 0),
+    );
+    // A skip empties the batches of a transaction whose marker may be lost. They keep their producer id.
+    return found !== undefined && (isSkipped(found, 0) || (isTransactional && !isPlaceholder(found, 0)));
   }
 
   async #fetch(kafka: KafkaClient, offset: number): Promise<PartitionResponse> {
@@ -59,6 +70,9 @@ export class SkippedOffsets {
     );
     const errorCode = partitions[0]?.errorCode ?? kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION;
     if (errorCode !== kafkaErrors.NONE && !NOT_SERVED.includes(errorCode)) throw new KafkaError(errorCode);
-    return partitions[0]!;
+    const response = partitions[0]!;
+    const isLate = errorCode === kafkaErrors.NONE && offset < response.highWatermark && response.batches.length === 0;
+    if (isLate) throw new KafkaError(kafkaErrors.REQUEST_TIMED_OUT);
+    return response;
   }
 }
