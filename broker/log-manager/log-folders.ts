@@ -6,6 +6,7 @@ import { TimeSlices } from "#base/time-slices.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
+import { LostCopyLeft } from "../replication/damage/lost-copy.ts";
 import { newerEpochError } from "../replication/leader-epochs.ts";
 import type {
   CheckpointSource,
@@ -310,7 +311,7 @@ export class LogFolders implements LogStore {
 
   async remove(name: StoredName | ComparedReplica, keepFrom?: Offset): Promise<void> {
     const folder = folderOf(name.topic, name.partition);
-    await this.#orLeave(folder, async () => {
+    await this.#orLeave(name, async () => {
       if (!(await this.#keepIfLate(folder, name, keepFrom))) await this.#folder.removePartition(folder, name.topicId);
     });
   }
@@ -338,16 +339,18 @@ export class LogFolders implements LogStore {
 
   async setAside(name: StoredName): Promise<void> {
     const folder = folderOf(name.topic, name.partition);
-    await this.#orLeave(folder, () => this.#folder.setAside(folder, name.topicId));
+    await this.#orLeave(name, () => this.#folder.setAside(folder, name.topicId));
   }
 
   /** A folder that cannot be moved stays where it is. This broker does not serve it, and the next start tries again. */
-  async #orLeave(folder: string, move: () => Promise<unknown>): Promise<void> {
+  async #orLeave({ topic, topicId, partition }: StoredName, move: () => Promise<unknown>): Promise<void> {
+    const folder = folderOf(topic, partition);
     try {
       await move();
       this.#forgetFailure(folder);
     } catch (error) {
-      if (!isRefusal(error)) throw error;
+      if (error instanceof LostCopyLeft) this.#unopened.set(folder, { topic, topicId, partition });
+      else if (!isRefusal(error)) throw error;
       this.#folder.noteOpened(folder, { isOpen: false });
       this.#ports.logger.error("cannot rename a partition directory", { folder, why: error.message });
     }

@@ -1,5 +1,5 @@
 import { crc32c } from "#base/crc32c.ts";
-import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, NO_EPOCH, NO_OFFSET, type Offset, type TopicId } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { isDeclaredLost } from "#contract/declared-lost.ts";
@@ -8,6 +8,7 @@ import type { AskBroker } from "#protocol/question.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
 import { keptFrom } from "../replication/discard-rule.ts";
 import type { RecordKeeper, RemovedReplica } from "../replication/follower/record-keeper.ts";
+import { LostCopyLeft } from "../replication/damage/lost-copy.ts";
 import { epochBefore } from "../replication/leader-epochs.ts";
 import type { ComparedReplica, StoredName } from "../replication/log-store.ts";
 import { folderOf } from "../storage/directory/data-folder.ts";
@@ -198,6 +199,7 @@ export class SetAsideRecords implements RecordKeeper, Service {
    * Sets aside the whole directory of a closed log with a `keepFrom`. A log that could not be opened cannot be
    * compared, so it is set aside after any possibly lossy election. False if the caller may delete the directory.
    * @param rename  durably gives the partition's directory another name
+   * @throws LostCopyLeft
    */
   async keepRemoved(
     replica: StoredName | ComparedReplica,
@@ -218,11 +220,10 @@ export class SetAsideRecords implements RecordKeeper, Service {
       await syncSegments(disk, folder, "log" in replica ? replica.log.syncedEnd : FIRST_OFFSET);
       await disk.syncFolder(folder);
     });
-    await rename(directoryOf(name)).catch((cause: unknown) => {
-      // The caller tolerates a directory that stays, but a replica would open this one again.
-      throw isLost
-        ? new TidemarkError("DISK_FAILED", `cannot set ${folder} aside: ${String(cause)}`, { cause })
-        : cause;
+    await rename(directoryOf(name)).catch(async (cause: unknown) => {
+      // An error after the rename itself concerns the whole data directory.
+      if (!isLost || !isTidemarkError(cause) || !(await disk.list("")).includes(folder)) throw cause;
+      throw new LostCopyLeft(cause.code, cause.message, { cause });
     });
     await this.#announce(name);
     return true;

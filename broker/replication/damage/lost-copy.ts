@@ -1,3 +1,4 @@
+import { TidemarkError } from "#base/errors.ts";
 import type { BrokerId, Offset, TopicId } from "#base/ids.ts";
 import { isDeclaredLost } from "#contract/declared-lost.ts";
 import { DECLARED_LOST_FEATURE } from "#contract/features.ts";
@@ -6,6 +7,9 @@ import type { ControllerLink } from "../cluster-view.ts";
 import type { ComparedReplica, StoredName } from "../log-store.ts";
 
 /* A broker returns with a copy that an administrator has declared lost (docs/adr/0042). */
+
+/** The copy's directory could not be renamed. The broker must not confirm: the new replica would open it again. */
+export class LostCopyLeft extends TidemarkError {}
 
 interface LostCopyHost {
   readonly me: BrokerId;
