@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { brokerId, controllerEpoch, type TopicId } from "#base/ids.ts";
+import { isDeclaredLost } from "#contract/declared-lost.ts";
 import type { MetadataRows, PartitionRow } from "#contract/rows.ts";
 import { apply } from "./apply.ts";
 import { recoveredChanges } from "./recovered-metadata.ts";
@@ -52,4 +53,11 @@ test("without it the store's own rows go on beyond every epoch", () => {
   expect(state.topics.size).toBe(3);
   expect(state.partitions.get(id(2))?.[0]).toMatchObject({ leader: -1, isr: [], lost: [1, 2] });
   expect(state.partitions.get(id(2))?.[0]?.leaderEpoch).toBeGreaterThanOrEqual(1_000_000);
+});
+
+test("a copy that was declared lost counts again, because the declaration may have ended", () => {
+  const partitions = [row(1, { isr: ids(1), declaredLost: ids(2) })];
+  const changes = recoveredChanges(stored, { kept: { ...kept, partitions }, epoch: controllerEpoch(1002) });
+  const rows = [...partitions, ...changes.flatMap((change) => (change.kind === "partition" ? [change.row] : []))];
+  expect(rows.map((one) => isDeclaredLost(one, brokerId(2)))).toEqual([true, false]);
 });
