@@ -1,9 +1,10 @@
-import { describe, expect, test } from "@jest/globals";
+import { describe, expect, jest, test } from "@jest/globals";
 import { controllerEpoch, type Offset } from "#base/ids.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { DamageReport } from "#contract/damage.ts";
-import type { MetadataRows } from "#contract/rows.ts";
+import type { BrokerRow, MetadataRows } from "#contract/rows.ts";
 import type { Replica } from "./replication/replica.ts";
+import type { ReplicaManager } from "./replication/replica-manager.ts";
 import { batchOf } from "./storage/testing/log-fixture.ts";
 import { EMPTY, partition, PlayedController, TOPIC } from "./testing/played-controller.ts";
 
@@ -170,3 +171,33 @@ test("a leader that cannot open its directory reports a failure until the direct
   await commit({ ...row, leader: 2, isr: [2], damaged: [{ broker: 1, ranges: [], failure: reports()[0]!.failure }] });
   expect([replica(2).state, reports().at(-1)!.failure]).toEqual(["following", undefined]);
 });
+
+test.each([
+  ["reports a failure if an ELR member is running", false, 1],
+  ["keeps leading while the ELR is down", true, 0],
+])("the only ISR member that cannot open its directory %s", async (_, isFenced, count) => {
+  const { world, broker, commit, reports } = await leading();
+  const { cluster } = broker.gateway!.broker.replicas as ReplicaManager;
+  jest.spyOn(cluster, "broker").mockReturnValue({ isFenced } as BrokerRow);
+  world.disk.refusedFolder = "orders-2";
+  await commit({ partition: 2, replicas: [1, 2], isr: [1], elr: [2] });
+  expect(reports()).toHaveLength(count);
+});
+
+test.each(["FILE_REFUSED", "DISK_FAILED"] as const)(
+  "a lost copy stays offline while its rename gets %s",
+  async (code) => {
+    const { world, produce, commit } = await leading();
+    const declared = { replicas: [1, 2], leader: 2, isr: [2], declaredLost: [1] };
+    const isConfirmed = () => world.heard.some(({ type }) => type === "replicaRemoved");
+    world.disk.onStep = (step) => {
+      if (step.startsWith("rename") && step.includes("set-aside.")) throw new TidemarkError(code, "cannot rename");
+    };
+    await commit(declared);
+    expect([world.failures, isConfirmed(), await produce(1)]).toEqual([[], false, 0]);
+    world.disk.onStep = () => undefined;
+    await commit(declared);
+    expect(isConfirmed()).toBe(true);
+    expect(await world.disk.mount().list("")).toContainEqual(expect.stringMatching(/^set-aside/));
+  },
+);

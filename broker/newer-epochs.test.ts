@@ -1,5 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
-import { controllerEpoch } from "#base/ids.ts";
+import { controllerEpoch, type LeaderEpoch } from "#base/ids.ts";
 import type { DamageReport } from "#contract/damage.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import { batchPositions } from "#protocol/records/record-batch.ts";
@@ -43,6 +43,12 @@ async function stoppedAfter(epochs: number[], { isClean = false } = {}) {
     replica,
     failure,
     commit,
+    /** Kills the broker. The controller has recorded its first failure after `failureEpoch`. */
+    crash(failureEpoch: number) {
+      const first = world.heard.find((one): one is DamageReport => one.type === "replicaDamage");
+      world.disk.crash({ losesPageCache: false });
+      return { damaged: [{ broker: 1, ranges: [], failure: first!.failure, failureEpoch }] };
+    },
     async restart(row: object): Promise<void> {
       broker = await world.start();
       sequence = 1;
@@ -125,13 +131,24 @@ describe("a replica keeps the records of a newer leader epoch", () => {
     await restart({ ...LEADING, leaderEpoch: 2 });
     const reported = failure();
     await commit({ ...FOLLOWING, leaderEpoch: 3 });
-    // Another leader has reused epoch 7.
-    await commit({ ...FOLLOWING, leaderEpoch: 8 });
+    // Another leader has reused epoch 7, and has failed.
+    await commit({ ...OFFLINE, leaderEpoch: 8 });
     expect([replica().state, failure()]).toEqual(["failed", reported]);
     await commit({ ...OFFLINE, leaderEpoch: 1_000_008 });
     await world.clock.advance(1000);
     await commit({ ...LEADING, leaderEpoch: 1_000_009 });
     expect([replica().state, replica().log.logEnd, replica().log.lastEpoch]).toEqual(["serving", 3, 7]);
+  });
+
+  test("that an earlier row has confirmed", async () => {
+    const { world, lose, restart, commit } = await stoppedAfter([2, 2, 7]);
+    await lose(EPOCH_FILES);
+    await restart({ ...LEADING, leaderEpoch: 8 });
+    await world.clock.advance(50);
+    world.disk.crash({ losesPageCache: false });
+    await restart({ ...LEADING, leaderEpoch: 2 });
+    await commit({ ...FOLLOWING, leaderEpoch: 3 });
+    expect([...batchPositions(world.disk.contentOf(SEGMENT)!)]).toHaveLength(3);
   });
 
   test("that later records have confirmed", async () => {
@@ -144,5 +161,49 @@ describe("a replica keeps the records of a newer leader epoch", () => {
     await restart({ ...LEADING, leaderEpoch: 2 });
     await commit({ ...FOLLOWING, leaderEpoch: 3 });
     expect([...batchPositions(world.disk.contentOf(SEGMENT)!)]).toHaveLength(4);
+  });
+});
+
+describe("after a restart, a failed replica", () => {
+  test.each([
+    ["stays offline if other leaders have reused its epoch", 2, 8, "failed"],
+    ["returns if its metadata was only late", 7, 8, "following"],
+    ["returns if the metadata was recovered", 2, 1_000_009, "following"],
+  ])("%s", async (_, failureEpoch, leaderEpoch, state) => {
+    const { world, restart, crash, replica } = await stoppedAfter([2, 2, 7]);
+    await restart({ ...LEADING, leaderEpoch: 2 });
+    await restart({ ...FOLLOWING, leaderEpoch, ...crash(failureEpoch) });
+    await world.clock.advance(2000);
+    expect([replica().state, replica().log.logEnd]).toEqual([state, 3]);
+  });
+
+  test("truncates a damaged epoch that its failure has issued, but not the later records of that epoch", async () => {
+    const { world, flip, lose, restart, crash, replica } = await stoppedAfter([2, 2, 2]);
+    flip({ byte: 3 });
+    await lose(MARKER);
+    await restart({ ...LEADING, leaderEpoch: 2 });
+    const recorded = { ...FOLLOWING, leaderEpoch: 3, ...crash(2) };
+    await restart(recorded);
+    await world.clock.advance(2000);
+    expect([replica().state, replica().log.logEnd]).toEqual(["following", 2]);
+    for (const epoch of [2, 3])
+      replica().log.appendAsLeader(batchOf(["value"]), { leaderEpoch: epoch as LeaderEpoch, nowMs: 0 });
+    await world.clock.advance(50);
+    world.disk.crash({ losesPageCache: false });
+    await restart(recorded);
+    await world.clock.advance(2000);
+    expect([replica().state, replica().log.logEnd]).toEqual(["following", 4]);
+  });
+
+  test("without other replicas sets its last batch aside once the epoch files are deleted", async () => {
+    const { lose, restart, crash, commit, replica, copies } = await stoppedAfter([2, 2, 65_538], { isClean: true });
+    await restart({ ...LEADING, replicas: [1], leaderEpoch: 2 });
+    await commit({ ...OFFLINE, replicas: [1], leaderEpoch: 3 });
+    const recorded = { ...OFFLINE, replicas: [1], leaderEpoch: 3, ...crash(2) };
+    await lose(EPOCH_FILES);
+    await restart(recorded);
+    await commit(recorded);
+    await commit({ ...LEADING, replicas: [1], leaderEpoch: 4, lossyEpoch: 4 });
+    expect([replica().state, replica().log.logEnd, (await copies()).length]).toEqual(["serving", 2, 1]);
   });
 });

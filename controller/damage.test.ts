@@ -110,7 +110,7 @@ test("log comparison asks a replica again that failed after it had answered", as
 });
 
 test.each([
-  ["stays in the row", { predecessors: [] }, [{ broker: 1, ranges: [], failure: "a" }]],
+  ["stays in the row", { predecessors: [] }, [{ broker: 1, ranges: [], failure: "a", failureEpoch: 0 }]],
   ["ends if the new process is of an older version", {}, undefined],
 ])("after a restart a failure %s", async (_, different, damaged) => {
   const cluster = await started();

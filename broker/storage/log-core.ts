@@ -15,6 +15,7 @@ import type { LogFolder } from "./log-folder.ts";
 import { LogPersistence } from "./write/log-persistence.ts";
 import { LogReader } from "./read/log-reader.ts";
 import type { LoadedLog } from "./recovery/log-recovery.ts";
+import { removeUnconfirmed } from "./recovery/unconfirmed-tail.ts";
 import { LogSyncer, type SyncedLog } from "./write/log-syncer.ts";
 import { LogTurns } from "./log-turns.ts";
 import { LogWriter, type WrittenLog } from "./write/log-writer.ts";
@@ -73,11 +74,13 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   #writtenWaiters: OffsetWaiters | null = null;
   #isEpochSaveQueued = false;
   #mustResumeEpochSave = false;
+  #hasUnconfirmed: boolean;
   /** The background save of the leader epochs, once it has left the queue. Never rejects. */
   #epochSave: Promise<unknown> | null = null;
 
   constructor(options: OpenOptions, { folder, loaded }: { folder: LogFolder; loaded: LoadedLog }) {
     this.folder = folder;
+    this.#hasUnconfirmed = loaded.hasUnconfirmed === true;
     this.clock = options.clock;
     this.logger = options.logger;
     this.damage = new LogDamage(this, loaded.damaged);
@@ -211,6 +214,12 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   resumeEpochSave(): void {
     if (this.#mustResumeEpochSave) void this.#saveEpochsSoon();
     this.#mustResumeEpochSave = false;
+  }
+
+  /** See PartitionLog.confirmEpochs. */
+  confirmEpochs(): void {
+    if (this.#hasUnconfirmed) this.later(() => removeUnconfirmed(this.folder));
+    this.#hasUnconfirmed = false;
   }
 
   async rewriteInherited(): Promise<void> {

@@ -111,6 +111,11 @@ export class PartitionLog {
     this.#core.resumeEpochSave();
   }
 
+  /** The controller has issued the log's leader epochs, so a later recovery must not take them for damage. */
+  confirmEpochs(): void {
+    this.#core.confirmEpochs();
+  }
+
   /** Relative to the data directory: `<topic>-<partition>`. */
   get folder(): string {
     return this.#core.folder.path;

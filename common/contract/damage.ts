@@ -1,8 +1,11 @@
-import type { BrokerId, PartitionIndex, TopicId } from "../base/ids.ts";
+import type { BrokerId, LeaderEpoch, PartitionIndex, TopicId } from "../base/ids.ts";
 import type { OffsetRanges } from "../base/offset-ranges.ts";
 
 /** A report lists at most this many ranges. The last one then covers all further damage. */
 export const REPORTED_RANGES_MAX = 16;
+
+/** How far a recovery of the metadata advances every epoch: more than the lost part of the history can have used. */
+export const RECOVERY_EPOCHS_AHEAD = 1_000_000;
 
 /** What is wrong with one replica. A replica without ranges and without a failure is intact. */
 export interface ReplicaDamage {
@@ -16,6 +19,8 @@ export interface ReplicaDamage {
    * Absent: the replica is online.
    */
   readonly failure?: string;
+  /** Only in a row: its leader epoch before the controller recorded `failure`. A controller before 0.5.0 omits it. */
+  readonly failureEpoch?: LeaderEpoch;
 }
 
 /**

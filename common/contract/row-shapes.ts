@@ -138,7 +138,7 @@ const lossCheck: Check = (value) =>
   anyLossCheck(value) && ((value as { result: string }).result !== "pending" || pendingLossCheck(value));
 /** The fields of a partition's row that are absent while nothing has gone wrong. */
 export const partitionFaults = {
-  damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))),
+  damaged: optional(list(object({ broker: whole(0), ...replicaDamage, failureEpoch: optional(whole(0)) }))),
   declaredLost: optional(brokerIds),
   lossyEpoch: optional(whole(0)),
   knownLoss: optional(object({ lossyEpoch: whole(0), keptEpoch: whole(-1), keptEnd: whole(0) })),

@@ -28,6 +28,7 @@ export function withDamage(row: PartitionRow, broker: BrokerId, damage: ReplicaD
     areSameRanges(known.unavailable ?? [], unavailable) &&
     known.failure === failure;
   if (isKnown) return row.damaged;
+  const failureEpoch = failure === known.failure ? known.failureEpoch : row.leaderEpoch;
   const entries: DamagedReplica[] = (row.damaged ?? []).filter((entry) => entry.broker !== broker);
   if (ranges.length > 0 || failure !== undefined) {
     entries.push({
@@ -35,6 +36,7 @@ export function withDamage(row: PartitionRow, broker: BrokerId, damage: ReplicaD
       ranges,
       ...(unavailable.length === 0 ? {} : { unavailable }),
       ...(failure === undefined ? {} : { failure }),
+      ...(failure === undefined || failureEpoch === undefined ? {} : { failureEpoch }),
     });
   }
   return entries.length === 0 ? undefined : entries.sort((a, b) => a.broker - b.broker);

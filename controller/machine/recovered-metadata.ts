@@ -1,4 +1,5 @@
 import { brokerEpoch, type ControllerEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
+import { RECOVERY_EPOCHS_AHEAD } from "#contract/damage.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
@@ -9,8 +10,6 @@ import type { SecurityRows } from "#contract/security.ts";
 import type { Change } from "./changes.ts";
 import { allPartitions, type BrokerRecord, type State, UNKNOWN_STORAGE } from "./state.ts";
 
-/** More epochs than the lost part of the history can have used. */
-const EPOCHS_AHEAD = 1_000_000;
 const PRODUCER_IDS_AHEAD = 1_000_000_000;
 
 /** How far above every known controller epoch a recovering controller begins. */
@@ -29,7 +28,7 @@ export function recoveredChanges(
   const partitions = kept === null ? [...allPartitions(state)].map(({ row }) => row) : kept.partitions;
   const known = (kept?.brokers ?? []).map((broker) => broker.epoch + 1);
   const changes: Change[] = [
-    { kind: "nextBrokerEpoch", value: Math.max(state.nextBrokerEpoch, ...known) + EPOCHS_AHEAD },
+    { kind: "nextBrokerEpoch", value: Math.max(state.nextBrokerEpoch, ...known) + RECOVERY_EPOCHS_AHEAD },
     { kind: "nextProducerId", value: usedProducerIds(state, { kept, epoch }) + PRODUCER_IDS_AHEAD },
   ];
   if (kept !== null) changes.push(...forgotten(state, kept), ...brokersOf(state, kept));
@@ -86,10 +85,11 @@ function recoveredUsers(state: State, kept: SecurityRows | undefined): Change[] 
 const recoveredRow = (row: PartitionRow): PartitionRow => ({
   ...row,
   leader: NO_BROKER,
-  leaderEpoch: leaderEpoch(row.leaderEpoch + EPOCHS_AHEAD),
-  partitionEpoch: partitionEpoch(row.partitionEpoch + EPOCHS_AHEAD),
+  leaderEpoch: leaderEpoch(row.leaderEpoch + RECOVERY_EPOCHS_AHEAD),
+  partitionEpoch: partitionEpoch(row.partitionEpoch + RECOVERY_EPOCHS_AHEAD),
   isr: NO_BROKERS,
   elr: NO_BROKERS,
+  // This ends `declaredLost`: the broker may have rejoined since, and may have the only copy of newer records.
   lost: row.replicas,
   // The last ISR is unknown, so any replica may lack any record.
   incomplete: row.replicas,

@@ -1,21 +1,14 @@
 import { backoffMs } from "#base/backoff.ts";
 import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import {
-  type BrokerEpoch,
-  type BrokerId,
-  type LeaderEpoch,
-  NO_BROKER,
-  type Offset,
-  offset,
-  partitionKey,
-} from "#base/ids.ts";
+import { type BrokerEpoch, type BrokerId, type LeaderEpoch, type Offset, offset, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { RECOVERY_EPOCHS_AHEAD } from "#contract/damage.ts";
 import { DAMAGE_FEATURE } from "#contract/features.ts";
 import { damageOf } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { ControllerLink } from "../cluster-view.ts";
-import { newerEpochError } from "../leader-epochs.ts";
+import type { ClusterView, ControllerLink } from "../cluster-view.ts";
+import { epochBefore, newerEpochError } from "../leader-epochs.ts";
 import type { LogStore, ReopenOptions } from "../log-store.ts";
 import type { Replica } from "../replica.ts";
 
@@ -29,6 +22,7 @@ interface FailureHost {
   readonly me: BrokerId;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly cluster: ClusterView;
   readonly controller: ControllerLink;
   brokerEpoch(): BrokerEpoch;
   /** Replaces the replica by one with a recovered log, unless it was removed. False if the log cannot be opened. */
@@ -64,6 +58,12 @@ function syncedEndOf(id: string): Offset | undefined {
   return digits === undefined ? undefined : offset(Number(digits));
 }
 
+/** The part of a failure's id that names the log's last leader epoch and its start offset. */
+function lastEpochTag({ log }: Replica): string {
+  const epoch = epochBefore(log, log.logEnd);
+  return `(${epoch}:${log.epochStart(epoch) ?? log.logEnd})`;
+}
+
 /**
  * Replicas whose write or fsync failed, or whose log has a newer leader epoch than their row. Each goes offline at
  * once, and is recovered from its files only after the controller has recorded that it may lack acknowledged records.
@@ -89,8 +89,8 @@ export class FailedReplicas {
     this.#takeOffline(replica, { id: this.#nextId(replica), error, leaderEpochMax: replica.leaderEpoch });
   }
 
-  #nextId({ log }: Replica): string {
-    return `${this.#host.brokerEpoch()}.${++this.#count}@${log.recoveryPoint}`;
+  #nextId(replica: Replica, syncedEnd = replica.log.recoveryPoint): string {
+    return `${this.#host.brokerEpoch()}.${++this.#count}${lastEpochTag(replica)}@${syncedEnd}`;
   }
 
   /**
@@ -99,19 +99,25 @@ export class FailedReplicas {
    */
   check(replica: Replica, row: PartitionRow): void {
     if (this.#failures.has(replica) || row.leaderEpoch < replica.leaderEpoch) return;
-    const { failure: id } = damageOf(row, this.#host.me);
-    const leaderEpochMax = row.leaderEpoch;
-    if (id !== undefined && this.#last.get(partitionKey(replica))?.id !== id) {
-      const error = new TidemarkError("DISK_FAILED", "the replica had failed before its log was opened");
-      return this.#takeOffline(replica, { id, error, leaderEpochMax, syncedEnd: syncedEndOf(id) });
-    }
-    const error = newerEpochError(replica.log, leaderEpochMax);
-    if (error !== null) this.#takeOffline(replica, { id: this.#nextId(replica), error, leaderEpochMax });
+    const { failure: id, failureEpoch = row.leaderEpoch } = damageOf(row, this.#host.me);
+    const isInherited = id !== undefined && this.#last.get(partitionKey(replica))?.id !== id;
+    const syncedEnd = isInherited ? syncedEndOf(id) : undefined;
+    // The earlier process may have reopened the log and replicated later epochs. The row's limit is then out of date.
+    const isSameLog = isInherited && id.includes(lastEpochTag(replica));
+    const leaderEpochMax = isSameLog ? failureEpoch : row.leaderEpoch;
+    const newer = newerEpochError(replica.log, leaderEpochMax);
+    if (newer !== null && !isSameLog) {
+      this.#takeOffline(replica, { id: this.#nextId(replica, syncedEnd), error: newer, leaderEpochMax, syncedEnd });
+    } else if (isInherited) {
+      const error = newer ?? new TidemarkError("DISK_FAILED", "the replica had failed before its log was opened");
+      this.#takeOffline(replica, { id, error, leaderEpochMax, syncedEnd });
+    } else replica.log.confirmEpochs();
   }
 
   /** An attempt to open the partition's directory has failed. A leader asks the controller to elect another replica. */
   onUnopened(row: PartitionRow | undefined): void {
-    if (row?.leader !== this.#host.me || row.isr.length === 1 || !this.#canReport) return;
+    if (row?.leader !== this.#host.me || !this.#canReport) return;
+    if (row.isr.length === 1 && !row.elr.some((id) => this.#host.cluster.broker(id)?.isFenced === false)) return;
     const { topicId, partition } = row;
     const failure = `${this.#host.brokerEpoch()}.unopened.${row.leaderEpoch}`;
     this.#host.controller.send({ type: "replicaDamage", topicId, partition, ranges: [], failure });
@@ -150,12 +156,13 @@ export class FailedReplicas {
   /** The replica's partition has a new row. */
   onRow(replica: Replica, row: PartitionRow): void {
     const failure = this.#failures.get(replica);
-    if (failure === undefined || damageOf(row, this.#host.me).failure !== replica.damageReport.failure) return;
-    // A row that lists the failure is not late. Later leaders may reuse the epoch of the log's last records, so only a
-    // row without a leader, as after a recovery of the metadata, raises the limit again.
-    if (!failure.isConfirmed || row.leader === NO_BROKER) {
-      failure.leaderEpochMax = Math.max(failure.leaderEpochMax, row.leaderEpoch - 1) as LeaderEpoch;
-    }
+    const { failure: id, failureEpoch } = damageOf(row, this.#host.me);
+    if (failure === undefined || id !== replica.damageReport.failure) return;
+    // The row that records the failure is not late. After a rollback, later leaders may reuse the epoch of the log's
+    // last records, so only a recovery of the metadata raises the limit again.
+    const recorded = failureEpoch ?? (failure.isConfirmed ? failure.leaderEpochMax : row.leaderEpoch - 1);
+    const limit = row.leaderEpoch >= recorded + RECOVERY_EPOCHS_AHEAD ? row.leaderEpoch - 1 : recorded;
+    failure.leaderEpochMax = Math.max(failure.leaderEpochMax, limit) as LeaderEpoch;
     if (failure.isConfirmed) return;
     failure.isConfirmed = true;
     this.#reopenLater(replica, failure);

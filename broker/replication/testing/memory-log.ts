@@ -175,6 +175,8 @@ export class MemoryLog {
 
   resumeEpochSave(): void {}
 
+  confirmEpochs(): void {}
+
   forgetEmptyEpochs(): void {
     this.#epochs = this.#epochs.filter((entry) => entry.start < this.logEnd);
   }

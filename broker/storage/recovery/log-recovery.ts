@@ -62,6 +62,8 @@ export interface LoadedLog extends RecoveredState {
   readonly recovery: Recovery;
   /** Recovery has written the unsynced records again, and has synced them. Otherwise see InheritedTail. */
   readonly isRewritten?: boolean;
+  /** The directory may have the file `unconfirmed-epochs`. */
+  readonly hasUnconfirmed?: boolean;
 }
 
 /**
@@ -82,6 +84,7 @@ class LogRecovery {
   #damaged: OffsetRanges;
   #storedDamaged: OffsetRanges;
   #isIncomplete: boolean;
+  #hasUnconfirmed: boolean;
   #producers = new ProducerStates();
   #cutBytes = 0;
   #scannedBytes = 0;
@@ -98,6 +101,7 @@ class LogRecovery {
     this.#damaged = log.damaged;
     this.#storedDamaged = log.damaged;
     this.#isIncomplete = log.names.has(DAMAGE_NAME);
+    this.#hasUnconfirmed = log.names.has(UNCONFIRMED_NAME);
   }
 
   get #active(): Segment {
@@ -119,7 +123,7 @@ class LogRecovery {
     const epochs = isReady ? known : await this.#recoverTail(evidence);
     assert(this.#producers.isBelow(this.#active.endOffset), "producer state has no batch above the log end");
     const plan = planState(log, { logEnd: this.#active.endOffset, epochs, damaged: this.#damaged });
-    return { ...(await this.#applyState(plan)), isRewritten };
+    return { ...(await this.#applyState(plan)), isRewritten, hasUnconfirmed: this.#hasUnconfirmed };
   }
 
   /**
@@ -195,6 +199,7 @@ class LogRecovery {
     if (plan.isEndDamaged) await this.#keepDamagedEnd(end);
     else if (rejected !== null) this.#cutBytes += await truncateFile(this.#folder, rejected.segment, rejected.position);
     if (plan.mustRescan) await this.#rescan(lowerOffset(evidence.knownEnd, end), plan);
+    this.#hasUnconfirmed ||= plan.unconfirmed !== undefined;
     const isOutdated = log.unconfirmed !== undefined && log.unconfirmed.to !== this.#active.endOffset;
     if (plan.unconfirmed !== undefined) await unlessFull(writeUnconfirmed(this.#folder, plan.unconfirmed));
     else if (isOutdated) await this.#folder.remove(UNCONFIRMED_NAME);

@@ -16,3 +16,8 @@ export async function readUnconfirmed({ shared, path }: LogFolder): Promise<Unco
 /** Must precede any write of the tail's epochs: the next recovery would take the files for a confirmation. */
 export const writeUnconfirmed = ({ shared, path }: LogFolder, tail: UnconfirmedTail): Promise<void> =>
   replaceFile(shared.disk, `${path}/${UNCONFIRMED_NAME}`, encodeCheckedFile(FORMAT, tail));
+
+export async function removeUnconfirmed(folder: LogFolder): Promise<void> {
+  await folder.remove(UNCONFIRMED_NAME);
+  await folder.shared.disk.syncFolder(folder.path);
+}
