@@ -220,7 +220,7 @@ function waitLines({ brokers, topics, partitions }: ControllerStatus, data: stri
     .map((row) => ({
       topic: names.get(row.topicId) ?? row.topicId,
       partition: row.partition,
-      isElectable: hasRunningReplica(row, isUpAmong(brokers)),
+      isElectable: hasRunningReplica(row, isUpAmong(brokers), row.waitingFor),
     }));
   const scope = electionScopeOf(offline);
   const advice =

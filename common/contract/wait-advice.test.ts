@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
-import { electionScopeOf } from "./wait-advice.ts";
+import type { PartitionRow } from "./rows.ts";
+import { electionScopeOf, hasRunningReplica } from "./wait-advice.ts";
 
 test.each([
   [[true, true, true], {}],
@@ -9,4 +10,9 @@ test.each([
 ])("an election is advised only for partitions with a running replica: %j", (running, scope) => {
   const offline = ["a", "b", "b"].map((topic, partition) => ({ topic, partition, isElectable: running[partition]! }));
   expect(electionScopeOf(offline)).toEqual(scope);
+});
+
+test("a running broker that the partition waits for is not a candidate", () => {
+  const row = { replicas: [1] } as unknown as PartitionRow;
+  expect([hasRunningReplica(row, () => true), hasRunningReplica(row, () => true, row.replicas)]).toEqual([true, false]);
 });

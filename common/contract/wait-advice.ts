@@ -33,9 +33,13 @@ export function mergedWaits(waits: readonly ElectionWait[]): ElectionWait[] {
 
 export const END_WAIT_ADVICE = "To elect the best running replica now and risk losing acknowledged records, run";
 
-/** Whether an unclean election has a candidate. */
-export const hasRunningReplica = (row: PartitionRow, isUp: (broker: BrokerId) => boolean): boolean =>
-  row.replicas.some((broker) => isUp(broker) && !hasFailed(row, broker) && !isDeclaredLost(row, broker));
+/** Whether an unclean election has a candidate. A running broker is `awaited` if it cannot read its log. */
+export const hasRunningReplica = (
+  row: PartitionRow,
+  isUp: (broker: BrokerId) => boolean,
+  awaited: readonly BrokerId[] = [],
+): boolean =>
+  row.replicas.some((id) => isUp(id) && !awaited.includes(id) && !hasFailed(row, id) && !isDeclaredLost(row, id));
 
 /** Selects all partitions, those of a topic, or one. */
 export interface ElectionScope {

@@ -94,7 +94,7 @@ export function problemsOf(
       offline.map((row) => ({
         topic: view.topic(row.topicId)?.name ?? row.topicId,
         partition: row.partition,
-        isElectable: hasRunningReplica(row, view.isUp),
+        isElectable: hasRunningReplica(row, view.isUp, view.waitOf(row).brokers),
       })),
     ),
     awaitingStore: tally(rows.filter((row) => row.awaitsStore === true && !isOffline(row))),
