@@ -1,3 +1,4 @@
+import { entryIn } from "./entry-in.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant } from "./invariant.ts";
 import type { LedgerRecord } from "./ledger.ts";
@@ -71,11 +72,7 @@ function isAfterSource(partition: PartitionFacts, state: Progress, batch: Mirror
 /** Records of one producer session keep their order, each once, with none left out. */
 export function orderOfProducers(facts: Facts): Invariant {
   const progress = new Map<PartitionFacts, Progress>();
-  const progressOf = (partition: PartitionFacts): Progress => {
-    let known = progress.get(partition);
-    if (known === undefined) progress.set(partition, (known = nothingSeen()));
-    return known;
-  };
+  const progressOf = (partition: PartitionFacts): Progress => entryIn(progress, partition, nothingSeen);
   const follow = (partition: PartitionFacts, state: Progress, batch: MirroredBatch): void => {
     if (partition.hasRetention && batch.baseOffset > state.nextOffset) {
       state.nextOffset = batch.baseOffset;
