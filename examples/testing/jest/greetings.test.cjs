@@ -4,6 +4,9 @@ const { startCluster } = require("tidemark");
 
 let cluster;
 
+// On a busy machine, a cluster can take longer to start than the default of 5 s.
+jest.setTimeout(60_000);
+
 // One cluster per test file, so that files can run in parallel.
 beforeAll(async () => {
   cluster = await startCluster();
