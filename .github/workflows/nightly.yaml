@@ -26,6 +26,8 @@ jobs:
           - releases
           - clients
           - clients-secure
+          - applications
+          - applications-secure
           - kafka
           - operator
           - packaging

@@ -21,6 +21,11 @@ describe("what `make conformance` runs", () => {
     }
   });
 
+  test("has every client in either the libraries or the applications", () => {
+    const groups = ["libraries", "applications"].map((group) => chosen("--secure", "--clients", group).clients);
+    expect(groups.flat()).toEqual(clientsThatLogIn);
+  });
+
   test("is a part in CI, in which no client lacks anything", () => {
     for (const { args, count } of [
       { args: ["--ci"], count: 20 },

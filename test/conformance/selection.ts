@@ -2,6 +2,7 @@ import { parseArgs } from "node:util";
 import { oneLine } from "./cell.ts";
 import type { Client } from "./client.ts";
 import type { Feature } from "./features/feature.ts";
+import { features as libraryFeatures } from "./features/features.ts";
 
 /** What of the matrix is run. */
 export interface Selection {
@@ -62,6 +63,13 @@ const OPTIONS = {
   secure: { type: "boolean" },
 } as const;
 
+/** `libraries` stands for the Kafka client libraries, and `applications` for all other programs. */
+function expanded(name: string, clients: readonly Client[]): string[] {
+  const groupOf = ({ features }: Client): string => (features === libraryFeatures ? "libraries" : "applications");
+  const members = clients.filter((client) => groupOf(client) === name);
+  return members.length === 0 ? [name] : members.map((client) => client.name);
+}
+
 /** What the arguments ask for, or one line about what is wrong with them. */
 export function selectionOf(args: readonly string[], matrix: Matrix): Selection | string {
   let values: { clients?: string; features?: string; ci?: boolean; secure?: boolean };
@@ -77,7 +85,9 @@ export function selectionOf(args: readonly string[], matrix: Matrix): Selection 
     return "--ci cannot be combined with --clients or --features";
   const names = clients.map(({ name }) => name);
   const known = [...new Set(clients.flatMap((client) => client.features.map(({ name }) => name)))];
-  const wanted = mustAllWork ? part.clients : (values.clients?.split(",") ?? names);
+  const wanted = mustAllWork
+    ? part.clients
+    : (values.clients?.split(",").flatMap((name) => expanded(name, clients)) ?? names);
   const features = mustAllWork ? part.features : (values.features?.split(",") ?? null);
   const unknown = wanted.find((name) => !names.includes(name));
   if (unknown !== undefined) return `unknown client ${unknown}; must be one of ${names.join(",")}`;

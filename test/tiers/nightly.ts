@@ -11,7 +11,11 @@ export function firstSeedOf(date: string): number {
   return Number(date.slice(2).replaceAll("-", "")) * SEEDS_PER_DATE;
 }
 
-const CLIENT_NEEDS = ["g++", "java", "kcat", "maven", "zstd"] as const;
+const conformance = (name: string, ARGS: string): Suite => ({
+  name,
+  needs: ["g++", "java", "kcat", "maven", "zstd"],
+  steps: [{ target: "conformance", variables: { ARGS } }],
+});
 
 const kubernetes = (name: string, scenarios: string): Suite => ({
   name,
@@ -65,8 +69,10 @@ const fixedParts: readonly Suite[] = [
     needs: [],
     steps: [...RELEASES.filter((one) => one !== NEWEST_RELEASE).map(rollFrom), { target: "compat-listeners" }],
   },
-  { name: "clients", needs: CLIENT_NEEDS, steps: [{ target: "conformance" }] },
-  { name: "clients-secure", needs: CLIENT_NEEDS, steps: [{ target: "conformance", variables: { ARGS: "--secure" } }] },
+  conformance("clients", "--clients libraries"),
+  conformance("clients-secure", "--clients libraries --secure"),
+  conformance("applications", "--clients applications"),
+  conformance("applications-secure", "--clients applications --secure"),
   {
     name: "kafka",
     needs: ["chromium", "java", "maven"],
