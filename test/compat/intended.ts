@@ -45,6 +45,21 @@ export interface Corrected {
 
 export const corrected: readonly Corrected[] = [
   {
+    title: "A cancelled reassignment keeps an added replica until the partition can spare it",
+    reason: "One more fault lost committed records that the added replica had.",
+    test: "controller/machine/scenarios/surplus-copies.txt",
+  },
+  {
+    title: "A requested unclean election is rejected if no running replica can read its log",
+    reason: "It reported success and gave up the absent replicas, although no replica could lead.",
+    test: "controller/machine/scenarios/unclean-election.txt",
+  },
+  {
+    title: "`skip-damaged` is rejected while the broker of a removed replica is down",
+    reason: "That broker may have the only intact copy of the skipped records.",
+    test: "controller/damage.test.ts",
+  },
+  {
     title: "The topic name `__tidemark_schemas` is reserved for the schema registry",
     reason: "The registry stores its schemas in that topic.",
     test: "controller/machine/internal-topics.test.ts",
