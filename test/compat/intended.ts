@@ -57,7 +57,7 @@ export const corrected: readonly Corrected[] = [
   {
     title: "`skip-damaged` is rejected while the broker of a removed replica is down",
     reason: "That broker may have the only intact copy of the skipped records.",
-    test: "controller/damage.test.ts",
+    test: "common/contract/skip-advice.test.ts",
   },
   {
     title: "The topic name `__tidemark_schemas` is reserved for the schema registry",
