@@ -6,7 +6,7 @@ import { ElectionPermits } from "./election-permits.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
 import { knowsDeletions } from "./invariant-1-deleted-stays-deleted.ts";
-import type { PermittedElection } from "./ledger.ts";
+import type { LedgerRecord, PermittedElection } from "./ledger.ts";
 import { evidenceOf, holdersOf } from "./ledger-evidence.ts";
 import { noteLossyElection } from "./lossy-elections.ts";
 import { GONE } from "./record-names.ts";
@@ -22,8 +22,8 @@ import type { GoneRecord, ReplicaMirror } from "./replica-mirror.ts";
  */
 export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused"]): Invariant {
   const permits = new ElectionPermits(facts);
-  /** The leader epoch of the latest election that discarded committed records. */
-  const discardedIn = new Map<PartitionFacts, number>();
+  /** The latest election that discarded committed records. */
+  const discarded = new Map<PartitionFacts, DiscardedRecords>();
   return {
     acked(partition, ack) {
       if (ack.acks !== -1 || ack.baseOffset < 0 || facts.isVolatile(partition.topicId)) return;
@@ -41,13 +41,14 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
       const permit = permits.electionOf(change);
       if (isLossyElection(change)) {
         const offset = firstDiscarded(facts, change, permit);
-        if (offset !== null) discard(facts, partition, { offset, permit });
+        if (offset !== null) {
+          discard(facts, partition, { offset, permit });
+          discarded.set(partition, { leaderEpoch: change.after.leaderEpoch, records: facts.losses.at(-1)!.records });
+        }
         noteLossyElection(partition, { atMs: facts.nowMs, knowsDeletions: knowsDeletions(facts, change) });
         if (offset !== null) tellExcused?.(partition, offset);
-        if (offset !== null) discardedIn.set(partition, change.after.leaderEpoch);
       }
-      const { lossCheck } = change.after;
-      if (lossCheck?.result === "none" && lossCheck.leaderEpoch === discardedIn.get(partition)) {
+      if (hidesLoss(change, discarded.get(partition))) {
         facts.fail(1, `${partition.name}: an election discarded committed records, but is reported to have lost none`);
       }
       // A replica that has left the ISR and the ELR must have the committed records again before it returns.
@@ -68,6 +69,23 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
       if (partition.members.includes(mirror.broker)) checkMember(facts, partition, mirror.broker);
     },
   };
+}
+
+interface DiscardedRecords {
+  readonly leaderEpoch: number;
+  readonly records: readonly LedgerRecord[];
+}
+
+/**
+ * Whether the row wrongly reports that an election has lost nothing. The report is true if a later leader has every
+ * discarded record, as when the elected replica lost power before it could lead.
+ */
+function hidesLoss({ partition, before, after }: RowChange, discarded: DiscardedRecords | undefined): boolean {
+  const isCleared = (row: PartitionRow | null): boolean =>
+    row?.lossCheck?.result === "none" && row.lossCheck.leaderEpoch === discarded?.leaderEpoch;
+  if (discarded === undefined || !isCleared(after) || isCleared(before)) return false;
+  const isRestored = (record: LedgerRecord): boolean => holdersOf(partition, record).includes(after.leader);
+  return after.leaderEpoch === discarded.leaderEpoch || !discarded.records.every(isRestored);
 }
 
 type Election = RowChange & { readonly before: PartitionRow };
