@@ -131,6 +131,7 @@ export class SimulatedGroups {
     const isMixed = newShare !== null;
     const isNew = isMixed && this.#random.chance(newShare);
     const name = `member-${group.name}-${place}-${this.#serial++}`;
+    const isTopicCreated = (): boolean => oracle.facts.topics.values().some((one) => one.name === this.#topic.name);
     const member = new (isNew ? ConsumerMember : SimulatedMember)(name, this.#client.newClient(name, []), {
       group: group.name,
       instanceId: group.isStatic ? `${group.name}-${place}` : null,
@@ -140,6 +141,7 @@ export class SimulatedGroups {
       work: null,
       repeats: this.#repeats,
       ...classicWays(this.#topic.name, isMixed),
+      ...(isMixed ? { isTopicCreated } : {}),
     });
     if (!this.#commits) member.stopCommitting();
     member.start();

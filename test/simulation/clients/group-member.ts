@@ -78,6 +78,11 @@ export interface MemberOptions {
   readonly repeats: LateRepeats | null;
   /** How long a classic member may take to join the next generation. */
   readonly rebalanceMs: number;
+  /**
+   * A classic leader assigns partitions only once this is true, as real clients do. The migration of a group to KIP-848
+   * drops the assignments of unknown topics.
+   */
+  readonly isTopicCreated?: () => boolean;
 }
 
 /** Of all members. Those of KIP-848 have it from their coordinator. */
@@ -178,6 +183,7 @@ export class SimulatedMember implements GroupMember {
     if (this.#isLeaving) return this.#leaveGroup(connection);
     const joined = await this.#join(connection);
     if (typeof joined === "string") return joined;
+    while (joined.members.length > 0 && this.#options.isTopicCreated?.() === false) await this.#pause(RETRY_MS);
     const begun = await this.#begin(connection, joined);
     if (begun !== "owns") return begun;
     this.isStable = true;
