@@ -46,7 +46,7 @@ export async function status(options: StatusOptions): Promise<void> {
   await waitForStart(options.data, { controllerTimeoutMs: START_TIMEOUT_MS });
   const running = runningCluster(options.data);
   const isOurs = (await controllerLiveness(options.data, running)) !== "gone";
-  // Nobody else is shown the token. What the file says of a cluster that is gone altogether is not repeated.
+  // Only this cluster's controller gets the token. If the brokers are gone too, fail instead of printing stale data.
   if (!isOurs) await brokersOn(options.data, { isNamed: true });
   const answer = isOurs ? await controllerStatus(controllerOf(options.data)) : null;
   if (answer === null) {

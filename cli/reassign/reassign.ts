@@ -110,7 +110,7 @@ function placesOf(up: readonly Candidate[], all: readonly Assigned[], options: P
   if (unknown !== undefined) throw bad(`--remove-broker: broker ${unknown} does not exist; brokers: ${ids.join(",")}`);
   const candidates = up.filter(({ id }) => (named?.includes(id) ?? true) && !removed.includes(id));
   if (candidates.length === 0) throw bad("no broker is left to put replicas on");
-  // Where brokers are named, nobody else keeps anything.
+  // If the user lists brokers, no other broker keeps a replica.
   const away = named === null ? holders.filter((id) => !ids.includes(id) && !removed.includes(id)) : [];
   return { candidates, kept: away.map((id) => ({ id, rack: null })) };
 }

@@ -175,7 +175,7 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
   };
 }
 
-/** A row as it is read from a store: one written before there was reassignment names nobody as removed. */
+/** Adds an empty `removed` to a row that a version without reassignment has stored. */
 export const wholeRow = (row: Omit<PartitionRow, "removed"> & Partial<PartitionRow>): PartitionRow =>
   row.removed === undefined ? { ...row, removed: NO_BROKERS } : (row as PartitionRow);
 
@@ -293,7 +293,7 @@ export function isAlive(state: State, broker: BrokerId): boolean {
   return record !== undefined && !record.isFenced;
 }
 
-/** On its way out: it leads only what nobody else can. */
+/** A leaving broker is elected only if no other replica can lead. */
 export const isLeaving = (state: State, broker: BrokerId): boolean =>
   state.brokers.get(broker)?.isShuttingDown ?? false;
 

@@ -47,7 +47,7 @@ export interface FollowedPartition extends TieredReplica {
   replicatedBytes: number;
   /** The leader says what is committed, and where its log begins. */
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void;
-  /** Runs `work`, which cuts the log, and then `done`, after everything that is under way. Until then nobody reads. */
+  /** Stops serving reads. After the queued work on the log, runs the truncation `work` and then `done`. */
   cutLog(work: () => Promise<void>, done: () => void): void;
 }
 
@@ -85,7 +85,7 @@ export class Following {
     this.#ports = ports;
   }
 
-  /** The follower takes what the leader pushes: its epoch is in force, and its log is not being cut. */
+  /** The follower accepts pushed batches: its leader epoch is current, and its log is not being truncated. */
   get isCopying(): boolean {
     return this.#state === "copying";
   }

@@ -98,7 +98,7 @@ export function countsLogEnd(ack: FollowerAck, context: CountingContext): boolea
   if (ack.leaderEpoch !== context.leaderEpoch) return false;
   if (!context.isAligned || ack.brokerEpoch !== context.brokerEpoch) return false;
   if (ack.logEnd > context.logEnd) return false;
-  // The follower holds no record: nobody may be able to read the ones that it lacks.
+  // An empty log counts only if every record below its end is deleted.
   if (ack.lastEpoch === -1) return ack.logEnd <= context.logStart;
   // The leader has no record below its first one to compare with.
   if (ack.logEnd <= context.copyStart) return true;

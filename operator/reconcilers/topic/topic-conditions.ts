@@ -140,7 +140,7 @@ function reassigningOf({ blocker, row, partitions }: TopicPlan): ConditionState 
   return condition("True", "Moving", `${moving} partitions are being reassigned${left}.`);
 }
 
-/** What the controller has yet to be asked for; on a paused Cluster nobody asks. */
+/** The condition while requests to the controller are pending. The operator sends none for a paused Cluster. */
 function pendingOf({ cluster }: TopicObserved, { requests }: TopicPlan): ConditionState | null {
   if (requests.length === 0) return null;
   if (cluster === null || !isPaused(cluster)) return condition("False", "Applying", "The topic is being updated.");

@@ -69,7 +69,7 @@ function isAfterSource(partition: PartitionFacts, state: Progress, batch: Mirror
   return true;
 }
 
-/** Records of one producer session keep their order, each once, with none left out. */
+/** The records of a producer session are stored once, in order, and without a gap. */
 export function orderOfProducers(facts: Facts): Invariant {
   const progress = new Map<PartitionFacts, Progress>();
   const progressOf = (partition: PartitionFacts): Progress => entryIn(progress, partition, nothingSeen);
