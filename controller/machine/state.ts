@@ -5,6 +5,7 @@ import {
   type PartitionIndex,
   type StorageId,
   type TopicId,
+  partitionIndex,
 } from "#base/ids.ts";
 import { type BackupOptions, NO_BACKUP_OPTIONS } from "#contract/backup-options.ts";
 import type { BackupRow } from "#contract/backup.ts";
@@ -314,3 +315,9 @@ export const topicConfigOf = (state: State, topic: TopicRow): TopicConfig =>
   effectiveTopicConfig(topic.config, topicLayers(state));
 
 export const clusterConfigOf = (state: State): BrokerConfig => effectiveBrokerConfig(topicLayers(state));
+
+export function partitionByName(state: State, name: { topic: string; partition: number }): PartitionRow | null {
+  const topic = topicByName(state, name.topic);
+  if (topic === null || name.partition < 0) return null;
+  return partitionOf(state, { topicId: topic.topicId, partition: partitionIndex(name.partition) });
+}

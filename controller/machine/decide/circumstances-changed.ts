@@ -26,6 +26,7 @@ import { isAlive, type State, topicConfigOf } from "../state.ts";
  */
 export function decideCircumstancesChanged(state: State): Decision {
   const changes: Change[] = [];
+  const circumstances = circumstancesOf(state);
   for (const [topicId, rows] of state.partitions) {
     const topic = state.topics.get(topicId);
     if (topic === undefined) {
@@ -37,7 +38,6 @@ export function decideCircumstancesChanged(state: State): Decision {
     if (topic.mirror?.state === "checking") changes.push({ kind: "topic", row: withoutMirror(topic) });
     const setting = minIsrSettingOf(state, topic);
     const mayBeSynced = rows.some(({ synced }) => synced) && topicConfigOf(state, topic).flushMessages === 1;
-    const circumstances = circumstancesOf(state);
     for (const row of rows) {
       const synced = row.synced && mayBeSynced;
       const minIsr = minIsrOf(setting, row);

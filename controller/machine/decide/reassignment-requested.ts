@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type BrokerId, partitionIndex } from "#base/ids.ts";
+import type { BrokerId } from "#base/ids.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import { isSameList } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -9,7 +9,7 @@ import { CopyLedger } from "../copy-ledger.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { isReassigning, originalOf, retargeted, targetOf } from "../reassignment.ts";
-import { type State, topicByName } from "../state.ts";
+import { partitionByName, type State } from "../state.ts";
 import { drainConflict } from "../staying-brokers.ts";
 
 type Asked = Extract<AdminRequest, { kind: "alterReassignments" }>["partitions"][number];
@@ -26,13 +26,13 @@ export function decideReassignmentRequested(
   const done = new Set<PartitionRow>();
   const ledger = new CopyLedger(state, event.sizes);
   const expectMove = (asked: Asked, sign: 1 | -1): void => {
-    const row = rowOf(state, asked);
+    const row = partitionByName(state, asked);
     if (row !== null) ledger.expect(row, asked.replicas ?? originalOf(row), sign);
   };
   for (const asked of all) expectMove(asked, 1);
   const partitions = all.map((asked): Answered => {
     const { topic, partition } = asked;
-    const row = rowOf(state, asked);
+    const row = partitionByName(state, asked);
     expectMove(asked, -1);
     if (row !== null && done.has(row)) {
       return {
@@ -56,12 +56,6 @@ export function decideReassignmentRequested(
 }
 
 const UNKNOWN: Problem = { errorCode: kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: "No such partition." };
-
-function rowOf(state: State, { topic: name, partition }: Asked): PartitionRow | null {
-  const topic = topicByName(state, name);
-  if (topic === null || partition < 0) return null;
-  return state.partitions.get(topic.topicId)?.[partitionIndex(partition)] ?? null;
-}
 
 function aimed(
   state: State,

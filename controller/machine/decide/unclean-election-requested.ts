@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { partitionIndex, type TopicId } from "#base/ids.ts";
+import type { TopicId } from "#base/ids.ts";
 import type { AdminResponse, PartitionName } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
@@ -10,7 +10,7 @@ import { findingsOf } from "../log-comparison/findings.ts";
 import { SILENCE_MS_MAX } from "../log-comparison/wait-limits.ts";
 import { canReportEnd } from "../offline-partitions.ts";
 import { elect } from "../partition-election.ts";
-import { allPartitions, hasLeader, type State, topicByName } from "../state.ts";
+import { allPartitions, hasLeader, partitionByName, type State } from "../state.ts";
 import { rowAfterElection } from "./log-ends-reported.ts";
 
 type Answered = Extract<AdminResponse, { kind: "electLeaders" }>["partitions"][number];
@@ -26,7 +26,7 @@ export function decideUncleanElectionRequested(
   const done = new Set<string>();
   const partitions: Answered[] = [];
   for (const asked of event.partitions ?? offlinePartitions(state)) {
-    const row = find(state, asked);
+    const row = partitionByName(state, asked);
     const outcome = row === null ? UNKNOWN : electUnclean(state, row, ends);
     const isRejected = "errorCode" in outcome;
     if (!isRejected && !done.has(nameOf(outcome))) {
@@ -55,12 +55,6 @@ function* offlinePartitions(state: State): Generator<{ topic: string; partition:
   for (const { topic, row } of allPartitions(state)) {
     if (!hasLeader(row)) yield { topic: topic.name, partition: row.partition };
   }
-}
-
-function find(state: State, asked: { topic: string; partition: number }): PartitionRow | null {
-  const topic = topicByName(state, asked.topic);
-  if (topic === null || asked.partition < 0) return null;
-  return state.partitions.get(topic.topicId)?.[partitionIndex(asked.partition)] ?? null;
 }
 
 function electUnclean(
