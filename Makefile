@@ -376,6 +376,10 @@ bench-against: setup ## Compare broker CPU time with the commit BASE (PAIRS=n; A
 bench-counts: setup ## Count system calls, copies and allocations per request, and check their budgets (ARGS=--help)
 	@$(NODE) --disable-warning=ExperimentalWarning bench/main.ts counts $(ARGS)
 
+.PHONY: bench-brokers
+bench-brokers: setup ## Measure the cost per record and the idle cost of 3, 9 and 18 brokers in six minutes (needs perf)
+	@$(NODE) bench/main.ts brokers $(ARGS)
+
 .PHONY: bench-start
 bench-start: setup ## Compare the time of a clean start with 10,000 partitions with the commit BASE
 	@$(NODE) bench/main.ts start "$(BASE)"

@@ -34,6 +34,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     program: "bench/cost/main.ts",
     summary: "Count system calls, copies and allocations, and check their budgets",
   },
+  brokers: { program: "bench/cost/cluster-sizes.ts", summary: "Measure the same traffic on 3, 9 and 18 brokers" },
   limits: {
     program: "bench/limits/main.ts",
     summary: "Measure memory and delay under the largest requests",

@@ -10,6 +10,7 @@ import {
   callgrindCommand,
   type Counted,
   countFunctionCalls,
+  countingEnvironment,
   countInstructions,
   countMemory,
   type CountName,
@@ -107,8 +108,7 @@ function writeLauncher(): string {
 export async function countRun(loads: readonly LoadName[], { hasCallgrind = false } = {}): Promise<RunCounts> {
   mkdirSync(DIRECTORY, { recursive: true });
   const env = {
-    TIDEMARK_BENCH_COUNTS: DIRECTORY,
-    NODE_OPTIONS: `--import=${JSON.stringify(path.join(import.meta.dirname, "counted-process.ts"))}`,
+    ...countingEnvironment(DIRECTORY),
     ...(hasCallgrind
       ? { TIDEMARK_BENCH_LAUNCHER: writeLauncher() }
       : { LD_PRELOAD: await compiled("bench/cost/counters.c", ["-shared", "-fPIC", "-fno-builtin"]) }),

@@ -37,6 +37,12 @@ export interface Counted {
 const execute = promisify(execFile);
 const LIMIT = { limitMs: 60_000 };
 
+/** The environment variables of a cluster whose heap allocations or function calls are counted. */
+export const countingEnvironment = (directory: string): Record<string, string> => ({
+  TIDEMARK_BENCH_COUNTS: directory,
+  NODE_OPTIONS: `--import=${JSON.stringify(path.join(import.meta.dirname, "counted-process.ts"))}`,
+});
+
 /** The signals to which counted-process.ts replies, by the extension of the reply's file. */
 const SIGNALS = { heap: "SIGUSR2", calls: "SIGURG" } as const;
 

@@ -17,6 +17,7 @@ export const manualTargets: Readonly<Record<string, readonly string[]>> = {
     "bench-against",
     "bench-aims",
     "bench-backup",
+    "bench-brokers",
     "bench-console",
     "bench-container",
     "bench-damage",
