@@ -71,7 +71,9 @@ export class Authentication implements Credentials {
   }
 
   verifierOf(user: string, mechanism: ScramMechanism): Verifier | undefined {
-    return verifierAt(this.#options.security()?.users.get(user)?.verifiers[mechanism], this.#ports.clock.now());
+    const verifier = this.#options.security()?.users.get(user)?.verifiers[mechanism];
+    // Every request is checked, and only a previous password needs the time.
+    return verifier?.previous === undefined ? verifier : verifierAt(verifier, this.#ports.clock.now());
   }
 
   /** The settings of each listener that authenticates clients. */

@@ -61,6 +61,8 @@ export class SaslSession {
   #hasBareTokens = false;
   #login: Login | null = null;
   #proven: Proven | null = null;
+  /** Stored, because the connection reads it several times for each request. */
+  #principal: string | null = null;
   #provenAtMs = Number.NEGATIVE_INFINITY;
   #endMs = Number.POSITIVE_INFINITY;
   #refusal: string | null = null;
@@ -71,7 +73,7 @@ export class SaslSession {
 
   /** "User:alice"; null before the first login. */
   get principal(): string | null {
-    return this.#proven === null ? null : principalOf(this.#proven.user);
+    return this.#principal;
   }
 
   /** Why the last login failed, for the broker's log; null: it did not. */
@@ -153,6 +155,7 @@ export class SaslSession {
     const nowMs = this.#options.clock.monotonic();
     const longestMs = this.#options.lifetimeMs();
     this.#proven = proven;
+    this.#principal = principalOf(proven.user);
     this.#provenAtMs = nowMs;
     this.#endMs = Math.min(
       longestMs === 0 ? Number.POSITIVE_INFINITY : nowMs + longestMs,
