@@ -51,20 +51,22 @@ async function fill(cluster: Running, { searchedBytes }: Size): Promise<number> 
   return count;
 }
 
-/** Searches the whole topic, newest first, and returns the searched bytes. @throws Error if the result is wrong. */
-async function search(session: ApiSession, { kind, source }: RecordFilter, recordCount: number): Promise<number> {
+type Searched = Readonly<Record<"megabytes" | "speed", number>>;
+
+/** Searches the whole topic, newest first. The speed is in MB/s. @throws Error if the result is wrong. */
+async function search(session: ApiSession, { kind, source }: RecordFilter, recordCount: number): Promise<Searched> {
   const query = { topic: TOPIC.name, partitions: null, isCommittedOnly: true, filter: { kind, source } };
   const events = session.read({ ...query, extent: { kind: "all" }, isNewestFirst: true, columns: [], limit: 50 });
-  let [found, records, sizeBytes] = [0, 0, 0];
+  const startMs = nowMs();
+  let [found, records, megabytes] = [0, 0, 0];
   for await (const { rows, tally } of events) {
     found += rows.length;
     records += tally.records;
-    sizeBytes += tally.bytes;
+    megabytes += tally.bytes / 1e6;
   }
-  if (found === TOPIC.partitions && records === recordCount) return sizeBytes;
-  throw new Error(
-    `the ${kind} search found ${found} of ${TOPIC.partitions} matches in ${records} of ${recordCount} records`,
-  );
+  const speed = megabytes / ((nowMs() - startMs) / 1000);
+  if (found === TOPIC.partitions && records === recordCount) return { megabytes, speed };
+  throw new Error(`${kind} search found ${found} of ${TOPIC.partitions} matches in ${records}/${recordCount} records`);
 }
 
 /** The CPU time is that of the whole console process: fetching, the worker threads and the responses. */
@@ -74,14 +76,12 @@ export async function measureSearch(size: Size): Promise<void> {
   await using running = await startConsole(cluster);
   const session = await ApiSession.logIn(running);
   for (const filter of FILTERS) {
-    const rates: number[] = [];
-    const brokerRates: number[] = [];
-    const speeds: number[] = [];
+    const [rates, brokerRates, speeds]: [number[], number[], number[]] = [[], [], []];
     // There is no warm-up: the first round includes starting a worker and compiling its code.
     for (let round = 0; round < size.rounds; round++) {
-      const [consoleSeconds, brokerSeconds, startMs] = [cpuSeconds([running.pid]), cpuSeconds(cluster.pids), nowMs()];
-      const megabytes = (await search(session, filter, recordCount)) / 1e6;
-      speeds.push(megabytes / ((nowMs() - startMs) / 1000));
+      const [consoleSeconds, brokerSeconds] = [cpuSeconds([running.pid]), cpuSeconds(cluster.pids)];
+      const { megabytes, speed } = await search(session, filter, recordCount);
+      speeds.push(speed);
       rates.push(megabytes / (cpuSeconds([running.pid]) - consoleSeconds));
       brokerRates.push(megabytes / (cpuSeconds(cluster.pids) - brokerSeconds));
     }
@@ -114,10 +114,12 @@ export async function measureProduceLatency(size: Size): Promise<void> {
   await withoutSearch();
   const aloneMs: number[] = [];
   const duringMs = FILTERS.map((): number[] => []);
+  const speeds = FILTERS.map((): number[] => []);
   for (let round = 0; round < size.rounds; round++) {
     aloneMs.push(await withoutSearch());
     for (const [at, filter] of FILTERS.entries()) {
-      duringMs[at]!.push(await produceP99(cluster, () => search(session, filter, recordCount)));
+      const work = async (): Promise<number> => speeds[at]!.push((await search(session, filter, recordCount)).speed);
+      duringMs[at]!.push(await produceP99(cluster, work));
     }
   }
   report("produce p99 without a search", aloneMs, { unit: "ms" });
@@ -125,5 +127,6 @@ export async function measureProduceLatency(size: Size): Promise<void> {
     report(`produce p99 during a ${kind} search`, duringMs[at]!, { unit: "ms" });
     const ratios = duringMs[at]!.map((p99Ms, round) => p99Ms / aloneMs[round]!);
     report("  ratio", ratios, { unit: "×", aim: "within 1.5" });
+    report("  speed of the search", speeds[at]!, { unit: "MB/s" });
   }
 }
