@@ -11,9 +11,11 @@ const DEBT_MS_MAX = 1000;
  * also bounds how fast very large batches can fill the console's memory.
  */
 export class FetchPacer {
+  readonly bytesPerSecond: number;
   readonly #limiter: RateLimiter;
 
   constructor(clock: Pick<Clock, "monotonic">, bytesPerSecond: number) {
+    this.bytesPerSecond = bytesPerSecond;
     this.#limiter = new RateLimiter(clock, bytesPerSecond);
   }
 

@@ -12,6 +12,7 @@ const runner = new JobRunner({ registry: null, position: new Float64Array(2) }, 
 interface Reading {
   readonly isBackward: boolean;
   readonly limit?: number;
+  readonly bytesMax?: number;
   readonly filter?: RecordFilter;
 }
 
@@ -43,7 +44,7 @@ async function read(log: readonly Buffer[], range: OffsetRange, reading: Reading
     const piece = fetchFromLog(log, scan.nextFetch);
     fetches++;
     fetchedBytes += piece.batches.length;
-    const window = scan.onResponse(piece);
+    const window = scan.onResponse(piece, reading.bytesMax);
     if (window === "empty") throw new Error(`no batch at ${scan.nextFetch.offset}`);
     if (window === "partial") continue;
     const { scanned } = await runner.run(scanJob([{ ...window, matchesMax: 2 * limit }], reading));
@@ -83,6 +84,13 @@ describe.each([true, false])("with isBackward %s", (isBackward) => {
     }
     expect(offsetsOf(steps)).toEqual(inOrder(offsets));
     expect(steps.reduce((sum, { tally }) => sum + tally.records, 0)).toBe(offsets.length);
+  });
+
+  test("smaller fetches list the same records, although some batches exceed them", async () => {
+    const usual = await read(log, whole(log), { isBackward });
+    const small = await read(log, whole(log), { isBackward, bytesMax: 64 * 1024 });
+    expect(small.offsets).toEqual(inOrder(offsets));
+    expect(small.fetches).toBeGreaterThan(usual.fetches);
   });
 
   test("a range may begin and end within batches", async () => {

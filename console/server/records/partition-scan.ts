@@ -84,26 +84,23 @@ export class PartitionScan {
     return Math.max(this.#from, this.#to - this.#span, this.#boundary < this.#to ? this.#boundary : 0);
   }
 
-  /** Takes the response to `nextFetch`. Returns a window to scan, or says why there is none yet. */
-  onResponse(piece: FetchedPartition): Window | "partial" | "empty" {
+  /**
+   * Takes the response to `nextFetch`, and plans a next fetch of at most `nextBytesMax`. Returns a window to scan, or
+   * says why there is none yet.
+   */
+  onResponse(piece: FetchedPartition, nextBytesMax = PARTITION_BYTES_MAX): Window | "partial" | "empty" {
     const { offset } = this.nextFetch;
+    // An empty response grows the fetch too, because the next batch may be larger than the fetch.
+    this.#maxBytes = Math.min(PARTITION_BYTES_MAX, nextBytesMax, 4 * this.#maxBytes);
     const extent = extentOf(piece.batches, this.#to);
-    if (extent === null || extent.next <= offset) {
-      // The next batch may be larger than the fetch.
-      this.#grow();
-      return "empty";
-    }
+    if (extent === null || extent.next <= offset) return "empty";
     const { partition } = this;
-    if (!this.#isBackward) {
-      this.#grow();
-      return { partition, from: this.#from, to: Math.min(this.#to, extent.next), pieces: [piece] };
-    }
+    if (!this.#isBackward) return { partition, from: this.#from, to: Math.min(this.#to, extent.next), pieces: [piece] };
     const from = this.#partial?.from ?? Math.max(this.#from, Math.min(offset, extent.from));
     const sizeBytes = (this.#partial?.sizeBytes ?? 0) + extent.sizeBytes;
     const pieces = [...(this.#partial?.pieces ?? []), piece];
     const bytesPerOffset = sizeBytes / (Math.min(this.#to, extent.next) - from);
     this.#partial = null;
-    this.#grow();
     const fittingSpan = Math.max(1, Math.floor((FILL * this.#maxBytes) / bytesPerOffset));
     if (extent.next >= this.#to) {
       this.#span = Math.min(fittingSpan, GROWTH * Math.max(this.#span, this.#to - from));
@@ -118,10 +115,6 @@ export class PartitionScan {
       this.#boundary = extent.next;
     }
     return "partial";
-  }
-
-  #grow(): void {
-    this.#maxBytes = Math.min(PARTITION_BYTES_MAX, 4 * this.#maxBytes);
   }
 
   /** The leader has no batch from `nextFetch` to the end of the range. Returns those offsets. */

@@ -1,5 +1,6 @@
 import { nodeClock } from "#adapters/node-clock.ts";
 import { Semaphore } from "#base/semaphore.ts";
+import { SlabPool } from "#base/slab-pool.ts";
 import { KafkaClient } from "../../../client/kafka-client.ts";
 import { BuiltInRegistry, hasBuiltInRegistry } from "../../../client/schemas/built-in-registry.ts";
 import { ProblemError } from "../../api/problem.ts";
@@ -27,7 +28,9 @@ export function consoleResources({ options }: ConsoleScope) {
 
 /** The Kafka client with which a viewer reads and writes records. */
 export function viewerResources({ access }: Viewer) {
-  const kafka = new KafkaClient(access, { clientId: "tidemark-console", requestTimeoutMs: REQUEST_TIMEOUT_MS });
+  // With a pool, each socket reuses one read buffer. The pool is empty, because a slab cannot be sent to a worker.
+  const slabs = new SlabPool({ limitBytes: 0 });
+  const kafka = new KafkaClient(access, { clientId: "tidemark-console", requestTimeoutMs: REQUEST_TIMEOUT_MS, slabs });
   const gates = new Map<number, Semaphore>();
   /** Lets one fetch at a time go to a broker. It is not shared, so that one viewer's quota delays no other viewer. */
   const gateOf = (brokerId: number): Semaphore => {

@@ -3,8 +3,9 @@ import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";
 import type { Extent, RecordQuery, ScanProgress } from "../../api/records.ts";
 import type { RequestContext } from "../route.ts";
 import { offsetsText, rangesOf } from "./extent-ranges.ts";
+import { FETCH_BYTES_MAX } from "./fetch-sizer.ts";
 import { PartitionScan } from "./partition-scan.ts";
-import { FETCH_BYTES_MAX, failureTexts, RETRY_BUDGET_MS, RETRY_MS, TopicSource } from "./topic-source.ts";
+import { failureTexts, RETRY_BUDGET_MS, RETRY_MS, TopicSource } from "./topic-source.ts";
 import { FindingsCollector, WindowScanner } from "./window-scanner.ts";
 import type { ScanSettings, Step, Window } from "./worker/jobs.ts";
 
@@ -18,6 +19,8 @@ interface ScanRequest extends RecordQuery, Pick<ScanSettings, "isBackward" | "ou
 }
 
 const REPORT_MS = 150;
+/** How long a fetch waits for that of the previous leader. A distant or hung leader delays the others no longer. */
+const STAGGER_MS = 5;
 /** Matches that wait for their turn, in all partitions together. */
 const QUEUED_MATCHES_MAX = 5000;
 const FIRST_BYTES = { min: 16 * 1024, max: 256 * 1024 };
@@ -146,7 +149,14 @@ class TopicScan {
     const due = [...this.#scans.values()].filter(({ needsFetch }) => needsFetch);
     due.sort((a, b) => this.#rank(a) - this.#rank(b));
     const byLeader = Map.groupBy(due, ({ partition }) => this.#source.leaders[partition]);
-    const progress = await Promise.all(Array.from(byLeader.values(), (scans) => this.#fetchAndScan(scans)));
+    const fetches: Promise<boolean>[] = [];
+    for (const scans of byLeader.values()) {
+      await this.#source.awaitTurn();
+      fetches.push(this.#fetchAndScan(scans));
+      // A write with acks=all needs several brokers, which may share CPUs, so they should not all be busy at once.
+      await Promise.race([fetches.at(-1), this.#source.pause(STAGGER_MS)]);
+    }
+    const progress = await Promise.all(fetches);
     if (!progress.includes(true)) await this.#source.pause(RETRY_MS);
     if (this.#failures.size === 0) return;
     const givenUp = [...this.#failures].filter(([, { isFinal }]) => isFinal);
@@ -161,10 +171,10 @@ class TopicScan {
   /** Returns whether the leader sent any batch that was asked for. */
   async #fetchAndScan(scans: readonly PartitionScan[]): Promise<boolean> {
     const from: PartitionFetch[] = [];
-    let budgetBytes = FETCH_BYTES_MAX;
+    let budgetBytes = this.#source.fetchBytesFor(scans[0]!.partition);
     for (const { nextFetch } of scans) {
       budgetBytes -= nextFetch.maxBytes;
-      if (budgetBytes < 0) break;
+      if (budgetBytes < 0 && from.length > 0) break;
       from.push(nextFetch);
     }
     const fetched = await this.#source.fetch(from, { awaitsDownload: true });
@@ -179,7 +189,7 @@ class TopicScan {
       if (one.kind === "failed") this.#fail(one.partition, one.reason);
       const scan = this.#scans.get(one.partition);
       if (one.kind !== "response" || scan === undefined) continue;
-      const window = scan.onResponse(one.response);
+      const window = scan.onResponse(one.response, this.#source.fetchBytesFor(one.partition));
       if (window === "empty") empty.push(one.response);
       else {
         hasBatches = true;

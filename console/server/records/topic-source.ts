@@ -7,12 +7,12 @@ import { LATEST, offsetsOnLeader, type TopicMetadata, topicMetadata } from "../.
 import { ProblemError } from "../../api/problem.ts";
 import { denied } from "../authorization.ts";
 import type { RequestContext } from "../route.ts";
+import { FETCH_BYTES_MAX, FetchSizer } from "./fetch-sizer.ts";
 import { consoleResources, viewerResources } from "./resources.ts";
 
 /** How long a partition is retried before the user gets the others without it. A failover usually takes less. */
 export const RETRY_BUDGET_MS = 4000;
 export const RETRY_MS = 200;
-export const FETCH_BYTES_MAX = 4 * 1024 * 1024;
 /** Short, because the viewer's other fetches from that broker wait meanwhile. */
 const DOWNLOAD_WAIT_MS = 250;
 
@@ -44,6 +44,7 @@ export class TopicSource {
   #metadata: TopicMetadata | null = null;
   #fetchAtMs = 0;
   readonly #leaderEpochs = new Map<number, number>();
+  readonly #sizers = new Map<number, FetchSizer>();
 
   private constructor(context: RequestContext, options: SourceOptions) {
     this.#context = context;
@@ -97,6 +98,23 @@ export class TopicSource {
 
   async #pauseUntil(atMs: number): Promise<void> {
     if (atMs > performance.now()) await this.pause(atMs - performance.now());
+  }
+
+  /** Waits until the console's rate and the viewer's quota allow the next fetch. */
+  awaitTurn(): Promise<void> {
+    return this.#pauseUntil(this.#fetchAtMs);
+  }
+
+  /** The size that a search's next fetch from the partition's leader should have. */
+  fetchBytesFor(partition: number): number {
+    return this.#sizerOf(partition).maxBytes;
+  }
+
+  #sizerOf(partition: number): FetchSizer {
+    const leaderId = this.leaders[partition] ?? -1;
+    const { pacer } = this.#context.viewer.console.instance(consoleResources);
+    if (!this.#sizers.has(leaderId)) this.#sizers.set(leaderId, new FetchSizer(pacer.bytesPerSecond));
+    return this.#sizers.get(leaderId)!;
   }
 
   /** Looks up the leaders. If no broker responds, keeps the previous ones and returns the reason. */
@@ -186,23 +204,28 @@ export class TopicSource {
     if (leader === null) return failed(NO_LEADER);
     const gate = viewer.instance(viewerResources).gateOf(this.leaders[from[0]!.partition]!);
     const { pacer } = viewer.console.instance(consoleResources);
-    await this.#pauseUntil(this.#fetchAtMs);
+    const sizer = this.#sizerOf(from[0]!.partition);
+    await this.awaitTurn();
     const topic = { topic: this.#options.topic, topicId: this.#metadata!.id, isCommittedOnly };
     let response: Awaited<ReturnType<typeof sendFetch>>;
+    let sentAtMs = 0;
     try {
       response = await gate.pass(async () => {
         await this.#pauseUntil(performance.now() + pacer.waitMs);
         signal.throwIfAborted();
         const connection = await this.#kafka.connection(leader, "fetch");
         const maxWaitMs = awaitsDownload ? DOWNLOAD_WAIT_MS : 0;
+        sentAtMs = performance.now();
         return sendFetch(connection, topic, { from, maxBytes: FETCH_BYTES_MAX, maxWaitMs });
       });
     } catch (error) {
+      sizer.onFailure();
       return failed(this.retriableReason(error));
     }
     const { partitions, throttleTimeMs } = response;
     const nowMs = performance.now();
     const sizeBytes = partitions.reduce((sum, { batches }) => sum + batches.length, 0);
+    sizer.onResponse({ sizeBytes, durationMs: nowMs - sentAtMs });
     this.#fetchAtMs = Math.max(this.#fetchAtMs, nowMs + pacer.charge(sizeBytes), nowMs + throttleTimeMs);
     // A broker that throttles a fetch may respond without its records (KIP-219).
     if (throttleTimeMs > 0 && sizeBytes === 0) return [];

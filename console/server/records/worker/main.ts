@@ -40,7 +40,10 @@ async function replyTo({ job, viewerId }: JobMessage): Promise<[Reply, transferr
   try {
     if (job.kind !== "scan") return [{ result: await runner.run(job, viewerId) }, []];
     const result = await runner.run(job, viewerId);
-    return [{ result }, transferredWith(result.left)];
+    const returned = transferredWith(result.left);
+    // Frees the responses now. Otherwise they cause full garbage collections, whose threads occupy every CPU.
+    for (const buffer of transferredWith(job.windows)) if (!returned.includes(buffer)) buffer.transfer(0);
+    return [{ result }, returned];
   } catch (error) {
     if (isProblemError(error)) return [{ problem: error.problem }, []];
     throw error;

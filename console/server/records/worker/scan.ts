@@ -4,6 +4,7 @@ import { AbortedTransactions } from "../../../../client/consumer/aborted-batches
 import { batchesIn, isVisible, offsetAfter } from "../../../../client/consumer/fetched-records.ts";
 import type { ReadRecord } from "../../../../client/consumer/read-record.ts";
 import { NO_TALLY } from "../../../api/records.ts";
+import { CpuYielder } from "./cpu-yielder.ts";
 import { type Decoder, PLAIN } from "./decoder.ts";
 import type { Filter } from "./filter.ts";
 import type { ResultOf, ScanJob, ScannedWindow, Step } from "./jobs.ts";
@@ -25,15 +26,17 @@ const STEP_NOTES_MAX = 10;
 
 class Slice {
   readonly #startedAtMs = performance.now();
+  readonly #yielder = new CpuYielder();
   #endsAtMs: number | null = null;
   lineBytes = 0;
 
   /**
    * Call it only after some progress. The next job has to open the same batch again, so the slice is longer if the way
-   * to the first record was long.
+   * to the first record was long. It may yield the CPU briefly.
    */
   isOver(): boolean {
     const nowMs = performance.now();
+    this.#yielder.yieldIfDue(nowMs);
     this.#endsAtMs ??= nowMs + Math.min(SLICE_MS_MAX, Math.max(SLICE_MS, 2 * (nowMs - this.#startedAtMs)));
     return nowMs > this.#endsAtMs || this.lineBytes > SLICE_LINE_BYTES;
   }
