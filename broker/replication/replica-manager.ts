@@ -21,6 +21,7 @@ import { Deadlines } from "./deadlines.ts";
 import { CopySpace } from "./follower/copy-space.ts";
 import type { Following } from "./follower/following.ts";
 import type { RecordKeeper } from "./follower/record-keeper.ts";
+import { KEEP_ALIVE_CHECK_MS } from "./transport/keep-alive.ts";
 import { LinkToLeader, type LinkToLeaderHost } from "./transport/link-to-leader.ts";
 import { LinkToFollower, type LinkToFollowerHost } from "./transport/link-to-follower.ts";
 import { logEndsOf } from "./log-ends-answer.ts";
@@ -156,6 +157,9 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   start(): void {
     this.#tasks.every(TICK_MS, () => this.#tick());
     this.#tasks.every(COPY_PROGRESS_MS, () => this.#reportCopyProgress());
+    this.#tasks.every(KEEP_ALIVE_CHECK_MS, () => {
+      for (const link of [...this.#linksToFollowers, ...this.#linksToLeaders.values()]) link.checkKeepAlive();
+    });
     this.#upkeep.start();
   }
 

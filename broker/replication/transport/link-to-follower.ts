@@ -34,6 +34,7 @@ import {
   type SyncedFrame,
   type AckFrame,
 } from "./frames.ts";
+import { KeepAlive } from "./keep-alive.ts";
 import { PendingMarks } from "./pending-marks.ts";
 import { leaderEpochStanding } from "../leader-epochs.ts";
 import type { Replica } from "../replica.ts";
@@ -52,8 +53,6 @@ const DISK_READ_BYTES = 1024 * 1024;
 const DISK_READS_MAX = 2;
 const READ_AGAIN_MS = 250;
 const RESTART_POINT_AGAIN_MS = 1000;
-const PING_INTERVAL_MS = 2000;
-const SILENCE_MS_MAX = 10_000;
 
 export interface LinkToFollowerHost extends RestartPointsHost {
   readonly me: BrokerId;
@@ -94,22 +93,19 @@ export class LinkToFollower {
   #diskReads = 0;
   #isFlushQueued = false;
   #isClosed = false;
-  #heardAtMs: number;
-  #hasWritten = true;
-  #pinger: Timer;
+  readonly #keepAlive: KeepAlive;
   readonly #onClosed: (link: LinkToFollower) => void;
 
   constructor(host: LinkToFollowerHost, stream: ByteStream, onClosed: (link: LinkToFollower) => void) {
     this.#host = host;
     this.#stream = stream;
     this.#onClosed = onClosed;
-    this.#heardAtMs = host.clock.monotonic();
+    this.#keepAlive = new KeepAlive(host.clock);
     this.#marks = new PendingMarks(host, (channels) => this.#sendMarks(channels));
     this.#decoder = new FrameDecoder({ allocate: null }, (frame) => this.#onFrame(frame));
     stream.onData = (chunk) => this.#onData(chunk);
     stream.onDrain = () => this.#scheduleFlush();
     stream.onClose = () => this.#closed();
-    this.#pinger = host.clock.after(PING_INTERVAL_MS, () => this.#tick());
   }
 
   /** −1 before the follower's first frame. */
@@ -179,7 +175,7 @@ export class LinkToFollower {
 
   #onData(chunk: Uint8Array): void {
     if (this.#isClosed) return;
-    this.#heardAtMs = this.#host.clock.monotonic();
+    this.#keepAlive.onRead();
     try {
       this.#decoder.push(chunk);
     } catch (error) {
@@ -486,17 +482,15 @@ export class LinkToFollower {
     this.#stream.uncork();
   }
 
-  #tick(): void {
+  checkKeepAlive(): void {
     if (this.#isClosed) return;
-    const { clock } = this.#host;
-    if (clock.monotonic() - this.#heardAtMs > SILENCE_MS_MAX) return this.close();
-    if (!this.#hasWritten) this.#stream.write(encodePing());
-    this.#hasWritten = false;
-    this.#pinger = clock.after(PING_INTERVAL_MS, () => this.#tick());
+    const action = this.#keepAlive.check();
+    if (action === "close") this.close();
+    else if (action === "ping") this.#write(encodePing());
   }
 
   #write(bytes: Uint8Array): void {
-    this.#hasWritten = true;
+    this.#keepAlive.onWrite();
     this.#stream.write(bytes);
   }
 
@@ -509,7 +503,6 @@ export class LinkToFollower {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#decoder.stop();
-    this.#pinger.cancel();
     this.#marks.stop();
     this.#budgetTimer?.cancel();
     this.#queue.clear();

@@ -34,14 +34,13 @@ import {
   type StartFrame,
   type SyncFrame,
 } from "./frames.ts";
+import { KeepAlive } from "./keep-alive.ts";
 import { RetryStreak } from "./retry-streak.ts";
 
 const DIAL_TIMEOUT_MS = 1000;
 const BACKOFF = { minMs: 10, maxMs: 200 };
 /** Each restart point may cost the leader a request to the object store. */
 const RESTART_POINT_AGAIN_MS = 1000;
-const PING_INTERVAL_MS = 2000;
-const SILENCE_MS_MAX = 10_000;
 /** A channel that stays open this long has worked, even if its partition is idle. */
 const STABLE_CHANNEL_MS = 5000;
 
@@ -121,13 +120,12 @@ export class LinkToLeader {
   readonly #limitedLogger: Logger;
   #redial: Timer | null = null;
   #nextHandle = 1;
-  #heardAtMs = 0;
-  #hasWritten = false;
-  #ticker: Timer | null = null;
+  readonly #keepAlive: KeepAlive;
 
   constructor(host: LinkToLeaderHost, leader: BrokerId) {
     this.#host = host;
     this.leader = leader;
+    this.#keepAlive = new KeepAlive(host.clock);
     this.#timeout = new AdaptiveTimeout(host.clock);
     this.#limitedLogger = new LimitedLogger(host);
   }
@@ -227,7 +225,7 @@ export class LinkToLeader {
   #connect(stream: ByteStream): void {
     const { me: follower, slabs } = this.#host;
     this.#stream = stream;
-    this.#heardAtMs = this.#host.clock.monotonic();
+    this.#keepAlive.onRead();
     const decoder = new FrameDecoder({ allocate: (sizeBytes) => this.#buffers.take(sizeBytes), slabs }, (frame) =>
       this.#onFrame(frame),
     );
@@ -237,7 +235,6 @@ export class LinkToLeader {
       decoder.stop();
       this.#disconnected();
     };
-    this.#ticker = this.#host.clock.after(PING_INTERVAL_MS, () => this.#tick());
     stream.cork();
     const clusterId = this.#host.clusterId();
     this.#write(encodeHello({ version: REPLICATION_VERSION, follower, leader: this.leader, clusterId }));
@@ -247,7 +244,6 @@ export class LinkToLeader {
 
   #disconnected(): void {
     this.#stream = null;
-    this.#ticker?.cancel();
     for (const channel of this.#channels.values()) this.#drop(channel);
     for (const copy of this.#copies.values()) {
       copy.retry?.cancel();
@@ -314,7 +310,7 @@ export class LinkToLeader {
 
   #onData(decoder: FrameDecoder, chunk: Uint8Array): void {
     if (this.#stream === null) return;
-    this.#heardAtMs = this.#host.clock.monotonic();
+    this.#keepAlive.onRead();
     try {
       decoder.push(chunk);
     } catch (error) {
@@ -539,18 +535,15 @@ export class LinkToLeader {
     }
   }
 
-  #tick(): void {
-    const stream = this.#stream;
-    if (stream === null) return;
-    const isSilent = this.#host.clock.monotonic() - this.#heardAtMs > SILENCE_MS_MAX;
-    if (isSilent || this.#copies.size === 0) return stream.destroy();
-    if (!this.#hasWritten) stream.write(encodePing());
-    this.#hasWritten = false;
-    this.#ticker = this.#host.clock.after(PING_INTERVAL_MS, () => this.#tick());
+  checkKeepAlive(): void {
+    if (this.#stream === null) return;
+    const action = this.#keepAlive.check();
+    if (action === "close" || this.#copies.size === 0) this.#stream.destroy();
+    else if (action === "ping") this.#write(encodePing());
   }
 
   #write(bytes: Uint8Array): void {
-    this.#hasWritten = true;
+    this.#keepAlive.onWrite();
     this.#stream?.write(bytes);
   }
 }

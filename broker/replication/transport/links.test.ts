@@ -1,4 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
+import { every } from "#base/clock.ts";
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
 import { type BrokerId, offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
@@ -6,6 +7,7 @@ import type { ByteStream } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { CopyThrottle } from "./copy-throttle.ts";
 import * as frames from "./frames.ts";
+import { KEEP_ALIVE_CHECK_MS } from "./keep-alive.ts";
 import { LinkToFollower } from "./link-to-follower.ts";
 import { batchOf } from "../testing/memory-log.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
@@ -32,7 +34,8 @@ function leader(): { clock: FakeClock; near: ByteStream; state: { isOpen: boolea
     followersServeReads: () => true,
     copyThrottle: new CopyThrottle({ clock, me, view }, { ofLeader: unlimited, ofFollower: unlimited }),
   };
-  new LinkToFollower(host, far, () => {});
+  const link = new LinkToFollower(host, far, () => {});
+  every(clock, KEEP_ALIVE_CHECK_MS, () => link.checkKeepAlive());
   return { clock, near, state };
 }
 const hello = {
@@ -69,6 +72,12 @@ describe("a leader's end of a stream", () => {
     expect(state.bytes).toBeGreaterThan(0);
   });
 
+  test("sends a ping every 4 s while it is idle", async () => {
+    const { clock, state } = leader();
+    await clock.advance(8000);
+    expect(state.bytes).toBe(2 * frames.encodePing().length);
+  });
+
   test("is closed after a long silence, and keeps a quiet follower that is alive", async () => {
     const quiet = leader();
     quiet.near.write(frames.encodeHello(hello));
@@ -83,6 +92,18 @@ describe("a leader's end of a stream", () => {
 });
 
 describe("a stream between brokers", () => {
+  test("stays open while it is idle, and is replaced when its frames are lost", async () => {
+    const cluster = new TestCluster([1, 2], { minIsr: 2 });
+    await cluster.start();
+    await cluster.clock.advance(50);
+    const streams = cluster.streams.splice(0);
+    await cluster.clock.advance(30_000);
+    expect(cluster.streams).toHaveLength(0);
+    for (const { ends } of streams) for (const end of ends) end.onData = () => {};
+    await cluster.clock.advance(12_000);
+    expect(cluster.streams).toHaveLength(1);
+  });
+
   test("that breaks is dialled again, and nothing is missing or double", async () => {
     const cluster = new TestCluster([1, 2, 3], { minIsr: 2 });
     await cluster.start();

@@ -1,0 +1,34 @@
+import type { Clock } from "#base/clock.ts";
+
+/** A broker checks all its streams together, so that its timers do not grow with the number of its peers. */
+export const KEEP_ALIVE_CHECK_MS = 2000;
+const SILENCE_MS_MAX = 10_000;
+
+/** Decides when one end of a replication stream sends a ping, and when it considers its peer lost. */
+export class KeepAlive {
+  readonly #clock: Clock;
+  #readAtMs: number;
+  #hasWritten = true;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#readAtMs = clock.monotonic();
+  }
+
+  onRead(): void {
+    this.#readAtMs = this.#clock.monotonic();
+  }
+
+  /** A ping counts too, so an idle stream has one at every second check. */
+  onWrite(): void {
+    this.#hasWritten = true;
+  }
+
+  /** To be called every {@link KEEP_ALIVE_CHECK_MS}. */
+  check(): "close" | "ping" | "none" {
+    if (this.#clock.monotonic() - this.#readAtMs > SILENCE_MS_MAX) return "close";
+    const action = this.#hasWritten ? "none" : "ping";
+    this.#hasWritten = false;
+    return action;
+  }
+}
