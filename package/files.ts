@@ -4,9 +4,10 @@ import { compileAssets } from "../console/server/assets/compile-assets.ts";
 import { MANIFEST_FILE } from "../console/server/assets/web-assets.ts";
 import { bundle, libraryModule } from "./bundle.ts";
 import { billOfMaterials, bundledComponents, type Component, licenceTexts } from "./components.ts";
+import { withConstantBindings } from "./constant-bindings.ts";
 
 /** What people, pods and charts start. The programs that these start are found by the build. */
-const PROGRAMS = [
+export const PROGRAMS = [
   "cli/main.ts",
   "cli/container/main.ts",
   "cli/container/command.ts",
@@ -41,11 +42,7 @@ export async function builtFiles(root: string): Promise<Built> {
   const text = (name: string, content: string) => ({ name, content: Buffer.from(content), isCommand: false });
   const files = [
     { name: "tidemark.cjs", content: readFileSync(path.join(root, "package", "command.cjs")), isCommand: true },
-    ...modules.map(({ path: file, contents }) => ({
-      name: path.basename(file),
-      content: contents,
-      isCommand: false,
-    })),
+    ...[...withConstantBindings(modules, inputs)].map(([name, content]) => text(name, content)),
     { name: "index.cjs", content: await libraryModule(root, "package/start-cluster.ts"), isCommand: false },
     { name: "launcher.cjs", content: await libraryModule(root, "package/launcher.ts"), isCommand: false },
     { name: "index.d.cts", content: readFileSync(path.join(root, "package", "index.d.cts")), isCommand: false },
