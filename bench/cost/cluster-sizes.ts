@@ -84,7 +84,9 @@ killStartedAtExit();
 await systemCallsOf([process.pid], async () => 1).catch((error) => command.error(`cannot run perf: ${String(error)}`));
 const columns: Record<string, number>[] = [];
 for (const brokers of sizes) {
-  const running = await packagedTidemark.start(DIRECTORY, { brokers, env: countingEnvironment(DIRECTORY) });
+  // The first scrub starts after a minute, so it would fall into the measurement of the larger clusters only.
+  const config = { "log.scrub.interval.ms": "-1" };
+  const running = await packagedTidemark.start(DIRECTORY, { brokers, config, env: countingEnvironment(DIRECTORY) });
   columns.push(await measure(running).finally(() => running.stop()));
   console.error(`${brokers} brokers: ${JSON.stringify(columns.at(-1))}`);
 }
