@@ -18,6 +18,7 @@ import type { ClusterView, ControllerLink } from "./cluster-view.ts";
 import { type CopiesView, type CopyRates, CopyThrottle } from "./transport/copy-throttle.ts";
 import { copyProgressOf } from "./copy-progress.ts";
 import { Deadlines } from "./deadlines.ts";
+import { PushModerator } from "./leader/push-moderator.ts";
 import { CopySpace } from "./follower/copy-space.ts";
 import type { Following } from "./follower/following.ts";
 import type { RecordKeeper } from "./follower/record-keeper.ts";
@@ -78,6 +79,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly network: Network;
   readonly slabs: SlabPool | undefined;
   readonly deadlines: Deadlines;
+  readonly pushModerator: PushModerator;
   readonly copyThrottle: CopyThrottle;
   readonly cluster: ClusterView;
   readonly controller: ControllerLink;
@@ -127,6 +129,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.network = ports.network;
     this.slabs = ports.slabs;
     this.deadlines = new Deadlines(ports.clock);
+    const hasPushInFlight = (): boolean => this.#linksToFollowers.values().some((link) => link.unackedBytes > 0);
+    this.pushModerator = new PushModerator(ports.clock, hasPushInFlight);
     const { me, cluster: view, copyRates } = options;
     this.copyThrottle = new CopyThrottle({ clock: ports.clock, me, view }, copyRates);
     this.cluster = options.cluster;

@@ -229,7 +229,7 @@ export class ReplicaWrites {
   #afterAppend(leadership: Leadership, producersBefore: number, sizeBytes: number): void {
     const { log } = this.#replica;
     this.#replica.producerLimit.count(log.producers.size - producersBefore);
-    leadership.pushRecords();
+    this.#ports.pushModerator.onAppend(leadership, sizeBytes);
     if (log.unwrittenBytes > UNWRITTEN_BYTES_MAX) this.#hold.close("unwritten");
     this.#replica.producedBytes += sizeBytes;
     this.#traffic.bytesIn += sizeBytes;

@@ -7,6 +7,7 @@ import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { ClusterView, ControllerLink } from "../cluster-view.ts";
 import type { Completeness } from "../completeness.ts";
 import type { Deadlines } from "../deadlines.ts";
+import type { PushModerator } from "./push-moderator.ts";
 
 /** The leader's end of one follower's channel. */
 export interface PushTarget {
@@ -40,6 +41,7 @@ export interface LeaderPorts {
   readonly cluster: Pick<ClusterView, "broker" | "topicByName">;
   readonly controller: ControllerLink;
   readonly deadlines: Deadlines;
+  readonly pushModerator: PushModerator;
   /** The current value of `replica.lag.time.max.ms`. */
   lagTimeMsMax(): number;
   /** Increases with every call. It identifies one attempt to send a proposal. */
