@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { HandOver } from "#contract/control.ts";
+import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { TopicMirror } from "#contract/mirror.ts";
 import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";
 import { batchPositions, producerIdOf, recordsCountOf } from "#protocol/records/record-batch.ts";
@@ -229,7 +230,9 @@ export class ReplicaWrites {
   #afterAppend(leadership: Leadership, producersBefore: number, sizeBytes: number): void {
     const { log } = this.#replica;
     this.#replica.producerLimit.count(log.producers.size - producersBefore);
-    this.#ports.pushModerator.onAppend(leadership, sizeBytes);
+    // A coordinator's appends follow one another, as in a transaction's commit, so their waits would add up.
+    if (isInternalTopic(this.#replica.topic)) leadership.pushRecords();
+    else this.#ports.pushModerator.onAppend(leadership, sizeBytes);
     if (log.unwrittenBytes > UNWRITTEN_BYTES_MAX) this.#hold.close("unwritten");
     this.#replica.producedBytes += sizeBytes;
     this.#traffic.bytesIn += sizeBytes;

@@ -67,6 +67,16 @@ test("the first batch after a pause does not wait", async () => {
   expect(waits()).toEqual([0]);
 });
 
+test("moderation stops when the rate falls, even if waits would still be useful", async () => {
+  const { pushed, waits, appendEvery } = await busyLeader();
+  for (let burst = 0; burst < 10; burst++) {
+    pushed.length = 0;
+    await appendEvery(100, 1);
+    await appendEvery(0.25, 4);
+  }
+  expect(waits()).toEqual([0, 0, 0, 0, 0]);
+});
+
 test("the fourth batch ends the wait", async () => {
   const { waits, appendEvery } = await busyLeader();
   await appendEvery(0.25, 4);

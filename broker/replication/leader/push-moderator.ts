@@ -57,7 +57,7 @@ export class PushModerator {
   /** Calls `pushRecords` now, or within the interval. */
   onAppend(leadership: Pushing, sizeBytes: number): void {
     if (sizeBytes >= LARGE_BATCH_BYTES) return leadership.pushRecords();
-    if (this.#credit === 0 && ++this.#sampleBatches % SAMPLE.batches === 0) this.#startIfBusy();
+    if (++this.#sampleBatches >= SAMPLE.batches && this.#waiting.length === 0) this.#sampleRate();
     if (this.#credit === 0) return leadership.pushRecords();
     this.#waiting.push(leadership);
     if (this.#isDecisionQueued) return;
@@ -65,15 +65,18 @@ export class PushModerator {
     this.#clock.soon(this.#decide);
   }
 
-  #startIfBusy(): void {
+  /** Moderation starts at one batch per interval, and stops below half that rate. */
+  #sampleRate(): void {
     const nowMs = this.#clock.monotonic();
     const elapsedMs = nowMs - this.#sampleStartMs;
     if (elapsedMs < SAMPLE.ms) return;
-    const isBusy = elapsedMs / this.#sampleBatches <= INTERVAL_MS;
+    const gapMs = elapsedMs / this.#sampleBatches;
     this.#sampleBatches = 0;
     this.#sampleStartMs = nowMs;
+    if (gapMs > 2 * INTERVAL_MS) this.#credit = 0;
+    if (gapMs > INTERVAL_MS || this.#credit > 0 || nowMs < this.#retryAtMs) return;
     // A producer that sends one record at a time can be fast too, but never appends while a push is in flight.
-    if (isBusy && nowMs >= this.#retryAtMs && this.#hasPushInFlight()) this.#credit = CREDIT.initial;
+    if (this.#hasPushInFlight()) this.#credit = CREDIT.initial;
   }
 
   /** Runs at the end of a turn of the event loop in which batches were appended. */
