@@ -353,11 +353,11 @@ bench: setup ## Measure chosen figures without publishing them (ARGS="--figures 
 	@$(NODE) bench/main.ts details $(ARGS)
 
 .PHONY: bench-headlines
-bench-headlines: setup ## Measure the headline figures against Apache Kafka in three hours (ARGS=--smoke tests the run)
+bench-headlines: setup ## Measure the headline figures against Apache Kafka in four hours (ARGS=--short: 50 minutes)
 	@$(NODE) bench/main.ts headlines $(ARGS)
 
 .PHONY: bench-aims
-bench-aims: setup ## Measure the headline figures and all performance aims in one run of over four hours (ARGS=--help)
+bench-aims: setup ## Measure the headline figures and the further figures in one run of five hours (ARGS=--help)
 	@$(NODE) bench/main.ts headlines --aims $(ARGS)
 
 .PHONY: bench-sizing

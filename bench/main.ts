@@ -12,7 +12,7 @@ interface Benchmark {
 const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   headlines: {
     program: "bench/headlines/main.ts",
-    summary: "Measure the headline figures beside Apache Kafka, in three hours",
+    summary: "Measure the headline figures beside Apache Kafka, in four hours",
   },
   details: { program: "bench/figures/main.ts", summary: "Measure chosen figures, without publishing them" },
   sizing: { program: "bench/sizing/main.ts", summary: "Measure the figures for sizing, in half an hour", usage: "" },

@@ -1,6 +1,6 @@
 /*
  * node bench/main.ts backup [PART...]
- * Measures backup and restore. docs/reference/benchmarks.md describes the method.
+ * Measures backup and restore. bench/README.md describes the method.
  */
 import { commandOf, type Parts, positive, runParts } from "../tiering/run-parts.ts";
 import { requiredJars } from "../systems/jars.ts";

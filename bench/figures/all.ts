@@ -4,7 +4,6 @@ import { FIGURES, type FigureId } from "../headlines/result.ts";
 import type { StageContext } from "../headlines/stage.ts";
 import { STAGES } from "../headlines/stages.ts";
 import type { Row } from "../report/report.ts";
-import { compactionConfig } from "./compaction.ts";
 import { idleTlsConnectionsRow } from "./connections.ts";
 import { type Context, type Figures, note, type Pair, row, withPairs } from "./context.ts";
 import { controlPlaneRows } from "./control-plane.ts";
@@ -20,7 +19,7 @@ export type Part = (context: Context) => Promise<Row[]>;
 const onNewClusters =
   (measure: (context: Context, pairs: readonly Pair[]) => Promise<Row[]>): Part =>
   (context) =>
-    withPairs(context, { config: { ...compactionConfig, ...promptDeletion } }, (pairs) => measure(context, pairs));
+    withPairs(context, { config: promptDeletion }, (pairs) => measure(context, pairs));
 
 const ofTidemark =
   (part: Part): Part =>
@@ -39,7 +38,7 @@ function stage(name: string, group: Row["group"]): Part {
       if (!measured.has(id)) measured.set(id, {});
       note(measured.get(id)!, system.name, value);
     };
-    await found.run({ ...context, record, onOverload: () => undefined }, pairs);
+    await found.run({ ...context, record, onMixRound: () => undefined }, pairs);
     return Array.from(measured, ([id, figures]) => row(figures, { ...FIGURES[id], group, figure: FIGURES[id].name }));
   };
   return found.hasOwnClusters ? (context) => measure(context, []) : onNewClusters(measure);
@@ -51,8 +50,8 @@ const singleAndReads = stage("single-and-reads", "Single records and reads");
 
 /** A part that several names share is measured once. */
 export const PARTS: Readonly<Record<string, readonly Part[]>> = {
-  start: [cold],
-  failover: [cold],
+  start: [cold, packaged],
+  failover: [cold, stage("pause", "Failover, startup and memory")],
   idle: [packaged],
   load: [
     ...["java", "small", "lz4"].map((name) => stage(name, "Produce")),

@@ -1,23 +1,21 @@
 /* The stages that `make bench-aims` runs after the headline stages. */
 import { backlogRuns, withBacklogs } from "../figures/backlog.ts";
 import { catchUpRuns } from "../figures/catch-up.ts";
-import { type OnRound, type Pair, withPairs, withSystem } from "../figures/context.ts";
+import { type OnRound, type Pair, withPairs } from "../figures/context.ts";
 import { floorRatios } from "../figures/floor.ts";
 import { cleanRestartRuns } from "../figures/hosting.ts";
 import { withOldBacklogs } from "../figures/old-backlog.ts";
 import { singleRecordRuns } from "../figures/single-records.ts";
-import { idleMegabytes } from "../figures/start.ts";
 import { busyTailRuns, efficiencyOf } from "../figures/tail.ts";
 import { largeBatchRuns, lz4Runs, smallRecordRuns } from "../figures/throughput.ts";
 import { promptDeletion } from "../figures/topics.ts";
 import { tidemarkSystem } from "../systems/tidemark-system.ts";
 import type { FigureId } from "./result.ts";
 import type { Stage, StageContext } from "./stage.ts";
-import { megabytesOfConnections } from "./stages.ts";
+import { COLD } from "./stages.ts";
 
 const JAVA_CLIENT = { clientWarmUpMs: 10_000, windowMs: 10_000 };
 const NODE_CLIENT = { clientWarmUpMs: 0, windowMs: 10_000 };
-const COLD = { hasOwnClusters: true, measuredSeconds: 0, times: { clientWarmUpMs: 0, windowMs: 0 } } as const;
 
 const recording =
   ({ record }: StageContext, id: FigureId): OnRound =>
@@ -64,19 +62,7 @@ const tls = (context: StageContext): Promise<void> =>
     ),
   );
 
-async function packaged({ systems, extent, record, signal }: StageContext): Promise<void> {
-  for (let run = 0; run < extent.runs; run++) {
-    for (const system of systems) {
-      signal?.throwIfAborted();
-      await withSystem(system, { isAlone: true }, async (running) => {
-        record("packagedIdle", { system }, await idleMegabytes(running));
-        record("packagedConnections", { system }, await megabytesOfConnections(running.brokers[0]!));
-      });
-    }
-  }
-}
-
-/** Only Tidemark: its aims are absolute, and Kafka's rounds would take many minutes. */
+/** Only Tidemark: Kafka's rounds would take many minutes. */
 const restart = (context: StageContext): Promise<void> =>
   cleanRestartRuns({ ...context, systems: [tidemarkSystem] }, (pair, { stopSeconds, startSeconds }) => {
     context.record("partitionsStop", pair, stopSeconds);
@@ -109,6 +95,5 @@ export const AIM_STAGES: readonly Stage[] = [
     run: tail,
   },
   { name: "tls", hasOwnClusters: true, seconds: 950, measuredSeconds: 265, times: JAVA_CLIENT, run: tls },
-  { name: "packaged", seconds: 250, ...COLD, run: packaged },
   { name: "restart", seconds: 600, ...COLD, run: restart },
 ];

@@ -1,56 +1,61 @@
+import { digits } from "../report/report.ts";
 import { tag } from "../report/svg.ts";
-import { factorOf, type Line, originOf, type Published, type Table, tablesOf, winnerOf } from "./lines.ts";
+import { costOf, curvesOf, isBehind, type Point, SYSTEMS } from "./curve.ts";
+import type { Result } from "./result.ts";
 
-const CHART = { width: 1000, axis: 480, reach: 140, caveats: 680, top: 34, rowHeight: 24 } as const;
-const COLORS = { Tidemark: "#0b6fb8", Kafka: "#c2570c" } as const;
+const PANEL = { width: 460, height: 320, left: 70, right: 430, top: 60, bottom: 300 } as const;
+const COLORS = ["#0b6fb8", "#c2570c"] as const;
+const COST_TICKS = [1, 10, 100, 1000, 10_000, 100_000].flatMap((power) => [power, 2 * power, 5 * power]);
 
-/** The ratio of the mix depends on its rate, so one bar would mislead. */
-const hasBar = ({ id }: Line): boolean => !id.startsWith("mix");
-const lengthOf = ({ advantage = 1 }: Line): number => Math.abs(Math.log(advantage));
+type Scale = (value: number) => number;
 
-function headingOf({ run }: Table, y: number): string[] {
-  const { machine, tidemark, kafka } = originOf(run);
-  const origin = `Tidemark ${tidemark} and Kafka ${kafka} on ${machine}`;
-  const text = run.isSmokeTest ? "SMOKE TEST, NOT A RESULT" : origin;
-  return [tag("text", { x: 12, y: y + 15, "font-weight": "bold" }, text)];
+function logScale(values: readonly number[], [from, to]: [number, number]): Scale {
+  const [least, greatest] = [Math.min(...values), Math.max(...values)];
+  return (value) => from + ((to - from) * Math.log(value / least)) / Math.log(greatest / least);
 }
 
-function barOf(line: Line, { y, scale }: { y: number; scale: number }): string[] {
-  const { axis, rowHeight } = CHART;
-  const { advantage, figure, caveats } = line;
-  const texts = [
-    tag("text", { x: 12, y: y + 15 }, figure),
-    ...(caveats === "" ? [] : [tag("text", { x: CHART.caveats, y: y + 15, fill: "#555" }, caveats)]),
-  ];
-  if (advantage === undefined) return [...texts, tag("text", { x: axis + 6, y: y + 15 }, "no ratio")];
-  const [length, fill] = [lengthOf(line) * scale, COLORS[winnerOf(advantage)]];
-  const left = advantage > 1 ? axis : axis - length;
-  return [
-    ...texts,
-    tag("rect", { x: left, y: y + 3, width: length, height: rowHeight - 8, fill }),
-    tag("text", { x: left + length + 6, y: y + 15, fill }, factorOf(advantage)),
-  ];
+function seriesOf(points: readonly Point[], index: number, { x, y }: Record<"x" | "y", Scale>): string {
+  const stroke = COLORS[index]!;
+  const dots = points.flatMap(({ rate, sides }) => {
+    const cost = costOf(sides[index]!);
+    return cost ? [{ ...cost, cx: x(rate), cy: y(cost.median), fill: isBehind(sides[index]!) ? "#fff" : stroke }] : [];
+  });
+  const path = dots.map(({ cx, cy }) => `${cx.toFixed(1)},${cy.toFixed(1)}`).join(" ");
+  const marks = dots.flatMap(({ cx, cy, fill, least, greatest }) => [
+    tag("line", { x1: cx, x2: cx, y1: y(least), y2: y(greatest) }),
+    tag("circle", { cx, cy, r: 4.5, fill }),
+  ]);
+  return tag("g", { stroke, "stroke-width": 2 }, tag("polyline", { points: path, fill: "none" }) + marks.join(""));
 }
 
-/** One bar per headline on a logarithmic scale: to the right where Tidemark is better, to the left where Kafka is. */
-export function headlineChartOf(runs: Published): string {
-  const { width, axis, reach, caveats, top, rowHeight } = CHART;
-  const { produce, headlines } = tablesOf(runs);
-  const tables = [produce, headlines].map((table) => ({ ...table, lines: table.lines.filter(hasBar) }));
-  const scale = reach / Math.max(Math.log(10), ...tables.flatMap(({ lines }) => lines.map(lengthOf)));
-  const rows = tables.flatMap((table) => (table.lines.length === 0 ? [] : [table, ...table.lines]));
-  const height = top + rows.length * rowHeight + 12;
-  const content = [
-    tag("rect", { width, height, fill: "#fff" }),
-    tag("text", { x: axis - 8, y: 22, fill: COLORS.Kafka, "text-anchor": "end" }, "Kafka is better"),
-    tag("text", { x: axis + 8, y: 22, fill: COLORS.Tidemark }, "Tidemark is better (log scale)"),
-    tag("text", { x: caveats, y: 22, fill: "#555" }, "caveats"),
-    ...rows.flatMap((row, index) => {
-      const y = top + index * rowHeight;
-      return "run" in row ? headingOf(row, y) : barOf(row, { y, scale });
-    }),
-    tag("line", { x1: axis, x2: axis, y1: 10, y2: height - 8, stroke: "#555" }),
+/** CPU time per delivered record against the offered rate. The panels, one per workload, share logarithmic scales. */
+export function curveChartOf(result: Result): string {
+  const [{ left, right, top, bottom }, curves] = [PANEL, [...curvesOf(result)]];
+  const all = curves.flatMap(([, points]) => points);
+  const costs = all.flatMap(({ sides }) => sides.flatMap((side) => costOf(side) ?? []));
+  const bounds = costs.flatMap(({ least, greatest }) => [least / 1.3, greatest * 1.3]);
+  const rates = [...new Set(all.map(({ rate }) => rate))];
+  const [x, y] = [logScale(rates, [left + 10, right - 10]), logScale(bounds, [bottom, top])];
+  const axes = [
+    ...COST_TICKS.filter((cost) => y(cost) >= top && y(cost) <= bottom).flatMap((cost) => [
+      tag("line", { x1: left, x2: right, y1: y(cost), y2: y(cost), stroke: "#ddd" }),
+      tag("text", { x: left - 6, y: y(cost) + 4, "text-anchor": "end" }, `${cost.toLocaleString("en-US")} µs`),
+    ]),
+    ...rates.map((rate) => tag("text", { x: x(rate), y: bottom + 16, "font-size": 11 }, digits(rate))),
+    tag("text", { x: (left + right) / 2, y: bottom + 36 }, "offered records/s"),
   ];
-  const frame = { xmlns: "http://www.w3.org/2000/svg", width, height, viewBox: `0 0 ${width} ${height}` };
-  return tag("svg", { ...frame, "font-family": "sans-serif", "font-size": 12, fill: "#222" }, content.join(""));
+  const panels = curves.map(([workload, points], index) => {
+    const transform = `translate(${(index % 2) * PANEL.width} ${(index >> 1) * PANEL.height})`;
+    const title = tag("text", { x: (left + right) / 2, y: top - 8, "font-weight": "bold" }, workload);
+    const series = SYSTEMS.map((_, system) => seriesOf(points, system, { x, y }));
+    return tag("g", { transform, "text-anchor": "middle" }, [title, ...axes, ...series].join(""));
+  });
+  const [width, height] = [2 * PANEL.width, Math.ceil(curves.length / 2) * PANEL.height + 30];
+  const title = result.isSmokeTest ? "SMOKE TEST, NOT A RESULT" : "Broker CPU time per delivered record (log scales)";
+  const legend = [...SYSTEMS.map((name) => `● ${name}`), "○ fell behind"].map((text, index) =>
+    tag("text", { x: 540 + 125 * index, y: 22, fill: COLORS[index] ?? "#222" }, text),
+  );
+  const content = [tag("rect", { width, height, fill: "#fff" }), tag("text", { x: 12, y: 22 }, title), ...legend];
+  const frame = { xmlns: "http://www.w3.org/2000/svg", width, height, viewBox: `0 0 ${width} ${height}`, fill: "#222" };
+  return tag("svg", { ...frame, "font-family": "sans-serif", "font-size": 12 }, [...content, ...panels].join(""));
 }

@@ -13,25 +13,25 @@ import { holdMemory } from "../measurement/memory.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { packagedTidemark } from "../systems/tidemark-system.ts";
 import { AIM_STAGES } from "./aim-stages.ts";
-import { headlineChartOf } from "./chart.ts";
+import { curveChartOf } from "./chart.ts";
 import { jsonOf, publish, readResult } from "./publish.ts";
 import { reportOf } from "./render.ts";
 import { noMeasurements, type Result } from "./result.ts";
 import { FIRST_WARM_UP_MS, HeadlineRun } from "./run.ts";
 import type { Stage } from "./stage.ts";
-import { PRODUCE_STAGES, STAGES } from "./stages.ts";
+import { SHORT_STAGES, STAGES } from "./stages.ts";
 
 const namesOf = (stages: readonly Stage[]): string[] => stages.map(({ name }) => name);
-const HELP = `Usage: node bench/main.ts headlines [--produce | --aims | --further] [--smoke] [--stages LIST]
+const HELP = `Usage: node bench/main.ts headlines [--short | --aims | --further] [--smoke] [--stages LIST]
                                     [--minutes N] [--resume FILE]
        node bench/main.ts headlines --publish FILE
-Measure the headline figures of Tidemark and Apache Kafka, in about three hours.
-  --produce        measure only the mix, compaction, and batched produce on one pair of clusters, in 70 minutes
-  --aims           also measure the figures of all performance aims, in another 80 minutes
+Measure the headline figures of Tidemark and Apache Kafka, in about four hours.
+  --short          measure only the README's figures, with three rounds each, in 50 minutes (alias: --produce)
+  --aims           also measure the further figures, in another 80 minutes
   --further        measure only the figures that --aims adds
   --smoke          test the benchmark with very short rounds; its figures are not results
   --stages LIST    run only these stages (default: ${namesOf(STAGES).join()};
-                   with --produce ${namesOf(PRODUCE_STAGES).join()};
+                   with --short ${namesOf(SHORT_STAGES).join()};
                    with --aims also ${namesOf(AIM_STAGES).join()})
   --minutes N      omit the stages that do not fit into N minutes
   --resume FILE    run only the stages that the JSON file of an earlier run lacks, on the same machine
@@ -40,10 +40,10 @@ Every stage is saved to .cache/bench/headlines-*.json. A complete run without fa
 
 const cache = path.join(root, ".cache", "bench");
 
-type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims" | "omitsHeadlines" | "isProduceOnly">>;
+type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims" | "omitsHeadlines" | "isShort">>;
 
-function stagesOf({ hasAims, omitsHeadlines, isProduceOnly }: Mode): readonly Stage[] {
-  if (isProduceOnly) return PRODUCE_STAGES;
+function stagesOf({ hasAims, omitsHeadlines, isShort }: Mode): readonly Stage[] {
+  if (isShort) return SHORT_STAGES;
   if (!omitsHeadlines) return hasAims ? [...STAGES, ...AIM_STAGES] : STAGES;
   // No headline stage has warmed up the clusters.
   const warmUpSeconds = FIRST_WARM_UP_MS / 1000;
@@ -60,12 +60,12 @@ function save(result: Result, base: string): void {
   writeFileSync(`${base}.part`, jsonOf(result));
   renameSync(`${base}.part`, `${base}.json`);
   writeFileSync(`${base}.md`, reportOf(result));
-  writeFileSync(`${base}.svg`, headlineChartOf({ produce: result, headlines: result, further: result }));
+  writeFileSync(`${base}.svg`, curveChartOf(result));
 }
 
-function commandOf({ hasAims, omitsHeadlines, isProduceOnly }: Mode): string {
+function commandOf({ hasAims, omitsHeadlines, isShort }: Mode): string {
   if (hasAims) return `make bench-aims${omitsHeadlines ? " ARGS=--further" : ""}`;
-  return `make bench-headlines${isProduceOnly ? " ARGS=--produce" : ""}`;
+  return `make bench-headlines${isShort ? " ARGS=--short" : ""}`;
 }
 
 async function newResult(mode: Mode, memory: string): Promise<Required<Result>> {
@@ -90,7 +90,7 @@ async function newResult(mode: Mode, memory: string): Promise<Required<Result>> 
 /** `result` with the stages that the run of `file` has completed. */
 function resumed(result: Required<Result>, file: string): Required<Result> {
   const earlier = readResult(file);
-  for (const key of ["setup", "commit", "isSmokeTest", "isProduceOnly", "memory"] as const) {
+  for (const key of ["setup", "commit", "isSmokeTest", "isShort", "memory"] as const) {
     if (earlier[key] === result[key]) continue;
     throw new Error(`cannot resume ${file}: its ${key} is ${earlier[key]}, not ${result[key]}`);
   }
@@ -106,7 +106,9 @@ interface Selection {
 
 async function measure(mode: Mode, { names, minutes, resumedFile }: Selection): Promise<number> {
   const { isSmokeTest } = mode;
-  const stages = stagesOf(mode);
+  const usual = stagesOf(mode);
+  const added = [...STAGES, ...AIM_STAGES].filter(({ name }) => names.includes(name) && !namesOf(usual).includes(name));
+  const stages = [...usual, ...added];
   mkdirSync(cache, { recursive: true });
   if (!isSmokeTest) requireDiskSpace(cache);
   const jars = await requiredJars();
@@ -148,6 +150,7 @@ async function measure(mode: Mode, { names, minutes, resumedFile }: Selection): 
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
+      short: { type: "boolean", default: false },
       produce: { type: "boolean", default: false },
       aims: { type: "boolean", default: false },
       further: { type: "boolean", default: false },
@@ -160,11 +163,12 @@ async function main(): Promise<number> {
     },
   });
   const [hasAims, minutes] = [values.aims || values.further, Number(values.minutes)];
-  if (hasAims && values.produce) throw new Error("--produce cannot be combined with --aims or --further");
+  const isShort = values.short || values.produce;
+  if (hasAims && isShort) throw new Error("--short cannot be combined with --aims or --further");
   if (!(minutes > 0)) throw new Error("--minutes must be a positive number");
-  const mode = { isSmokeTest: values.smoke, hasAims, omitsHeadlines: values.further, isProduceOnly: values.produce };
-  const known = namesOf(stagesOf(mode));
-  const names = values.stages?.split(",") ?? known;
+  const mode = { isSmokeTest: values.smoke, hasAims, omitsHeadlines: values.further, isShort };
+  const known = namesOf([...STAGES, ...AIM_STAGES]);
+  const names = values.stages?.split(",") ?? namesOf(stagesOf(mode));
   if (values.help || !names.every((name) => known.includes(name))) {
     console.log(HELP);
     return values.help ? 0 : 1;

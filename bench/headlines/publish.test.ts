@@ -19,16 +19,14 @@ test("the benchmarks page, its chart and the README have the figures of the resu
 });
 
 test.each([
-  { hasAims: false, isProduceOnly: true, dates: [NEW, OLD, OLD] },
-  { hasAims: false, dates: [NEW, NEW, OLD] },
-  { hasAims: true, omitsHeadlines: true, dates: [OLD, OLD, NEW] },
-  { hasAims: true, dates: [NEW, NEW, NEW] },
+  { hasAims: false, dates: [NEW, OLD] },
+  { hasAims: true, omitsHeadlines: true, dates: [OLD, NEW] },
+  { hasAims: true, dates: [NEW, NEW] },
 ])("a run replaces only the tables that it has measured: %j", ({ dates, ...mode }) => {
   publish({ ...result, hasAims: true, date: OLD }, checkout);
-  publish({ ...result, hasAims: false, isProduceOnly: true, date: OLD }, checkout);
   publish({ ...result, ...mode, date: NEW }, checkout);
   const runs = readPublished(checkout);
-  expect([runs.produce, runs.headlines, runs.further].map(({ date }) => date)).toEqual(dates);
+  expect([runs.headlines, runs.further].map(({ date }) => date)).toEqual(dates);
   for (const [file, text] of pagesOf(checkout, runs)) expect(readFileSync(file, "utf8")).toBe(text);
 });
 

@@ -1,8 +1,7 @@
 import { expect, test } from "@jest/globals";
-import { headlineChartOf } from "./chart.ts";
-import type { Published } from "./lines.ts";
-import { reportOf, withFigures, withReadmeFigures } from "./render.ts";
-import { noMeasurements, type Result } from "./result.ts";
+import { curveChartOf } from "./chart.ts";
+import { type Published, reportOf, withFigures, withReadmeFigures } from "./render.ts";
+import { type MixRound, noMeasurements, type Result } from "./result.ts";
 
 const result: Result = {
   isSmokeTest: false,
@@ -13,7 +12,7 @@ const result: Result = {
   memory: "pinned",
   seconds: 600,
   figures: {
-    produceJava: { Tidemark: [190, 200, 210], "Apache Kafka": [100] },
+    produceLibrdkafka: { Tidemark: [190, 200, 210], "Apache Kafka": [100] },
     compaction: { Tidemark: [8], "Apache Kafka": [2] },
     latency: { Tidemark: [9, 10, 13], "Apache Kafka": [12] },
     backlog: { Tidemark: [1000] },
@@ -22,17 +21,8 @@ const result: Result = {
   warmUps: [{ workload: "latency", system: "Apache Kafka", rounds: [1, 2, 3], seconds: 95, isSettled: false }],
   failures: [{ stage: "backlog", error: "a fetch failed" }],
 };
-const threefold = { Tidemark: [400], "Apache Kafka": [1200] };
-const produce: Result = {
-  ...result,
-  ...noMeasurements(),
-  setup: result.setup.replace("1.0.0", "2.0.0"),
-  figures: { mixLibrdkafkaCpu: threefold, mixJavaP99: threefold, mixRate: threefold, compactionCpu: threefold },
-  workloads: { mixLibrdkafkaCpu: "mix" },
-  omittedStages: ["java"],
-};
-const runsOf = (run: Result): Published => ({ produce: run, headlines: run, further: run });
-const regions = ["produce", "headlines", "further", "figures"];
+const runsOf = (run: Result): Published => ({ headlines: run, further: run });
+const regions = ["run", "headline", "curve", "rates", "latency", "headlines", "further", "figures"];
 const page = regions.map((name) => `text\n<!-- ${name} -->\nold\n\n<!-- /${name} -->\n`).join("");
 const pageOf = (changes: Partial<Result> = {}): string => withFigures(page, runsOf({ ...result, ...changes }));
 
@@ -41,9 +31,8 @@ test("the table names the better system, for losses too", () => {
   expect(pageOf()).toContain("| 8.00 s | 2.00 s | Kafka, 4.0 × |");
 });
 
-test("table and chart disclose an unsettled warm-up and overlapping ranges, in a column of their own", () => {
+test("the table discloses an unsettled warm-up and overlapping ranges, in a column of their own", () => {
   expect(pageOf()).toContain("| Tidemark, 1.2 × | ranges overlap; Apache Kafka not settled |");
-  expect(headlineChartOf(runsOf(result))).toContain(">ranges overlap; Apache Kafka not settled<");
 });
 
 test("the caveat says so if both systems are not settled", () => {
@@ -51,15 +40,10 @@ test("the caveat says so if both systems are not settled", () => {
   expect(pageOf({ warmUps })).toContain("; both systems not settled |");
 });
 
-test("the caveat names a system that did not keep up", () => {
-  const overloads = [{ workload: "mix", system: "Tidemark" }];
-  expect(pageOf({ ...produce, overloads })).toContain("| 400 µs | 1,200 µs | Tidemark, 3.0 × | Tidemark fell behind |");
-});
-
 test("of several pairs of clusters, the one with the lowest ratio is published, and the caption counts them", () => {
   const pair = (tidemark: number, kafka: number) => ({
     ...noMeasurements(),
-    figures: { produceJava: { Tidemark: [tidemark], "Apache Kafka": [kafka] } },
+    figures: { produceLibrdkafka: { Tidemark: [tidemark], "Apache Kafka": [kafka] } },
   });
   const table = pageOf({ otherPairs: [pair(300, 200), pair(150, 50)] });
   expect(table).toContain("| 300 MB | 200 MB | Tidemark, 1.5 × |");
@@ -79,54 +63,56 @@ test("a figure is marked as disturbed only if its repetition was disturbed too",
 
 test("the caption names failed and omitted stages", () => {
   expect(pageOf()).toContain("The stage `backlog` failed");
-  expect(pageOf(produce)).toContain("Stages without figures: `java`.");
+  expect(pageOf({ omittedStages: ["java"] })).toContain("Stages without figures: `java`.");
 });
 
 test("publishing replaces only the generated regions, and can be repeated", () => {
-  const published = withReadmeFigures(pageOf(), runsOf(result));
+  const published = withReadmeFigures(pageOf(), result);
   expect(published).not.toMatch(/^old$/m);
   expect(published.match(/^text$/gm)).toHaveLength(regions.length);
   expect(withFigures(published, runsOf(result))).toBe(published);
 });
 
-test("an aim is a minimum or a maximum, for the ratio to Kafka or for Tidemark's own median", () => {
-  const figures = { ...result.figures, produceFloor: { Tidemark: [0.6] }, partitionsStop: { Tidemark: [3, 4, 9] } };
-  const table = reportOf({ ...result, figures });
-  expect(table).toContain("| 2.00 × | ≥ 2.3 × Kafka: **missed** |");
-  expect(table).toContain("| 4.00 × | ≤ 1.2 × Kafka: **missed** |");
-  expect(table).toContain("| ≥ 0.55 ×: met |");
-  expect(table).toContain("| ≤ 10 s: met |");
-  expect(table).toContain("| 1,000 MB | – | – | ≥ 1.3 × Kafka: **not measured** |");
+test("the README names the versions, and marks the wins of both systems", () => {
+  expect(withReadmeFigures(page, result).match(/^\| .*/gm)).toEqual([
+    "| on 2 × CPU | Tidemark 1.0.0 | Apache Kafka 4.4.0 |",
+    "| batched produce with librdkafka, per broker CPU-second | **200 MB** | 100 MB |",
+    "| time to compact 1 GB | 8.00 s | **2.00 s** |",
+  ]);
 });
 
-test("the page gets each figure once, without aims, verdicts or commits", () => {
-  expect(pageOf().match(/^\| batched produce/gm)).toHaveLength(1);
-  expect(pageOf()).not.toMatch(/\baim\b|missed|0000000/);
+function point(workload: string, rate: number, kafka: Partial<MixRound>): MixRound[] {
+  const load = { workload, rate, partitions: 200, deliveredRate: rate, p50Ms: 5, p99Ms: 9 };
+  const round: MixRound = { ...load, system: "Tidemark", brokerCores: 0.5, clientCores: 0.25, idleShare: 0.5 };
+  return [round, { ...round, system: "Apache Kafka", idleShare: 0.24, ...kafka }];
+}
+const mix = [
+  ...point("plain", 250, { brokerCores: 1.5, idleShare: 0.25 }),
+  ...point("plain", 8000, { brokerCores: 0.75 }),
+  ...point("TLS", 2000, { brokerCores: 0.999, p99Ms: 2000 }),
+  ...point("TLS", 4000, { brokerCores: 1.5, deliveredRate: 3000 }),
+];
+
+test("the headline is the lowest ratio of all curves, rounded down, and discloses a lower one beyond them", () => {
+  expect(withReadmeFigures(page, { ...result, mix })).toMatch(/1\.99 times.*2,000 records\/s from TLS.*8,000.*1\.50/);
 });
 
-test("a figure that the produce run lacks stays in the table of the headline run", () => {
-  const runs = { ...runsOf(result), produce };
-  const order = ["Tidemark 2.0.0", "CPU time to compact", "Tidemark 1.0.0", "batched produce"];
-  for (const text of [withFigures(page, runs), headlineChartOf(runs)]) {
-    expect(text.match(new RegExp(order.join("|"), "g"))?.slice(0, order.length)).toEqual(order);
-  }
+test("a system that falls behind is marked, and its CPU time is divided by the delivered records", () => {
+  expect(pageOf({ mix })).toContain("| 4,000 | 125 µs | 500 µs | 4.00 × | Apache Kafka fell behind (3,000/s) |");
+  expect(curveChartOf({ ...result, mix }).match(/<circle[^>]*"#fff"/g)).toHaveLength(1);
 });
 
-test("of the mix, the page shows only the CPU time, and the chart nothing", () => {
-  expect(pageOf(produce).match(/^\| mix.*?\|/gm)).toEqual([expect.stringContaining("per record at 400 records/s")]);
-  expect(headlineChartOf(runsOf(produce))).not.toContain("mix");
+test("the highest sustained rate ignores latency, and is a lower bound if no higher rate was offered", () => {
+  expect(pageOf({ mix })).toContain("| TLS | Apache Kafka | 2,000 | 3,000 | brokers 1.50 cores, client 0.25, 24 %");
+  expect(pageOf({ mix })).toContain("| TLS | Tidemark | at least 4,000 |");
 });
 
-test("the README starts with batched produce, and names the version of each figure", () => {
-  const later = { ...produce, figures: { ...produce.figures, compaction: result.figures.compaction! } };
-  const rows = withReadmeFigures(page, { ...runsOf(result), produce: later }).match(/^\| .*/gm);
-  expect(rows?.[0]).toContain("| on 2 × CPU | Tidemark | Apache Kafka 4.4.0 |");
-  expect(rows?.[1]).toBe("| batched produce per broker CPU-second | **200 MB** | 100 MB | 1.0.0 |");
-  expect(rows?.at(-1)).toBe("| time to compact 1 GB | 8.00 s | **2.00 s** | 2.0.0 |");
+test("latency is published only from rounds with a quarter of the CPU time idle", () => {
+  expect(pageOf({ mix }).match(/^.* ms; .*/gm)).toEqual([expect.stringContaining("| plain | 200 | 250 |")]);
 });
 
 test("a smoke test is labelled in report and chart", () => {
   const smoke = { ...result, isSmokeTest: true };
   expect(reportOf(smoke)).toContain("SMOKE TEST, NOT A RESULT");
-  expect(headlineChartOf(runsOf(smoke))).toContain("SMOKE TEST, NOT A RESULT");
+  expect(curveChartOf(smoke)).toContain("SMOKE TEST, NOT A RESULT");
 });

@@ -1,35 +1,35 @@
 /* The Markdown of the benchmarks page, the README and the console. */
 import { withRegion } from "../report/document.ts";
-import { cell, cellsOf, digits, warmUpTableOf } from "../report/report.ts";
-import { AIMS, verdictOf } from "./aims.ts";
-import type { Line, Published, Table } from "./lines.ts";
-import { factorOf, lineOf, linesOf, originOf, pairsOf, tablesOf, winnerOf } from "./lines.ts";
-import { FIGURES, type FigureId, type Result } from "./result.ts";
+import { cell, digits, markdownOf, warmUpTableOf } from "../report/report.ts";
+import { curveRegionsOf, headlineOf } from "./curve.ts";
+import { type Line, linesOf, pairsOf } from "./lines.ts";
+import { FIGURES, type FigureId, HEADLINES, type Result } from "./result.ts";
 
-export const RESULT_FILES = {
-  produce: "benchmarks-produce.json",
-  headlines: "benchmarks-headlines.json",
-  further: "benchmarks-further.json",
-} as const;
+/** The run of each result file. One run can fill both. */
+export type Published = Readonly<Record<"headlines" | "further", Result>>;
 
-const markdownOf = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
-  [`| ${head.join(" | ")} |`, `|${"---|".repeat(head.length)}`, ...rows.map((row) => `| ${row.join(" | ")} |`)].join(
-    "\n",
-  );
+const idsOf = (figures: object): FigureId[] => Object.keys(figures) as FigureId[];
+
+function betterOf(advantage: number): string {
+  const factor = Math.max(advantage, 1 / advantage);
+  return `${advantage > 1 ? "Tidemark" : "Kafka"}, ${factor.toFixed(factor < 10 ? 1 : 0)} ×`;
+}
+
+const withRegions = (page: string, regions: Record<string, string>): string =>
+  Object.entries(regions).reduce((changed, [name, text]) => withRegion(changed, { name, text }), page);
 
 /** A table that names the better system for each figure. */
 function comparisonOf(lines: readonly Line[]): string {
   const rows = lines.map(({ figure, unit, tidemark, kafka, advantage, caveats }) => {
-    const better = advantage === undefined ? "–" : `${winnerOf(advantage)}, ${factorOf(advantage)}`;
+    const better = advantage === undefined ? "–" : betterOf(advantage);
     return [figure, cell(tidemark, unit), cell(kafka, unit), better, caveats || "–"];
   });
   return markdownOf(["figure", "Tidemark", "Apache Kafka", "better", "caveats"], rows);
 }
 
-function pairCountOf({ run, lines }: Table): string[] {
-  const batched = lines.find(({ id }) => id === "produceJava" || id === "produceLibrdkafka");
-  if (batched === undefined) return [];
-  const count = pairsOf(run).filter(({ figures }) => batched.id in figures).length;
+function pairCountOf(run: Result): string[] {
+  const count = pairsOf(run).filter(({ figures }) => "produceLibrdkafka" in figures).length;
+  if (count === 0) return [];
   return [`Batched produce: ${count === 1 ? "one pair" : `Tidemark's worst of ${count} pairs`} of clusters.`];
 }
 
@@ -41,61 +41,43 @@ function shortcomingsOf({ memory, failures, omittedStages = [] }: Result): strin
   ];
 }
 
-function captionOf(table: Table, file: string): string {
-  const { command, date, setup } = table.run;
-  const origin = `\`${command}\` on ${date} ([every round](${file})): ${setup}.`;
-  return [origin, ...pairCountOf(table), ...shortcomingsOf(table.run)].join(" ");
+function captionOf(run: Result, file: keyof Published): string {
+  const origin = `\`${run.command}\` on ${run.date} ([every round](benchmarks-${file}.json)): ${run.setup}.`;
+  return [origin, ...pairCountOf(run), ...shortcomingsOf(run)].join(" ");
 }
 
-/** docs/reference/benchmarks.md with the figures of `runs`. */
-export function withFigures(page: string, runs: Published): string {
-  const files = { ...RESULT_FILES, ...(runs.produce === runs.headlines && { produce: RESULT_FILES.headlines }) };
-  return Object.entries(tablesOf(runs)).reduce((text, [name, table]) => {
-    const caption = captionOf(table, files[name as keyof Published]);
-    return withRegion(text, { name, text: `${caption}\n\n${comparisonOf(table.lines)}` });
-  }, page);
+/** docs/reference/benchmarks.md with the figures of the runs. */
+export function withFigures(page: string, { headlines, further }: Published): string {
+  const furtherIds = idsOf(FIGURES).filter((id) => !(id in HEADLINES));
+  return withRegions(page, {
+    run: captionOf(headlines, "headlines"),
+    ...curveRegionsOf(headlines),
+    headlines: comparisonOf(linesOf(headlines, idsOf(HEADLINES))),
+    further: `${captionOf(further, "further")}\n\n${comparisonOf(linesOf(further, furtherIds))}`,
+  });
 }
 
 /** The README's figures with their names, in its order. */
 const README_NAMES: Partial<Record<FigureId, string>> = {
-  produceJava: "batched produce per broker CPU-second",
+  produceLibrdkafka: "batched produce with librdkafka, per broker CPU-second",
   failoverKill: "failover after `kill -9` of a leader",
   startup: "startup, until the first acknowledgement",
   memoryLoaded: "memory of a broker under produce load",
-  backlog: "backlog read per leader CPU-second",
-  oldBacklogEvicted: "the same from disk, after ten minutes",
   compaction: "time to compact 1 GB",
   packagedConnections: "memory for 10,000 idle connections",
 };
 
-/** README.md with the figures of `runs`. */
-export function withReadmeFigures(readme: string, runs: Published): string {
-  const tables = Object.values(tablesOf(runs));
-  const published = tables.flatMap(({ run, lines }) => lines.map((line) => ({ ...line, origin: originOf(run) })));
-  const rows = Object.entries(README_NAMES).flatMap(([id, name]) => {
-    const line = published.find((candidate) => candidate.id === id);
-    if (line?.advantage === undefined) return [];
-    const winner = line.overlaps ? undefined : winnerOf(line.advantage);
-    const medianOf = (system: "Tidemark" | "Kafka"): string => {
-      const text = `${digits((system === "Kafka" ? line.kafka : line.tidemark)!.median)} ${line.unit}`;
-      return system === winner ? `**${text}**` : text;
+/** README.md with the figures of one run. */
+export function withReadmeFigures(readme: string, run: Result): string {
+  const rows = linesOf(run, idsOf(README_NAMES)).map(({ id, tidemark, kafka, unit, overlaps, advantage = 1 }) => {
+    const medianOf = (summary: Line["kafka"], isBetter: boolean): string => {
+      const text = summary === undefined ? "–" : `${digits(summary.median)} ${unit}`;
+      return isBetter && !overlaps ? `**${text}**` : text;
     };
-    return [[name, medianOf("Tidemark"), medianOf("Kafka"), line.origin.tidemark]];
+    return [README_NAMES[id]!, medianOf(tidemark, advantage > 1), medianOf(kafka, advantage < 1)];
   });
-  const all = (part: "kafka" | "machine"): string =>
-    [...new Set(published.map(({ origin }) => origin[part]))].join(" and ");
-  const head = [`on ${all("machine")}`, "Tidemark", `Apache Kafka ${all("kafka")}`, "Tidemark's version"];
-  return withRegion(readme, { name: "figures", text: markdownOf(head, rows) });
-}
-
-/** The aims of the measured figures, and their verdicts. */
-function aimsOf(result: Result): string {
-  const rows = Object.entries(AIMS).flatMap(([id, aim]) => {
-    const line = lineOf(result, id as FigureId);
-    if (line.tidemark === undefined) return [];
-    return [[...cellsOf(line), aim === null ? "–" : verdictOf(aim, line)]];
-  });
-  return markdownOf(["figure", "Tidemark", "Apache Kafka", "Tidemark ÷ Kafka", "aim"], rows);
+  const head = [`on ${run.setup.split(",")[0]}`, ...run.setup.match(/(Tidemark|Apache Kafka) [^ ,]+/g)!];
+  return withRegions(readme, { headline: headlineOf(run), figures: markdownOf(head, rows) });
 }
 
 /** Everything that a run has measured, for the console. */
@@ -104,7 +86,7 @@ export function reportOf(result: Result): string {
   const origin = isSmokeTest
     ? "**SMOKE TEST, NOT A RESULT: the rounds were too short, and nothing was warmed up.**"
     : `Medians (minimum … maximum), measured on ${date} at commit ${commit}: ${setup}.`;
-  const comparison = comparisonOf(linesOf(result, Object.keys(FIGURES) as FigureId[]));
+  const comparison = comparisonOf(linesOf(result, idsOf(FIGURES)));
   const caption = [origin, ...shortcomingsOf(result)].join(" ");
-  return `${[caption, comparison, aimsOf(result), warmUpTableOf(warmUps)].join("\n\n")}\n`;
+  return `${[caption, ...Object.values(curveRegionsOf(result)), comparison, warmUpTableOf(warmUps)].join("\n\n")}\n`;
 }

@@ -1,5 +1,5 @@
 import type { Figures } from "../figures/context.ts";
-import { MIX_RATE } from "../figures/mix.ts";
+import type { MixWindow } from "../figures/mix.ts";
 import type { Disturbance } from "../measurement/disturbance.ts";
 import type { WarmUp } from "../measurement/warm-up.ts";
 
@@ -12,40 +12,14 @@ interface Figure {
 const less = (name: string, unit: string): Figure => ({ name, unit, better: "less" });
 const more = (name: string, unit: string): Figure => ({ name, unit, better: "more" });
 
-export const MIX_VARIANTS = {
-  mixLibrdkafka: "mix, librdkafka",
-  mixJava: "mix, Java clients",
-  mixTlsLibrdkafka: "mix with TLS and SCRAM, librdkafka",
-  mixTlsJava: "mix with TLS and SCRAM, Java clients",
-} as const;
-
-export type MixVariant = keyof typeof MIX_VARIANTS;
-
-const mixFigures = <Variant extends MixVariant>(variant: Variant) =>
-  ({
-    [`${variant}Cpu`]: less(`${MIX_VARIANTS[variant]}: broker CPU time per record at ${MIX_RATE} records/s`, "µs"),
-    [`${variant}P50`]: less(`${MIX_VARIANTS[variant]}: end-to-end p50`, "ms"),
-    [`${variant}P99`]: less(`${MIX_VARIANTS[variant]}: end-to-end p99`, "ms"),
-  }) as Record<`${Variant}${"Cpu" | "P50" | "P99"}`, Figure>;
-
-/** The headline figures that `--produce` measures, in the order of their table. */
-export const PRODUCE = {
+/** The headline figures, in the order of their table. Losses belong here as much as wins. */
+export const HEADLINES = {
   produceJava: more("batched produce, Java client: per broker CPU-second", "MB"),
   throughputJava: more("batched produce, Java client: maximum throughput", "MB/s"),
   produceLibrdkafka: more("batched produce, librdkafka: per broker CPU-second", "MB"),
   throughputLibrdkafka: more("batched produce, librdkafka: maximum throughput", "MB/s"),
   compaction: less("time to compact 1 GB under produce load", "s"),
   compactionCpu: less("broker CPU time to compact 1 GB, including the produce load", "s"),
-  ...mixFigures("mixLibrdkafka"),
-  mixRate: more("mix, librdkafka: highest rate with p99 under 100 ms", "records/s"),
-  ...mixFigures("mixJava"),
-  ...mixFigures("mixTlsLibrdkafka"),
-  ...mixFigures("mixTlsJava"),
-} as const;
-
-/** All headline figures, in the order of the tables. Losses belong here as much as wins. */
-export const HEADLINES = {
-  ...PRODUCE,
   produceCold: more("batched produce, Java client: per broker CPU-second, cold", "MB"),
   latency: less("end-to-end p99 latency at 2,000 records/s", "ms"),
   backlog: more("backlog read per leader CPU-second", "MB"),
@@ -53,13 +27,13 @@ export const HEADLINES = {
   failoverPause: less("failover time after SIGSTOP of a leader, cold", "ms"),
   startup: less("startup of three brokers, until the first acknowledged record", "ms"),
   memoryLoaded: less("resident memory per broker, under produce load", "MB"),
+  packagedIdle: less("resident memory of a single packaged broker, idle, cold", "MB"),
+  packagedConnections: less("memory added to a single packaged broker by 10,000 idle connections, cold", "MB"),
 } as const;
 
 /** The headline figures, and all others. */
 export const FIGURES = {
   ...HEADLINES,
-  memoryIdle: less("resident memory per broker, idle, cold", "MB"),
-  memoryConnections: less("broker memory added by 10,000 idle connections, cold", "MB"),
   produceFloor: more("produce per broker CPU-second, relative to the C baseline", "×"),
   produceSmall: more("produce 100 B records, per broker CPU-second", "k records"),
   produceLz4: more("produce with lz4, per broker CPU-second", "MB"),
@@ -71,26 +45,15 @@ export const FIGURES = {
   oldBacklogCached: more("old backlog read without evicting it from the page cache, per leader CPU-second", "MB"),
   oldBacklogEvicted: more("old backlog read from disk, per leader CPU-second", "MB"),
   catchUp: more("a follower catches up, per broker CPU-second", "MB"),
-  compactionLatency: less("produce p99 latency during compaction, relative to before", "×"),
-  packagedIdle: less("resident memory of a single packaged broker, idle, cold", "MB"),
-  packagedConnections: less("memory added to a single packaged broker by 10,000 idle connections, cold", "MB"),
   partitionsStop: less("clean shutdown with new records in 10,000 partitions, cold", "s"),
   partitionsStart: less("startup with 10,000 partitions after a clean shutdown", "s"),
 } as const;
 
 export type FigureId = keyof typeof FIGURES;
 
-/**
- * False for figures that only the console shows. The page has the memory of a single broker instead, the latency during
- * compaction supports no conclusion, and the mix's latencies and highest rate mostly measure waits for a CPU.
- */
-export const isPublished = (id: FigureId): boolean =>
-  id.startsWith("mix") ? id.endsWith("Cpu") : !["memoryIdle", "memoryConnections", "compactionLatency"].includes(id);
-
-/** A measured round in which a system did not keep up with the offered rate. */
-export interface Overload {
+export interface MixRound extends MixWindow {
   readonly workload: string;
-  readonly system: string;
+  readonly system: keyof Figures;
 }
 
 export interface Measurements {
@@ -100,7 +63,7 @@ export interface Measurements {
   readonly workloads: Partial<Record<FigureId, string>>;
   readonly warmUps: WarmUp[];
   readonly disturbances?: Disturbance[];
-  readonly overloads?: Overload[];
+  readonly mix?: MixRound[];
 }
 
 export const noMeasurements = (): Required<Measurements> => ({
@@ -108,7 +71,7 @@ export const noMeasurements = (): Required<Measurements> => ({
   workloads: {},
   warmUps: [],
   disturbances: [],
-  overloads: [],
+  mix: [],
 });
 
 /** The JSON file of a run. Table and chart derive from it alone. */
@@ -119,8 +82,8 @@ export interface Result extends Measurements {
   readonly hasAims?: boolean;
   /** True if it includes only those stages. */
   readonly omitsHeadlines?: boolean;
-  /** True if it includes only the mix and batched produce. */
-  readonly isProduceOnly?: boolean;
+  /** True if it has fewer stages and rounds. */
+  readonly isShort?: boolean;
   /** The stages that the run still lacks. */
   omittedStages?: string[];
   readonly command: string;

@@ -1,5 +1,4 @@
 import { once } from "node:events";
-import { compactionConfig } from "../figures/compaction.ts";
 import { type Context, folderOf, messagesOf, note, type Pair, say } from "../figures/context.ts";
 import { promptDeletion } from "../figures/topics.ts";
 import { nowMs, sleep } from "../measurement/machine.ts";
@@ -75,7 +74,7 @@ export class HeadlineRun {
     const hangsAtMs = this.#stageEndsAtMs + stage.measuredSeconds * 1000 + OVERRUN_MS_MAX;
     const limitMs = Math.min(hangsAtMs, untilMs) - nowMs();
     const signal = AbortSignal.timeout(Math.round(limitMs));
-    const keepsClusters = stage.pair === this.#last?.pair && stage.clusters === this.#last?.clusters;
+    const keepsClusters = stage.pair === this.#last?.pair && !stage.isSecure === !this.#last?.isSecure;
     if (stage.hasOwnClusters || !keepsClusters) await this.#stopClusters();
     this.#last = stage;
     const pairs = stage.hasOwnClusters ? [] : await this.#pairs(stage);
@@ -102,15 +101,15 @@ export class HeadlineRun {
       Object.assign(result.workloads, measured.workloads);
       result.warmUps.push(...measured.warmUps);
       result.disturbances.push(...measured.disturbances);
-      result.overloads.push(...measured.overloads);
+      result.mix.push(...measured.mix);
     } else result.otherPairs.push(measured);
     result.stages.push(name);
     this.#save();
   }
 
   /** The shared clusters. A cluster that has lost a process is replaced, and its warm-up starts again. */
-  async #pairs(stage: Stage): Promise<Pair[]> {
-    const options = stage.clusters ?? { config: { ...compactionConfig, ...promptDeletion } };
+  async #pairs({ isSecure = false }: Stage): Promise<Pair[]> {
+    const options = { config: promptDeletion, hasTls: isSecure, hasScram: isSecure };
     const pairs: Pair[] = [];
     for (const system of this.#base.systems) {
       let running = this.#clusters.get(system);
@@ -127,10 +126,11 @@ export class HeadlineRun {
   #contextOf(stage: Stage, signal: AbortSignal, measured: Required<Measurements>): StageContext {
     const result = this.#result;
     const shortened = { clientWarmUpMs: Math.min(stage.times.clientWarmUpMs, 1000), windowMs: 2000 };
+    const runs = result.isShort ? 3 : FULL.runs;
     let lastWorkload: string | undefined;
     return {
       ...this.#base,
-      extent: result.isSmokeTest ? { ...SMOKE, ...shortened } : { ...FULL, ...stage.times },
+      extent: result.isSmokeTest ? { ...SMOKE, ...shortened } : { ...FULL, ...stage.times, runs },
       signal,
       warmUpUntilMs: result.isSmokeTest ? 0 : this.#stageEndsAtMs - stage.measuredSeconds * 1000,
       onWarmUp: (warmUp) => {
@@ -138,7 +138,10 @@ export class HeadlineRun {
         measured.warmUps.push(warmUp);
       },
       onDisturbance: (disturbance) => void measured.disturbances.push(disturbance),
-      onOverload: (overload) => void measured.overloads.push(overload),
+      onMixRound: (round) => {
+        say(JSON.stringify(round, (_key, value: unknown) => (typeof value === "number" ? +value.toFixed(2) : value)));
+        measured.mix.push(round);
+      },
       record: (id, { system }, value) => {
         if (signal.aborted) return;
         const { name, unit } = FIGURES[id];

@@ -4,54 +4,54 @@ import { backlogRuns, withBacklogs } from "../figures/backlog.ts";
 import { compactionRuns } from "../figures/compaction.ts";
 import { type Context, type Pair, withSystem } from "../figures/context.ts";
 import { endToEndRuns } from "../figures/end-to-end.ts";
-import { gapAfterKill, gapAfterPause } from "../figures/failover.ts";
-import { idleMegabytes } from "../figures/start.ts";
+import { gapAfter } from "../figures/failover.ts";
 import { largeBatchRuns, megabytesOf } from "../figures/throughput.ts";
 import { librdkafkaLoad } from "../workloads/librdkafka-load.ts";
-import { residentBytes } from "../measurement/machine.ts";
-import { end, type RunningBroker } from "../systems/system.ts";
-import { MIX_CLUSTERS, MIX_RATE_STAGE, MIX_STAGES, MIX_TLS_STAGES } from "./mix-stages.ts";
+import { residentBytes, sleep } from "../measurement/machine.ts";
+import { end, type StartOptions } from "../systems/system.ts";
+import { MIX_STAGES } from "./mix-stages.ts";
 import type { Stage, StageContext } from "./stage.ts";
 
-const CONNECTIONS = 10_000;
+const UNTIMED = { measuredSeconds: 0, times: { clientWarmUpMs: 0, windowMs: 0 } };
+export const COLD = { ...UNTIMED, hasOwnClusters: true } as const;
 
-/** The resident memory that 10,000 idle connections add to a broker. */
-export async function megabytesOfConnections(broker: RunningBroker): Promise<number> {
-  const [crowd, before] = [new Crowd(broker), residentBytes(broker.pid)];
+/** Gives every round a new cluster. */
+function coldRounds(options: StartOptions, round: (context: StageContext, pair: Pair) => Promise<void>): Stage["run"] {
+  return async (context) => {
+    for (let run = 0; run < context.extent.runs; run++) {
+      for (const system of context.systems) {
+        context.signal?.throwIfAborted();
+        await withSystem(system, { ...options, restartsBrokers: false }, async (running) => {
+          await round(context, { system, running });
+          // Kafka's clean shutdown would wait for a controller quorum that may no longer exist.
+          await end(running.pids, 0);
+        });
+      }
+    }
+  };
+}
+
+const startAndKill = coldRounds({}, async ({ record }, pair) => {
+  record("startup", pair, pair.running.startMs);
+  record("failoverKill", pair, await gapAfter(pair.running, "SIGKILL"));
+});
+
+const pause = coldRounds({}, async ({ record }, pair) => {
+  record("failoverPause", pair, await gapAfter(pair.running, "SIGSTOP"));
+});
+
+const packaged = coldRounds({ isAlone: true }, async ({ record }, pair) => {
+  const broker = pair.running.brokers[0]!;
+  await sleep(5000);
+  const [crowd, idleBytes] = [new Crowd(broker), residentBytes(broker.pid)];
+  record("packagedIdle", pair, idleBytes / 1e6);
   try {
-    await crowd.resize(CONNECTIONS);
-    return (residentBytes(broker.pid) - before) / 1e6;
+    await crowd.resize(10_000);
+    record("packagedConnections", pair, (residentBytes(broker.pid) - idleBytes) / 1e6);
   } finally {
     for (const connection of crowd.connections) connection.close();
   }
-}
-
-/** Every round has a new cluster, which loses a broker in the end. */
-async function cold({ systems, extent, record, signal }: StageContext): Promise<void> {
-  for (let run = 0; run < extent.runs; run++) {
-    for (const system of systems) {
-      signal?.throwIfAborted();
-      await withSystem(system, { restartsBrokers: false }, async (running) => {
-        record("startup", { system }, running.startMs);
-        record("memoryIdle", { system }, await idleMegabytes(running));
-        record("memoryConnections", { system }, await megabytesOfConnections(running.brokers[0] as RunningBroker));
-        record("failoverPause", { system }, await gapAfterPause(running));
-        record("failoverKill", { system }, await gapAfterKill(running));
-        // Kafka's clean shutdown would wait for a controller quorum that no longer exists.
-        await end(running.pids, 0);
-      });
-    }
-  }
-}
-
-function produceWithJava(context: StageContext, pairs: readonly Pair[]): Promise<void> {
-  const { record } = context;
-  return largeBatchRuns(context, pairs, "produce, Java client", (pair, round) => {
-    record("produceJava", pair, round.megabytesPerCpuSecond);
-    record("throughputJava", pair, round.megabytesPerSecond);
-    record("memoryLoaded", pair, round.residentMegabytes);
-  });
-}
+});
 
 /** The first load on new clusters, whose first round is the cold figure. */
 function produceFromCold(context: StageContext, pairs: readonly Pair[]): Promise<void> {
@@ -60,7 +60,10 @@ function produceFromCold(context: StageContext, pairs: readonly Pair[]): Promise
     const pair = pairs.find(({ system }) => system.name === warmUp.system)!;
     context.record("produceCold", pair, megabytesOf(warmUp.rounds[0]!));
   };
-  return produceWithJava({ ...context, onWarmUp }, pairs);
+  return largeBatchRuns({ ...context, onWarmUp }, pairs, "produce, Java client", (pair, round) => {
+    context.record("produceJava", pair, round.megabytesPerCpuSecond);
+    context.record("throughputJava", pair, round.megabytesPerSecond);
+  });
 }
 
 async function produceWithLibrdkafka(context: StageContext, pairs: readonly Pair[]): Promise<void> {
@@ -68,6 +71,7 @@ async function produceWithLibrdkafka(context: StageContext, pairs: readonly Pair
   await largeBatchRuns({ ...context, client }, pairs, "produce, librdkafka", (pair, round) => {
     context.record("produceLibrdkafka", pair, round.megabytesPerCpuSecond);
     context.record("throughputLibrdkafka", pair, round.megabytesPerSecond);
+    context.record("memoryLoaded", pair, round.residentMegabytes);
   });
 }
 
@@ -84,20 +88,19 @@ const LIBRDKAFKA: Stage = {
   seconds: 600,
   measuredSeconds: 210,
   // This client has no JIT compiler.
-  times: { clientWarmUpMs: 2000, windowMs: 15_000 },
+  times: { clientWarmUpMs: 2000, windowMs: 10_000 },
   run: produceWithLibrdkafka,
 };
 
 const COMPACTION: Stage = {
   name: "compaction",
-  seconds: 500,
-  measuredSeconds: 300,
-  times: { clientWarmUpMs: 3000, windowMs: 10_000 },
+  seconds: 300,
+  measuredSeconds: 100,
+  times: UNTIMED.times,
   run: (context, pairs) =>
-    compactionRuns(context, pairs, (pair, { seconds, brokerCpuSeconds, p99BeforeMs, p99DuringMs }) => {
+    compactionRuns(context, pairs, (pair, { seconds, brokerCpuSeconds }) => {
       context.record("compaction", pair, seconds);
       context.record("compactionCpu", pair, brokerCpuSeconds);
-      context.record("compactionLatency", pair, p99DuringMs / p99BeforeMs);
     }),
 };
 
@@ -105,37 +108,9 @@ const COMPACTION: Stage = {
 const repetition = (pair: number): Stage[] =>
   [JAVA, LIBRDKAFKA].map((stage) => ({ ...stage, name: `${stage.name}-${pair}`, pair }));
 
-/** A stage of batched produce on the clusters of the mix, with rounds of 10 s. */
-const afterMix = (stage: Stage): Stage => ({
-  ...stage,
-  clusters: MIX_CLUSTERS,
-  times: { ...stage.times, windowMs: 10_000 },
-});
-
-/** The stages of `--produce`, the most important first. */
-export const PRODUCE_STAGES: readonly Stage[] = [
-  ...MIX_STAGES,
-  afterMix({ ...JAVA, seconds: 510, measuredSeconds: 230, run: produceWithJava }),
-  MIX_RATE_STAGE,
-  afterMix({ ...LIBRDKAFKA, seconds: 380, measuredSeconds: 160 }),
-  ...MIX_TLS_STAGES,
-  // Its clusters are new, so it needs more time for the warm-up.
-  { ...COMPACTION, seconds: 850 },
-];
-
 /** Stages share one cluster per system where they can, so that Kafka's JVMs stay warm. */
 export const STAGES: readonly Stage[] = [
-  {
-    name: "cold",
-    hasOwnClusters: true,
-    seconds: 550,
-    measuredSeconds: 0,
-    times: { clientWarmUpMs: 0, windowMs: 0 },
-    run: cold,
-  },
   ...MIX_STAGES,
-  MIX_RATE_STAGE,
-  ...MIX_TLS_STAGES,
   ...repetition(1),
   ...repetition(2),
   JAVA,
@@ -158,4 +133,24 @@ export const STAGES: readonly Stage[] = [
       ),
   },
   COMPACTION,
+  { name: "packaged", seconds: 200, ...COLD, run: packaged },
+  { name: "cold", seconds: 300, ...COLD, run: startAndKill },
+  { name: "pause", seconds: 300, ...COLD, run: pause },
 ];
+
+/** The stages of `--short` in their order, with their seconds for three rounds. */
+const SHORT_PLAN: Record<string, [planned: number, measured: number]> = {
+  "mix-tls-librdkafka": [970, 285],
+  "mix-tls-rate": [90, 80],
+  "mix-librdkafka": [970, 285],
+  "mix-latency": [50, 45],
+  "mix-rate": [90, 80],
+  librdkafka: [310, 90],
+  compaction: [180, 55],
+  packaged: [70, 0],
+  cold: [120, 0],
+};
+
+export const SHORT_STAGES: readonly Stage[] = Object.entries(SHORT_PLAN).map(([name, [seconds, measuredSeconds]]) => {
+  return { ...STAGES.find((stage) => stage.name === name)!, seconds, measuredSeconds };
+});

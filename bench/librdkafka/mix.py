@@ -64,6 +64,7 @@ producer = Producer({
     "enable.idempotence": True,
     "compression.type": "lz4",
     "linger.ms": 5,
+    "queue.buffering.max.messages": 0,  # no limit: an overloaded system must not end the round
     "sticky.partitioning.linger.ms": 0,
     "delivery.report.only.error": True,
     "on_delivery": lambda error, _message: fail(f"a record was not delivered: {error}"),

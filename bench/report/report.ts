@@ -39,42 +39,33 @@ export function ratioOf(row: Row): number | undefined {
   return row.tidemark.median / row.kafka.median;
 }
 
-/** The figure's name, both systems' values, and their ratio. */
-export function cellsOf(row: Row): string[] {
-  const ratio = ratioOf(row);
-  return [
-    row.figure,
-    cell(row.tidemark, row.unit),
-    cell(row.kafka, row.unit),
-    ratio === undefined ? "–" : `${digits(ratio)} ×`,
-  ];
+export function markdownOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const lineOf = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
+  return [lineOf(head), `|${"---|".repeat(head.length)}`, ...rows.map(lineOf)].join("\n");
 }
 
-const lineOf = (row: Row): string => `| ${cellsOf(row).join(" | ")} |`;
-
-/** The line of the table that names a group. */
-const headOf = (group: Row["group"]): string => `| **${group}** | | | |`;
+function cellsOf(row: Row): string[] {
+  const [{ figure, tidemark, kafka, unit }, ratio] = [row, ratioOf(row)];
+  return [figure, cell(tidemark, unit), cell(kafka, unit), ratio === undefined ? "–" : `${digits(ratio)} ×`];
+}
 
 /** The rows as a Markdown table, each group under its name. */
 export function tableOf(rows: readonly Row[]): string {
-  const head = "| figure | Tidemark | Apache Kafka | Tidemark ÷ Kafka |\n|---|---|---|---|";
   const lines = groups.flatMap((group) => {
     const members = rows.filter((row) => row.group === group);
-    return members.length === 0 ? [] : [headOf(group), ...members.map(lineOf)];
+    return members.length === 0 ? [] : [[`**${group}**`, "", "", ""], ...members.map(cellsOf)];
   });
-  return [head, ...lines].join("\n");
+  return markdownOf(["figure", "Tidemark", "Apache Kafka", "Tidemark ÷ Kafka"], lines);
 }
 
 /** How long each system was warmed up on each workload, as a Markdown table. */
 export function warmUpTableOf(warmUps: readonly WarmUp[]): string {
   const described = ({ seconds, rounds, isSettled }: WarmUp): string =>
     `${seconds} s, ${rounds.length} rounds${isSettled ? "" : ", **not settled**"}`;
-  const lines = Array.from(
-    Map.groupBy(warmUps, ({ workload }) => workload),
-    ([workload, ofWorkload]) => {
-      const of = (name: string) => ofWorkload.flatMap((one) => (one.system === name ? [described(one)] : []));
-      return `| ${workload} | ${of("Tidemark").join("; ") || "–"} | ${of("Apache Kafka").join("; ") || "–"} |`;
-    },
-  );
-  return ["| warm-up | Tidemark | Apache Kafka |", "|---|---|---|", ...lines].join("\n");
+  const systems = ["Tidemark", "Apache Kafka"];
+  const rows = [...Map.groupBy(warmUps, ({ workload }) => workload)].map(([workload, all]) => {
+    const of = (name: string): string[] => all.filter(({ system }) => system === name).map(described);
+    return [workload, ...systems.map((name) => of(name).join("; ") || "–")];
+  });
+  return markdownOf(["warm-up", ...systems], rows);
 }

@@ -1,6 +1,6 @@
 /*
  * node bench/main.ts tiering [PART...]
- * Measures tiered storage. docs/reference/benchmarks.md describes the method.
+ * Measures tiered storage. bench/README.md describes the method.
  */
 import { requiredJars } from "../systems/jars.ts";
 import { javaClient } from "../workloads/client.ts";

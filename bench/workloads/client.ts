@@ -7,8 +7,6 @@ import { measureTail, type TailLoad, type TailWindow } from "./tail.ts";
 /** The programs that load the brokers: the same for both systems. */
 export interface Client {
   readonly name: string;
-  /** Whether `load` heeds `compression`. */
-  readonly compresses: boolean;
   load(running: Running, load: Load, times: WindowTimes): Promise<Window>;
   /** From the call that produces a record to the poll that returns it; null where there is no such client. */
   readonly steadyEndToEnd: ((running: Running, load: SteadyLoad) => Promise<Latencies>) | null;
@@ -19,7 +17,6 @@ export interface Client {
 /** Kafka's own programs. */
 export const javaClient = (jars: string): Client => ({
   name: "Kafka's ProducerPerformance",
-  compresses: true,
   load: (running, load, times) => measureLoad(jars, running, load, times),
   steadyEndToEnd: (running, load) => measureSteadyEndToEnd(jars, running, load),
   tail: (running, load) => measureTail(jars, running, load),
@@ -28,7 +25,6 @@ export const javaClient = (jars: string): Client => ({
 /** A producer in this process, for machines without Java. */
 export const nodeClient: Client = {
   name: "a small producer in Node (Java is not installed)",
-  compresses: false,
   load: nodeLoad,
   steadyEndToEnd: null,
   tail: null,

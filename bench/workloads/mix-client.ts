@@ -5,7 +5,7 @@
  */
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { javaArguments } from "../systems/jars.ts";
+import { javaArguments, requiredJars } from "../systems/jars.ts";
 import { endsWithBench, type Running } from "../systems/system.ts";
 import { librdkafkaProgram } from "./librdkafka-load.ts";
 import { bootstrapOf, javaSource } from "./load.ts";
@@ -30,6 +30,10 @@ export class MixClient implements Disposable {
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
   }
 
+  get pid(): number {
+    return this.#child.pid!;
+  }
+
   /**
    * The latencies of one round in microseconds, by group and record.
    * @throws Error unless each group has received every record exactly once
@@ -50,13 +54,14 @@ export class MixClient implements Disposable {
 
 export type StartMixClient = (running: Running, topic: string) => MixClient;
 
-export const javaMix =
-  (jars: string): StartMixClient =>
-  (running, topic) => {
+export async function javaMix(): Promise<StartMixClient> {
+  const jars = await requiredJars();
+  return (running, topic) => {
     const { access } = running.brokers[0]!;
     const args = [bootstrapOf(running), topic, RECORD_BYTES, ...(access === undefined ? [] : [access.propertiesFile])];
     return new MixClient("java", [...javaArguments(jars, "512m"), javaSource("Mix"), ...args]);
   };
+}
 
 function librdkafkaSettingsOf(running: Running): Record<string, unknown> {
   const { access } = running.brokers[0]!;
