@@ -148,3 +148,11 @@ test("reading backward crosses a billion compacted offsets in a few fetches", as
   expect(offsets).toEqual([1e9, 0]);
   expect(fetches).toBeLessThan(12);
 });
+
+test("a small partition is expected to return its size, not that of the fetch", () => {
+  const log = Array.from({ length: 10 }, (_, offset) => storedBatch(offset, ["value"]));
+  const scan = new PartitionScan(whole(log), { isBackward: true, span: 2, maxBytes: 16 * 1024 });
+  expect(scan.expectedBytes).toBe(16 * 1024);
+  scan.onResponse(fetchFromLog(log, scan.nextFetch));
+  expect(scan.expectedBytes).toBe(Buffer.concat(log).length);
+});

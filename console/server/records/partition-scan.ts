@@ -45,6 +45,8 @@ export class PartitionScan {
   #partial: { from: number; next: number; sizeBytes: number; pieces: FetchedPartition[] } | null = null;
   /** The end of a window's start that was too large to keep. Windows end here, so it is fetched only once more. */
   #boundary = 0;
+  /** From the last response with batches. */
+  #log: { readonly end: number; readonly bytesPerOffset: number } | null = null;
 
   constructor(range: OffsetRange, first: { isBackward: boolean; span: number; maxBytes: number }) {
     this.partition = range.partition;
@@ -79,6 +81,12 @@ export class PartitionScan {
     return { partition: this.partition, offset: this.#partial?.next ?? this.#windowStart(), maxBytes: this.#maxBytes };
   }
 
+  /** An estimate of the response to `nextFetch`. A small partition ends long before the fetch is full. */
+  get expectedBytes(): number {
+    const { offset, maxBytes } = this.nextFetch;
+    return this.#log === null ? maxBytes : Math.min(maxBytes, (this.#log.end - offset) * this.#log.bytesPerOffset);
+  }
+
   #windowStart(): number {
     if (!this.#isBackward) return this.#from;
     return Math.max(this.#from, this.#to - this.#span, this.#boundary < this.#to ? this.#boundary : 0);
@@ -88,12 +96,17 @@ export class PartitionScan {
    * Takes the response to `nextFetch`, and plans a next fetch of at most `nextBytesMax`. Returns a window to scan, or
    * says why there is none yet.
    */
-  onResponse(piece: FetchedPartition, nextBytesMax = PARTITION_BYTES_MAX): Window | "partial" | "empty" {
+  onResponse(
+    piece: FetchedPartition & { readonly visibleEnd?: number },
+    nextBytesMax = PARTITION_BYTES_MAX,
+  ): Window | "partial" | "empty" {
     const { offset } = this.nextFetch;
     // An empty response grows the fetch too, because the next batch may be larger than the fetch.
     this.#maxBytes = Math.min(PARTITION_BYTES_MAX, nextBytesMax, 4 * this.#maxBytes);
     const extent = extentOf(piece.batches, this.#to);
     if (extent === null || extent.next <= offset) return "empty";
+    const end = Math.max(piece.visibleEnd ?? 0, this.#to);
+    this.#log = { end, bytesPerOffset: extent.sizeBytes / Math.max(1, extent.next - extent.from) };
     const { partition } = this;
     if (!this.#isBackward) return { partition, from: this.#from, to: Math.min(this.#to, extent.next), pieces: [piece] };
     const from = this.#partial?.from ?? Math.max(this.#from, Math.min(offset, extent.from));

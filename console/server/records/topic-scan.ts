@@ -151,6 +151,7 @@ class TopicScan {
     const byLeader = Map.groupBy(due, ({ partition }) => this.#source.leaders[partition]);
     const fetches: Promise<boolean>[] = [];
     for (const scans of byLeader.values()) {
+      if (this.#wanted === 0) break;
       await this.#source.awaitTurn();
       fetches.push(this.#fetchAndScan(scans));
       // A write with acks=all needs several brokers, which may share CPUs, so they should not all be busy at once.
@@ -172,9 +173,11 @@ class TopicScan {
   async #fetchAndScan(scans: readonly PartitionScan[]): Promise<boolean> {
     const from: PartitionFetch[] = [];
     let budgetBytes = this.#source.fetchBytesFor(scans[0]!.partition);
-    for (const { nextFetch } of scans) {
-      budgetBytes -= nextFetch.maxBytes;
-      if (budgetBytes < 0 && from.length > 0) break;
+    let limitBytes = FETCH_BYTES_MAX;
+    for (const { nextFetch, expectedBytes } of scans) {
+      budgetBytes -= expectedBytes;
+      limitBytes -= nextFetch.maxBytes;
+      if (Math.min(budgetBytes, limitBytes) < 0 && from.length > 0) break;
       from.push(nextFetch);
     }
     const fetched = await this.#source.fetch(from, { awaitsDownload: true });

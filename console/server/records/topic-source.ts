@@ -43,6 +43,8 @@ export class TopicSource {
   readonly #options: SourceOptions;
   #metadata: TopicMetadata | null = null;
   #fetchAtMs = 0;
+  /** By leader, because each broker enforces the viewer's quota by itself. */
+  readonly #throttledUntilMs = new Map<number, number>();
   readonly #leaderEpochs = new Map<number, number>();
   readonly #sizers = new Map<number, FetchSizer>();
 
@@ -100,7 +102,7 @@ export class TopicSource {
     if (atMs > performance.now()) await this.pause(atMs - performance.now());
   }
 
-  /** Waits until the console's rate and the viewer's quota allow the next fetch. */
+  /** Waits until the console's rate allows the next fetch. */
   awaitTurn(): Promise<void> {
     return this.#pauseUntil(this.#fetchAtMs);
   }
@@ -202,10 +204,11 @@ export class TopicSource {
     const failed = (reason: string): Fetched[] => from.map(({ partition }) => ({ kind: "failed", partition, reason }));
     const leader = this.leaderOf(from[0]!.partition);
     if (leader === null) return failed(NO_LEADER);
-    const gate = viewer.instance(viewerResources).gateOf(this.leaders[from[0]!.partition]!);
+    const leaderId = this.leaders[from[0]!.partition]!;
+    const gate = viewer.instance(viewerResources).gateOf(leaderId);
     const { pacer } = viewer.console.instance(consoleResources);
     const sizer = this.#sizerOf(from[0]!.partition);
-    await this.awaitTurn();
+    await this.#pauseUntil(Math.max(this.#fetchAtMs, this.#throttledUntilMs.get(leaderId) ?? 0));
     const topic = { topic: this.#options.topic, topicId: this.#metadata!.id, isCommittedOnly };
     let response: Awaited<ReturnType<typeof sendFetch>>;
     let sentAtMs = 0;
@@ -226,7 +229,8 @@ export class TopicSource {
     const nowMs = performance.now();
     const sizeBytes = partitions.reduce((sum, { batches }) => sum + batches.length, 0);
     sizer.onResponse({ sizeBytes, durationMs: nowMs - sentAtMs });
-    this.#fetchAtMs = Math.max(this.#fetchAtMs, nowMs + pacer.charge(sizeBytes), nowMs + throttleTimeMs);
+    this.#fetchAtMs = Math.max(this.#fetchAtMs, nowMs + pacer.charge(sizeBytes));
+    this.#throttledUntilMs.set(leaderId, nowMs + throttleTimeMs);
     // A broker that throttles a fetch may respond without its records (KIP-219).
     if (throttleTimeMs > 0 && sizeBytes === 0) return [];
     return partitions.map((one) => this.#outcomeOf(one));
