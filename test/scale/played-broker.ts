@@ -65,7 +65,8 @@ export class PlayedBroker {
   #controller: Address | null = null;
   #clusterId = "";
   #writer: string | undefined;
-  #heardAtMs = 0;
+  /** Counted in ticks: while this process works for the other brokers, a real broker would read its stream. */
+  #silenceMs = 0;
   #mayStop = false;
   #dialNow: () => void = () => {};
 
@@ -163,9 +164,9 @@ export class PlayedBroker {
     const lines = new LineCutter();
     const read = this.#stage.metadata.reader();
     this.#stream = stream;
-    this.#heardAtMs = performance.now();
+    this.#silenceMs = 0;
     stream.onData = (chunk) => {
-      this.#heardAtMs = performance.now();
+      this.#silenceMs = 0;
       this.receivedBytes += chunk.length;
       for (const line of lines.push(chunk)) this.#act(read(line));
     };
@@ -220,7 +221,8 @@ export class PlayedBroker {
   #tick(): void {
     const session = this.#session;
     const silenceMsMax = session?.timeoutMs ?? this.#timeout.stretch(REGISTER_TIMEOUT_MS);
-    if (performance.now() - this.#heardAtMs > silenceMsMax) this.#stream?.destroy();
+    this.#silenceMs += HEARTBEAT_INTERVAL_MS;
+    if (this.#silenceMs > silenceMsMax) this.#stream?.destroy();
     else if (session !== null) this.send({ type: "heartbeat", brokerEpoch: session.epoch, applied: this.version });
   }
 }

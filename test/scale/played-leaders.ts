@@ -1,4 +1,4 @@
-import { type BrokerId, partitionKey } from "#base/ids.ts";
+import { type BrokerId, NO_BROKER, partitionKey } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { MetadataImage } from "../../broker/control/metadata-image.ts";
 import type { PlayedBroker } from "./played-broker.ts";
@@ -12,7 +12,11 @@ export class PlayedLeaders {
   readonly #image: MetadataImage;
   readonly #brokers: readonly PlayedBroker[];
   /** Partitions with a replica outside the ISR. */
-  readonly #short = new Map<string, { readonly row: PartitionRow; dueAtMs: number }>();
+  readonly #short = new Set<string>();
+  /** Those of them that have a leader and no pending proposal. A step must not visit all 100,000 of a recovery. */
+  readonly #due = new Map<string, PartitionRow>();
+  /** Pending proposals, the oldest first. */
+  readonly #proposed = new Map<string, { readonly row: PartitionRow; readonly atMs: number }>();
   #attempts = 0;
 
   constructor(image: MetadataImage, brokers: readonly PlayedBroker[]) {
@@ -26,23 +30,33 @@ export class PlayedLeaders {
 
   onChange(rows: readonly PartitionRow[]): void {
     for (const row of rows) {
-      if (row.isr.length < row.replicas.length || row.uncompared !== undefined)
-        this.#short.set(partitionKey(row), { row, dueAtMs: 0 });
-      else if (this.#short.size > 0) this.#short.delete(partitionKey(row));
+      const isShort = row.isr.length < row.replicas.length || row.uncompared !== undefined;
+      if (!isShort && this.areAllInSync) continue;
+      const key = partitionKey(row);
+      this.#proposed.delete(key);
+      if (isShort) this.#short.add(key);
+      else this.#short.delete(key);
+      if (isShort && row.leader !== NO_BROKER) this.#due.set(key, row);
+      else this.#due.delete(key);
     }
   }
 
   /** Sends the next few proposals. */
   step(): void {
     const nowMs = performance.now();
+    for (const [key, { row, atMs }] of this.#proposed) {
+      if (nowMs - atMs < PROPOSE_AGAIN_MS) break;
+      this.#proposed.delete(key);
+      this.#due.set(key, row);
+    }
     let count = 0;
-    for (const entry of this.#short.values()) {
-      const { row } = entry;
+    for (const [key, row] of this.#due) {
       const returned = row.replicas.find(
         (id) => (!row.isr.includes(id) || row.uncompared?.includes(id) === true) && this.#follows(id),
       );
-      if (returned === undefined || entry.dueAtMs > nowMs) continue;
-      entry.dueAtMs = nowMs + PROPOSE_AGAIN_MS;
+      if (returned === undefined) continue;
+      this.#due.delete(key);
+      this.#proposed.set(key, { row, atMs: nowMs });
       this.propose(row, [...new Set([...row.isr, returned])]);
       if (++count === PROPOSALS_MAX) return;
     }
