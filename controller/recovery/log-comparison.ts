@@ -93,6 +93,8 @@ export class LogComparison {
   readonly #links: ComparisonLinks;
   readonly #open = new Map<string, Comparison>();
   readonly #backlog = new ComparisonBacklog();
+  /** While ticks are paced: the comparisons that got a response since the last tick. */
+  readonly #answered = new Set<Comparison>();
   /** Where the next tick continues. */
   #turn = this.#open.values();
   #ticker: Timer | null = null;
@@ -115,7 +117,7 @@ export class LogComparison {
   start(): void {
     if (this.#links.state().brokers.size > 0) this.#reconnectEndMs = this.#clock.monotonic() + RECONNECT_MS;
     for (const { row } of partitionsWhere(this.#links.state(), (one) => !hasLeader(one))) this.#look(row);
-    this.#ticker = every(this.#clock, TICK_MS, () => this.#advance(this.#nextInTurn()));
+    this.#ticker = every(this.#clock, TICK_MS, () => this.#tick());
   }
 
   stop(): void {
@@ -179,6 +181,7 @@ export class LogComparison {
     this.#askers.get(message.query)?.(message.ends);
     this.#backlog.onResponse(message.query);
     const answered: Comparison[] = [];
+    const response = { broker, atMs: this.#clock.monotonic() };
     for (const { topicId, partition, ...tail } of message.ends) {
       const comparison = this.#open.get(partitionKey({ topicId, partition }));
       const row = partitionOf(this.#links.state(), { topicId, partition });
@@ -190,12 +193,23 @@ export class LogComparison {
       }
       this.#hasSeenUnreadable ||= tail.isUnreadable === true;
       const isFirst = tail.isUnreadable !== true && !comparison.responses.some((one) => one.broker === broker);
-      if (isFirst) comparison.responses = comparison.responses.concat({ broker, atMs: this.#clock.monotonic() });
+      if (isFirst) comparison.responses = comparison.responses.concat(response);
       const others = comparison.ends.filter((end) => end.broker !== broker);
       comparison.ends = others.concat({ ...tail, broker, brokerEpoch });
       answered.push(comparison);
     }
-    this.#advance(answered);
+    // Each response completes only a few comparisons, and each commit costs a write and a message to every broker.
+    if (this.#isPaced) for (const comparison of answered) this.#answered.add(comparison);
+    else this.#advance(answered);
+  }
+
+  #tick(): void {
+    // A partition that has had a leader since the response has a new comparison, or none.
+    const answered = this.#answered.values().filter((one) => this.#open.get(partitionKey(one.name)) === one);
+    // Retries wait for their turn. Otherwise each late response would cause queries to the other replicas.
+    this.#advance(answered, { mayAsk: false });
+    this.#answered.clear();
+    this.#advance(this.#nextInTurn());
   }
 
   #expectsResponse(key: string): boolean {
@@ -260,7 +274,7 @@ export class LogComparison {
     });
   }
 
-  #advance(comparisons: Iterable<Comparison>): void {
+  #advance(comparisons: Iterable<Comparison>, { mayAsk }: { mayAsk: boolean } = { mayAsk: true }): void {
     if (this.#open.size === 0) return;
     const state = this.#links.state();
     const nowMs = this.#clock.monotonic();
@@ -274,7 +288,7 @@ export class LogComparison {
         continue;
       }
       const missing = this.#missing(state, row, comparison);
-      if (comparison.askedAtMs === null || nowMs - comparison.askedAtMs >= RETRY_MS) {
+      if (mayAsk && (comparison.askedAtMs === null || nowMs - comparison.askedAtMs >= RETRY_MS)) {
         comparison.askedAtMs = nowMs;
         comparison.queries++;
         for (const broker of missing) questions.get(broker)?.push(comparison.name);
