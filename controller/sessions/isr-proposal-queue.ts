@@ -10,7 +10,7 @@ export interface ProposalLimits {
   readonly waitingMax: number;
 }
 
-const LIMITS: ProposalLimits = { submittedMax: 1000, waitingMax: 20_000 };
+const LIMITS: ProposalLimits = { submittedMax: 1000, waitingMax: 5000 };
 
 interface Received {
   readonly session: Pick<Session, "isOpen" | "send">;

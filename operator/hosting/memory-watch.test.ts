@@ -56,9 +56,9 @@ test("at the container's limit the largest controller ends, and no other while i
   expect(events).toEqual(["larger outOfMemory"]);
 });
 
-test("a new thread gets the heap that the others leave, and always enough to start", () => {
+test("a new thread's heap leaves a fifth of the free memory for buffers, and is always enough to start", () => {
   const { used, watch } = watched();
-  expect(watch.roomForThread() / MIB).toBe(500 - 112 - 20 - 40 - 60);
+  expect(watch.roomForThread() / MIB).toBeCloseTo(0.8 * (500 - 112 - 20 - 40 - 60));
   used.larger = 400;
   expect(watch.roomForThread() / MIB).toBe(32);
 });

@@ -18,6 +18,11 @@ const CONSERVE_MS = 60_000;
 const TRIM_MS = 1000;
 /** Node's own code, young objects, buffers and sockets. The chart leaves as much beside the main thread's heap. */
 const BESIDE_HEAPS_BYTES = 112 * MIB;
+/**
+ * A thread's heap gets this share of the free memory, and its buffers and TLS connections the rest. V8 lets garbage
+ * approach the heap limit, so a limit that does not fit would have a controller restarted instead of collected.
+ */
+const THREAD_HEAP_SHARE = 0.8;
 const THREAD_HEAP_BYTES_LEAST = 32 * MIB;
 const THREAD_HEAP_BYTES_MAX = 4096 * MIB;
 /** A thread that was ended needs a moment to give its memory back. */
@@ -66,12 +71,12 @@ export class MemoryWatch {
     return every(this.#ports.clock, LOOK_MS, () => this.#look());
   }
 
-  /** The heap limit of a thread that starts now: what the other heaps leave. */
+  /** The heap limit of a thread that starts now: most of what the other heaps leave. */
   roomForThread(): number {
     const ports = this.#ports;
     const usedBytes = ports.controllers().reduce((sum, one) => sum + usedBy(one), ports.mainHeap().usedBytes);
     const leftBytes = ports.limitBytes - BESIDE_HEAPS_BYTES - usedBytes;
-    return Math.min(THREAD_HEAP_BYTES_MAX, Math.max(THREAD_HEAP_BYTES_LEAST, leftBytes));
+    return Math.min(THREAD_HEAP_BYTES_MAX, Math.max(THREAD_HEAP_BYTES_LEAST, THREAD_HEAP_SHARE * leftBytes));
   }
 
   #look(): void {
