@@ -87,7 +87,11 @@ for (const brokers of sizes) {
   // The first scrub starts after a minute, so it would fall into the measurement of the larger clusters only.
   const config = { "log.scrub.interval.ms": "-1" };
   const running = await packagedTidemark.start(DIRECTORY, { brokers, config, env: countingEnvironment(DIRECTORY) });
-  columns.push(await measure(running).finally(() => running.stop()));
+  try {
+    columns.push(await measure(running));
+  } finally {
+    await running.stop();
+  }
   console.error(`${brokers} brokers: ${JSON.stringify(columns.at(-1))}`);
 }
 const head = [`the mix at ${RATE} records/s`, ...sizes.map((size) => `${size} brokers`)];
