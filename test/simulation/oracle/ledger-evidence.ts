@@ -39,12 +39,7 @@ export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, f
       if (record !== undefined) deleted.push(record);
     }
   }
-  // A mirror bridges the gap that a failed fsync leaves. Recovery truncates there after a power loss, and moves the
-  // later records to a pending copy. StrandedCopies notes a deletion of that copy.
-  const isAtGap = !isRemoved && batches.find(({ baseOffset }) => baseOffset === fromOffset)?.isIntact === false;
-  for (const { deletedBy, strandedOn } of deleted) {
-    if (!isAtGap || strandedOn?.has(mirror.broker) !== true) deletedBy.push(mirror.broker);
-  }
+  for (const { deletedBy } of deleted) deletedBy.push(mirror.broker);
   return deleted;
 }
 
