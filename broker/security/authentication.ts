@@ -17,7 +17,7 @@ export interface ListenerLogins {
   readonly mechanisms: readonly SaslMechanism[];
   /** Whose tokens OAUTHBEARER accepts. */
   readonly issuers: readonly IssuerRules[];
-  /** Left out: clients are not asked for certificates. */
+  /** If omitted, the listener requests no client certificates. */
   readonly certificates?: CertificateRules;
 }
 
@@ -26,7 +26,7 @@ export const authenticatesAllClients = (logins: ListenerLogins | null): boolean 
   logins !== null && (logins.mechanisms.length > 0 || logins.certificates?.isRequired === true);
 
 export interface AuthenticationOptions {
-  /** By listener; the others ask nobody. */
+  /** By listener. The other listeners do not authenticate clients. */
   readonly logins: ReadonlyMap<string, ListenerLogins>;
   /** As this broker last heard; null before a controller has told any. */
   security(): Security | null;
@@ -61,7 +61,7 @@ export class Authentication implements Credentials {
     );
   }
 
-  /** Without its first rows a broker knows nobody, and cannot tell who is somebody. */
+  /** A broker cannot authenticate users until it has received its first metadata. */
   get isReady(): boolean {
     return this.#options.security() !== null;
   }
@@ -95,7 +95,7 @@ export class Authentication implements Credentials {
     return "endMs" in proven ? this.#ports.clock.monotonic() < proven.endMs : isCurrent(this, proven);
   }
 
-  /** A client comes from `host` by that listener; null where nobody has to log in. */
+  /** The SASL session of a new connection from `host`; null if the listener does not require SASL. */
   sessionOn(listener: string, host: string): SaslSession | null {
     const logins = this.#options.logins.get(listener);
     if (logins === undefined || logins.mechanisms.length === 0) return null;
@@ -109,8 +109,8 @@ export class Authentication implements Credentials {
   }
 
   /**
-   * The principal of a client that need not log in: whom its certificate names, or nobody in particular. Null if no
-   * rule has a name for it. Where clients log in, certificates name nobody, as in Kafka.
+   * The principal of a client without SASL: that of its certificate, or the anonymous principal. Null if no
+   * mapping rule matches. As in Kafka, a SASL listener takes no principal from a certificate.
    * @param subject  of its certificate; null without one.
    */
   principalOf(subject: string | null, listener: string): string | null {

@@ -7,7 +7,7 @@ import type { Login, LoginStep, Proven } from "./login.ts";
 const SASL_HANDSHAKE_KEY = 17;
 const API_VERSIONS_KEY = 18;
 const SASL_AUTHENTICATE_KEY = 36;
-/** A client that logs in anew sooner is told to wait. Source: KIP-368. */
+/** The minimum interval between reauthentications. Source: KIP-368. */
 const REAUTHENTICATION_PAUSE_MS = 1000;
 const NOTHING = new Uint8Array(0);
 
@@ -20,9 +20,9 @@ export interface SaslAnswer {
 
 export interface AuthenticateAnswer extends SaslAnswer {
   readonly token: Uint8Array;
-  /** How long the client may go on before it logs in anew; 0: as long as it likes. */
+  /** The time until the client must reauthenticate; 0 if the session does not expire. */
   readonly lifetimeMs: number;
-  /** What came of a login that has ended with this message; left out: none has. */
+  /** The result of the authentication; omitted unless this message completes it. */
   readonly ended?: EndedLogin;
 }
 
@@ -52,8 +52,8 @@ const answer = (errorCode: number, errorMessage: string | null, { isLast }: { is
 });
 
 /**
- * Who a connection belongs to, from its first request to its last (KIP-43, KIP-152, KIP-368). A client that logs in
- * anew is served as who it was until it has: Kafka closes the connection of one that sends anything else meanwhile.
+ * The SASL state of one connection (KIP-43, KIP-152, KIP-368). During a reauthentication, other requests keep the
+ * previous principal, whereas Kafka closes the connection.
  */
 export class SaslSession {
   readonly #options: SaslSessionOptions;
