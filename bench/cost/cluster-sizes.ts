@@ -5,7 +5,7 @@ import path from "node:path";
 import { promisify } from "node:util";
 import { Command } from "commander";
 import { describeMachine, nowMs, sleep, ThreadClock, wakeUpsOf } from "../measurement/machine.ts";
-import { digits } from "../report/report.ts";
+import { digits, markdownOf } from "../report/report.ts";
 import { root } from "../systems/jars.ts";
 import { killStartedAtExit, makeTopic, type Running } from "../systems/system.ts";
 import { packagedTidemark } from "../systems/tidemark-system.ts";
@@ -96,5 +96,5 @@ for (const brokers of sizes) {
 }
 const head = [`the mix at ${RATE} records/s`, ...sizes.map((size) => `${size} brokers`)];
 const rows = Object.keys(columns[0]!).map((name) => [name, ...columns.map((column) => digits(column[name]!))]);
-for (const cells of [head, head.map(() => "---"), ...rows]) console.log(`| ${cells.join(" | ")} |`);
+console.log(markdownOf(head, rows));
 console.log(`\n${describeMachine()}`);
