@@ -309,6 +309,18 @@ test("after a failed write the unflushed tail is written again and synced", asyn
   expect(stateOf(fixture)).toEqual({ end: 3, damaged: [], isIncomplete: false });
 });
 
+test("a segment whose end stays damaged is synced, because no later fsync covers it", async () => {
+  const fixture = await logOf(3);
+  await fixture.log.flush();
+  await append(fixture, 1);
+  for (const batch of [2, 3]) flip(fixture, batch, RECORD_BYTE);
+  await afterKill(fixture, verified(3));
+  expect(stateOf(fixture)).toEqual({ end: 3, damaged: [[2, 3]], isIncomplete: true });
+  const recovered = fixture.disk.contentOf(`${FOLDER}/${segment(0)}`)!.slice();
+  fixture.disk.crash({ losesPageCache: true });
+  expect(fixture.disk.contentOf(`${FOLDER}/${segment(0)}`)).toEqual(recovered);
+});
+
 test("a kill after retention has emptied the log keeps the last leader epoch and the producer state", async () => {
   const fixture = await logOf(2, { retentionMs: 1 });
   await fixture.log.flush();

@@ -249,7 +249,9 @@ class LogRecovery {
   /** The offsets up to the recovery point are not used again: appends go to a new segment. */
   async #keepDamagedEnd(end: Offset): Promise<void> {
     const last = this.#active;
-    if (!last.isOnDisk) await createLostSegment(this.#folder, last, this.#log.trusted);
+    // The segment now ends at the recovery point, so no later fsync covers the bytes that follow.
+    if (last.isOnDisk) await this.#folder.shared.files.useExisting(last.path, (file) => file.sync());
+    else await createLostSegment(this.#folder, last, this.#log.trusted);
     last.endOffset = this.#log.trusted;
     const next = this.#folder.newSegment(this.#log.trusted, this.#options.clock.now());
     this.#segments.push(await createSegment(this.#folder, next));
