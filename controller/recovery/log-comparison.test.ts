@@ -111,11 +111,17 @@ test.each([
   expect([cluster.row().leader, extendFrom]).toEqual([-1, [haveAllReturned ? 2 : 3]]);
 });
 
-test("an extension is requested again after a storage failure has interrupted it", async () => {
+/** Broker 2 was asked to extend its log with the batches of broker 1. */
+async function duringExtension(): Promise<TestCluster> {
   const cluster = await afterOutage();
   await restart(cluster, 1, { bootId: "boot-2", logEnd: 5, strandedEnd: 30 });
   await restart(cluster, 3, { bootId: "boot-2", logEnd: 5 });
   await restart(cluster, 2, { bootId: "boot-2" });
+  return cluster;
+}
+
+test("an extension is requested again after a storage failure has interrupted it", async () => {
+  const cluster = await duringExtension();
   const best = cluster.broker(2);
   const lastQuery = () => best.received.findLast((message) => message.type === "queryLogEnds")!;
   const respond = (tail: object): void => {
@@ -130,6 +136,42 @@ test("an extension is requested again after a storage failure has interrupted it
   respond({});
   await cluster.pass(50);
   expect([cluster.row().leader, lastQuery().extendFrom]).toEqual([-1, [1]]);
+});
+
+const extensionsOf = (cluster: TestCluster) =>
+  cluster.broker(2).received.flatMap((one) => (one.type === "queryLogEnds" && one.extendFrom ? [one] : []));
+
+test.each([
+  ["the best replica", 2, 2],
+  ["a source", 1, 2],
+  ["another replica", 3, 1],
+])("if %s (broker %d) reconnects, the extension is requested %d times in all", async (_, id, requests) => {
+  const cluster = await duringExtension();
+  await cluster.join(cluster.broker(id));
+  await cluster.pass(300);
+  expect([extensionsOf(cluster).length, cluster.row().leader]).toEqual([requests, -1]);
+});
+
+test("the response to a replaced request prolongs the wait for the extension", async () => {
+  const cluster = await duringExtension();
+  await cluster.join(cluster.broker(1));
+  await cluster.pass(8000);
+  const { query, partitions } = extensionsOf(cluster)[0]!;
+  cluster.broker(2).say({ type: "logEnds", query, ends: [{ ...partitions[0], lastEpoch: 0, logEnd: 10 }] });
+  await cluster.pass(8000);
+  expect(cluster.row().leader).toBe(-1);
+});
+
+test("a broker that keeps reconnecting neither skips the last attempt nor postpones the election", async () => {
+  const cluster = await duringExtension();
+  const reconnectFor = async (seconds: number): Promise<number> => {
+    for (let second = 0; second < seconds; second++) {
+      await cluster.join(cluster.broker(1));
+      await cluster.pass(1000);
+    }
+    return cluster.row().leader;
+  };
+  expect([await reconnectFor(15), await reconnectFor(5)]).toEqual([-1, 2]);
 });
 
 test("the wait for an eligible replica does not shorten the wait for a replica outside the last ISR", async () => {

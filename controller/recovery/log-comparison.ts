@@ -23,7 +23,7 @@ const RETRY_MS = 2000;
 const RECONNECT_MS = 2000;
 /** How long a forced election waits for the running replicas. Clients wait 10 s or more for its result. */
 const FORCED_WAIT_MS = 5000;
-/** A restarted broker makes an extension start again, but a crash loop must not postpone the election for ever. */
+/** A new session makes an extension start again, but a crash loop must not postpone the election for ever. */
 const EXTENSION_ATTEMPTS_MAX = 10;
 
 /** Maximum number of comparisons that one tick visits. After a metadata recovery, every partition has one. */
@@ -63,10 +63,10 @@ interface Comparison {
 
 /** The last request to extend the best log. */
 interface Extension {
-  readonly query: number;
-  /** The broker epochs of the processes that take part. Null after one of their replicas has failed. */
-  processes: string | null;
-  readonly attempt: number;
+  /** The queries of all attempts, oldest first. */
+  readonly queries: readonly number[];
+  /** Identifies the sessions of the best replica and its sources. Null after a replica has failed. */
+  sessions: string | null;
   readonly askedAtMs: number;
   isDone: boolean;
 }
@@ -105,6 +105,8 @@ export class LogComparison {
   #reconnectEndMs = Number.NEGATIVE_INFINITY;
   /** When each broker last finished an extension. Its other extensions may have been queued until then. */
   readonly #extendedAtMs = new Map<BrokerId, number>();
+  /** Changes when a broker registers or is fenced. Its broker epoch would not show a reconnection. */
+  readonly #sessionCounters = new Map<BrokerId, number>();
   /** Callers of `askEnds`, by query. */
   readonly #askers = new Map<number, (ends: LogEnds["ends"]) => void>();
 
@@ -166,11 +168,15 @@ export class LogComparison {
   }
 
   onCommitted(changes: readonly Change[]): void {
-    for (const change of changes) if (change.kind === "partition") this.#look(change.row);
+    for (const change of changes) {
+      if (change.kind === "partition") this.#look(change.row);
+      else if (change.kind === "broker" && change.broker.isFenced) addCount(this.#sessionCounters, change.broker.id, 1);
+    }
   }
 
   /** A broker has registered: it is queried immediately, unless there are so many comparisons that ticks pace them. */
   onRegistered(broker: BrokerId): void {
+    addCount(this.#sessionCounters, broker, 1);
     if (this.#open.size === 0 || this.#isPaced) return;
     const open = partitionsWhere(this.#links.state(), (row) => row.replicas.includes(broker) && !hasLeader(row));
     const partitions = open.map(({ row: { topicId, partition } }) => ({ topicId, partition }));
@@ -187,8 +193,9 @@ export class LogComparison {
       const row = partitionOf(this.#links.state(), { topicId, partition });
       if (comparison === undefined || row === null || hasFailed(row, broker)) continue;
       if (message.query < comparison.firstQuery) continue;
-      if (message.query === comparison.extension?.query) {
-        comparison.extension.isDone = true;
+      if (comparison.extension?.queries.includes(message.query) === true) {
+        // The response to an earlier attempt shows progress too: the last attempt is queued behind it.
+        comparison.extension.isDone ||= message.query === comparison.extension.queries.at(-1);
         this.#extendedAtMs.set(broker, this.#clock.monotonic());
       }
       this.#hasSeenUnreadable ||= tail.isUnreadable === true;
@@ -254,7 +261,7 @@ export class LogComparison {
       // A failed replica may reopen with a shorter log, and is then queried again.
       const ends = open.ends.filter(({ broker }) => !hasFailed(row, broker));
       // The failure may have interrupted the extension.
-      if (ends.length < open.ends.length && open.extension !== undefined) open.extension.processes = null;
+      if (ends.length < open.ends.length && open.extension !== undefined) open.extension.sessions = null;
       open.ends = ends;
       open.askedAtMs = null;
       open.lossSinceMs = lossSinceMs === null ? null : (open.lossSinceMs ?? lossSinceMs);
@@ -349,18 +356,17 @@ export class LogComparison {
     if (planned === null) return false;
     const { broker, extendFrom } = planned;
     const nowMs = this.#clock.monotonic();
-    const processes = findings.ends
-      .map(({ brokerEpoch }) => brokerEpoch)
-      .sort((one, other) => one - other)
+    // A broken session may have lost the request or its response, and a source may have been unreachable meanwhile.
+    const sessions = [broker, ...extendFrom.toSorted((one, other) => one - other)]
+      .map((id) => `${id}/${this.#sessionCounters.get(id)}`)
       .join();
-    if (comparison.extension?.processes !== processes) {
-      const attempt = (comparison.extension?.attempt ?? 0) + 1;
-      if (attempt > EXTENSION_ATTEMPTS_MAX) return false;
+    const queries = comparison.extension?.queries ?? NONE;
+    if (comparison.extension?.sessions !== sessions && queries.length < EXTENSION_ATTEMPTS_MAX) {
       const query = ++this.#query;
-      comparison.extension = { query, processes, attempt, askedAtMs: nowMs, isDone: false };
+      comparison.extension = { queries: [...queries, query], sessions, askedAtMs: nowMs, isDone: false };
       this.#links.send(broker, { type: "queryLogEnds", query, partitions: [comparison.name], extendFrom });
     }
-    const { isDone, askedAtMs } = comparison.extension;
+    const { isDone, askedAtMs } = comparison.extension!;
     return !isDone && nowMs < Math.max(askedAtMs, this.#extendedAtMs.get(broker) ?? askedAtMs) + EXTENSION_MS_MAX;
   }
 
