@@ -72,6 +72,15 @@ describe("how the last process ended", () => {
     await (await open(disk)).adopt("c1");
     expect((await open(disk)).hasIoErrorMark).toBe(false);
   });
+
+  test("the next process learns of an I/O error even if the marker's fsync fails", async () => {
+    const disk = new MemoryDisk();
+    const folder = await open(disk);
+    disk.failNextSync = true;
+    await expect(folder.markIoError()).rejects.toMatchObject({ code: "DISK_FAILED" });
+    disk.crash({ losesPageCache: false });
+    expect((await open(disk)).hasIoErrorMark).toBe(true);
+  });
 });
 
 test("damage of a partition is marked until a controller has registered the broker", async () => {

@@ -32,6 +32,7 @@ import { checkOwner, DELETE_SUFFIX, FOLDER, ownerAtStart, planDirectoryStart } f
 import { readOrDamaged, readStored } from "#ports/stored-file.ts";
 import { isDamagedCopy } from "./decide/topic-id.ts";
 import { DAMAGE_NAME, METADATA_NAME } from "../files/file-names.ts";
+import { overwriteFile } from "../files/overwrite.ts";
 import type { LogSummary } from "../recovery/log-summary.ts";
 import { decodePartitionMetadata, encodePartitionMetadata, hasSyncedId } from "../files/partition-metadata.ts";
 
@@ -289,7 +290,10 @@ export class DataFolder {
   /** The disk failed: the page cache may hold records that the disk does not. */
   async markIoError(): Promise<void> {
     [this.#hasIoErrorMark, this.#isIoErrorMarkThere] = [true, true];
-    await replaceFile(this.#disk, IO_ERROR_NAME, new TextEncoder().encode("a write or sync failed here\n"));
+    // No rename: this fsync may fail too, and the name then lasts as long as the page cache that it warns of.
+    const content = new TextEncoder().encode("a write or sync failed here\n");
+    await overwriteFile(this.#disk, IO_ERROR_NAME, content, { mustSync: true });
+    await this.#disk.syncFolder("");
     // A second record, in case that file is lost: a directory without earlier processes does not count as intact.
     this.#checkpoints.update({ processes: [] });
     await this.#checkpoints.save();
