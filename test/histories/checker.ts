@@ -2,7 +2,7 @@ import { cyclesOf } from "./cycles.ts";
 import { type Evidence, placeOf } from "./evidence.ts";
 import { acknowledgedTo, type Placed, polledBy } from "./history.ts";
 
-/** Something that Kafka's transactions rule out. docs/development/testing.md explains each kind. */
+/** Something that Kafka's transactions rule out. test/chaos/README.md explains each kind. */
 export interface Anomaly {
   readonly kind:
     | "inconsistent offsets"
