@@ -59,7 +59,7 @@ export function* findDue(state: State, { waits, options, nowMs }: Circumstances)
   const expired = new Map<PartitionRow, readonly BrokerId[]>();
   const expire = (row: PartitionRow, broker: BrokerId): void => {
     // An offline partition is blocked, whichever of its replicas are due.
-    if (!hasLeader(row)) return void expired.set(row, NO_BROKERS);
+    if (partitionGuard(state, row) === "NoLeader") return void expired.set(row, NO_BROKERS);
     const brokers = expired.get(row) ?? NO_BROKERS;
     if (!brokers.includes(broker)) expired.set(row, brokers.concat(broker));
   };
