@@ -290,7 +290,7 @@ export class DataFolder {
   /** The disk failed: the page cache may hold records that the disk does not. */
   async markIoError(): Promise<void> {
     [this.#hasIoErrorMark, this.#isIoErrorMarkThere] = [true, true];
-    // No rename: this fsync may fail too, and the name then lasts as long as the page cache that it warns of.
+    // Written in place, because this fsync may fail too. The marker is needed only while the page cache survives.
     const content = new TextEncoder().encode("a write or sync failed here\n");
     await overwriteFile(this.#disk, IO_ERROR_NAME, content, { mustSync: true });
     await this.#disk.syncFolder("");
