@@ -107,7 +107,7 @@ describe("checkpoints", () => {
     expect(again.checkpointOf("my-topic-4")).toBeNull();
   });
 
-  test("of a folder that is gone never speak for one made anew", async () => {
+  test("of a deleted directory do not apply to a new directory of the same name", async () => {
     const disk = new MemoryDisk();
     const folder = await open(disk);
     await makePartition(disk, "t-0");
@@ -192,7 +192,7 @@ describe("partition folders", () => {
     expect((await disk.list("")).filter((name) => name.endsWith(".stray"))).toHaveLength(2 * names.length);
   });
 
-  test("that cannot be removed harm nobody, and are removed when they can be", async () => {
+  test("that cannot be deleted are not listed as partitions, and their deletion is retried", async () => {
     const disk = new MemoryDisk();
     const folder = await open(disk);
     disk.onStep = (step) => {

@@ -62,8 +62,8 @@ const partitionOf = (folder: string): PartitionIndex =>
   Number(folder.slice(folder.lastIndexOf("-") + 1)) as PartitionIndex;
 
 /**
- * A partition's folder under another name: `suffix` behind it. Where that is longer than a name can be, the end of the
- * topic's name is left out, as in Kafka: the partition and the topic id in `suffix` still tell whose it is.
+ * Appends `suffix` to the name of a partition directory. If the result is too long, the topic name is truncated, as in
+ * Kafka: the partition number and the topic id in `suffix` still identify the partition.
  */
 function besideName(folder: string, suffix: string): string {
   const dash = folder.lastIndexOf("-");
@@ -304,7 +304,7 @@ export class DataFolder {
     await this.#checkpoints.idle();
   }
 
-  /** All folders of partitions, sorted by name; those set aside are left out. */
+  /** The partition directories, sorted by name. Set-aside directories are omitted. */
   async partitions(): Promise<PartitionFolder[]> {
     const found: PartitionFolder[] = [];
     const closedLogs = new ClosedLogs(this.#disk);
@@ -435,7 +435,7 @@ export class DataFolder {
     }
   }
 
-  /** Keeps a partition's folder under a name by which nobody serves it: its log is closed. Resolves to that name. */
+  /** Renames a closed log's directory, so that the broker keeps but does not serve it. Resolves to the new name. */
   async setAside(folder: string, topicId: TopicId | null): Promise<string> {
     const aside = await this.#freeName(folder, { topicId, suffix: STRAY_SUFFIX });
     await this.rename(folder, aside);
