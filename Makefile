@@ -361,7 +361,7 @@ bench-aims: setup ## Measure the headline figures and the further figures in one
 	@$(NODE) bench/main.ts headlines --aims $(ARGS)
 
 .PHONY: bench-sizing
-bench-sizing: setup ## Measure the figures for sizing in half an hour, and write them to the benchmarks page
+bench-sizing: setup ## Measure the figures for sizing in 40 minutes, and write them to the benchmarks page
 	@$(NODE) bench/main.ts sizing
 
 .PHONY: bench-limits
