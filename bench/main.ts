@@ -15,7 +15,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: "Measure the headline figures beside Apache Kafka, in four hours",
   },
   details: { program: "bench/figures/main.ts", summary: "Measure chosen figures, without publishing them" },
-  sizing: { program: "bench/sizing/main.ts", summary: "Measure the figures for sizing, in half an hour", usage: "" },
+  sizing: { program: "bench/sizing/main.ts", summary: "Measure the figures for sizing, in 40 minutes", usage: "" },
   against: {
     program: "bench/against/produce-cost.ts",
     summary: "Compare broker CPU time per request with another commit",
