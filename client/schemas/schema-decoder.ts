@@ -61,12 +61,17 @@ export interface BuiltInSource {
   readonly isExhaustive: boolean;
 }
 
+/** An external registry whose schemas the caller requests with `fetchSchema`, such as in another thread. */
+export interface ExternalSource {
+  fetch(request: SchemaRequest): Promise<RegisteredSchema>;
+}
+
 /**
  * Decodes keys and values by their schemas in a registry. Neither method throws for bad input. In a loop, write
  * `decoder.decodeCached(record, part) ?? (await decoder.decode(record, part))`, which waits only for a new schema.
  */
 export class SchemaDecoder {
-  readonly #source: RegistrySettings | BuiltInSource;
+  readonly #source: ExternalSource | BuiltInSource;
   readonly #clock: TimeSource;
   /** The oldest entry is evicted first. */
   readonly #cache = new Map<string, Entry>();
@@ -75,8 +80,8 @@ export class SchemaDecoder {
   /** Separate, because binary keys often look like schema ids, and must not keep values from being decoded. */
   readonly #budgets: Readonly<Record<RecordPart, FailureBudget<Failure>>>;
 
-  constructor(source: RegistrySettings | BuiltInSource, clock: TimeSource = systemClock) {
-    this.#source = source;
+  constructor(source: RegistrySettings | ExternalSource | BuiltInSource, clock: TimeSource = systemClock) {
+    this.#source = "url" in source ? { fetch: (request) => fetchSchema(request, { settings: source, clock }) } : source;
     this.#clock = clock;
     this.#budgets = { key: new FailureBudget(clock), value: new FailureBudget(clock) };
   }
@@ -118,8 +123,7 @@ export class SchemaDecoder {
     const source = this.#source;
     let entry: Entry;
     try {
-      const loading =
-        "load" in source ? source.load(request) : fetchSchema(request, { settings: source, clock: this.#clock });
+      const loading = "load" in source ? source.load(request) : source.fetch(request);
       entry = compiled(request.id, await loading);
     } catch (cause) {
       const isPlain = "load" in source && isTidemarkError(cause) && !cause.isRetriable;

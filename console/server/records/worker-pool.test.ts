@@ -1,3 +1,4 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { afterAll, expect, test } from "@jest/globals";
 import { TidemarkError } from "#base/errors.ts";
 import { FakeRegistry, withSchemaId } from "../../../client/schemas/testing/fake-registry.ts";
@@ -49,6 +50,19 @@ test("a job uses the registry's rotated credentials", async () => {
   await decodeWithNewSchema();
   workers.close();
   expect(registry.requests.map(({ authorization }) => authorization)).toEqual(["Bearer old", "Bearer new"]);
+});
+
+test("the main thread requests the schemas of an external registry, because a worker may lack CPU time", async () => {
+  await using registry = await FakeRegistry.start();
+  const workers = new WorkerPool(registry.settings);
+  const value = withSchemaId(registry.add({ schema: '"int"' }), [2]);
+  let mainThreadRequests = 0;
+  const count = () => void mainThreadRequests++;
+  subscribe("http.client.request.start", count);
+  while (registry.requests.length === 0) await scan({}, null, { workers, value });
+  unsubscribe("http.client.request.start", count);
+  workers.close();
+  expect(mainThreadRequests).toBe(1);
 });
 
 test("a worker serves a schema of the built-in registry only to the viewer that loaded it", async () => {

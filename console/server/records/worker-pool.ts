@@ -1,7 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { Worker } from "node:worker_threads";
+import { nodeClock } from "#adapters/node-clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import type { RegisteredSchema, SchemaRequest } from "../../../client/schemas/registered-schema.ts";
+import { fetchSchema } from "../../../client/schemas/registry-client.ts";
 import type { RegistrySettings } from "../../../client/schemas/registry-settings.ts";
 import { ProblemError } from "../../api/problem.ts";
 import {
@@ -121,7 +123,10 @@ class Thread {
   #loadSchema({ callId, request }: SchemaCall): void {
     if (this.hasEnded) return;
     const send = (reply: SchemaReply): void => this.#worker.postMessage(reply);
-    this.#task!.schemas!.load(request).then(
+    const settings = this.#registry;
+    const loading =
+      settings === null ? this.#task!.schemas!.load(request) : fetchSchema(request, { settings, clock: nodeClock });
+    loading.then(
       (schema) => send({ callId, schema }),
       (error: Error) =>
         isTidemarkError(error) ? send({ callId, code: error.code, message: error.message }) : this.end(error),

@@ -1,7 +1,6 @@
 import type { ReadRecord } from "../../../../client/consumer/read-record.ts";
 import type { Decoding } from "../../../../client/schemas/decoding.ts";
-import type { RegistrySettings } from "../../../../client/schemas/registry-settings.ts";
-import { type BuiltInSource, SchemaDecoder } from "../../../../client/schemas/schema-decoder.ts";
+import { type BuiltInSource, type ExternalSource, SchemaDecoder } from "../../../../client/schemas/schema-decoder.ts";
 import { mayNameSchema } from "../../../../client/schemas/wire-format.ts";
 
 export interface Decoded {
@@ -17,7 +16,7 @@ const CACHE_WEIGHT_MAX = 64 * 1024 * 1024;
 
 /** Decodes records without waiting for the registry, so that a slow registry does not occupy the worker. */
 export class Decoder {
-  readonly #registry: RegistrySettings | null;
+  readonly #registry: ExternalSource | null;
   readonly #builtIn: BuiltInSource;
   /**
    * By topic, so that the failures of one topic neither suspend requests for another nor appear in its errors. With the
@@ -28,10 +27,10 @@ export class Decoder {
   /** Of the current job. */
   viewerId: number | null = null;
 
-  /** @param registry  Takes precedence over the built-in registry. */
-  constructor(registry: RegistrySettings | null, loadBuiltIn: BuiltInSource["load"]) {
-    this.#registry = registry;
-    this.#builtIn = { load: loadBuiltIn, isExhaustive: false };
+  /** @param isExternal  Whether `load` uses an external registry instead of the built-in one. */
+  constructor(isExternal: boolean, load: BuiltInSource["load"]) {
+    this.#registry = isExternal ? { fetch: load } : null;
+    this.#builtIn = { load, isExhaustive: false };
   }
 
   get hasRegistry(): boolean {

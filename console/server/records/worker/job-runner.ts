@@ -15,8 +15,8 @@ export class JobRunner {
   readonly #position: Float64Array;
   readonly #filters = new Map<string, Filter>();
 
-  constructor({ registry, position }: WorkerSetup, loadBuiltIn: BuiltInSource["load"]) {
-    this.#decoder = new Decoder(registry, loadBuiltIn);
+  constructor({ registry, position }: WorkerSetup, loadSchema: BuiltInSource["load"]) {
+    this.#decoder = new Decoder(registry !== null, loadSchema);
     this.#position = position;
   }
 

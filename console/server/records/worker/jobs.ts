@@ -81,7 +81,10 @@ export interface JobMessage {
   readonly viewerId: number | null;
 }
 
-/** A worker has no Kafka connection. It sends this before the job's reply, and the job's viewer loads the schema. */
+/**
+ * A worker sends this before the job's reply, and the main thread loads the schema. A worker has no Kafka connection,
+ * and its low priority could make a request to a healthy external registry time out.
+ */
 export interface SchemaCall {
   readonly callId: number;
   readonly request: SchemaRequest;
