@@ -54,7 +54,7 @@ class Thread {
   #task: Task | null = null;
   /** Watches the current job, or ends the idle worker. */
   #timer: NodeJS.Timeout | undefined;
-  /** The worker's copy of the settings. */
+  /** The settings at the worker's start. All requests for its schemas use them. */
   readonly #registry: RegistrySettings | null;
   #isRetired = false;
   hasEnded = false;
