@@ -7,7 +7,7 @@ import { fetchFromLog, storedBatch } from "./testing/stored-log.ts";
 import { JobRunner } from "./worker/job-runner.ts";
 import type { ScanJob, Step } from "./worker/jobs.ts";
 
-const runner = new JobRunner({ registry: null, position: new Float64Array(2) }, () => Promise.reject());
+const runner = new JobRunner({ hasExternalRegistry: false, position: new Float64Array(2) }, () => Promise.reject());
 
 interface Reading {
   readonly isBackward: boolean;

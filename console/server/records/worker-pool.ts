@@ -63,7 +63,7 @@ class Thread {
     this.#registry = registry;
     this.#onFree = onFree;
     this.#worker = new Worker(new URL("./worker/main.ts", import.meta.url), {
-      workerData: { registry, position: this.#position } satisfies WorkerSetup,
+      workerData: { hasExternalRegistry: registry !== null, position: this.#position } satisfies WorkerSetup,
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MB_MAX },
     });
     this.#worker.on("message", (message: Reply | SchemaCall) =>

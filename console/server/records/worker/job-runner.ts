@@ -15,8 +15,8 @@ export class JobRunner {
   readonly #position: Float64Array;
   readonly #filters = new Map<string, Filter>();
 
-  constructor({ registry, position }: WorkerSetup, loadSchema: BuiltInSource["load"]) {
-    this.#decoder = new Decoder(registry !== null, loadSchema);
+  constructor({ hasExternalRegistry, position }: WorkerSetup, loadSchema: BuiltInSource["load"]) {
+    this.#decoder = new Decoder(hasExternalRegistry, loadSchema);
     this.#position = position;
   }
 

@@ -2,7 +2,6 @@
 import type { ErrorCode } from "#base/errors.ts";
 import type { FetchedPartition } from "../../../../client/consumer/fetch-request.ts";
 import type { RegisteredSchema, SchemaRequest } from "../../../../client/schemas/registered-schema.ts";
-import type { RegistrySettings } from "../../../../client/schemas/registry-settings.ts";
 import type { Problem } from "../../../api/problem.ts";
 import type { FieldPath, OffsetRange, RecordDetail, RecordFilter, RecordRow, Tally } from "../../../api/records.ts";
 
@@ -10,7 +9,7 @@ import type { FieldPath, OffsetRange, RecordDetail, RecordFilter, RecordRow, Tal
 export const [LOADING, COMPILING] = [-1, -2];
 
 export interface WorkerSetup {
-  readonly registry: RegistrySettings | null;
+  readonly hasExternalRegistry: boolean;
   /** Shared memory with the partition and the offset that the worker is at, to explain why it was terminated. */
   readonly position: Float64Array;
 }
