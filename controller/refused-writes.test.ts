@@ -1,5 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
+import { TidemarkError } from "#base/errors.ts";
 import { brokerId } from "#base/ids.ts";
 import type { AdminRequest } from "#contract/control.ts";
 import type { StoreWrite } from "./store/metadata-store.ts";
@@ -80,4 +81,22 @@ describe("changes of quotas", () => {
     const errorMessage = expect.stringContaining("pod x is older");
     expect(await cluster.admin(limiting("alice"))).toMatchObject({ kind: "failed", errorMessage });
   });
+});
+
+test("a request that needs two commits fails if the store fails at the second", async () => {
+  const cluster = new TestCluster();
+  await cluster.start(1);
+  await cluster.createTopic("t", [[1]], { "flush.messages": "1" });
+  cluster.broker(1).say({ ...cluster.row(), type: "synced", synced: true });
+  await cluster.pass(50);
+  expect(cluster.row().synced).toBe(true);
+  cluster.metadata.refuses = (write) => {
+    if (names(write).length > 0) throw new TidemarkError("DISK_FAILED", "input/output error");
+    return null;
+  };
+  const changes = [{ key: "flush.messages", operation: "delete", value: null }] as const;
+  const resources = [{ kind: "topic", name: "t", changes }] as const;
+  const response = await cluster.admin({ kind: "alterConfigs", resources, validateOnly: false });
+  expect(cluster.row().synced).toBe(false);
+  expect(response).toMatchObject({ kind: "failed", errorCode: kafkaErrors.NOT_CONTROLLER });
 });

@@ -22,6 +22,12 @@ interface Task {
   readonly done: (answer: EventResult | null) => void;
 }
 
+/** A decided event, whose result is valid only once its changes are durable. */
+interface Answered {
+  readonly task: Task;
+  readonly answer: EventResult;
+}
+
 export interface QueueHandlers {
   /** Called after each commit, before any response that depends on it. */
   onCommitted(changes: readonly Change[], commit: { before: State; after: State; steps: readonly Step[] }): void;
@@ -219,7 +225,7 @@ export class DecisionQueue {
     const draft = draftOf(this.#state);
     const changes: Change[] = [];
     const steps: Step[] = [];
-    const answered: { task: Task; answer: EventResult }[] = [];
+    const answered: Answered[] = [];
     const endMs = this.#clock.monotonic() + (this.#hasBacklog ? BACKLOG_SLICE_MS : SLICE_MS);
     let isFull = false;
     let registrations = 0;
@@ -231,7 +237,8 @@ export class DecisionQueue {
         // Multiple commits must keep their order, so their event is decided alone, on the committed state.
         if (answered.length > 0) break;
         this.#tasks.shift();
-        return await this.#commitEach(commits, { task, answer });
+        await this.#respondAfter(this.#commitEach(commits, task.event), [{ task, answer }]);
+        return;
       }
       const [own = []] = commits;
       applyAll(draft, own);
@@ -242,37 +249,39 @@ export class DecisionQueue {
       if (task.event.kind === "brokerRegistered" && this.#isLarge) isFull ||= ++registrations >= REGISTRATIONS_MAX;
     }
     this.#tasks.splice(0, answered.length);
-    let written: Written = changes.length === 0 ? "committed" : "closed";
+    if (changes.length === 0) {
+      for (const { task, answer } of answered) task.done(answer);
+      return;
+    }
+    const written = await this.#respondAfter(this.#commit(changes, steps), answered);
+    if (written === "committed") this.#together = Math.min(BATCH_MAX, this.#together * 2);
+  }
+
+  /** Returns `committed` only if every commit is durable. */
+  async #commitEach(commits: readonly (readonly Change[])[], event: Event): Promise<Written> {
+    for (const changes of commits) {
+      const written = await this.#commit(changes, [{ event, changes }]);
+      if (written !== "committed") return written;
+    }
+    return "committed";
+  }
+
+  async #respondAfter(writing: Promise<Written>, answered: readonly Answered[]): Promise<Written> {
+    let written: Written = "closed";
     try {
-      if (changes.length > 0) written = await this.#commit(changes, steps);
+      written = await writing;
     } finally {
-      // Respond even if the commit throws, as on a permanent failure of the store: the sender must not wait forever.
+      // Respond even if a commit throws, as on a permanent failure of the store: the sender must not wait forever.
       if (typeof written !== "object") {
         for (const { task, answer } of answered) task.done(written === "committed" ? answer : null);
       }
     }
     if (typeof written === "object") await this.#onRefused(answered, written.refused);
-    else if (changes.length > 0) this.#together = Math.min(BATCH_MAX, this.#together * 2);
-  }
-
-  async #commitEach(
-    commits: readonly (readonly Change[])[],
-    { task, answer }: { task: Task; answer: EventResult },
-  ): Promise<void> {
-    let written: Written = "closed";
-    try {
-      for (const changes of commits) {
-        written = await this.#commit(changes, [{ event: task.event, changes }]);
-        if (written !== "committed") break;
-      }
-    } finally {
-      if (typeof written !== "object") task.done(written === "committed" ? answer : null);
-    }
-    if (typeof written === "object") await this.#onRefused([{ task }], written.refused);
+    return written;
   }
 
   /** The store rejected a write. At least one of its events is the cause. */
-  async #onRefused(refused: readonly { readonly task: Task }[], reason: string): Promise<void> {
+  async #onRefused(refused: readonly Answered[], reason: string): Promise<void> {
     this.#refusals++;
     const [first] = refused;
     if (refused.length > 1) {
