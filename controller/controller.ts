@@ -361,16 +361,11 @@ export class Controller {
     const { controllerEpoch: epoch } = state.version;
     this.#ports.logger.info("took over as controller", { clusterId: state.clusterId, controllerEpoch: epoch });
     const registered = [...state.brokers.values()].filter(({ isFenced }) => !isFenced);
+    for (const { id: broker, incarnation, http } of registered) detector.presume({ broker, incarnation, http });
     const elsewhere = registered.filter((broker) => !this.#hasClusterAddress(broker));
     // These brokers are fenced in one decision, before any broker registers, so that their addresses are never
     // published.
-    if (elsewhere.length > 0) {
-      const lost = elsewhere.map(({ id: broker, incarnation }) => ({ broker, incarnation }));
-      this.#onLost(lost, "address-changed");
-    }
-    for (const { id: broker, incarnation, http } of registered.filter((one) => !elsewhere.includes(one))) {
-      detector.presume({ broker, incarnation, http });
-    }
+    detector.addressesChanged(elsewhere.map(({ id }) => id));
     // Before any broker's message: applies this start's settings, and completes a predecessor's unfinished work.
     queue.review();
     this.#announce([...state.brokers.keys()]);
@@ -402,7 +397,6 @@ export class Controller {
     active.sessions.publish(delta, changes);
     for (const change of changes) {
       if (change.kind === "broker" && change.broker.isFenced) {
-        active.detector.forget(change.broker.id);
         active.sessions.end(change.broker.id, "its session was closed");
       }
     }

@@ -295,7 +295,7 @@ export class BrokerSessions {
   }
 
   #onRegistered(session: Session, registration: Registration, answer: EventResult | null): void {
-    if (!session.isOpen) return;
+    if (!session.isOpen) return this.#onClosedWhileRegistering(registration);
     if (answer === null) {
       return this.#refuse(session, { code: "NOT_CONTROLLER", reason: "this controller is no longer active" });
     }
@@ -333,6 +333,12 @@ export class BrokerSessions {
     if (!session.reportsDamage) this.#forgetDamage(holder);
     this.#options.events.welcome(session);
     this.#options.loadQueries.onRegistered(broker, session);
+  }
+
+  /** The registration may have been committed nevertheless. Probes detect a dead broker before its session expires. */
+  #onClosedWhileRegistering({ brokerId, incarnation }: Registration): void {
+    const hasOtherStream = this.holder(brokerId)?.incarnation === incarnation;
+    if (!hasOtherStream) this.#options.detector.disconnected(brokerId, incarnation);
   }
 
   /** A broker that was rolled back to an older version would never withdraw its reports. */

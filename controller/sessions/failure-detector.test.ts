@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
-import { TestCluster } from "../testing/cluster.ts";
+import type { Incarnation } from "#base/ids.ts";
+import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 
 const fencedIn = ({ metadata }: TestCluster): number[] =>
   [...metadata.state.brokers.values()].filter(({ isFenced }) => isFenced).map(({ id }) => id);
@@ -40,4 +41,23 @@ test.each([
   expect(fencedIn(cluster)).toEqual([]);
   await cluster.pass(4000);
   expect(fencedIn(cluster)).toEqual([1]);
+});
+
+test.each([
+  { who: "a new broker", id: 4, different: {}, fenced: [1, 4] },
+  { who: "a restarted broker", id: 1, different: { incarnation: "1b" as Incarnation }, fenced: [1] },
+  { who: "a reconnecting broker", id: 1, different: {}, fenced: [1] },
+])("$who that dies while its registration is being committed is fenced", async ({ id, different, fenced }) => {
+  let isReachable = true;
+  const cluster = new TestCluster({ faults: { next: () => ({ kind: isReachable ? "none" : "unreachable" }) } });
+  await cluster.start(3);
+  cluster.broker(1).die();
+  await cluster.pass(500);
+  isReachable = false;
+  const broker = await cluster.join(new FakeBroker(id, different));
+  broker.die();
+  await cluster.pass(50);
+  isReachable = true;
+  await cluster.pass(500);
+  expect([fencedIn(cluster), cluster.ends]).toEqual([fenced, []]);
 });

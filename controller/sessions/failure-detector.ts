@@ -1,9 +1,12 @@
+import { assert } from "#base/assert.ts";
 import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
 import type { BrokerId, Incarnation } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
 import type { Address, Network } from "#ports/network.ts";
+import type { Change } from "../machine/changes.ts";
 import type { LossCause } from "../machine/events.ts";
+import type { BrokerRecord, State } from "../machine/state.ts";
 import {
   expiryOf,
   isSilenceTrusted,
@@ -100,6 +103,12 @@ export class FailureDetector {
     entry.excusedUntilMs = nowMs + EXCUSED_TIMEOUTS * this.#sessionTimeoutMs;
   }
 
+  /** After `presume`: reports brokers as lost without a probe, because their addresses belong to another cluster. */
+  addressesChanged(brokers: readonly BrokerId[]): void {
+    const entries = brokers.flatMap((broker) => this.#entries.get(broker) ?? []);
+    if (entries.length > 0) this.#declareDead(entries, "address-changed");
+  }
+
   /**
    * Called after this controller has announced its takeover to a broker. The broker is probed, unless its registered
    * process responded to the announcement.
@@ -142,9 +151,20 @@ export class FailureDetector {
     this.disconnected(broker, entry.incarnation);
   }
 
-  /** The broker is fenced. It is watched again once it registers. */
-  forget(broker: BrokerId): void {
-    this.#entries.delete(broker);
+  /**
+   * The committed registry determines which processes are watched. The streams do not: a broker's stream may close
+   * while its registration is being committed.
+   */
+  onCommitted(changes: readonly Change[], { after }: { after: State }): void {
+    for (const change of changes) {
+      if (change.kind !== "broker") continue;
+      const { id: broker, incarnation, http, isFenced } = change.broker;
+      if (isFenced) this.#entries.delete(broker);
+      else if (!this.#isWatched(change.broker)) this.#watch({ broker, incarnation, http }, this.#clock.monotonic());
+    }
+    for (const record of after.brokers.values()) {
+      assert(record.isFenced || this.#isWatched(record), "every unfenced broker is watched");
+    }
   }
 
   /** Whether any broker has no stream and is not known to be dead. */
@@ -188,6 +208,10 @@ export class FailureDetector {
     };
     this.#entries.set(broker, entry);
     return entry;
+  }
+
+  #isWatched({ id, incarnation }: BrokerRecord): boolean {
+    return this.#entries.get(id)?.incarnation === incarnation;
   }
 
   #onAnswer(entry: Entry): void {
