@@ -49,12 +49,29 @@ function ratioOf({ sides }: Point): number | undefined {
 /** Rounded down, so that a ratio never overstates Tidemark's lead. */
 const ratioText = (point: Point): string => (Math.floor(ratioOf(point)! * 100) / 100).toFixed(2);
 
-/** The least favourable ratio of the curves, and that of the higher rates if it is lower still. */
-export function headlineOf(result: Result): string {
+const NO_FIGURES = "The run has no figures for the mix.";
+
+/** The points that have a ratio, starting with the least favourable to Tidemark. */
+function pointsByRatio(result: Result): Point[] {
   const points = [...curvesOf(result).values()].flat().filter((point) => ratioOf(point) !== undefined);
-  points.sort((one, other) => ratioOf(one)! - ratioOf(other)!);
+  return points.sort((one, other) => ratioOf(one)! - ratioOf(other)!);
+}
+
+/** The README's sentence on CPU time: the least favourable ratio of the curves. */
+export function cpuSummaryOf(result: Result): string {
+  const worst = pointsByRatio(result).find(({ rate }) => CURVE_RATES.includes(rate));
+  if (worst === undefined) return NO_FIGURES;
+  return (
+    `With small batches at ${CURVE_RATES[0]} to ${digits(CURVE_RATES.at(-1)!)} records/s, ` +
+    `Kafka's brokers take at least ${ratioText(worst)} times the CPU time of Tidemark's.`
+  );
+}
+
+/** The least favourable ratio of the curves, and that of the higher rates if it is lower still. */
+function headlineOf(result: Result): string {
+  const points = pointsByRatio(result);
   const [lowest, worst] = [points[0]!, points.find(({ rate }) => CURVE_RATES.includes(rate))];
-  if (worst === undefined) return "The run has no figures for the mix.";
+  if (worst === undefined) return NO_FIGURES;
   const placeOf = ({ workload, rate }: Point): string => `${digits(rate)} records/s from ${workload}`;
   return (
     `Between ${CURVE_RATES[0]} and ${digits(CURVE_RATES.at(-1)!)} offered records/s, Kafka takes ` +

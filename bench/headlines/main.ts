@@ -26,7 +26,7 @@ const HELP = `Usage: node bench/main.ts headlines [--short | --aims | --further]
                                     [--minutes N] [--resume FILE]
        node bench/main.ts headlines --publish FILE
 Measure the headline figures of Tidemark and Apache Kafka, in about four hours.
-  --short          measure only the README's figures, with three rounds each, in 50 minutes (alias: --produce)
+  --short          measure only the main figures, with three rounds each, in 50 minutes (alias: --produce)
   --aims           also measure the further figures, in another 80 minutes
   --further        measure only the figures that --aims adds
   --smoke          test the benchmark with very short rounds; its figures are not results

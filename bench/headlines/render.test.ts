@@ -74,10 +74,15 @@ test("publishing replaces only the generated regions, and can be repeated", () =
 });
 
 test("the README names the versions, and marks the wins of both systems", () => {
-  expect(withReadmeFigures(page, result).match(/^\| .*/gm)).toEqual([
+  const figures = {
+    ...result.figures,
+    failoverKill: { Tidemark: [200], "Apache Kafka": [900] },
+    startup: { Tidemark: [800], "Apache Kafka": [400] },
+  };
+  expect(withReadmeFigures(page, { ...result, figures }).match(/^\| .*/gm)).toEqual([
     "| on 2 × CPU | Tidemark 1.0.0 | Apache Kafka 4.4.0 |",
-    "| batched produce with librdkafka, per broker CPU-second | **200 MB** | 100 MB |",
-    "| time to compact 1 GB | 8.00 s | **2.00 s** |",
+    "| failover after `kill -9` of a leader | **200 ms** | 900 ms |",
+    "| startup, until the first acknowledgement | 800 ms | **400 ms** |",
   ]);
 });
 
@@ -94,7 +99,11 @@ const mix = [
 ];
 
 test("the headline is the lowest ratio of all curves, rounded down, and discloses a lower one beyond them", () => {
-  expect(withReadmeFigures(page, { ...result, mix })).toMatch(/1\.99 times.*2,000 records\/s from TLS.*8,000.*1\.50/);
+  expect(pageOf({ mix })).toMatch(/1\.99 times.*2,000 records\/s from TLS.*8,000.*1\.50/);
+});
+
+test("the README has the lowest ratio of all curves, and the rates for which it holds", () => {
+  expect(withReadmeFigures(page, { ...result, mix })).toMatch(/250 to 4,000 records\/s.*at least 1\.99 times/);
 });
 
 test("a system that falls behind is marked, and its CPU time is divided by the delivered records", () => {

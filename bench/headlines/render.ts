@@ -1,7 +1,7 @@
 /* The Markdown of the benchmarks page, the README and the console. */
 import { withRegion } from "../report/document.ts";
 import { cell, digits, markdownOf, warmUpTableOf } from "../report/report.ts";
-import { curveRegionsOf, headlineOf } from "./curve.ts";
+import { cpuSummaryOf, curveRegionsOf } from "./curve.ts";
 import { type Line, linesOf, pairsOf } from "./lines.ts";
 import { FIGURES, type FigureId, HEADLINES, type Result } from "./result.ts";
 
@@ -59,12 +59,9 @@ export function withFigures(page: string, { headlines, further }: Published): st
 
 /** The README's figures with their names, in its order. */
 const README_NAMES: Partial<Record<FigureId, string>> = {
-  produceLibrdkafka: "batched produce with librdkafka, per broker CPU-second",
   failoverKill: "failover after `kill -9` of a leader",
-  startup: "startup, until the first acknowledgement",
   memoryLoaded: "memory of a broker under produce load",
-  compaction: "time to compact 1 GB",
-  packagedConnections: "memory for 10,000 idle connections",
+  startup: "startup, until the first acknowledgement",
 };
 
 /** README.md with the figures of one run. */
@@ -77,7 +74,7 @@ export function withReadmeFigures(readme: string, run: Result): string {
     return [README_NAMES[id]!, medianOf(tidemark, advantage > 1), medianOf(kafka, advantage < 1)];
   });
   const head = [`on ${run.setup.split(",")[0]}`, ...run.setup.match(/(Tidemark|Apache Kafka) [^ ,]+/g)!];
-  return withRegions(readme, { headline: headlineOf(run), figures: markdownOf(head, rows) });
+  return withRegions(readme, { headline: cpuSummaryOf(run), figures: markdownOf(head, rows) });
 }
 
 /** Everything that a run has measured, for the console. */
