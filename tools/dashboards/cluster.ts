@@ -378,7 +378,7 @@ const tiering = [
   }),
   graph({
     title: "Object store requests",
-    description: "Per second. Cloud services charge for each request: see docs/how-to/sizing.md.",
+    description: "Per second. Cloud services charge for each request: see docs/reference/tiered-storage.md.",
     unit: "reqps",
     lines: [
       { query: perSecond("tidemark_object_store_requests_total", "operation"), legend: "{{operation}}" },

@@ -28,6 +28,11 @@ test("every alert has a runbook under its own name, and every runbook an alert",
   }
 });
 
+test("docs/how-to/monitoring.md links to the runbook of every alert", () => {
+  const page = readFileSync(path.join(runbooks, "..", "how-to", "monitoring.md"), "utf8");
+  expect(readdirSync(runbooks).filter((name) => !page.includes(`(../runbooks/${name})`))).toEqual([]);
+});
+
 test("every alert is shown to fire and to clear, and says how urgent it is", () => {
   expect([...new Set(cases.map(({ alert }) => alert))].sort()).toEqual(
     readRules()
