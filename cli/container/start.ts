@@ -24,7 +24,7 @@ function startProblem(args: readonly string[], data: string): string | null {
     return `${KAFKA_PROPERTIES} is not supported; remove the mount, and set its configs as KAFKA_* variables`;
   }
   if (!isBrokerDirectory(data)) return null;
-  const advice = "mount an empty volume, and copy the topics that you need with MirrorMaker 2";
+  const advice = "mount an empty volume, and copy the topics from the running Kafka broker with `tidemark mirror run`";
   return `${data} has the data of a Kafka broker (meta.properties), which Tidemark cannot use; ${advice}`;
 }
 
