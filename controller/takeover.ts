@@ -2,6 +2,7 @@ import { TidemarkError } from "#base/errors.ts";
 import { type BrokerId, type ControllerEpoch, controllerEpoch } from "#base/ids.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
+import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import type { Committer } from "./commits/committer.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
@@ -9,8 +10,9 @@ import { apply } from "./machine/apply.ts";
 import { cancelledPurges } from "./machine/backup/abandoned-backup.ts";
 import { backupAtTakeover } from "./machine/backup/backup-row.ts";
 import type { Change } from "./machine/changes.ts";
+import { reassignAfterMs } from "./machine/healing-guards.ts";
 import { type History, withEnd } from "./machine/history.ts";
-import { CONTROLLER_EPOCHS_AHEAD, recoveredChanges } from "./machine/recovered-metadata.ts";
+import { CONTROLLER_EPOCHS_AHEAD, recoveredChanges, recoveredHistory } from "./machine/recovered-metadata.ts";
 import { type Host, type State, stateOf } from "./machine/state.ts";
 import { generationsAtTakeover } from "./machine/tiering/generations.ts";
 import { MetadataRecovery, type Recovery } from "./recovery/metadata-recovery.ts";
@@ -82,6 +84,9 @@ export class Takeover {
         const event = "metadata was recovered or may be a copy; tiered topics write under a new prefix";
         this.#ports.logger.warn(event, { topics: generations.length });
       }
+      if (recovery !== null && reassignAfterMs(state) === "NotOptedIn") {
+        this.#ports.logger.warn(`healing is off after the recovery; set ${REASSIGN_AFTER_KEY} to turn it on`);
+      }
       const changes = new ChangeIndex();
       // A recovery changes every row, so brokers need a snapshot. After any other takeover, they can catch up from the
       // recent commits.
@@ -123,10 +128,10 @@ export class Takeover {
       ...this.#restoreChanges(loaded, recovery),
     ];
     const epoch = nextEpoch(usedEpochOf(loaded), recovery);
-    const recovered = recovery === null ? [] : recoveredChanges(before, { kept: recovery.kept?.rows ?? null, epoch });
+    const kept = recovery?.kept?.rows ?? null;
+    const recovered = recovery === null ? [] : recoveredChanges(before, { kept, epoch });
     const past: History = isNewCluster(loaded, recovery) ? { ...before.history, healsByDefault: true } : before.history;
-    // Versions that brokers received before a recovery are unrelated to this store.
-    const history = recovery === null ? withEnd(past, loaded.version) : { ...past, floor: epoch, ends: [] };
+    const history = recovery === null ? withEnd(past, loaded.version) : recoveredHistory(past, { kept, epoch });
     const version: MetadataVersion = { controllerEpoch: epoch, sequence: 0 };
     const continued = apply({ ...before, host: this.#host() }, [...naming, ...recovered], version);
     const generations = generationsAtTakeover(continued, { isRecovery: recovery !== null });

@@ -34,6 +34,13 @@ describe("metadata image", () => {
     expect(image.lowestUnfencedBroker).toBe(2);
   });
 
+  test.each([true, false])("the copy for a recovery has healsByDefault: %s", (healsByDefault) => {
+    const image = new MetadataImage();
+    image.applySnapshot({ ...none, healsByDefault }, version(1));
+    image.applyDelta(none, version(2));
+    expect(image.snapshot().healsByDefault).toBe(healsByDefault);
+  });
+
   test("the start of backup ends a pending restore", () => {
     const image = new MetadataImage();
     image.applySnapshot({ ...none, restore: { phase: "resolving" } }, version(1));

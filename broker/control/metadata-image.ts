@@ -67,6 +67,7 @@ export class MetadataImage {
   #backup: BackupRow | null = null;
   #restore: RestoreRow | null = null;
   #promotions: Promotions = NO_PROMOTIONS;
+  #healsByDefault: boolean | null = null;
 
   /** Newest version applied; null before the first snapshot. */
   get version(): MetadataVersion | null {
@@ -213,6 +214,7 @@ export class MetadataImage {
       ...(this.#backup === null ? {} : { backup: this.#backup }),
       ...(this.#restore === null ? {} : { restore: this.#restore }),
       ...(this.#promotions.size === 0 ? {} : { promotions: [...this.#promotions.values()] }),
+      ...(this.#healsByDefault === null ? {} : { healsByDefault: this.#healsByDefault }),
     };
   }
 
@@ -313,6 +315,7 @@ export class MetadataImage {
     if (rows.quotas !== undefined) this.#quotas = withQuotaRows(this.quotas, rows.quotas);
     if (rows.groupConfigs !== undefined) this.#groupConfigs = withGroupConfigRows(this.groupConfigs, rows.groupConfigs);
     this.#promotions = withPromotionRows(this.#promotions, rows.promotions ?? []);
+    this.#healsByDefault = rows.healsByDefault ?? this.#healsByDefault;
     this.#backup = rows.backup ?? this.#backup;
     this.#restore = rows.restore ?? this.#restore;
     // Backup never starts while a restore is pending, so the controller has found nothing to restore.

@@ -14,7 +14,7 @@ export interface Substitute {
 export type HealingBlock =
   /** `replica.reassign.after.ms` is -1. */
   | "Disabled"
-  /** An earlier release created the cluster or its metadata was lost, and `replica.reassign.after.ms` is not set. */
+  /** An earlier release created the cluster or lost its metadata, and `replica.reassign.after.ms` is not set. */
   | "NotOptedIn"
   | "Paused"
   | "RestoreInProgress"

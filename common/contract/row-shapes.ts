@@ -282,4 +282,5 @@ export const metadataRows = object({
   backup: optional(backupRow),
   restore: optional(restoreRow),
   promotions,
+  healsByDefault: optional(flag),
 });

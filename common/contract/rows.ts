@@ -233,4 +233,9 @@ export interface MetadataRows {
   readonly restore?: RestoreRow;
   /** A delta has the new ones. Absent in a snapshot: there are none. */
   readonly promotions?: readonly PromotionRow[];
+  /**
+   * Whether healing is on while `replica.reassign.after.ms` is not set. Brokers only store it, for a recovery of the
+   * metadata. Absent in a delta, and from version 0.5.0 or earlier.
+   */
+  readonly healsByDefault?: boolean;
 }

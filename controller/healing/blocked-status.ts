@@ -7,7 +7,7 @@ const ENABLE = `Set the cluster config ${REASSIGN_AFTER_KEY} (in a Cluster's spe
 
 const ADVICE: Readonly<Record<HealingBlock, string>> = {
   Disabled: `${REASSIGN_AFTER_KEY} is -1. ${ENABLE}`,
-  NotOptedIn: `healing is off by default if an earlier release created the cluster or metadata was lost. ${ENABLE}`,
+  NotOptedIn: `healing is off by default if an earlier release created the cluster or lost its metadata. ${ENABLE}`,
   Paused: "the Cluster is paused. Resume the Cluster.",
   RestoreInProgress: "a restore is in progress. Wait for the restore to complete, or start the broker again.",
   TooManyBrokersDown: "half or more of the brokers that hold replicas are down. Start or replace those brokers.",

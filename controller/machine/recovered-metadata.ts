@@ -8,6 +8,7 @@ import { isPending } from "#contract/restore.ts";
 import type { BrokerRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { SecurityRows } from "#contract/security.ts";
 import type { Change } from "./changes.ts";
+import type { History } from "./history.ts";
 import { allPartitions, type BrokerRecord, type State, UNKNOWN_STORAGE } from "./state.ts";
 
 const PRODUCER_IDS_AHEAD = 1_000_000_000;
@@ -51,6 +52,16 @@ export function recoveredChanges(
     if (restore !== null || state.restore !== null) changes.push({ kind: "restore", row: restore });
   }
   return changes;
+}
+
+/** Versions that brokers received before a recovery are unrelated to this store, so its history starts again. */
+export function recoveredHistory(
+  stored: History,
+  { kept, epoch }: { kept: MetadataRows | null; epoch: ControllerEpoch },
+): History {
+  // The brokers' copy takes precedence: a store that has replaced a lost one is marked like that of a new cluster.
+  const healsByDefault = kept?.healsByDefault ?? stored.healsByDefault;
+  return { floor: epoch, ends: [], ...(healsByDefault === true && { healsByDefault }) };
 }
 
 /** Brokers are not told which producer ids were issued, so each recovery begins a range of its own. */

@@ -256,6 +256,7 @@ export const rowsBesideTopics = (
   ...(isWanted("groupConfigs") ? { groupConfigs: [...state.groupConfigs.values()] } : {}),
   ...promotionRowsOf(state),
   ...backupRowsOf(state),
+  healsByDefault: state.history.healsByDefault === true,
 });
 
 /** Everything that brokers are told, as one snapshot. */

@@ -199,3 +199,21 @@ test("a recovery without a store waits for the expected brokers, although the fi
   await cluster.join(witness(3, told));
   expect(cluster.controller.status().topics.map(({ name }) => name)).toEqual(["first", "second"]);
 });
+
+test("healing stays on after a recovery without a store", async () => {
+  const { cluster: lost, told } = await lostCluster();
+  const cluster = await recovering(lost.clock);
+  for (const id of [1, 2, 3]) await cluster.join(witness(id, told));
+  expect(cluster.controller.status().healing?.afterMs).toBe(600_000);
+});
+
+test("healing stays off in a cluster that has not opted in, although its store is new", async () => {
+  const { cluster: lost, told } = await lostCluster();
+  const cluster = new TestCluster({ clock: lost.clock });
+  await cluster.controller.start();
+  void cluster.controller.recover();
+  await cluster.pass(50);
+  const kept = { ...told, rows: { ...told.rows, healsByDefault: false } };
+  for (const id of [1, 2, 3]) await cluster.join(witness(id, kept));
+  expect(cluster.controller.status().healing?.afterMs).toBeNull();
+});
