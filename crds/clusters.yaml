@@ -2125,6 +2125,10 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    coordinator.rewrite.delete.delay.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
                     default.replication.factor:
                       x-kubernetes-int-or-string: true
                       maxLength: 20

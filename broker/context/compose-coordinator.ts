@@ -21,6 +21,7 @@ export function composeCoordinator(
     memory: stateMemory.pools.groups,
     topic: composeCoordinatorTopic(parts, OFFSETS_TOPIC),
     rewriteBytesMin: () => config.ofBroker().offsetsTopicSegmentBytes,
+    rewriteDeleteDelayMs: () => config.ofBroker().rewriteDeleteDelayMs,
     mirroredTopicId: (name) => {
       const topic = image.topicByName(name);
       return topic?.mirror === undefined ? undefined : topic.topicId;

@@ -22,6 +22,7 @@ export function composeShareStates(parts: BrokerParts, { deadlines }: { deadline
     hasPartition: (topicId, partition) => image.partitions(topicId)[partition] !== undefined,
     isDeleted: (topicId) => image.isDeleted(topicId),
     rewriteBytesMin: () => config.ofBroker().sharesTopicSegmentBytes,
+    rewriteDeleteDelayMs: () => config.ofBroker().rewriteDeleteDelayMs,
     updatesMax: () => config.ofBroker().shareUpdatesPerSnapshot,
   });
 }

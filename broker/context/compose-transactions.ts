@@ -48,6 +48,7 @@ export function composeTransactions(
     },
     takeProducerId: () => producerIds.take(),
     rewriteBytesMin: () => config.ofBroker().transactionsTopicSegmentBytes,
+    rewriteDeleteDelayMs: () => config.ofBroker().rewriteDeleteDelayMs,
     limits: () => {
       const values = config.ofBroker();
       const isPaused = image.topicByName(TRANSACTIONS_TOPIC)?.isRetentionPaused === true;

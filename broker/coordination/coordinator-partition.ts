@@ -15,6 +15,8 @@ export interface CoordinatorPorts {
   readonly memory: StatePool;
   /** A partition smaller than this is never rewritten. */
   readonly rewriteBytesMin: () => number;
+  /** How long the old records stay readable after a rewrite. */
+  readonly rewriteDeleteDelayMs: () => number;
 }
 
 /** A partition of a coordinator's topic, and the leader epoch in which this broker leads it. */

@@ -48,7 +48,7 @@ export abstract class KeyedPartition<
   protected abstract abandonRequests(): void;
 
   protected override async read(replica: HostedReplica, meter: LoadMeter): Promise<void> {
-    const { clock, logger, rewriteBytesMin: bytesMin } = this.ports;
+    const { clock, logger, rewriteBytesMin: bytesMin, rewriteDeleteDelayMs: deleteDelayMs } = this.ports;
     const stored = this.newStored();
     const isRead = await readCommitted(replica, {
       clock,
@@ -61,7 +61,7 @@ export abstract class KeyedPartition<
     this.#unread = [...stored.unread.values()];
     if (this.#unread.length > 0) logger.error(this.unreadMessage, { records: this.#unread.length });
     this.#log = new CoordinatorLog(replica, clock, this.epoch);
-    const ports = { clock, logger, bytesMin, standing: () => this.#recordsToKeep() };
+    const ports = { clock, logger, bytesMin, deleteDelayMs, standing: () => this.#recordsToKeep() };
     this.#rewrite = new LogRewrite(ports, this.#log, { replica, loadedBytes: stored.sizeBytes });
     this.restore(stored);
   }

@@ -12,6 +12,8 @@ const DELETION_MS_MAX = 30_000;
 const GARBAGE_FACTOR = 4;
 /** While transactions hold too much of the log, it is looked at again after this time. */
 const HELD_LOOK_MS = 1000;
+/** The log may grow by at least this much during the deletion delay. A small segment size would leave no delay. */
+const HEADROOM_BYTES_MIN = 16 * 1024 * 1024;
 
 /** A record that is written again. */
 export interface StandingRecord extends StoredRecord {
@@ -24,6 +26,8 @@ export interface RewritePorts {
   readonly logger: Logger;
   /** A log smaller than this is never rewritten. */
   readonly bytesMin: () => number;
+  /** How long the old records stay readable after their copies are committed. */
+  readonly deleteDelayMs: () => number;
   /**
    * The last record of each key, as it is when the iterator gets there. The copy is appended before anything else can
    * be. Records that have to stay where they are for now are left out.
@@ -43,8 +47,8 @@ export interface KeptRecords {
 
 /**
  * Keeps a coordinator's log short (docs/adr/0014). When most of its records are outdated, the coordinator writes the
- * current ones again at the end. When they are committed, it deletes everything before them. A coordinator that dies in
- * between leaves some records twice, which does no harm.
+ * current ones again at the end. When they are committed, and consumers of the log have had time to reach them, it
+ * deletes everything before them. A coordinator that dies in between leaves some records twice, which does no harm.
  */
 export class LogRewrite {
   readonly #ports: RewritePorts;
@@ -62,6 +66,10 @@ export class LogRewrite {
   /** The last attempt has failed. */
   #hasFailed = false;
   #nextLook: Timer | null = null;
+  /** Bytes that earlier coordinators left in the log; 0 after the first deletion. */
+  #inheritedBytes: number;
+  /** The running deletion delay. It ends early when the log reaches `bytesMax`. */
+  #delay: { readonly timer: Timer; readonly bytesMax: number; readonly done: () => void } | null = null;
 
   constructor(ports: RewritePorts, log: CoordinatorLog, of: { replica: HostedReplica; loadedBytes: number }) {
     this.#ports = ports;
@@ -69,6 +77,7 @@ export class LogRewrite {
     this.#replica = of.replica;
     this.#loadedStart = of.replica.log.logStart;
     this.#bytes = of.loadedBytes;
+    this.#inheritedBytes = of.loadedBytes;
     this.#countedTo = log.appendedBytes;
   }
 
@@ -76,23 +85,55 @@ export class LogRewrite {
   stop(): void {
     this.#isStopped = true;
     this.#nextLook?.cancel();
+    this.#delay?.timer.cancel();
+    this.#delay = null;
   }
 
   /** Rewrites the log if it has grown enough. To be called after appends. */
   look(): void {
-    this.#bytes += this.#log.appendedBytes - this.#countedTo;
-    this.#countedTo = this.#log.appendedBytes;
+    this.#countAppends();
+    if (this.#delay !== null && this.#bytes >= this.#delay.bytesMax) return this.#endDelay();
     if (this.#isRunning || this.#isStopped || this.#nextLook !== null || !this.#isWorthwhile(this.#bytes)) return;
-    const { logStart, logEnd } = this.#replica.log;
-    // Repair has restored records that this coordinator never loaded. They must stay for the next coordinator.
-    if (logStart < this.#loadedStart) return;
+    if (this.#hasUnloadedRecords) return;
+    const { logEnd } = this.#replica.log;
     const heldFrom = this.#ports.kept?.heldFrom() ?? logEnd;
     if (heldFrom < logEnd && !this.#isWorthwhile(this.#bytes * this.#shareBefore(heldFrom, logEnd))) {
       return this.#lookLater();
     }
     this.#isRunning = true;
     const from = { offset: logEnd, bytesBefore: this.#bytes };
-    this.#write(this.#ports.standing()[Symbol.iterator](), 0, (standingBytes) => this.#finish(from, standingBytes));
+    this.#write(this.#ports.standing()[Symbol.iterator](), 0, (standingBytes) => {
+      this.#delayDeletion(standingBytes, () => this.#finish(from, standingBytes));
+    });
+  }
+
+  #countAppends(): void {
+    this.#bytes += this.#log.appendedBytes - this.#countedTo;
+    this.#countedTo = this.#log.appendedBytes;
+  }
+
+  /** Repair has restored records that this coordinator never loaded. They must stay for the next coordinator. */
+  get #hasUnloadedRecords(): boolean {
+    return this.#replica.log.logStart < this.#loadedStart;
+  }
+
+  /** Without a delay, a consumer that is only milliseconds behind would get OFFSET_OUT_OF_RANGE. */
+  #delayDeletion(standingBytes: number, done: () => void): void {
+    const delayMs = this.#ports.deleteDelayMs();
+    const headroomBytes = Math.max(HEADROOM_BYTES_MIN, this.#ports.bytesMin(), GARBAGE_FACTOR * standingBytes);
+    // Each new coordinator restarts the delay, so frequent leader changes would let the log grow without limit.
+    const isOverdue = this.#inheritedBytes >= 2 * headroomBytes + standingBytes;
+    if (delayMs === 0 || isOverdue) return done();
+    this.#countAppends();
+    const timer = this.#ports.clock.after(delayMs, () => this.#endDelay());
+    this.#delay = { timer, bytesMax: this.#bytes + headroomBytes, done };
+  }
+
+  #endDelay(): void {
+    const delay = this.#delay;
+    this.#delay = null;
+    delay?.timer.cancel();
+    delay?.done();
   }
 
   #isWorthwhile(bytes: number): boolean {
@@ -149,6 +190,10 @@ export class LogRewrite {
     this.#log.whenAllCommitted((errorCode) => {
       if (this.#isStopped) return;
       if (errorCode !== 0) return this.#giveUp("writing", errorCode);
+      if (this.#hasUnloadedRecords) {
+        this.#isRunning = false;
+        return;
+      }
       const neededFrom = this.#ports.kept?.neededFrom() ?? from.offset;
       const offset = lowerOffset(from.offset, neededFrom as Offset);
       const deletedBytes = Math.round(from.bytesBefore * this.#shareBefore(offset, from.offset));
@@ -166,6 +211,7 @@ export class LogRewrite {
       this.#hasFailed = false;
       this.#standingBytes = standingBytes;
       this.#bytes -= deletedBytes;
+      this.#inheritedBytes = 0;
       if (!isWhole) this.#lookLater();
       this.#ports.logger.info("coordinator log rewritten", { offset, deletedBytes, standingBytes });
     });

@@ -541,10 +541,10 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
   }
 
   protected override async read(replica: HostedReplica, meter: LoadMeter): Promise<void> {
-    const { clock, logger, rewriteBytesMin: bytesMin } = this.ports;
+    const { clock, logger, rewriteBytesMin: bytesMin, rewriteDeleteDelayMs: deleteDelayMs } = this.ports;
     const stored = await readStoredGroups(replica, { clock, logger, meter, isWanted: () => !this.hasEnded });
     if (stored === null) return;
-    this.#store = new GroupStore({ clock, logger, bytesMin }, { replica, epoch: this.epoch, stored });
+    this.#store = new GroupStore({ clock, logger, bytesMin, deleteDelayMs }, { replica, epoch: this.epoch, stored });
     try {
       this.#restore(stored, meter);
     } catch (error) {

@@ -1,10 +1,8 @@
-import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
-import type { Logger } from "#base/logging.ts";
 import { CoordinatorLog, type ProducerSession, type StoredRecord } from "../coordination/coordinator-log.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";
-import { LogRewrite, type StandingRecord } from "../coordination/log-rewrite.ts";
+import { LogRewrite, type RewritePorts, type StandingRecord } from "../coordination/log-rewrite.ts";
 import type { VerificationGuard } from "../replication/replica-answers.ts";
 import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import { type CommittedOffset, offsetRecord } from "./group-records.ts";
@@ -64,7 +62,7 @@ export class GroupStore {
   #hasEnded = false;
 
   constructor(
-    ports: { readonly clock: Clock; readonly logger: Logger; readonly bytesMin: () => number },
+    ports: Omit<RewritePorts, "standing" | "kept">,
     of: { readonly replica: HostedReplica; readonly epoch: LeaderEpoch; readonly stored: StoredGroups },
   ) {
     const { replica, epoch, stored } = of;

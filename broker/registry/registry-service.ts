@@ -66,7 +66,9 @@ export class RegistryService implements HostedRegistry {
     this.#onBug = onBug;
     const { clock, logger, deadlines, replicas, brokerId } = broker;
     const rewriteBytesMin = (): number => Number(this.#topic()?.config["segment.bytes"] ?? Number.POSITIVE_INFINITY);
-    const ports = { clock, logger, deadlines, memory, worker, onBug, rewriteBytesMin, history: () => this.#history() };
+    const rewriteDeleteDelayMs = (): number => broker.config().rewriteDeleteDelayMs;
+    const history: RegistryPorts["history"] = () => this.#history();
+    const ports = { clock, logger, deadlines, memory, worker, onBug, rewriteBytesMin, rewriteDeleteDelayMs, history };
     const rows = () => {
       const row = this.#row();
       return row === undefined ? [] : [{ ...row, isLedHere: row.leader === brokerId }];

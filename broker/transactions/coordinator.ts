@@ -114,13 +114,14 @@ export class TransactionCoordinator {
   }
 
   #ports(): TransactionPartitionPorts {
-    const { clock, logger, deadlines, memory, rewriteBytesMin } = this.#parts;
+    const { clock, logger, deadlines, memory, rewriteBytesMin, rewriteDeleteDelayMs } = this.#parts;
     return {
       clock,
       logger,
       deadlines,
       memory,
       rewriteBytesMin,
+      rewriteDeleteDelayMs,
       exchange: this.#exchange,
       markers: this.#markers,
       sync: new TransactionSync(this.#parts),

@@ -118,6 +118,7 @@ export interface BrokerConfig {
   readonly offsetsTopicPartitions: number;
   readonly offsetsTopicReplicationFactor: number;
   readonly offsetsTopicSegmentBytes: number;
+  readonly rewriteDeleteDelayMs: number;
   readonly producerIdExpirationMs: number;
   readonly remoteCopyBytesPerSecondMax: number;
   readonly remoteDeleteDelayMs: number;
@@ -247,6 +248,7 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     offsetsTopicPartitions: number("offsets.topic.num.partitions"),
     offsetsTopicReplicationFactor: number("offsets.topic.replication.factor"),
     offsetsTopicSegmentBytes: number("offsets.topic.segment.bytes"),
+    rewriteDeleteDelayMs: number("coordinator.rewrite.delete.delay.ms"),
     producerIdExpirationMs: number("producer.id.expiration.ms"),
     replicaLagTimeMaxMs: number("replica.lag.time.max.ms"),
     replicaSelector: brokerValue("replica.selector.class", layers).endsWith(".LeaderSelector") ? "leader" : "rackAware",

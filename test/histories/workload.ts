@@ -31,6 +31,7 @@ export const CONFIG = {
   "transaction.state.log.segment.bytes": "65536",
   "offsets.topic.num.partitions": "3",
   "offsets.topic.segment.bytes": "65536",
+  "coordinator.rewrite.delete.delay.ms": "1000",
 };
 const SHOWN_MAX = 20;
 const REREAD_PAUSE_MS = 40;

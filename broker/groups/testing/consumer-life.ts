@@ -85,6 +85,7 @@ export class ConsumerLife {
         memory: unlimitedPool("groups"),
         newId: () => `id${this.#ids++}`,
         rewriteBytesMin: () => this.rewriteBytesMin,
+        rewriteDeleteDelayMs: () => 0,
         limits: () => ({ membersMax: 10, initialDelayMs: 0 }),
         shareGroup: () => {
           throw new Error("these groups have no members of share groups");

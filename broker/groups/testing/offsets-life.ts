@@ -63,6 +63,7 @@ export class OffsetsLife {
         memory: unlimitedPool("groups"),
         newId: () => "id",
         rewriteBytesMin: () => this.rewriteBytesMin,
+        rewriteDeleteDelayMs: () => 0,
         limits: () => ({ membersMax: 10, initialDelayMs: 0 }),
         clusterOf: () => {
           throw new Error("these groups have no members");

@@ -26,7 +26,11 @@ const ALL = { statesFilter: [], typesFilter: [] };
 /** Broker 1 coordinates every group; topic `t` has two partitions. */
 class Scene {
   readonly broker = new TestBroker({
-    config: { "group.initial.rebalance.delay.ms": "0", "offsets.topic.segment.bytes": "2048" },
+    config: {
+      "group.initial.rebalance.delay.ms": "0",
+      "offsets.topic.segment.bytes": "2048",
+      "coordinator.rewrite.delete.delay.ms": "0",
+    },
   });
   readonly log: FakeReplica;
   readonly client: TestClient;

@@ -20,6 +20,7 @@ class Scene {
     config: {
       "group.initial.rebalance.delay.ms": "0",
       "offsets.topic.segment.bytes": "2048",
+      "coordinator.rewrite.delete.delay.ms": "0",
       "offsets.retention.minutes": "1",
     },
   });

@@ -270,7 +270,9 @@ describe("the coordinator of a share group's partition", () => {
 });
 
 test("the log is rewritten when most of it is outdated", async () => {
-  const scene = new Scene({ config: { "share.coordinator.state.topic.segment.bytes": "1024" } });
+  const scene = new Scene({
+    config: { "share.coordinator.state.topic.segment.bytes": "1024", "coordinator.rewrite.delete.delay.ms": "0" },
+  });
   await scene.initialize();
   await scene.initialize(key(1));
   await scene.read();

@@ -485,7 +485,8 @@ describe("the next coordinator", () => {
   });
 
   test("finds a short log: what stands is written anew, and the rest is deleted", async () => {
-    const scene = new Scene({ config: { "transaction.state.log.segment.bytes": "2048" } });
+    const config = { "transaction.state.log.segment.bytes": "2048", "coordinator.rewrite.delete.delay.ms": "0" };
+    const scene = new Scene({ config });
     const other = await scene.init({}, { id: "other" });
     let producer: Producer = await scene.init();
     for (let round = 0; round < 60; round++) {

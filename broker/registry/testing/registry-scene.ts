@@ -57,6 +57,7 @@ export class RegistryScene {
       ...{ clock, deadlines, logger: silent, worker: inlineSchemaWorker },
       memory: new StateMemory({ clock, logger: silent }, heapBytes).pools.schemas,
       rewriteBytesMin: () => rewriteBytes ?? Infinity,
+      rewriteDeleteDelayMs: () => 0,
       history: () => this.history,
       onBug: (error) => {
         throw error;

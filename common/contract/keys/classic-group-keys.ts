@@ -74,4 +74,13 @@ export const classicGroupKeys: ConfigKeyDrafts = {
     most: INT_MAX,
     doc: "Segment size of __consumer_offsets at its creation; a partition that grows larger is rewritten.",
   },
+  "coordinator.rewrite.delete.delay.ms": {
+    type: "int",
+    defaultValue: "60000",
+    least: 0,
+    most: INT_MAX,
+    doc:
+      "How long consumers can still read the old records after a partition of __consumer_offsets or another internal " +
+      "topic was rewritten. The delay ends early if the partition grows by another segment, and at least 16 MiB.",
+  },
 };

@@ -53,6 +53,7 @@ export const brokerConfigOf = (random: SeededRandom): Record<string, string> => 
   "log.cleaner.backoff.ms": "2000",
   "offsets.topic.num.partitions": "1",
   "offsets.topic.segment.bytes": String(random.pick([4096, 104_857_600])),
+  "coordinator.rewrite.delete.delay.ms": String(random.split("rewrite delay").pick([0, 0, 200, 1500])),
   "group.initial.rebalance.delay.ms": "0",
   "transaction.state.log.num.partitions": "1",
   "transaction.abort.timed.out.transaction.cleanup.interval.ms": "1000",

@@ -27,6 +27,7 @@ const CONFIG = {
   "offsets.retention.minutes": 1,
   "offsets.topic.num.partitions": 1,
   "offsets.topic.segment.bytes": SEGMENT_BYTES,
+  "coordinator.rewrite.delete.delay.ms": 1000,
   "producer.id.expiration.ms": 3000,
   "remote.log.delete.delay.ms": 2000,
   "remote.log.manager.task.interval.ms": 1000,
