@@ -9,6 +9,7 @@ type Topic = FetchRequest["topics"][number];
 type RequestedPartition = Topic["partitions"][number];
 /** A topic as a request identifies it. */
 export type TopicName = Readonly<Pick<Topic, "topic" | "topicId">>;
+export type PartitionName = TopicName & { readonly index: PartitionIndex };
 
 /** The response for one partition. */
 export interface PartitionAnswer {
@@ -138,4 +139,34 @@ export class FetchedPartition implements ReplicaListener {
     const end = abortedTransactions === null ? highWatermark : lastStableOffset;
     return !this.hasChanged && records.length === 0 && this.fetchOffset >= end;
   }
+}
+
+export function partitionsOf({ topics }: FetchRequest, owner: PartitionOwner): FetchedPartition[] {
+  const partitions: FetchedPartition[] = [];
+  for (const topic of topics) {
+    for (const requested of topic.partitions) partitions.push(new FetchedPartition(topic, requested, owner));
+  }
+  return partitions;
+}
+
+/** The responses for a prefix of `partitions`, by topic. An incremental response omits what the client already has. */
+export function responsesOf(
+  partitions: readonly FetchedPartition[],
+  answers: readonly PartitionAnswer[],
+  { hasSession, isIncremental }: { hasSession: boolean; isIncremental: boolean },
+): TopicAnswer[] {
+  const responses: TopicAnswer[] = [];
+  let last: TopicAnswer | undefined;
+  for (let at = 0; at < answers.length; at++) {
+    const answer = answers[at]!;
+    const partition = partitions[at]!;
+    if (hasSession && !partition.noteResponse(answer) && isIncremental) continue;
+    const { topic, topicId } = partition;
+    if (last?.topic === topic && last.topicId === topicId) last.partitions.push(answer);
+    else {
+      last = { topic, topicId, partitions: [answer] };
+      responses.push(last);
+    }
+  }
+  return responses;
 }

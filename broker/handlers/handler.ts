@@ -7,6 +7,7 @@ import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
 import type { SaslSession } from "../security/sasl-session.ts";
 import type { BrokerContext } from "../context/context.ts";
 import type { FetchingConnection } from "../fetch-sessions/last-fetch.ts";
+import type { PartitionName } from "../fetch-sessions/fetched-partition.ts";
 
 /** An inclusive range of versions. */
 export interface Versions {
@@ -19,6 +20,8 @@ export const NO_LISTENER = "";
 
 /** The state that handlers keep for a connection. */
 export interface ConnectionState extends FetchingConnection {
+  /** The partition that the next fetch without a session reads first; null for the request's order. */
+  firstPartition: PartitionName | null;
   /** Whether the client's ApiVersions request named librdkafka or one of its bindings. */
   isLibrdkafka: boolean;
   /** Closes the connection unless the producer ends its transaction first. */
@@ -80,6 +83,20 @@ export interface Call<Response> {
   onHurry: () => void;
   /** Charges the memory budget for a response of this size that is being read from disk, until the handler responds. */
   expectResponse(bytes: number): void;
+  /** The current limit for a response's records, from the free memory and the client's speed. Undefined: no limit. */
+  recordBytesMax?(minBytes: number): number | undefined;
+  /**
+   * Reserves memory for sending `bytes` in total, until the handler responds. After false, the handler must
+   * drop the records. It may respond without them, or read them again when `waiter` is called.
+   */
+  reserveResponse?(bytes: number, waiter: ResponseWaiter): boolean;
+}
+
+/** After a wait for memory, records may have to be downloaded again. A fetch keeps its reservation for this long. */
+export const REREAD_MS = 2000;
+
+export interface ResponseWaiter {
+  onMemoryGranted(): void;
 }
 
 /**

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Metrics } from "#base/metrics.ts";
 import { SlabPool } from "#base/slab-pool.ts";
+import { TransferBudget } from "./transfer-budget.ts";
 
 const MEBIBYTE = 1024 * 1024;
 /** The heap of a broker pod with the default resources. */
@@ -113,6 +114,10 @@ export class RequestMemory {
   readonly decoded: BytePool;
   readonly largeDecoded: BytePool;
   readonly responses: BytePool;
+  /** The part of `requests` that is still being received. */
+  readonly incoming: TransferBudget;
+  /** The part of `responses` that is being sent. */
+  readonly outgoing: TransferBudget;
   /** Bodies of HTTP produce requests. */
   readonly http: BytePool;
   /** No request waits for slabs. A request or response in a slab also counts in its own pool. */
@@ -135,11 +140,23 @@ export class RequestMemory {
     this.decoded = new BytePool("decoded", poolBytes, onLarge);
     this.largeDecoded = new BytePool("large_decoded", poolBytes, onLarge);
     this.responses = new BytePool("responses", poolBytes, onLarge);
+    this.incoming = new TransferBudget(poolBytes);
+    this.outgoing = new TransferBudget(poolBytes);
     this.http = new BytePool("http", poolBytes, onLarge);
   }
 
   get pools(): readonly BytePool[] {
     return [this.requests, this.largeRequests, this.decoded, this.largeDecoded, this.responses, this.http];
+  }
+
+  /** The requests that wait for a pool, or for its transfer budget. */
+  waiterCountOf(pool: BytePool): number {
+    return pool.waiterCount + (this.#transfersOf(pool)?.waiterCount ?? 0);
+  }
+
+  #transfersOf(pool: BytePool): TransferBudget | null {
+    if (pool === this.requests) return this.incoming;
+    return pool === this.responses ? this.outgoing : null;
   }
 
   /** The pool for the bytes of a request of this size. */
@@ -172,12 +189,12 @@ export class RequestMemory {
     metrics.gauge(
       "tidemark_request_memory_waiting_connections",
       "Connections that the broker does not read from until it has memory for their next request.",
-      byPool((pool) => pool.waiterCount),
+      byPool((pool) => this.waiterCountOf(pool)),
     );
     metrics.countersOf(
       "tidemark_request_memory_exhausted_total",
       "Kafka requests that waited for memory, and HTTP requests that were rejected for lack of it.",
-      byPool((pool) => pool.delayedCount),
+      byPool((pool) => pool.delayedCount + (this.#transfersOf(pool)?.delayedCount ?? 0)),
     );
   }
 }

@@ -67,6 +67,7 @@ export class Connection implements RequestOwner {
   /** Null if the listener does not require SASL authentication. */
   readonly session: SaslSession | null;
   lastFetch: RequestOwner["lastFetch"] = null;
+  firstPartition: RequestOwner["firstPartition"] = null;
   isLibrdkafka = false;
   stallLimit: RequestOwner["stallLimit"] = null;
   #atDisconnect: Set<() => void> | null = null;
@@ -110,7 +111,7 @@ export class Connection implements RequestOwner {
     const { requestBytesMax } = shared.limits;
     this.#inbox = new Inbox(client.session === null ? requestBytesMax : LOGIN_BYTES_MAX, this, shared.memory.slabs);
     stream.readPlanner = this.#inbox;
-    this.#account = new MemoryAccount(shared, this);
+    this.#account = new MemoryAccount(shared, this, stream);
     if (client.session !== null) {
       this.#loginLimit = shared.broker.deadlines.after(LOGIN_MS_MAX, () => this.#endLogin());
     }
@@ -194,17 +195,14 @@ export class Connection implements RequestOwner {
     this.#work();
   }
 
-  expectResponse(answer: InFlightRequest, bytes: number): void {
-    if (this.#isBudgeted()) answer.charge = this.#account.expectResponse(answer.charge, bytes);
+  get account(): MemoryAccount | null {
+    return this.#isBudgeted() ? this.#account : null;
   }
 
-  /**
-   * Called while connections wait for memory. Completes the long polls that hold memory early, and closes this
-   * connection if its transfer has stalled.
-   */
+  /** While connections wait for memory: completes long polls that hold it, and closes a stalled connection. */
   reclaimMemory(): void {
     const answers = this.#answers.all();
-    const holdsResponses = this.#answers.readyBytes > 0 && this.#shared.memory.responses.waiterCount > 0;
+    const holdsResponses = this.#answers.readyBytes > 0 && this.#account.isOutputContended;
     for (const answer of answers) {
       if (holdsResponses || (answer.charge !== null && this.#account.isContended(answer.charge))) answer.onHurry();
     }
@@ -439,6 +437,7 @@ export class Connection implements RequestOwner {
     if (this.listener !== NO_LISTENER) answer.onResponse = this.#shared.broker.audit.watch(handler.api, body, this);
     const { quotaCharge } = answer;
     if (quotaCharge !== null && handler.api.key === PRODUCE_KEY) quotaCharge.produced(answer.requestBytes);
+    answer.allowRepeat(body, this.#shared.broker);
     let running: void | Promise<void>;
     try {
       running = handler.handle(body, answer, this.#shared.broker);

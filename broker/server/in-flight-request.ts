@@ -2,14 +2,19 @@ import { NO_ITEMS } from "#base/empty.ts";
 import type { Operation, ResourceType } from "#contract/acls.ts";
 import { type Chunk, isInMemory } from "#base/file-range.ts";
 import { type Lease, leaseOf, outsideSlabs, releaseAll } from "#base/slab-pool.ts";
-import type { Call, ConnectionState, Handler } from "../handlers/handler.ts";
+import type { BrokerContext } from "../context/context.ts";
+import type { Call, ConnectionState, Handler, ResponseWaiter } from "../handlers/handler.ts";
 import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
 import type { Client } from "../security/access-control.ts";
 import type { SaslSession } from "../security/sasl-session.ts";
 import type { SaslAuthenticateResponse } from "#protocol/apis/36-sasl-authenticate.ts";
 import { type RequestHeader, SIZE_BYTES, writeResponse } from "#protocol/frame.ts";
 import { firstErrorIn } from "./first-error.ts";
-import type { RequestCharge } from "./memory-account.ts";
+import type { MemoryAccount, RequestCharge } from "./memory-account.ts";
+import { isRepeatable } from "./request-kinds.ts";
+
+/** A larger request is not repeated, because it would hold its decoded form while it waits. */
+const REPEATED_DECODED_BYTES_MAX = 8 * 1024;
 
 /** The connection that a request belongs to. */
 export interface RequestOwner extends ConnectionState {
@@ -25,7 +30,8 @@ export interface RequestOwner extends ConnectionState {
   onQuotaCharge(answer: InFlightRequest, quotaCharge: RequestQuotaCharge): void;
   /** Throttles the client: reads nothing from the connection for `ms`. */
   throttleFor(ms: number): void;
-  expectResponse(answer: InFlightRequest, bytes: number): void;
+  /** Null if the memory budget does not apply to the connection. */
+  readonly account: MemoryAccount | null;
   onReady(answer: InFlightRequest): void;
   onFailed(answer: InFlightRequest, error: unknown): void;
 }
@@ -78,6 +84,8 @@ export class InFlightRequest implements Call<unknown> {
   charge: RequestCharge | null = null;
   /** Called with the handler's response, even if the client has disconnected meanwhile. */
   onResponse: ((response: unknown) => void) | null = null;
+  /** What is needed to handle the request a second time; null if its response must not be dropped. */
+  #repeat: { readonly body: unknown; readonly broker: BrokerContext; isDue: boolean } | null = null;
 
   constructor(request: StartedRequest, owner: RequestOwner) {
     this.header = request.header;
@@ -131,7 +139,49 @@ export class InFlightRequest implements Call<unknown> {
   }
 
   expectResponse(bytes: number): void {
-    if (this.isOpen) this.#owner.expectResponse(this, bytes);
+    const { account } = this.#owner;
+    if (this.isOpen && account !== null) this.charge = account.expectResponse(this.charge, bytes);
+  }
+
+  recordBytesMax(minBytes: number): number | undefined {
+    return this.#owner.account?.recordBytesMax(this.charge, minBytes);
+  }
+
+  reserveResponse(bytes: number, waiter: ResponseWaiter): boolean {
+    return !this.isOpen || (this.#owner.account?.reserveResponse(this, bytes, waiter) ?? true);
+  }
+
+  /** Called before the handler. A large response to a read-only request then waits for memory, as records do. */
+  allowRepeat(body: unknown, broker: BrokerContext): void {
+    if (isRepeatable(this.header.apiKey)) this.#repeat = { body, broker, isDue: false };
+  }
+
+  onMemoryGranted(): void {
+    this.#handleAgain().catch((error: unknown) => this.fail(error));
+  }
+
+  async #handleAgain(): Promise<void> {
+    const repeat = this.#repeat;
+    if (repeat === null) return;
+    const { body, broker } = repeat;
+    if (broker.slices.isUsedUp) await broker.slices.wait();
+    if (!this.isOpen) return;
+    this.#repeat = null;
+    const startMs = broker.clock.monotonic();
+    const running = this.handler.handle(body, this, broker);
+    broker.slices.spendSince(startMs);
+    await running;
+  }
+
+  /** Drops the encoded response if there is no memory to send it, and the request can be handled again. */
+  #dropsResponse(): boolean {
+    if (this.#repeat === null || (this.charge?.decodedBytes ?? 0) > REPEATED_DECODED_BYTES_MAX) return false;
+    const sizeBytes = this.chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+    if (this.reserveResponse(sizeBytes, this)) return false;
+    this.#repeat.isDue = true;
+    this.chunks = NO_ITEMS;
+    this.errorCode = 0;
+    return true;
   }
 
   get isOpen(): boolean {
@@ -191,7 +241,7 @@ export class InFlightRequest implements Call<unknown> {
     const tell = this.onResponse;
     this.onResponse = null;
     tell?.(response);
-    if (!this.isOpen) return;
+    if (!this.isOpen || this.#repeat?.isDue === true) return;
     const { apiVersion: version, correlationId } = this.header;
     const throttled = this.#isBareToken ? response : this.#withThrottle(response);
     try {
@@ -201,7 +251,7 @@ export class InFlightRequest implements Call<unknown> {
     } catch (cause) {
       return this.fail(unencodable(cause));
     }
-    this.#end(state);
+    if (!this.#dropsResponse()) this.#end(state);
   }
 
   #withThrottle(response: unknown): unknown {

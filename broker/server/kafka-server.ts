@@ -154,7 +154,8 @@ export class KafkaServer {
     if (this.#isStopped) return;
     this.#reclaim ??= this.#clock.after(RECLAIM_MS, () => {
       this.#reclaim = null;
-      if (this.#broker.memory.pools.every(({ waiterCount }) => waiterCount === 0)) return;
+      const { memory } = this.#broker;
+      if (memory.pools.every((pool) => memory.waiterCountOf(pool) === 0)) return;
       for (const connection of this.#connections) connection.reclaimMemory();
       this.#reclaimSoon();
     });

@@ -1,14 +1,20 @@
 import type { Clock } from "#base/clock.ts";
+import type { ByteStream } from "#ports/network.ts";
+import type { ResponseWaiter } from "../handlers/handler.ts";
 import type { BytePool, MemoryWaiter, RequestMemory } from "../quotas/request-memory.ts";
+import { FAST, type Reservation, SLOW, UNMEASURED } from "../quotas/transfer-budget.ts";
+import { TransferPace, WINDOW_BYTES_MIN } from "../quotas/transfer-pace.ts";
 
-/** While other clients wait for memory, a client has this long for each step of a transfer. */
+/** A transfer that is this far behind the minimum pace has stalled, if it blocks every user of its pool. */
 export const STALL_MS = 3000;
-/** A step of an incoming request is this share of it: the whole request arrives within 30 s. */
-const STEP_SHARE = 0.1;
-/** A socket does not report how much of one write it has sent, so a response gets time by its size: 4 MB/s. */
-const RESPONSE_BYTES_PER_MS = 4000;
+/** The same limit otherwise. On a congested link, TCP's retransmissions pause a healthy connection for seconds. */
+export const LONG_STALL_MS = 10_000;
 /** Less unsent output is not counted: a socket reports that it has drained only above this size. */
 const UNCOUNTED_OUTPUT_BYTES = 64 * 1024;
+/** Records up to this size need no reservation: with the response's other fields, they usually stay uncounted. */
+const SMALL_RECORDS_BYTES = 60 * 1024;
+/** Responses get smaller while more than this share of their pool is in use. */
+const PRESSURE_SHARE = 1 / 16;
 /** What a request that waited for the pool of responses holds until it starts, so that waiters start gradually. */
 const EXPECTED_RESPONSE_BYTES = 1024 * 1024;
 
@@ -30,7 +36,11 @@ export interface RequestCharge {
   frameBytes: number;
   decodedBytes: number;
   responseBytes: number;
+  /** For sending a large response. */
+  reservation: Reservation | null;
 }
+
+const emptyCharge = (): RequestCharge => ({ frameBytes: 0, decodedBytes: 0, responseBytes: 0, reservation: null });
 
 /**
  * One connection's share of the broker's {@link RequestMemory}. A `take…` method that returns false has queued the
@@ -39,41 +49,58 @@ export interface RequestCharge {
 export class MemoryAccount {
   readonly #shared: AccountShared;
   readonly #owner: { onMemoryGranted(): void };
+  readonly #stream: ByteStream;
   #claim: Claim | null = null;
   /** Held for the request that is being received or waits to start. */
   #frameBytes = 0;
   #decodedBytes = 0;
-  /** Bytes of the incoming request that must still arrive before `#stepDueMs`. */
-  #stepBytes = 0;
-  #stepDueMs = Number.POSITIVE_INFINITY;
+  /** The incoming request's part of the transfer budget. */
+  #frameReservation: Reservation | null = null;
+  #isReceiving = false;
+  /** Null until the first large transfer in that direction. */
+  #inputPace: TransferPace | null = null;
+  #outputPace: TransferPace | null = null;
   #outputBytes = 0;
-  #outputDueMs = 0;
+  /** All output since `#outputBytes` was last 0. */
+  #transferBytes = 0;
+  /** The stream's `drainedBytes` when the progress was last measured. */
+  #drainedBytes = 0;
 
-  constructor(shared: AccountShared, owner: { onMemoryGranted(): void }) {
+  constructor(shared: AccountShared, owner: { onMemoryGranted(): void }, stream: ByteStream) {
     this.#shared = shared;
     this.#owner = owner;
+    this.#stream = stream;
   }
 
   get isWaiting(): boolean {
-    return this.#claim?.isGranted === false;
+    return this.#claim?.isGranted === false || this.#frameReservation?.state === "waiting";
   }
 
   /** Reserves the whole size of the incoming request, so that a request that has started can always finish. */
   takeFrame(bytes: number): boolean {
-    if (!this.#take(this.#shared.memory.poolForFrame(bytes), bytes)) return false;
+    const { memory, clock } = this.#shared;
+    const pool = memory.poolForFrame(bytes);
+    const pace = (this.#inputPace ??= new TransferPace());
+    if (pool === memory.requests) {
+      const owner = this.#owner;
+      this.#frameReservation ??= memory.incoming.reserve(pace.speed, bytes, owner.onMemoryGranted.bind(owner));
+      if (!this.#isGranted(this.#frameReservation)) return false;
+    }
+    if (!this.#take(pool, bytes)) return false;
     this.#frameBytes = bytes;
-    this.#beginStep();
+    this.#isReceiving = true;
+    pace.begin(clock.monotonic());
     return true;
   }
 
   onReceived(bytes: number): void {
-    if (this.#stepDueMs === Number.POSITIVE_INFINITY) return;
-    this.#stepBytes -= bytes;
-    if (this.#stepBytes <= 0) this.#beginStep();
+    if (this.#isReceiving) this.#inputPace!.advance(bytes / this.#frameBytes, this.#shared.clock.monotonic());
   }
 
   onFrameComplete(): void {
-    this.#stepDueMs = Number.POSITIVE_INFINITY;
+    if (this.#isReceiving) this.#inputPace!.end(this.#frameBytes, this.#shared.clock.monotonic());
+    this.#isReceiving = false;
+    this.#releaseFrameReservation();
   }
 
   takeDecoded(bytes: number): boolean {
@@ -98,7 +125,12 @@ export class MemoryAccount {
   start(): RequestCharge | null {
     if (this.#claim !== null) this.dropClaim();
     if (this.#frameBytes === 0 && this.#decodedBytes === 0) return null;
-    const charge = { frameBytes: this.#frameBytes, decodedBytes: this.#decodedBytes, responseBytes: 0 };
+    const charge = {
+      frameBytes: this.#frameBytes,
+      decodedBytes: this.#decodedBytes,
+      responseBytes: 0,
+      reservation: null,
+    };
     this.#frameBytes = 0;
     this.#decodedBytes = 0;
     return charge;
@@ -107,7 +139,7 @@ export class MemoryAccount {
   /** Counts a response that is being read from disk. Replaces the earlier estimate. */
   expectResponse(charge: RequestCharge | null, expectedBytes: number): RequestCharge {
     const bytes = Math.min(expectedBytes, this.#shared.memory.countedResponseBytesMax);
-    const updated = charge ?? { frameBytes: 0, decodedBytes: 0, responseBytes: 0 };
+    const updated = charge ?? emptyCharge();
     const addedBytes = bytes - updated.responseBytes;
     updated.responseBytes = bytes;
     if (addedBytes < 0) this.#shared.memory.responses.release(-addedBytes);
@@ -115,8 +147,35 @@ export class MemoryAccount {
     return updated;
   }
 
-  release({ frameBytes, decodedBytes, responseBytes }: RequestCharge): void {
+  /** See `Call.recordBytesMax`. A response takes half of the free memory, so some is left for the next response. */
+  recordBytesMax(charge: RequestCharge | null, minBytes: number): number {
+    const { responses, outgoing, fetchBytesMax } = this.#shared.memory;
+    const speed = this.#outputPace?.speed ?? UNMEASURED;
+    // Consumers often start together, so other requests' disk reads count for a connection of unknown speed.
+    const busyBytes = speed === FAST ? outgoing.heldBytes : responses.usedBytes - (charge?.responseBytes ?? 0);
+    if (speed !== SLOW && busyBytes <= responses.limitBytes * PRESSURE_SHARE) return fetchBytesMax;
+    const windowBytes = Math.max(minBytes, this.#outputPace?.windowBytes ?? WINDOW_BYTES_MIN);
+    const shareBytes = Math.max(SMALL_RECORDS_BYTES, Math.floor(outgoing.freeBytes(speed) / 2));
+    return Math.min(fetchBytesMax, windowBytes, shareBytes);
+  }
+
+  /** See `Call.reserveResponse`. */
+  reserveResponse(request: { charge: RequestCharge | null }, sizeBytes: number, waiter: ResponseWaiter): boolean {
+    if (sizeBytes === 0 || (sizeBytes <= SMALL_RECORDS_BYTES && this.#outputBytes === 0)) return true;
+    const { outgoing, countedResponseBytesMax } = this.#shared.memory;
+    const bytes = Math.min(sizeBytes, countedResponseBytesMax);
+    const charge = (request.charge ??= emptyCharge());
+    const earlier = charge.reservation;
+    if (earlier?.state === "granted" && earlier.bytes >= bytes) return true;
+    if (earlier !== null) outgoing.release(earlier);
+    const speed = this.#outputPace?.speed ?? UNMEASURED;
+    charge.reservation = outgoing.reserve(speed, bytes, waiter.onMemoryGranted.bind(waiter));
+    return this.#isGranted(charge.reservation);
+  }
+
+  release({ frameBytes, decodedBytes, responseBytes, reservation }: RequestCharge): void {
     const { memory } = this.#shared;
+    if (reservation !== null) memory.outgoing.release(reservation);
     if (frameBytes > 0) memory.poolForFrame(frameBytes).release(frameBytes);
     if (decodedBytes > 0) memory.poolForDecoded(decodedBytes).release(decodedBytes);
     if (responseBytes > 0) memory.responses.release(responseBytes);
@@ -139,19 +198,49 @@ export class MemoryAccount {
     if (now === before) return;
     const { memory, clock } = this.#shared;
     this.#outputBytes = now;
-    if (before === 0 || now < before) this.#outputDueMs = clock.monotonic() + STALL_MS + now / RESPONSE_BYTES_PER_MS;
-    else this.#outputDueMs += (now - before) / RESPONSE_BYTES_PER_MS;
+    const pace = (this.#outputPace ??= new TransferPace());
+    if (before === 0) {
+      pace.begin(clock.monotonic());
+      this.#transferBytes = 0;
+      this.#drainedBytes = this.#stream.drainedBytes ?? 0;
+    }
     const growth = Math.min(now, memory.countedResponseBytesMax) - Math.min(before, memory.countedResponseBytesMax);
+    memory.outgoing.add(pace.speed, growth);
     if (growth > 0) memory.responses.charge(growth);
     else memory.responses.release(-growth);
+    if (now > before) this.#transferBytes += now - before;
+    else if (now === 0) pace.end(this.#transferBytes, clock.monotonic());
+    else if (this.#stream.drainedBytes === undefined) pace.advance(1 - now / before, clock.monotonic());
+  }
+
+  /** Whether other requests wait for memory that this connection's unsent responses hold. */
+  get isOutputContended(): boolean {
+    const { responses, outgoing } = this.#shared.memory;
+    return responses.waiterCount > 0 || (this.#outputBytes > 0 && outgoing.isContended(this.#outputPace!.speed));
   }
 
   /** Which transfer holds memory that other connections wait for, and makes too little progress. */
   stalledTransfer(): "request" | "response" | null {
+    if (this.#isReceiving && this.#isInputStalled(this.#inputPace!)) return "request";
+    return this.#outputBytes > 0 && this.#isOutputStalled(this.#outputPace!) ? "response" : null;
+  }
+
+  #isInputStalled(pace: TransferPace): boolean {
+    const { memory, clock } = this.#shared;
+    const pool = memory.poolForFrame(this.#frameBytes);
+    const lagMs = pace.lagMs(clock.monotonic());
+    if (pool === memory.largeRequests) return pool.waiterCount > 0 && lagMs >= STALL_MS;
+    return (pool.waiterCount > 0 || memory.incoming.isContended(pace.speed)) && lagMs >= LONG_STALL_MS;
+  }
+
+  #isOutputStalled(pace: TransferPace): boolean {
     const { memory, clock } = this.#shared;
     const nowMs = clock.monotonic();
-    if (nowMs >= this.#stepDueMs && memory.poolForFrame(this.#frameBytes).waiterCount > 0) return "request";
-    return this.#outputBytes > 0 && nowMs >= this.#outputDueMs && memory.responses.waiterCount > 0 ? "response" : null;
+    const drainedBytes = Math.max(this.#drainedBytes, this.#stream.drainedBytes ?? 0);
+    pace.advance((drainedBytes - this.#drainedBytes) / this.#outputBytes, nowMs);
+    this.#drainedBytes = drainedBytes;
+    const blocksAll = memory.responses.waiterCount > 0 && memory.outgoing.isExceeded;
+    return this.isOutputContended && pace.lagMs(nowMs) >= (blocksAll ? STALL_MS : LONG_STALL_MS);
   }
 
   /** The connection starts no more requests. */
@@ -167,9 +256,15 @@ export class MemoryAccount {
     this.setOutput(0);
   }
 
-  #beginStep(): void {
-    this.#stepBytes = this.#frameBytes * STEP_SHARE;
-    this.#stepDueMs = this.#shared.clock.monotonic() + STALL_MS;
+  #isGranted({ state }: Reservation): boolean {
+    if (state === "waiting") this.#shared.onMemoryWait();
+    return state === "granted";
+  }
+
+  #releaseFrameReservation(): void {
+    if (this.#frameReservation === null) return;
+    this.#shared.memory.incoming.release(this.#frameReservation);
+    this.#frameReservation = null;
   }
 
   #take(pool: BytePool, bytes: number): boolean {
@@ -198,6 +293,7 @@ export class MemoryAccount {
 
   /** Leaves the queue, or gives back what was granted and is not used yet. */
   dropClaim(): void {
+    if (!this.#isReceiving) this.#releaseFrameReservation();
     const claim = this.#claim;
     this.#claim = null;
     if (claim !== null && !claim.pool.dequeue(claim)) claim.pool.release(claim.bytes);

@@ -19,6 +19,15 @@ const SMALL_RESPONSE_KEYS: ReadonlySet<number> = new Set([
 /** Whether the request may start while unsent responses fill their pool. */
 export const hasSmallResponse = (key: number): boolean => SMALL_RESPONSE_KEYS.has(key);
 
+/**
+ * Metadata, OffsetFetch, and the requests that list or describe groups, ACLs, configs, log directories, producers,
+ * transactions and topics. Their responses grow with the cluster.
+ */
+const REPEATABLE_KEYS: ReadonlySet<number> = new Set([3, 9, 15, 16, 29, 32, 35, 61, 65, 66, 69, 75, 77, 90]);
+
+/** Whether the broker may drop the response for lack of memory, and handle the request again later. */
+export const isRepeatable = (key: number): boolean => REPEATABLE_KEYS.has(key);
+
 /** Whether a request of this API with few entries is always handled quickly, so that it needs no time slice. */
 export const isQuick = (key: number): boolean => key === FETCH_KEY || key === SHARE_FETCH_KEY || hasSmallResponse(key);
 

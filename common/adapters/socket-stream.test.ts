@@ -254,3 +254,16 @@ test.each(["reads", "is disconnected"])("a slow peer holds only its share of the
   expect([received.digest().equals(sent.digest()), pool.usedBytes]).toEqual([end === "reads", 0]);
   await stop();
 });
+
+test("a stream reports progress within one large write", async () => {
+  const { server, client, stop } = await pair();
+  server.write(Buffer.alloc(64 * 1024 * 1024));
+  const before = server.drainedBytes!;
+  await new Promise<void>((resolve) => {
+    client.onData = () => server.drainedBytes! > before && resolve();
+  });
+  expect(server.drainedBytes).toBeLessThan(server.pendingBytes);
+  client.destroy();
+  server.destroy();
+  await stop();
+});

@@ -5,6 +5,7 @@ import { NO_FEATURES } from "../contract/features.ts";
 import { type Chunk, type FileRange, isInMemory } from "../base/file-range.ts";
 import { type Lease, leaseOf } from "../base/slab-pool.ts";
 import type { ReadPlanner } from "../base/slab-receiver.ts";
+import { sentBytesOf } from "../base/socket-progress.ts";
 import type { ByteStream } from "../ports/network.ts";
 
 function ignore(): void {}
@@ -140,6 +141,10 @@ abstract class SocketStream<Part extends Chunk> implements ByteStream {
 
   get pendingBytes(): number {
     return this.socket.writableLength + this.writtenBytes;
+  }
+
+  get drainedBytes(): number {
+    return sentBytesOf(this.socket);
   }
 
   write(chunk: Uint8Array, onSent?: () => void): void {

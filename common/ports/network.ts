@@ -15,6 +15,8 @@ export interface ByteStream {
    * `onDrain`. A writer that has corked the stream must check again after `uncork`, which may send everything.
    */
   readonly pendingBytes: number;
+  /** Grows as the network takes pending bytes. Sockets have it, because their `pendingBytes` falls by whole writes. */
+  readonly drainedBytes?: number;
   /**
    * Writes a chunk, which must not change before `onSent`. A stream need not call `onSent`, and does not when it
    * breaks. `onSent` must not write to the stream. Does nothing after `close`, or when the stream has ended.

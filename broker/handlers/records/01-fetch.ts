@@ -7,15 +7,16 @@ import { type FetchRequest, type FetchResponse, fetch } from "#protocol/apis/01-
 import type { BrokerContext } from "../../context/context.ts";
 import type { FetchSession, SessionUser } from "../../fetch-sessions/fetch-session.ts";
 import {
-  FetchedPartition,
+  type FetchedPartition,
   isObstacle,
   type PartitionAnswer,
   type PartitionOwner,
-  type TopicAnswer,
+  partitionsOf,
+  responsesOf,
   type TopicName,
 } from "../../fetch-sessions/fetched-partition.ts";
 import type { FullFetch, LastFetch } from "../../fetch-sessions/last-fetch.ts";
-import { type Call, handler, NO_LISTENER } from "../handler.ts";
+import { type Call, handler, NO_LISTENER, REREAD_MS } from "../handler.ts";
 import {
   findReplica,
   LeaderHints,
@@ -27,6 +28,7 @@ import {
 } from "../shared/leaders.ts";
 import { preferredReplica, type ReadRole, readRoleFor } from "./read-replica.ts";
 import type { HostedReplica } from "../../replication/hosted-replica.ts";
+import { nextFirstPartition, positionOf } from "./fetch-rotation.ts";
 import { isWithoutRecord, sizeOf, withoutEmptyRuns } from "./fetched-batches.ts";
 import { BLOCK_BYTES, isPromise, PartitionRead, type ReadBudget } from "./partition-read.ts";
 import { type PartitionResponses, partitionResponsesFor, type ReadRecords } from "./partition-responses.ts";
@@ -42,6 +44,9 @@ import { type PartitionResponses, partitionResponsesFor, type ReadRecords } from
  * limit, because Kafka fills that limit with a partial batch. These rules hold for memory and disk, on every replica.
  * The broker responds immediately when a partition has an error, when a client's log has diverged, when the memory
  * budget allows no further disk read, and, as in Kafka, when the client is at least one segment behind.
+ *
+ * Responses are smaller for a slow client, and while memory is short. If even the first batch does not fit, the request
+ * waits for memory, also beyond max.wait (docs/adr/0038).
  *
  * Compaction leaves placeholders: batches without records that cover the removed offsets. Placeholders before a record
  * are skipped. When no record follows, they do not end the wait, and are sent when it expires: clients that can skip
@@ -88,9 +93,14 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
   readonly #request: FetchRequest;
   readonly #call: Call<FetchResponse>;
   readonly #broker: BrokerContext;
-  readonly #bytesMax: number;
+  /** The limit of the request, its quota and the broker's config. */
+  readonly #allowedBytes: number;
+  /** The size for which the request has waited for memory; 0 if it has not waited. */
+  #reservedBytes = 0;
+  /** The limit of the current poll. */
+  #bytesMax = 0;
   /** With this many bytes, the broker responds immediately. */
-  readonly #bytesMin: number;
+  #bytesMin = 0;
   readonly #readRole: ReadRole;
   readonly #readsCommitted: boolean;
   readonly #build: PartitionResponses;
@@ -98,6 +108,10 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
   readonly #lastFetch: LastFetch | null;
   /** The partitions to poll. For a session this is its queue, which grows when other partitions change. */
   readonly #wanted: readonly FetchedPartition[];
+  /** The position in `#wanted` where polls start. Always 0 in a session, which rotates its queue. */
+  readonly #start: number;
+  /** The broker's own limit has left a partition out. */
+  #isLimited = false;
   /** The responses for a prefix of `#wanted`: the partitions that were polled and fit into the response. */
   readonly #answers: PartitionAnswer[];
   /** The leases on the records in `#answers`. They are released only between polls, when no read is in flight. */
@@ -115,7 +129,7 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
   /** The request has found something that the client must be sent immediately. */
   #isImmediate = false;
   /** `over`: the response is complete, the request has failed, or the client has disconnected. */
-  #phase: "firstLook" | "waiting" | "lookingAgain" | "over" = "firstLook";
+  #phase: "firstLook" | "waiting" | "waitingForMemory" | "lookingAgain" | "over" = "firstLook";
   /** A partition has changed since the last poll started. */
   #isWoken = false;
   /** Another request of the session is waiting for this request to complete. */
@@ -137,14 +151,15 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
     this.#leases = call.acceptsSlabs ? [] : undefined;
     const quotaBytes = call.quotaCharge?.bytesToFetch() ?? Number.POSITIVE_INFINITY;
     const ownMax = Math.min(broker.config().fetchMaxBytes, broker.memory.fetchBytesMax);
-    this.#bytesMax = Math.max(0, Math.min(request.maxBytes, ownMax, quotaBytes));
-    this.#bytesMin = Math.min(request.minBytes, Math.max(1, this.#bytesMax));
+    this.#allowedBytes = Math.max(0, Math.min(request.maxBytes, ownMax, quotaBytes));
     this.#readRole = readRoleFor(broker, request.rackId);
     this.#readsCommitted = request.isolationLevel === READ_COMMITTED;
     this.#build = partitionResponsesFor(this.#readsCommitted);
     this.#lastFetch = request.sessionEpoch === CLOSING_EPOCH ? this.#useLastFetch() : null;
     this.#wanted = session?.queue ?? this.#lastFetch?.partitions ?? partitionsOf(request, this);
     this.#answers = this.#lastFetch?.answers ?? [];
+    const first = session === null ? (call.connection?.firstPartition ?? null) : null;
+    this.#start = first === null ? 0 : positionOf(first, this.#wanted);
   }
 
   #useLastFetch(): LastFetch | null {
@@ -182,7 +197,15 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
 
   hurry(): void {
     this.#isHurried = true;
-    if (this.#phase === "waiting") this.#answer();
+    if (this.#phase === "waiting" || this.#phase === "waitingForMemory") this.#answer();
+  }
+
+  onMemoryGranted(): void {
+    if (this.#phase !== "waitingForMemory") return;
+    this.#waitFor(REREAD_MS);
+    this.#phase = "waiting";
+    this.#isWoken = true;
+    this.#pollAgain();
   }
 
   charge(partitionBytes: number): void {
@@ -192,9 +215,15 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
 
   /** The first block is always allowed, because the request has already waited for that much memory. */
   isExhaustedAt(partitionBytes: number): boolean {
-    if (!this.#isCharged || this.#bytes + this.#discardedBytes + partitionBytes < BLOCK_BYTES) return false;
+    const heldBytes = this.#bytes + this.#discardedBytes + partitionBytes;
+    if (!this.#isCharged || heldBytes < BLOCK_BYTES) return false;
     const { usedBytes, limitBytes } = this.#broker.memory.responses;
-    return usedBytes >= limitBytes || this.#phase === "over";
+    return usedBytes >= limitBytes || heldBytes >= this.#currentBytesMax() || this.#phase === "over";
+  }
+
+  #currentBytesMax(): number {
+    const memoryBytes = this.#reservedBytes || this.#call.recordBytesMax?.(this.#request.minBytes);
+    return Math.min(this.#allowedBytes, memoryBytes ?? this.#allowedBytes);
   }
 
   #pollAgain(): void {
@@ -214,6 +243,8 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
       releaseAll(this.#leases);
       this.#reads = null;
     }
+    this.#bytesMax = this.#currentBytesMax();
+    this.#bytesMin = this.#reservedBytes > 0 ? 1 : Math.min(this.#request.minBytes, Math.max(1, this.#bytesMax));
     this.#bytes = 0;
     this.#discardedBytes = 0;
     this.#unusedBytes = 0;
@@ -221,12 +252,13 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
     this.#pollFrom(0);
   }
 
-  /** Polls the partitions from index `at`, and waits for each partition that is read from disk. */
+  /** Polls the partitions after the first `at`, and waits for each partition that is read from disk. */
   #pollFrom(at: number): void {
     if (this.#phase === "over") return releaseAll(this.#leases);
     const startMs = this.#wanted.length > STEP_PARTITIONS ? this.#broker.clock.monotonic() : null;
-    for (let next = at; next < this.#wanted.length; next++) {
-      if (startMs !== null && next - at === STEP_PARTITIONS) return this.#continueAt(next, startMs);
+    for (let step = at; step < this.#wanted.length; step++) {
+      if (startMs !== null && step - at === STEP_PARTITIONS) return this.#continueAt(step, startMs);
+      const next = this.#start === 0 ? step : (this.#start + step) % this.#wanted.length;
       if (this.#lastFetch?.isIdleAt(next) === true) continue;
       if (this.#session !== null && this.#isFull()) {
         // The other partitions stay in the session's queue for a later request.
@@ -240,7 +272,7 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
       result
         .catch((error: unknown) => this.#unreadable(partition, error))
         .then((answer) => this.#accept(next, answer))
-        .then(() => this.#pollFrom(next + 1))
+        .then(() => this.#pollFrom(step + 1))
         .catch((error: unknown) => this.#fail(error));
       return;
     }
@@ -291,6 +323,7 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
     // A batch that cannot fit is not read from disk, unless the fetch still has to count it for min.bytes.
     const batchBytes = this.#bytes >= this.#bytesMin ? replica.reads.batchBytesAt(partition.fetchOffset) : 0;
     const hasRoom = this.#bytes === 0 || (room >= Math.max(1, batchBytes) && !this.#isFull());
+    if (!hasRoom) this.#noteLeftOut(partition, room);
     if (!hasRoom) return this.#accept(at, this.#build.boundsOnly(replica, partition));
     const options: ReadOptions = {
       maxBytes: Math.max(1, room),
@@ -330,11 +363,18 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
     return answer;
   }
 
-  #answerOf({ index }: FetchedPartition, read: ReadRecords, room: number): PartitionAnswer {
+  #noteLeftOut(partition: FetchedPartition, room: number): void {
+    const isResponseLimit = room < partition.bytesMax || this.#isFull();
+    this.#isLimited ||= isResponseLimit && (this.#bytesMax < this.#request.maxBytes || this.isExhaustedAt(0));
+  }
+
+  #answerOf(partition: FetchedPartition, read: ReadRecords, room: number): PartitionAnswer {
+    const { index } = partition;
     const { chunks } = read;
     // Only the first partition may exceed the size limit.
     if (this.#bytes > 0 && sizeOf(chunks) > room) {
       this.#discardedBytes += sizeOf(chunks);
+      this.#noteLeftOut(partition, room);
       return this.#build.records(index, read, null);
     }
     const allowsEmptyRuns = this.#call.header.apiVersion >= EMPTY_RUNS_SINCE;
@@ -392,45 +432,53 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
       });
     }
     this.#phase = "waiting";
-    if (!isFirst) return;
+    if (isFirst) this.#waitFor(this.#request.maxWaitMs);
+  }
+
+  #waitFor(waitMs: number): void {
     this.#call.onHurry = this.hurry.bind(this);
-    this.#deadline = this.#broker.deadlines.after(this.#request.maxWaitMs, () => {
+    this.#deadline = this.#broker.deadlines.after(waitMs, () => {
       this.#deadline = null;
       this.#isWoken = true;
       this.#pollAgain();
     });
   }
 
+  /** Drops the records, so that the request holds no memory while it waits. */
+  #waitForMemory(): void {
+    for (const [at, answer] of this.#answers.entries()) {
+      if (answer.records.length === 0) continue;
+      this.#answers[at] = { ...answer, records: [], abortedTransactions: answer.abortedTransactions && [] };
+      this.#wanted[at]!.hasChanged = true;
+    }
+    releaseAll(this.#leases);
+    this.#reads = null;
+    this.#reservedBytes = this.#bytes;
+    this.#bytes = 0;
+    this.#call.expectResponse(0);
+    this.#deadline?.cancel();
+    this.#phase = "waitingForMemory";
+    this.#call.onHurry = this.hurry.bind(this);
+    if (this.#isHurried) this.#answer();
+  }
+
   #answer(): void {
+    if (this.#call.reserveResponse?.(this.#bytes, this) === false) return this.#waitForMemory();
+    const { connection } = this.#call;
+    if (connection !== undefined && this.#session === null && this.#bytes > 0) {
+      connection.firstPartition = this.#isLimited ? nextFirstPartition(this.#wanted, this.#answers, this.#start) : null;
+    }
     const isIncremental = this.#session !== null;
     const sessionId = this.#sessionId();
-    const responses = this.#lastFetch?.responsesFor(this.#request) ?? this.#responses(isIncremental);
+    const responses =
+      this.#lastFetch?.responsesFor(this.#request) ??
+      responsesOf(this.#wanted, this.#answers, { hasSession: this.#session !== null, isIncremental });
     const nodeEndpoints = this.#hasErrors ? this.#hints() : NO_ENDPOINTS;
     this.#call.quotaCharge?.fetched(this.#bytes);
     this.#call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId, responses, nodeEndpoints }, !this.#hasErrors);
     releaseAll(this.#leases);
     if (this.#session?.isClosed === false) this.#session.settle(this.#answers);
     this.#end();
-  }
-
-  /** `#answers` by topic. An incremental response omits what the client already has. */
-  #responses(isIncremental: boolean): TopicAnswer[] {
-    const session = this.#session;
-    const wanted = this.#wanted;
-    const responses: TopicAnswer[] = [];
-    let last: TopicAnswer | undefined;
-    for (let at = 0; at < this.#answers.length; at++) {
-      const answer = this.#answers[at]!;
-      const partition = wanted[at]!;
-      if (session !== null && !partition.noteResponse(answer) && isIncremental) continue;
-      const { topic, topicId } = partition;
-      if (last?.topic === topic && last.topicId === topicId) last.partitions.push(answer);
-      else {
-        last = { topic, topicId, partitions: [answer] };
-        responses.push(last);
-      }
-    }
-    return responses;
   }
 
   /** The id of the session with which the client may continue. A full fetch request may open a session. */
@@ -479,14 +527,6 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
     if (keeper === null || keeper.isClosed) for (const partition of this.#wanted) partition.unwatch();
     keeper?.release();
   }
-}
-
-function partitionsOf({ topics }: FetchRequest, owner: PartitionOwner): FetchedPartition[] {
-  const partitions: FetchedPartition[] = [];
-  for (const topic of topics) {
-    for (const requested of topic.partitions) partitions.push(new FetchedPartition(topic, requested, owner));
-  }
-  return partitions;
 }
 
 /** Whether the client has exceeded its quota. The response is then empty, and has a throttle time (KIP-219). */

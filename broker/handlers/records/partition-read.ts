@@ -100,7 +100,8 @@ export class PartitionRead {
   #collect(first: ReadResult | Promise<ReadResult> | null, options: ReadOptions): Promise<unknown> | null {
     for (let result = first; result !== null; result = this.#readNext(options)) {
       if (isPromise(result)) {
-        this.#budget.charge(Math.min(this.#maxBytes, this.#sizeBytes + BLOCK_BYTES));
+        // The first batch is read even if it exceeds `maxBytes`.
+        this.#budget.charge(Math.max(BLOCK_BYTES, Math.min(this.#maxBytes, this.#sizeBytes + BLOCK_BYTES)));
         return result.then((read) => this.#collect(read, options));
       }
       this.#add(result);

@@ -11,7 +11,8 @@ import type {
 } from "../../groups/share/delivery/share-sessions.ts";
 import { type ShareFetchRequest, type ShareFetchResponse, shareFetch } from "#protocol/apis/78-share-fetch.ts";
 import type { BrokerContext } from "../../context/context.ts";
-import { type Call, handler } from "../handler.ts";
+import { type Call, handler, REREAD_MS } from "../handler.ts";
+import { sizeOf } from "../records/fetched-batches.ts";
 import { findLeader, topicByIdFor } from "../shared/leaders.ts";
 import {
   acknowledgeAll,
@@ -58,7 +59,13 @@ class ShareFetching implements ShareSessionUser {
   readonly #session: ShareSession;
   readonly #answer: ShareAnswer;
   readonly #onDone: () => void;
-  readonly #bytesMax: number;
+  /** The limit of the request, its quota and the broker's config. */
+  readonly #allowedBytes: number;
+  /** The size for which the request has waited for memory; 0 if it has not waited. */
+  #reservedBytes = 0;
+  #isWaitingForMemory = false;
+  /** The limit of the current poll. */
+  #bytesMax = 0;
   #bytes = 0;
   #records = 0;
   readonly #served = new Set<SessionPartition>();
@@ -68,6 +75,8 @@ class ShareFetching implements ShareSessionUser {
   #changed: SessionPartition[] = [];
   /** The answer is due with what there is. */
   #isDue = false;
+  /** The request has read from disk. While it waits, it is charged only for the records that it holds. */
+  #isCharged = false;
   #isLooking = false;
   #isOver = false;
   #deadline: Deadline | null = null;
@@ -85,7 +94,7 @@ class ShareFetching implements ShareSessionUser {
     this.#onDone = onDone;
     const quotaBytes = on.call.quotaCharge?.bytesToFetch() ?? Number.POSITIVE_INFINITY;
     const ownMax = Math.min(on.broker.config().fetchMaxBytes, on.broker.memory.fetchBytesMax);
-    this.#bytesMax = Math.max(0, Math.min(request.maxBytes, ownMax, quotaBytes));
+    this.#allowedBytes = Math.max(0, Math.min(request.maxBytes, ownMax, quotaBytes));
   }
 
   start(): void {
@@ -96,7 +105,7 @@ class ShareFetching implements ShareSessionUser {
     const { maxWaitMs } = this.#request;
     const { shareRecordLockDurationMs } = this.#broker.groupConfig(this.#session.member.group);
     const waitMs = Math.min(maxWaitMs, shareRecordLockDurationMs * LOCK_PART);
-    if (waitMs > 0 && this.#bytesMax > 0) this.#deadline = this.#broker.deadlines.after(waitMs, () => this.hurry());
+    if (waitMs > 0 && this.#allowedBytes > 0) this.#deadline = this.#broker.deadlines.after(waitMs, () => this.hurry());
     else this.#isDue = true;
     this.#look([...this.#session.due]);
   }
@@ -107,14 +116,22 @@ class ShareFetching implements ShareSessionUser {
     if (!this.#isLooking || this.#session.isClosed) this.#finish();
   }
 
+  onMemoryGranted(): void {
+    if (this.#isOver) return;
+    this.#isWaitingForMemory = false;
+    this.#deadline = this.#broker.deadlines.after(REREAD_MS, () => this.hurry());
+    this.#changed = [];
+    this.#look([...this.#session.due]);
+  }
+
   onChange(partition: SessionPartition): boolean {
-    if (this.#isOver) return false;
+    if (this.#isOver || this.#isWaitingForMemory) return false;
     this.#told.add(partition);
     this.#changed.push(partition);
     if (this.#changed.length > 1) return true;
     // Records that are committed in the same turn come along.
     this.#broker.clock.soon(() => {
-      if (!this.#isLooking && !this.#isOver) this.#lookAgain();
+      if (!this.#isLooking && !this.#isOver && !this.#isWaitingForMemory) this.#lookAgain();
     });
     return true;
   }
@@ -126,6 +143,8 @@ class ShareFetching implements ShareSessionUser {
   }
 
   #look(partitions: readonly SessionPartition[]): void {
+    const memoryBytes = this.#reservedBytes || this.#call.recordBytesMax?.(this.#request.minBytes);
+    this.#bytesMax = Math.min(this.#allowedBytes, memoryBytes ?? this.#allowedBytes);
     this.#isLooking = true;
     this.#lookAt(partitions).catch((error: unknown) => {
       this.#end();
@@ -147,16 +166,32 @@ class ShareFetching implements ShareSessionUser {
           this.#session.rest(partition, share);
           break;
         }
-        if (read instanceof Promise) this.#call.expectResponse(Math.min(this.#bytesMax, PARTITION_BYTES_MAX));
+        this.#isCharged ||= read instanceof Promise;
+        if (read instanceof Promise) this.#call.expectResponse(this.#bytes + PARTITION_BYTES_MAX);
         const result = read instanceof Promise ? await read : read;
         // Another member may get it.
         if (this.#isOver) return share.passOn();
+        const sizeBytes = this.#bytes + (result.result.kind === "records" ? sizeOf(result.result.chunks) : 0);
+        if (this.#call.reserveResponse?.(sizeBytes, this) === false) return this.#waitForMemory(share, sizeBytes);
         canRead = this.#take(partition, share, result);
       }
     }
     this.#isLooking = false;
-    if (this.#isDue || this.#isEnough) this.#finish();
-    else if (this.#changed.length > 0) this.#lookAgain();
+    if (this.#isDue || this.#isEnough) return this.#finish();
+    if (this.#isCharged) this.#call.expectResponse(this.#bytes);
+    if (this.#changed.length > 0) this.#lookAgain();
+  }
+
+  /** A request waits only if it has acquired nothing. Other members may acquire the records meanwhile. */
+  #waitForMemory(share: SharePartition, sizeBytes: number): void {
+    this.#isLooking = false;
+    this.#isWaitingForMemory = true;
+    share.passOn();
+    if (this.#bytes > 0) return this.#finish();
+    for (const partition of this.#told) partition.share?.passOn();
+    this.#reservedBytes = sizeBytes;
+    this.#deadline?.cancel();
+    this.#call.expectResponse(0);
   }
 
   #read(share: SharePartition): ShareRead | Promise<ShareRead> | null {

@@ -171,7 +171,7 @@ export class HttpApi {
   }
 
   #countUntilSent({ request: { socket }, response }: ApiCall, sizeBytes: number): void {
-    const holding = this.#api.memory.hold(() => socket.destroy());
+    const holding = this.#api.memory.hold(socket);
     holding.charge(sizeBytes);
     holding.beginTransfer();
     response.once("close", () => holding.release());

@@ -1,13 +1,33 @@
 import type { Clock } from "#base/clock.ts";
+import { sentBytesOf } from "#base/socket-progress.ts";
 import type { BytePool } from "../../quotas/request-memory.ts";
+import { TransferPace } from "../../quotas/transfer-pace.ts";
 
-/** When the pool is full, a client that has taken longer to send a body or to read a response is disconnected. */
-export const TRANSFER_MS_MAX = 5000;
+/** A transfer that takes longer is slow. A transfer that is this far behind the minimum pace has stalled. */
+export const SLOW_TRANSFER_MS = 5000;
+/** The share of a full pool that slow transfers may keep. HTTP requests cannot wait for memory. */
+const SLOW_SHARE = 0.5;
+
+interface ClientSocket {
+  readonly bytesRead: number;
+  destroy(): void;
+}
+
+interface Transfer {
+  readonly socket: ClientSocket;
+  readonly sinceMs: number;
+  readonly pace: TransferPace;
+  /** The socket's traffic when the progress was last measured. */
+  movedBytes: number;
+}
+
+const movedBytesOf = (socket: ClientSocket): number => socket.bytesRead + sentBytesOf(socket);
 
 export const OVER_BUDGET = "this broker has too many requests in flight; retry the request";
 
 /** What one request holds of the pool. */
 export interface Holding {
+  heldBytes(): number;
   /** False when there is no room for `bytes` more. */
   take(bytes: number): boolean;
   /** Counts memory that is already allocated. */
@@ -25,7 +45,7 @@ export class HttpMemory {
   readonly #pool: BytePool;
   readonly #clock: Clock;
   /** Transfers in progress, the oldest first. */
-  readonly #transfers = new Map<Holding, { readonly sinceMs: number; disconnect(): void }>();
+  readonly #transfers = new Map<Holding, Transfer>();
 
   constructor(pool: BytePool, clock: Clock) {
     this.#pool = pool;
@@ -37,9 +57,10 @@ export class HttpMemory {
     return this.#take(0);
   }
 
-  hold(disconnect: () => void): Holding {
+  hold(socket: ClientSocket): Holding {
     let heldBytes = 0;
     const holding: Holding = {
+      heldBytes: () => heldBytes,
       take: (bytes) => {
         if (!this.#take(bytes)) return false;
         heldBytes += bytes;
@@ -56,7 +77,10 @@ export class HttpMemory {
       },
       beginTransfer: () => {
         if (this.#transfers.has(holding)) return;
-        this.#transfers.set(holding, { sinceMs: this.#clock.monotonic(), disconnect });
+        const sinceMs = this.#clock.monotonic();
+        const pace = new TransferPace();
+        pace.begin(sinceMs);
+        this.#transfers.set(holding, { socket, sinceMs, pace, movedBytes: movedBytesOf(socket) });
       },
       endTransfer: () => void this.#transfers.delete(holding),
       release: () => {
@@ -69,10 +93,22 @@ export class HttpMemory {
 
   #take(bytes: number): boolean {
     const pool = this.#pool;
-    for (const [holding, { sinceMs, disconnect }] of this.#transfers) {
-      if (pool.usedBytes + bytes <= pool.limitBytes || this.#clock.monotonic() - sinceMs < TRANSFER_MS_MAX) break;
+    let slowBytes = 0;
+    for (const [holding, transfer] of this.#transfers) {
+      if (pool.usedBytes + bytes <= pool.limitBytes) break;
+      const nowMs = this.#clock.monotonic();
+      if (nowMs - transfer.sinceMs < SLOW_TRANSFER_MS) break;
+      const { socket, pace } = transfer;
+      const heldBytes = holding.heldBytes();
+      const movedBytes = movedBytesOf(socket);
+      pace.advance((movedBytes - transfer.movedBytes) / Math.max(1, heldBytes), nowMs);
+      transfer.movedBytes = movedBytes;
+      if (pace.lagMs(nowMs) < SLOW_TRANSFER_MS && slowBytes + heldBytes <= pool.limitBytes * SLOW_SHARE) {
+        slowBytes += heldBytes;
+        continue;
+      }
       holding.release();
-      disconnect();
+      socket.destroy();
     }
     return pool.tryTake(bytes);
   }

@@ -190,6 +190,18 @@ describe("a port that speaks TLS", () => {
     expect(received.map(String)).toEqual(["first ", "second third ", "fourth ", "last"]);
   });
 
+  test("reports progress within one large write", async () => {
+    const { port, streams } = await echoing();
+    const socket = client(port);
+    await echo(socket, "x");
+    const stream = streams[0]!;
+    stream.write(Buffer.alloc(64 * 1024 * 1024));
+    const before = stream.drainedBytes!;
+    await new Promise<void>((resolve) => socket.on("data", () => stream.drainedBytes! > before && resolve()).resume());
+    expect(stream.drainedBytes).toBeLessThan(stream.pendingBytes);
+    socket.destroy();
+  });
+
   test("tells a writer that outruns its reader when everything has gone", async () => {
     const { port, streams } = await echoing();
     const socket = client(port);

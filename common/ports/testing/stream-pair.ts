@@ -14,6 +14,9 @@ class PairedStream implements ByteStream {
   onDrain: () => void = ignore;
   onClose: () => void = ignore;
   pendingBytes = 0;
+  drainedBytes = 0;
+  /** How many more bytes this end receives. */
+  #allowedBytes = Number.POSITIVE_INFINITY;
   #inbox: Uint8Array[] = [];
   #isPaused = false;
   #isClosed = false;
@@ -41,6 +44,12 @@ class PairedStream implements ByteStream {
 
   resume(): void {
     this.#isPaused = false;
+    this.#schedule();
+  }
+
+  /** Imitates a slow link: this end receives only `bytes` until the next call. */
+  allow(bytes: number): void {
+    this.#allowedBytes = bytes;
     this.#schedule();
   }
 
@@ -72,15 +81,18 @@ class PairedStream implements ByteStream {
 
   #deliver(): void {
     let taken = 0;
-    while (!this.#isPaused && !this.#isClosed && this.#inbox.length > 0) {
-      const chunk = this.#inbox.shift();
-      if (chunk === undefined) break;
+    while (!this.#isPaused && !this.#isClosed && this.#inbox.length > 0 && this.#allowedBytes > 0) {
+      const whole = this.#inbox.shift()!;
+      const chunk = whole.subarray(0, this.#allowedBytes);
+      if (chunk.length < whole.length) this.#inbox.unshift(whole.subarray(chunk.length));
+      this.#allowedBytes -= chunk.length;
       taken += chunk.length;
       lend(new Uint8Array(chunk), this.onData);
     }
     const other = this.other;
     if (other !== null && taken > 0) {
       other.pendingBytes -= taken;
+      other.drainedBytes += taken;
       if (other.pendingBytes === 0 && !other.#isClosed) other.onDrain();
     }
     if (other !== null && other.#isEnding && this.#inbox.length === 0) this.#end();
@@ -94,8 +106,10 @@ class PairedStream implements ByteStream {
   }
 }
 
+export type StreamEnd = ByteStream & Pick<PairedStream, "allow">;
+
 /** Two ends of one connection. */
-export function streamPair(): [ByteStream, ByteStream] {
+export function streamPair(): [StreamEnd, StreamEnd] {
   const [near, far] = [new PairedStream("far"), new PairedStream("near")];
   near.other = far;
   far.other = near;

@@ -75,7 +75,7 @@ class LineIntake {
     this.#meter = meter;
     this.#topic = topic;
     this.#format = format;
-    this.#holding = api.memory.hold(() => request.socket.destroy());
+    this.#holding = api.memory.hold(request.socket);
   }
 
   /** Null when everything was appended and answered, or when the client has gone. */

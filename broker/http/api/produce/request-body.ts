@@ -24,7 +24,7 @@ export async function readBody(
   if (Number(request.headers["content-length"] ?? 0) > BODY_BYTES_MAX) return bodyTooLarge(BODY_BYTES_MAX);
   const deadline = broker.deadlines.after(BODY_MS_MAX, () => request.destroy());
   const gathered = new GatheredBytes();
-  const holding = memory.hold(() => request.socket.destroy());
+  const holding = memory.hold(request.socket);
   holding.beginTransfer();
   let sizeBytes = 0;
   const refuse = (refusal: ApiError | null): ApiError | null => {

@@ -1,5 +1,6 @@
 import type { ServerResponse } from "node:http";
 import type { Clock } from "#base/clock.ts";
+import { sentBytesOf } from "#base/socket-progress.ts";
 import type { EpochEndOffset, ReadEpochs } from "#protocol/records/read-epochs.ts";
 import type { Meter } from "../../../quotas/meter.ts";
 import type { ApiMetrics } from "../api-metrics.ts";
@@ -91,6 +92,8 @@ export class Reader {
   #isOver = false;
   /** The time of the last write, or of the client's last read. */
   #movedMs: number;
+  /** What the socket had sent at the last sweep. A slow client may need many sweeps for one large record. */
+  #sentBytes = 0;
 
   constructor(response: ServerResponse, plan: ReaderPlan, parts: ReaderParts) {
     this.#response = response;
@@ -122,6 +125,9 @@ export class Reader {
   sweep(nowMs: number): void {
     if (this.#isOver) return;
     if (!this.#plan.mayGoOn()) return this.end(permissionRevoked());
+    const sentBytes = sentBytesOf(this.#response.socket);
+    if (this.#isBlocked && sentBytes > this.#sentBytes) this.#movedMs = nowMs;
+    this.#sentBytes = sentBytes;
     const silentMs = nowMs - this.#movedMs;
     if (this.#isBlocked) {
       if (silentMs < STALL_MS_MAX) return this.#commit();

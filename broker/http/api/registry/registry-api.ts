@@ -92,7 +92,7 @@ async function forward({ api, call, endpoint, registry }: Exchange, fields: Fiel
   const { broker, memory } = api;
   // The types of `endpoint()` tie each route's parameters to its operation.
   const request = fields as unknown as RegistryRequest;
-  const holding = memory.hold(() => call.request.socket.destroy());
+  const holding = memory.hold(call.request.socket);
   if (!holding.take(WAITING_REQUEST_BYTES)) return serviceUnavailable(OVER_BUDGET);
   const { identity } = call.caller;
   const charge = (cpuMs: number): void => call.meter.add("request_percentage", cpuMs);
