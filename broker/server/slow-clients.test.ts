@@ -185,8 +185,9 @@ test("a large Metadata response waits for memory, and a small one does not", asy
   for (const client of slow.slice(1)) void read(client, "large");
   await settle();
   const { heldBytes } = world.memory.outgoing;
-  const all = slow[0]!.request(metadata, 1, { topics: null });
-  await world.broker.connect().request(metadata, 1, { topics: [{ name: "live" }] });
+  const flags = { includeClusterAuthorizedOperations: false, includeTopicAuthorizedOperations: false };
+  const all = slow[0]!.request(metadata, 1, { ...flags, topics: null });
+  await world.broker.connect().request(metadata, 1, { ...flags, topics: [{ name: "live" }] });
   expect(world.memory.outgoing.heldBytes).toBe(heldBytes);
   await world.run({ seconds: 12, bytesPerSecond: 60_000 });
   world.expectAllServed(slow);

@@ -218,7 +218,10 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
     const heldBytes = this.#bytes + this.#discardedBytes + partitionBytes;
     if (!this.#isCharged || heldBytes < BLOCK_BYTES) return false;
     const { usedBytes, limitBytes } = this.#broker.memory.responses;
-    return usedBytes >= limitBytes || heldBytes >= this.#currentBytesMax() || this.#phase === "over";
+    // Other responses may have taken memory since the poll started.
+    const bytesMax = this.#currentBytesMax();
+    const isOverShare = bytesMax < this.#bytesMax && heldBytes >= bytesMax;
+    return usedBytes >= limitBytes || isOverShare || this.#phase === "over";
   }
 
   #currentBytesMax(): number {
