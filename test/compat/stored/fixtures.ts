@@ -4,14 +4,23 @@ import path from "node:path";
  * Who wrote a set of fixtures: the first commit with each format, whose files are in this directory, or a later
  * release, whose files are in a directory of its name. Run `write-*.ts` in a checkout of that commit to write them.
  */
-export const WRITERS = ["the first version of its format", "2a462ab", "aefc575", "89f553c", "dcda1dd"] as const;
+export const WRITERS = [
+  "the first version of its format",
+  "2a462ab",
+  "aefc575",
+  "89f553c",
+  "dcda1dd",
+  "4fb9bcd",
+] as const;
 export type Writer = (typeof WRITERS)[number];
 
 /** The writers that support tiered storage and backup. */
 export const STORE_WRITERS: readonly Writer[] = WRITERS.filter((writer) => writer !== "2a462ab");
 
-/** For tests that start a cluster, which is slow: 0.4.0 stores groups, users and plain topics as 0.3.0 does. */
-export const CLUSTER_WRITERS: readonly Writer[] = WRITERS.filter((writer) => writer !== "dcda1dd");
+/** For tests that start a cluster, which is slow: later releases store groups, users and plain topics as 0.3.0 does. */
+export const CLUSTER_WRITERS: readonly Writer[] = WRITERS.filter(
+  (writer) => WRITERS.indexOf(writer) <= WRITERS.indexOf("89f553c"),
+);
 
 export const fixtureOf = (writer: Writer, name: string): string =>
   path.join(import.meta.dirname, writer === WRITERS[0] ? "" : writer, name);

@@ -50,6 +50,14 @@ test.each([
       promotions: [{ missedOffsets: 3 }],
     },
   ],
+  [
+    "4fb9bcd/fault-fields.json",
+    {
+      brokers: [{ lacksInodes: true }, { lacksInodes: true }],
+      topics: [{ owner: { pendingDeletion: { sinceMs: 1000, deadlineMs: 2000 } } }],
+      partitions: [{ damaged: [{ broker: 2, failureEpoch: 0 }] }],
+    },
+  ],
 ])("the journal and the MetadataShards of %s keep their optional fields", async (name, expected) => {
   const stored = read(name) as StoredShards & { readonly journal: string };
   const disk = new MemoryDisk();

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { until } from "#testing/until.ts";
 import { mirrorStatus } from "../../../client/admin/mirror-status.ts";
 import type { RegistryApi } from "../../../client/schemas/registry/registry-api.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { withAdminOf, withRegistryOf } from "../clients.ts";
+import { archive } from "./archive.ts";
 import { ENCODED, LEVEL, MIRRORED, PROMOTED, SCHEMAS, SOFT_DELETED, UP_OPTIONS } from "./migrated.ts";
 
 /*
@@ -69,11 +68,6 @@ async function registerSchemas(registry: RegistryApi): Promise<void> {
     assert.equal(await registry.register(subject, schema), id);
   await registry.delete(SOFT_DELETED.subject, SOFT_DELETED.version);
   await registry.setLevel(LEVEL.subject, LEVEL.level);
-}
-
-function archive({ folder }: LiveSite, name: string): void {
-  const excluded = ["--exclude=./logs", "--exclude=./run", "--exclude=./token"];
-  execFileSync("tar", ["-czf", path.join(import.meta.dirname, name), "-C", folder, ...excluded, "."]);
 }
 
 try {
