@@ -7,6 +7,7 @@ import { requestJson } from "../../cli/local/json-request.ts";
 import { Site } from "../../cli/up/testing/site.ts";
 import { readText } from "../../cli/local/files.ts";
 import { operatorAnswers } from "./operator-answers.ts";
+import { CUTOVER_OPTIONS, TOPICS } from "./stored/cutover.ts";
 import { ENCODED, LEVEL, MIRRORED, SOFT_DELETED, UP_OPTIONS } from "./stored/migrated.ts";
 import type { Surface } from "./surface.ts";
 
@@ -98,6 +99,32 @@ class Asked {
     }
   }
 
+  /** Runs the commands that compare a mirror with its source, against two stored clusters. */
+  async ofCutover(): Promise<Facts> {
+    const source = new Asked();
+    try {
+      await source.#open("4fb9bcd/cutover-source", CUTOVER_OPTIONS);
+      await this.#open("4fb9bcd/cutover", CUTOVER_OPTIONS);
+      const from = ["--from", source.#site.clusterFile().bootstrap, "--topics", TOPICS.copying];
+      await this.ask("mirror", "wait-group", "followed", ...from);
+      await this.ask("mirror", "verify", ...from);
+      await this.ask("mirror", "return-group", "moved", ...from);
+      return this.facts;
+    } finally {
+      await Promise.all([source.#site.dispose(), this.#site.dispose()]);
+    }
+  }
+
+  async ofStoreCheck(): Promise<Facts> {
+    try {
+      const check = this.#site.run(["store", "check", `file://${this.#site.folder}`, "--quick", "--json"]);
+      this.#learn("JSON of tidemark store check", JSON.parse((await check.told()).out));
+      return this.facts;
+    } finally {
+      await this.#site.dispose();
+    }
+  }
+
   async #open(fixture: string, options: readonly string[] = []): Promise<void> {
     const archive = path.join(import.meta.dirname, "stored", `${fixture}.tar.gz`);
     execFileSync("tar", ["-xzf", archive, "-C", this.#site.folder]);
@@ -121,6 +148,7 @@ class Asked {
     writeFileSync(file, '"double"');
     await Promise.all([
       this.ask("schemas", "list"),
+      this.ask("schemas", "usage"),
       this.ask("schemas", "show", `${ENCODED.topic}-value`),
       this.ask("schemas", "show", "--id", "1"),
       this.ask("schemas", "check", SOFT_DELETED.subject, file),
@@ -134,6 +162,9 @@ class Asked {
     await this.ask("schemas", "register", SOFT_DELETED.subject, file);
     await this.ask("schemas", "delete", SOFT_DELETED.subject, "--yes");
     await this.ask("schemas", "copy", "--to", `${url}/contexts/.copy`, "--subject", LEVEL.subject);
+    await this.ask("schemas", "reset-settings", LEVEL.subject);
+    await this.ask("schemas", "delete-context", ".unused");
+    await this.ask("schemas", "accept-loss", "--yes");
   }
 
   async #topics(): Promise<void> {
@@ -232,6 +263,8 @@ export async function answerSurface(): Promise<Surface> {
     ...(await new Asked().all()),
     ...(await new Asked().ofFixture("secured", SECURITY_COMMANDS)),
     ...(await new Asked().ofFixture("transactional", TRANSACTION_COMMANDS)),
+    ...(await new Asked().ofCutover()),
+    ...(await new Asked().ofStoreCheck()),
     ...(await operatorAnswers()),
   };
   return { facts, demands: {} };
