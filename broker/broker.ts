@@ -169,7 +169,7 @@ export class Broker {
     });
     this.#running = running;
     // Other brokers may have crashed together with this one.
-    running.context.recentlyFenced.observe(this.#metadata.newest.brokers());
+    running.context.recentlyCrashed.observe(this.#metadata.newest.brokers());
     running.services.start();
     this.#session.start();
   }
@@ -259,7 +259,7 @@ export class Broker {
   }
 
   #onChange(change: ImageChange, update: ImageUpdate): void {
-    this.#running?.context.recentlyFenced.observe(change.rows.brokers);
+    this.#running?.context.recentlyCrashed.observe(change.rows.brokers);
     // Replicas run on after the services have stopped, and must follow the metadata until their logs are closed.
     this.#running?.replicas.applyRows(change.rows);
     this.#running?.services.onRows(change.rows, change.unmentioned);

@@ -32,7 +32,7 @@ import type { EffectiveConfig } from "./effective-config.ts";
 import { FetchSessions } from "../fetch-sessions/fetch-sessions.ts";
 import { MetadataLimit } from "./metadata-limit.ts";
 import { ProducerIds } from "./producer-ids.ts";
-import { RecentlyFenced } from "./recently-fenced.ts";
+import { RecentlyCrashed } from "./recently-crashed.ts";
 import type { Replicas } from "../replication/hosted-replica.ts";
 import type { SetAsideRecords } from "../set-aside/set-aside-records.ts";
 
@@ -44,7 +44,7 @@ export class BrokerContext {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly image: MetadataImage;
-  readonly recentlyFenced: RecentlyFenced;
+  readonly recentlyCrashed: RecentlyCrashed;
   readonly events: ReceivedEvents;
   readonly replicas: Replicas;
   readonly controller: ControllerCalls;
@@ -86,7 +86,7 @@ export class BrokerContext {
     this.clock = parts.clock;
     this.logger = parts.logger;
     this.image = parts.image;
-    this.recentlyFenced = new RecentlyFenced(parts.clock);
+    this.recentlyCrashed = new RecentlyCrashed(parts.clock);
     this.events = parts.events;
     this.replicas = parts.replicas;
     this.controller = new MetadataLimit(parts.controller, parts.image, parts.stateMemory.pools.metadata);

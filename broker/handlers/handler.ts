@@ -1,4 +1,3 @@
-import type { Timer } from "#base/clock.ts";
 import type { Operation, ResourceType } from "#contract/acls.ts";
 import type { Api } from "#protocol/api.ts";
 import type { RequestHeader } from "#protocol/frame.ts";
@@ -8,6 +7,7 @@ import type { SaslSession } from "../security/sasl-session.ts";
 import type { BrokerContext } from "../context/context.ts";
 import type { FetchingConnection } from "../fetch-sessions/last-fetch.ts";
 import type { PartitionName } from "../fetch-sessions/fetched-partition.ts";
+import type { ProducerConnection } from "../transactions/stalled-producers.ts";
 
 /** An inclusive range of versions. */
 export interface Versions {
@@ -19,15 +19,11 @@ export interface Versions {
 export const NO_LISTENER = "";
 
 /** The state that handlers keep for a connection. */
-export interface ConnectionState extends FetchingConnection {
+export interface ConnectionState extends FetchingConnection, ProducerConnection {
   /** The partition that the next fetch without a session reads first; null for the request's order. */
   firstPartition: PartitionName | null;
   /** Whether the client's ApiVersions request named librdkafka or one of its bindings. */
   isLibrdkafka: boolean;
-  /** Closes the connection unless the producer ends its transaction first. */
-  stallLimit: Timer | null;
-  readonly remote: string;
-  close(): void;
 }
 
 /**

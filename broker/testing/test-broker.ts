@@ -205,7 +205,7 @@ export class TestBroker {
     const version = { controllerEpoch: 1 as ControllerEpoch, sequence: ++this.#sequence };
     const brokers = (rows.brokers ?? []).map((row) => ({ ...this.#able, ...row }));
     this.image.applyDelta({ ...NO_ROWS, ...rows, brokers }, version);
-    this.context.recentlyFenced.observe(brokers);
+    this.context.recentlyCrashed.observe(brokers);
   }
 
   /** Puts a topic into the metadata, and its partitions onto this broker if it is one of the replicas. */

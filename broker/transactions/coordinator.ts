@@ -10,6 +10,7 @@ import { IdExchange } from "./id-exchange.ts";
 import { MarkerSender } from "./marker-sender.ts";
 import type { TakePart } from "./participation.ts";
 import type { TopicPartition } from "./partition-set.ts";
+import { StalledProducers, type StalledProducersPorts } from "./stalled-producers.ts";
 import { TransactionPartition, type TransactionPartitionPorts } from "./transaction-partition.ts";
 import { type SyncPorts, TransactionSync } from "./transaction-sync.ts";
 
@@ -25,7 +26,7 @@ export interface TransactionLimits {
   readonly idRestMs: number;
 }
 
-export interface TransactionParts extends CoordinatorPorts, SyncPorts, HangingPorts {
+export interface TransactionParts extends CoordinatorPorts, SyncPorts, HangingPorts, StalledProducersPorts {
   /** An unused producer id, or null if none is available at the moment. Never rejects. */
   takeProducerId(): Promise<number | null>;
   limits(): TransactionLimits;
@@ -45,6 +46,7 @@ const RESPONSE_MS_MAX = 10_000;
 export class TransactionCoordinator {
   /** The number of transactions that this coordinator aborted because they timed out. */
   timedOutCount = 0;
+  readonly stalled: StalledProducers;
   readonly #parts: TransactionParts;
   readonly #markers: MarkerSender;
   readonly #hanging: HangingTransactions;
@@ -54,6 +56,7 @@ export class TransactionCoordinator {
 
   constructor(parts: TransactionParts) {
     this.#parts = parts;
+    this.stalled = new StalledProducers(parts);
     this.#markers = new MarkerSender(parts);
     this.#hanging = new HangingTransactions(parts);
     this.#exchange = new IdExchange(parts.memory);

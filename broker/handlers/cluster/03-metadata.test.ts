@@ -59,21 +59,21 @@ describe("brokers", () => {
 });
 
 describe("a fenced broker", () => {
-  const askAsLibrdkafka = async (broker: TestBroker) => {
+  const askAsLibrdkafka = async (broker: TestBroker, topics: Parameters<typeof ask>[1] = []) => {
     const client = broker.connect();
     await client.request(apiVersions, 3, { clientSoftwareName: "librdkafka", clientSoftwareVersion: "2.10.0" });
-    return ask(client, null, { version: 12 });
+    return ask(client, topics, { version: 12 });
   };
   const listedBy = async (broker: TestBroker): Promise<number[]> =>
     (await askAsLibrdkafka(broker)).brokers.map(({ nodeId }) => nodeId);
   const fence = (broker: TestBroker, id: number): void =>
     broker.apply({ brokers: [brokerRow(id, { isFenced: true })] });
 
-  test("is listed for 30 s after each fencing, even if its row is sent again", async () => {
+  test("is listed for 3 s after each crash, even if its row is sent again", async () => {
     const broker = new TestBroker();
     for (let round = 0; round < 2; round++) {
       fence(broker, 3);
-      await broker.clock.advance(29_999);
+      await broker.clock.advance(2999);
       fence(broker, 3);
       expect(await listedBy(broker)).toEqual([1, 2, 3]);
       await broker.clock.advance(1);
@@ -82,11 +82,19 @@ describe("a fenced broker", () => {
     }
   });
 
-  test("is not a leader, and its replicas are offline", async () => {
+  test("is omitted at once after a clean shutdown", async () => {
+    const broker = new TestBroker();
+    broker.apply({ brokers: [brokerRow(3, { isShuttingDown: true })] });
+    fence(broker, 3);
+    expect(await listedBy(broker)).toEqual([1, 2]);
+  });
+
+  test("is omitted at once if the client asks for topics, and its replicas are offline", async () => {
     const broker = new TestBroker();
     broker.addTopic({ name: "t", id: 1, leader: 3 });
     fence(broker, 3);
-    const { topics } = await askAsLibrdkafka(broker);
+    const { brokers, topics } = await askAsLibrdkafka(broker, null);
+    expect(brokers.map(({ nodeId }) => nodeId)).toEqual([1, 2]);
     expect(topics[0]?.partitions).toMatchObject([{ leaderId: -1, offlineReplicas: [3] }]);
   });
 

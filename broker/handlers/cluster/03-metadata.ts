@@ -14,9 +14,9 @@ import { controllerOf, listedBrokers, reachableLeader } from "../shared/leaders.
 /*
  * Metadata: 0–13.
  *
- * Behaviour: lists the live brokers, and for librdkafka the recently fenced ones, with their addresses on the
- * client's listener. Every broker accepts administrative requests, so each names itself as the controller. A partition
- * without a reachable leader has LEADER_NOT_AVAILABLE.
+ * Behaviour: lists the live brokers, with their addresses on the client's listener. If librdkafka asks for no topic,
+ * it also gets the brokers that have just crashed. Every broker accepts administrative requests, so each names itself
+ * as the controller. A partition without a reachable leader has LEADER_NOT_AVAILABLE.
  *
  * Unknown topics that a client names are created when `auto.create.topics.enable` and the request's own flag allow it.
  * The answer waits up to a second for them. Topics that take longer have LEADER_NOT_AVAILABLE, and the client asks
@@ -68,7 +68,8 @@ function answer(
   call: Call<MetadataResponse>,
   { broker, creationErrors }: { broker: BrokerContext; creationErrors: ReadonlyMap<string, number> },
 ): void {
-  const listsFenced = call.connection?.isLibrdkafka === true;
+  // Producers and consumers name their topics. They wait for a frozen leader until Metadata omits it.
+  const listsFenced = call.connection?.isLibrdkafka === true && request.topics?.length === 0;
   const listed = listedBrokers(broker, call.listener).filter(({ row }) => !row.isFenced || listsFenced);
   const describe = (topic: TopicRow): TopicAnswer =>
     describeTopic(topic, {

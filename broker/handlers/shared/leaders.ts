@@ -17,11 +17,11 @@ export interface ListedBroker {
   readonly port: number;
 }
 
-/** The live and the recently fenced brokers that have an address on `listener`, in the order of their ids. */
+/** The live and the recently crashed brokers that have an address on `listener`, in the order of their ids. */
 export function listedBrokers(broker: BrokerContext, listener: string): ListedBroker[] {
   return broker.image.brokers().flatMap((row) => {
     const endpoint = endpointOf(row, listener);
-    const isGone = row.isFenced && !broker.recentlyFenced.has(row.id);
+    const isGone = row.isFenced && !broker.recentlyCrashed.has(row.id);
     return isGone || endpoint === undefined ? [] : [{ row, host: endpoint.host, port: endpoint.port }];
   });
 }

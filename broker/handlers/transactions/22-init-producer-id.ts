@@ -64,13 +64,17 @@ function initTransactional(
   }
   const { apiVersion: version } = call.header;
   const event = { kind: "init", timeoutMs, expected } as const;
-  askTransactions(found, { transactionalId, event }, ({ errorCode, ...producer }) =>
+  askTransactions(found, { transactionalId, event }, ({ errorCode, ...producer }) => {
+    if (errorCode === 0 && call.connection?.isLibrdkafka === true) {
+      if (expected === null) broker.transactions.stalled.onStarted(producer.producerId);
+      else broker.transactions.stalled.onTransactionEnded(producer.producerId);
+    }
     call.answer({
       throttleTimeMs: 0,
       errorCode: errorForVersion(errorCode, { version, since: FENCED_SINCE }),
       ...(errorCode === 0 ? producer : NO_PRODUCER),
-    }),
-  );
+    });
+  });
 }
 
 /** The producer's previous id and epoch; null when the request has none. */

@@ -87,6 +87,7 @@ function codesOf(broker: BrokerContext, transaction: Transaction): Promise<CodeO
   if (verifyOnly) {
     return new Promise((resolve) => {
       found.partition.verify(transactionalId, { producer, partitions }, (codes) => {
+        if (codes.includes(0)) broker.transactions.stalled.onVerification(producerId, partitions);
         const byName = new Map(partitions.map((at, index) => [nameOf(at), codes[index] ?? 0]));
         resolve((at) => byName.get(nameOf(at)) ?? 0);
       });

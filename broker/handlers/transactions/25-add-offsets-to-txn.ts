@@ -10,7 +10,6 @@ import type { BrokerContext } from "../../context/context.ts";
 import { problemOfCoordinatorTopic } from "../shared/coordinator-topic.ts";
 import { type Call, handler } from "../handler.ts";
 import { topicByName } from "../shared/leaders.ts";
-import { watchForStall } from "./stalled-producers.ts";
 import { askTransactions, findTransactions, errorForVersion } from "./transaction-calls.ts";
 
 /*
@@ -38,10 +37,13 @@ async function add(
   const problem = await problemOfCoordinatorTopic(broker, OFFSETS_TOPIC);
   if (problem !== null) return answer(problem);
   const partitionCount = topicByName(broker, OFFSETS_TOPIC).topic?.partitionCount ?? 1;
-  const partitions = [{ topic: OFFSETS_TOPIC, partition: partitionFor(groupId, partitionCount) }];
+  const partition = partitionFor(groupId, partitionCount);
+  const partitions = [{ topic: OFFSETS_TOPIC, partition }];
   const event = { kind: "add", producer: { producerId, producerEpoch }, partitions, version: 0 } as const;
   askTransactions(found, { transactionalId, event }, (outcome) => {
-    if (outcome.errorCode === 0) watchForStall(call, broker);
+    if (outcome.errorCode === 0 && call.isOpen && call.connection?.isLibrdkafka === true) {
+      broker.transactions.stalled.onOffsetsAdded(call.connection, { producerId, groupId, partition });
+    }
     answer(outcome);
   });
 }

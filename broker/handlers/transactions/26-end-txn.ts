@@ -21,13 +21,14 @@ function end(request: EndTxnRequest, call: Call<EndTxnResponse>, broker: BrokerC
   const version = apiVersion >= NEXT_EPOCH_SINCE ? 2 : 0;
   const event = { kind: "end", producer: { producerId, producerEpoch }, isCommit, version } as const;
   const found = findTransactions({ broker, call, operation: "WRITE" }, transactionalId);
-  askTransactions(found, { transactionalId, event }, ({ errorCode, ...next }) =>
+  askTransactions(found, { transactionalId, event }, ({ errorCode, ...next }) => {
+    if (errorCode === 0) broker.transactions.stalled.onTransactionEnded(producerId);
     call.answer({
       throttleTimeMs: 0,
       errorCode: errorForVersion(errorCode, { version: apiVersion, since: FENCED_SINCE }),
       ...next,
-    }),
-  );
+    });
+  });
 }
 
 export const endTxnHandler = handler(endTxn, { served: { min: 0, max: 5 } }, end);
