@@ -6,11 +6,10 @@ export interface Step {
   readonly variables?: Readonly<Record<string, string | number>>;
   /** Distinguishes the steps of one target in the table. */
   readonly label?: string;
-  /**
-   * The step runs beside the steps that follow it, on the CPU time that they leave idle. Only a step that uses
-   * simulated time may do so.
-   */
+  /** The step runs beside the steps that follow it. It must not share ports or unfilled caches with them. */
   readonly inBackground?: true;
+  /** The step gets only the CPU time that other steps leave idle, so it must not depend on real time. */
+  readonly hasLowestPriority?: true;
   /** A target that runs after the step, also if the step fails or is interrupted. */
   readonly cleanup?: string;
 }

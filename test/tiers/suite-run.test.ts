@@ -95,6 +95,17 @@ test("a failure in the background fails the run, with its output", async () => {
   expect(printed()).toContain("the cause");
 });
 
-test("a failure in the foreground stops the step in the background", async () => {
-  expect(await resultsOf([{ target: "hang", inBackground: true }, { target: "fail" }])).toEqual(["not run", "FAILED"]);
+test("a failure in the foreground stops the step in the background, and runs its cleanup", async () => {
+  const results = await resultsOf([{ target: "hang", inBackground: true, cleanup: "clean" }, { target: "fail" }]);
+  expect(results).toEqual(["not run", "FAILED"]);
+  expect(exists("cleaned")).toBe(true);
+});
+
+test("a step in the background is cleaned up while the next step still runs", async () => {
+  const steps: Step[] = [
+    { target: "pipe" },
+    { target: "pass", inBackground: true, cleanup: "send" },
+    { target: "receive" },
+  ];
+  expect(await resultsOf(steps)).toEqual(["passed", "passed", "passed"]);
 });

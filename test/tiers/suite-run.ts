@@ -25,12 +25,21 @@ export interface RunOptions extends Pick<ProcessOptions, "cwd" | "env" | "output
   readonly signal: AbortSignal;
 }
 
-interface BackgroundStep {
-  readonly step: Step;
+interface Outcome {
+  readonly failure: string | null;
+  readonly seconds: number;
+}
+
+interface StartedStep {
   readonly process: StepProcess;
+  /** Resolves after the step's cleanup. */
+  readonly outcome: Promise<Outcome>;
+}
+
+interface BackgroundStep extends StartedStep {
+  readonly step: Step;
   /** The directory of the file that holds the step's output until the other steps have finished. */
   readonly directory: string;
-  readonly seconds: Promise<number>;
 }
 
 const notRun = (step: Step): StepResult => ({ step, result: "not run", reason: "", seconds: 0 });
@@ -62,52 +71,58 @@ class SuiteRun {
 
   async #runInForeground(step: Step): Promise<void> {
     this.#options.write(`\n== ${commandOf(step)}\n`);
-    const startMs = performance.now();
-    let failure = await this.#wait(new StepProcess(["make", ...argumentsOf(step)], this.#options));
-    if (step.cleanup !== undefined) {
-      // An interruption does not stop the cleanup.
-      const cleanup = new StepProcess(["make", step.cleanup], this.#options);
-      const cleanupFailure = await cleanup.failureWithin(this.#options.stepLimitMs);
-      if (cleanupFailure !== null) failure ??= `make ${step.cleanup}: ${cleanupFailure}`;
-    }
-    this.#record(step, { failure, seconds: secondsSince(startMs) });
+    const { process, outcome } = this.#start(step, this.#options.output);
+    await this.#wait(process);
+    this.#record(step, await outcome);
   }
 
   #startInBackground(step: Step): BackgroundStep {
     this.#options.write(`\n== in the background: ${commandOf(step)}\n`);
     const directory = mkdtempSync(path.join(tmpdir(), "tidemark-step-"));
     const output = openSync(path.join(directory, "output"), "a");
-    const startMs = performance.now();
-    // `make setup` would replace dist/ while a step in the foreground builds the package there.
-    const command = ["make", "--assume-old=setup", ...argumentsOf(step)];
-    const process = new StepProcess(command, { ...this.#options, output, hasLowestPriority: true });
-    closeSync(output);
-    const seconds = process.failure.then((failure) => {
-      this.#hasFailed ||= failure !== null;
-      return secondsSince(startMs);
-    });
-    return { step, process, directory, seconds };
+    const { process, outcome } = this.#start(step, output);
+    return { step, process, directory, outcome: outcome.finally(() => closeSync(output)) };
   }
 
-  async #finish({ step, process, directory, seconds }: BackgroundStep): Promise<void> {
+  #start(step: Step, output: number): StartedStep {
+    const startMs = performance.now();
+    // `make setup` would replace dist/ while a step in the foreground builds the package there.
+    const make = step.inBackground === true ? ["make", "--assume-old=setup"] : ["make"];
+    const options = { ...this.#options, output, hasLowestPriority: step.hasLowestPriority === true };
+    const process = new StepProcess([...make, ...argumentsOf(step)], options);
+    const outcome = process.failure.then(async (stepFailure) => {
+      let failure = stepFailure;
+      if (step.cleanup !== undefined) {
+        // An interruption does not stop the cleanup.
+        const cleanup = new StepProcess([...make, step.cleanup], options);
+        const cleanupFailure = await cleanup.failureWithin(options.stepLimitMs);
+        if (cleanupFailure !== null) failure ??= `make ${step.cleanup}: ${cleanupFailure}`;
+      }
+      this.#hasFailed ||= failure !== null;
+      return { failure, seconds: secondsSince(startMs) };
+    });
+    return { process, outcome };
+  }
+
+  async #finish({ step, process, directory, outcome }: BackgroundStep): Promise<void> {
     if (this.#mustStop) process.stop(INTERRUPTED);
     else this.#options.write(`\n== waiting for: ${commandOf(step)}\n`);
-    const failure = await this.#wait(process);
+    await this.#wait(process);
+    const { failure, seconds } = await outcome;
     const output = readFileSync(path.join(directory, "output"), "utf8");
     rmSync(directory, { recursive: true });
     this.#options.write(`\n== output of: ${commandOf(step)}\n${output}`);
-    if (failure !== INTERRUPTED) this.#record(step, { failure, seconds: await seconds });
+    if (failure !== INTERRUPTED) this.#record(step, { failure, seconds });
   }
 
-  async #wait(process: StepProcess): Promise<string | null> {
+  async #wait(process: StepProcess): Promise<void> {
     const { signal, stepLimitMs } = this.#options;
     const interrupt = (): void => process.stop(INTERRUPTED);
     signal.addEventListener("abort", interrupt);
-    return process.failureWithin(stepLimitMs).finally(() => signal.removeEventListener("abort", interrupt));
+    await process.failureWithin(stepLimitMs).finally(() => signal.removeEventListener("abort", interrupt));
   }
 
-  #record(step: Step, { failure, seconds }: { failure: string | null; seconds: number }): void {
-    this.#hasFailed ||= failure !== null;
+  #record(step: Step, { failure, seconds }: Outcome): void {
     this.#results.set(step, { step, result: failure === null ? "passed" : "FAILED", reason: failure ?? "", seconds });
     const outcome = failure === null ? `passed in ${seconds} s` : `FAILED after ${seconds} s: ${failure}`;
     this.#options.write(`== ${nameOf(step)}: ${outcome}\n`);
