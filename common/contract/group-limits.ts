@@ -45,6 +45,8 @@ export function groupLimitProblem(
 
 /** The same for the settings that brokers are started with: those for all groups keep to the limits for single ones. */
 export function startedLimitProblem(config: ConfigMap): string | null {
+  // The operator validates at every reconcile, and the defaults are within their limits.
+  if (!Object.keys(config).some((key) => key.startsWith("group."))) return null;
   const layers = { ...NO_BROKER_CONFIG, static: config };
   for (const { name, ofBroker } of limited) {
     const [least, most] = [limitKeyOf(name, "min"), limitKeyOf(name, "max")];

@@ -2,10 +2,13 @@
 export function canonical(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`;
   if (typeof value === "object" && value !== null) {
-    const entries = Object.entries(value)
-      .filter(([, part]) => part !== undefined)
-      .sort(([a], [b]) => (a < b ? -1 : 1));
-    return `{${entries.map(([key, part]) => `${JSON.stringify(key)}:${canonical(part)}`).join(",")}}`;
+    // Every reconcile hashes whole pod templates, so this loop creates no array for each field.
+    let fields = "";
+    for (const key of Object.keys(value).sort()) {
+      const part: unknown = (value as Record<string, unknown>)[key];
+      if (part !== undefined) fields += `${fields === "" ? "" : ","}${JSON.stringify(key)}:${canonical(part)}`;
+    }
+    return `{${fields}}`;
   }
   return JSON.stringify(value) ?? "null";
 }

@@ -47,15 +47,18 @@ export abstract class FakePlatform {
   #runStatefulSet(statefulSet: KubernetesObject): void {
     const { replicas, template } = statefulSet["spec"] as StatefulSetSpec;
     const { name, namespace = "", generation = 0 } = statefulSet.metadata;
-    const updateRevision = `${name}-${hashOf(template).slice(0, 8)}`;
+    const updateRevision = (): string => `${name}-${hashOf(template).slice(0, 8)}`;
     const status = statefulSet["status"] as { observedGeneration?: number } | undefined;
     if (status?.observedGeneration !== generation) {
-      this.kubernetes.put({ ...statefulSet, status: { observedGeneration: generation, updateRevision } });
+      this.kubernetes.put({
+        ...statefulSet,
+        status: { observedGeneration: generation, updateRevision: updateRevision() },
+      });
     }
     for (let ordinal = 0; ordinal < replicas; ordinal++) {
       const pod = `${name}-${ordinal}`;
       if (this.kubernetes.see("Pod", pod, namespace) === null)
-        this.#makePod(pod, { statefulSet, template, updateRevision });
+        this.#makePod(pod, { statefulSet, template, updateRevision: updateRevision() });
       if (this.kubernetes.see("PersistentVolumeClaim", `data-${pod}`, namespace) === null) {
         this.#makeClaim(statefulSet, `data-${pod}`);
       }
