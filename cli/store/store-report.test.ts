@@ -2,13 +2,11 @@ import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { DirectoryStore } from "#adapters/object-store/directory-store.ts";
 import { type ObjectStore, ObjectStoreError, type ObjectStoreFailure } from "#ports/object-store.ts";
 import { CONTENT } from "./behaviour-checks.ts";
 import { checkStore } from "./store-report.ts";
-
-jest.setTimeout(120_000);
 
 let directory: string;
 let real: ObjectStore;

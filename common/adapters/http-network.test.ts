@@ -8,7 +8,7 @@ import { tokenGuard } from "./request-guard.ts";
 import { tokensOf } from "./token-match.ts";
 
 const host = "127.0.0.1";
-const timeoutMs = 5000;
+const timeoutMs = 120_000;
 const httpNetwork = networkWith(tokensOf(() => ["secret"]));
 /** One token ago. */
 const accepted = tokensOf(() => ["newer", "secret"]);

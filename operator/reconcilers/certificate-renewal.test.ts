@@ -1,11 +1,9 @@
 import { X509Certificate } from "node:crypto";
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import { certificateIssuer } from "../adapters/certificate-issuer.ts";
 import { dataOf } from "../ports/kubernetes.ts";
 import { secretText } from "../specs/certificates.ts";
 import { userObject, World } from "./testing/world.ts";
-
-jest.setTimeout(120_000);
 
 const DAY_MS = 86_400_000;
 /** Certificates are renewed 30 days before they expire. */

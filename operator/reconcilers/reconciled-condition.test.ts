@@ -1,11 +1,9 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import type { ClusterSpec } from "../resources/cluster.ts";
 import type { Condition } from "../resources/conditions.ts";
 import type { TopicSpec } from "../resources/topic.ts";
 import { topicObject, World } from "./testing/world.ts";
-
-jest.setTimeout(30_000);
 
 /** What `kubectl wait --for=condition=Reconciled` would see of each generation: statuses in the order of writing. */
 function said(world: World, kind: "Cluster" | "Topic"): Map<number, string[]> {

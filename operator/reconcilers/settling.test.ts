@@ -1,9 +1,7 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import { brokerWith } from "./testing/fake-controls.ts";
 import { clusterObject, topicObject, userObject, World } from "./testing/world.ts";
 import { timestamp } from "../resources/timestamp.ts";
-
-jest.setTimeout(30_000);
 
 const stalled = (world: World, kind: "Topic" | "User", name: string, namespace = "apps"): unknown => {
   const status = world.kubernetes.see(kind, name, namespace)?.["status"] as { conditions: Record<string, string>[] };

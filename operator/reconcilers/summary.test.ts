@@ -1,10 +1,8 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import { condition } from "./conditions.ts";
 import { summaryOf } from "./summary.ts";
 import { brokerWith } from "./testing/fake-controls.ts";
 import { clusterObject, topicObject, World } from "./testing/world.ts";
-
-jest.setTimeout(30_000);
 
 /** Status of `Reconciled`, `Reconciling` and `Stalled`, then the reason of the first. */
 const summary = (world: World, kind: "Cluster" | "Topic" = "Cluster", name = "shop"): (string | undefined)[] => [

@@ -1,10 +1,7 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import type { Failed } from "../ports/kubernetes.ts";
 import { brokerWith } from "./testing/fake-controls.ts";
 import { clusterObject, World } from "./testing/world.ts";
-
-// Minutes of the world's time pass, beside whatever else the machine does.
-jest.setTimeout(30_000);
 
 const FORBIDDEN: Failed = { kind: "refused", status: 403, message: "list: 403 forbidden" };
 

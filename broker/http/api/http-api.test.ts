@@ -1,7 +1,7 @@
 import { type IncomingMessage, request } from "node:http";
 import { connect, type Socket } from "node:net";
 import { json } from "node:stream/consumers";
-import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
 import { leaderEpoch, offset } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
@@ -11,8 +11,6 @@ import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { brokerRow, idOf, TestBroker } from "../../testing/test-broker.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { HttpApi } from "./http-api.ts";
-
-jest.setTimeout(60_000);
 
 const NO_NETWORK = { exchange: async () => ({ kind: "unreachable", reason: "there is none" }) } as never;
 

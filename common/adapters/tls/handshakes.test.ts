@@ -267,14 +267,18 @@ describe("a port that speaks TLS", () => {
     expect(await ended(other)).toBe("closed");
   });
 
-  test("closes plaintext clients with one line, and silent ones after a while", async () => {
-    const { port, warnings } = await echoing({ limits: { msMax: 50 } });
+  test("closes plaintext clients with one log line", async () => {
+    const { port, warnings } = await echoing();
     const plain = connect(port, host);
     plain.write("GET / HTTP/1.1\r\n\r\n");
     await ended(plain);
     expect(warnings).toEqual([["plaintext client connected to a TLS port; closing", undefined]]);
+  });
+
+  test("closes silent clients after the handshake timeout, without a log line", async () => {
+    const { port, warnings } = await echoing({ limits: { msMax: 50 } });
     expect(await ended(connect(port, host))).toBe("closed");
-    expect(warnings).toHaveLength(1);
+    expect(warnings).toEqual([]);
   });
 
   test("closes the oldest of too many unfinished handshakes, and still serves clients", async () => {

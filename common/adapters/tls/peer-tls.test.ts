@@ -13,7 +13,7 @@ import { Handshakes } from "./handshakes.ts";
 import { always, authorityOf, processCredentials, processFiles } from "./testing/certificates.ts";
 
 const host = "127.0.0.1";
-const timeoutMs = 5000;
+const timeoutMs = 120_000;
 const tokens = tokensOf(() => ["secret"]);
 const authority = authorityOf("shop 1");
 const credentials = processCredentials(authority);

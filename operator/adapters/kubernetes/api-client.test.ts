@@ -72,13 +72,13 @@ test("a request is answered however many watches stand", async () => {
     }
   });
   await standing;
-  const answer = await api.request({ method: "GET", path: "/lease", timeoutMs: 10_000 });
+  const answer = await api.request(GET);
   expect(answer).toMatchObject({ status: 200, body: { watches: 64 } });
 });
 
 test("a success without an object is no answer of the API server", async () => {
   const api = await clientOf(answering(200, "<html>please log in</html>"));
-  const answer = await api.request({ method: "GET", path: "/lease", timeoutMs: 10_000 });
+  const answer = await api.request(GET);
   expect(answer).toEqual({
     status: 0,
     body: null,

@@ -1,8 +1,6 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import type { Kind } from "../../ports/kubernetes.ts";
 import { World } from "../testing/world.ts";
-
-jest.setTimeout(30_000);
 
 /** A world with an admission policy that replaces text in the JSON of the specs of one kind. */
 function rewriting(kind: Kind, pattern: RegExp, replacement: string): World {

@@ -1,11 +1,8 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import { brokerId, partitionIndex, type StorageId } from "#base/ids.ts";
 import { clusterStatusSchema } from "../../resources/cluster-status.ts";
 import { brokerWith, partitionWith, topicWith } from "../testing/fake-controls.ts";
 import { World } from "../testing/world.ts";
-
-// Minutes of the world's time pass in each, beside whatever else the machine does.
-jest.setTimeout(30_000);
 
 const imageOf = (world: World, pod: string): unknown => {
   const revision = world.kubernetes.see("Pod", pod)?.metadata.labels?.["controller-revision-hash"];

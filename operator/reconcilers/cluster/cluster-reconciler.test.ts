@@ -1,13 +1,10 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import { brokerId, controllerEpoch, partitionIndex } from "#base/ids.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import { isWarning } from "../status-writer.ts";
 import { brokerWith, partitionWith, topicWith } from "../testing/fake-controls.ts";
 import { clusterObject, topicObject, World } from "../testing/world.ts";
-
-// Minutes of the world's time pass in each, beside whatever else the machine does.
-jest.setTimeout(30_000);
 
 const CONDITIONS = [
   "Ready",

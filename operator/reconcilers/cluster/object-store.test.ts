@@ -1,4 +1,4 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import type { BrokerStore, TopicTiering } from "#contract/tiering.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import type { ObjectStoreSpec } from "../../resources/object-store.ts";
@@ -6,8 +6,6 @@ import { configKeyOf } from "../../specs/broker-json.ts";
 import { brokerWith, partitionWith, tieringWith, topicWith } from "../testing/fake-controls.ts";
 import { topicObject, World } from "../testing/world.ts";
 import { configHashOf, templateOf } from "./plans/stateful-set-plan.ts";
-
-jest.setTimeout(30_000);
 
 const BARE: ClusterSpec = { replicas: 3, storage: { size: "1Gi" } };
 const STORE: ObjectStoreSpec = { bucket: "history", prefix: "kafka/", credentials: { secretName: "s3" } };

@@ -1,4 +1,4 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import type { PointRef } from "#contract/backup.ts";
 import type { RestoreSource, RestoreStatus } from "#contract/restore.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
@@ -7,8 +7,6 @@ import { configKeyOf } from "../../specs/broker-json.ts";
 import { brokerWith, idOf, partitionWith, topicWith } from "../testing/fake-controls.ts";
 import { clusterObject, topicObject, userObject, World } from "../testing/world.ts";
 import { configHashOf, templateOf } from "./plans/stateful-set-plan.ts";
-
-jest.setTimeout(30_000);
 
 const BARE: ClusterSpec = { replicas: 3, storage: { size: "1Gi" } };
 const RESTORE: RestoreSpec = {

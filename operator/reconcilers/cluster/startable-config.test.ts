@@ -1,12 +1,10 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import { validateStaticConfig } from "#contract/config-validation.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { ACCEPTED_CONFIG_ANNOTATION } from "../../specs/naming.ts";
 import { clusterObject, World } from "../testing/world.ts";
 import { acceptConfig } from "./cluster-config.ts";
-
-jest.setTimeout(30_000);
 
 const withRule = (rule: string): Partial<ClusterSpec> => ({
   listeners: [{ port: 9092, tls: {}, authentication: { certificates: { mappingRules: [rule] } } }],

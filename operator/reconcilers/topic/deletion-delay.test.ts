@@ -1,13 +1,10 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import type { TopicRow } from "#contract/rows.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import type { TopicSpec } from "../../resources/topic.ts";
 import type { PendingTopicDeletions } from "../../resources/topic-deletion.ts";
 import { topicObject, World } from "../testing/world.ts";
-
-// Minutes of simulated time pass in each test.
-jest.setTimeout(30_000);
 
 const clusterRef = { name: "shop", namespace: "apps" };
 const rows = (world: World): readonly TopicRow[] => world.control.status().topics;

@@ -1,13 +1,10 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import type { TopicRow } from "#contract/rows.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import type { Condition } from "../../resources/conditions.ts";
 import type { TopicSpec } from "../../resources/topic.ts";
 import { partitionWith, topicWith } from "../testing/fake-controls.ts";
 import { topicObject, World } from "../testing/world.ts";
-
-// Minutes of simulated time pass in each test.
-jest.setTimeout(30_000);
 
 type Tenancy = NonNullable<ClusterSpec["allowedNamespaces"]>;
 

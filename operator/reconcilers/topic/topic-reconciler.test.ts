@@ -1,13 +1,10 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
 import { needsMirroring } from "#contract/mirror.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { TopicSpec } from "../../resources/topic.ts";
 import { brokerWith, idOf, partitionWith, topicWith } from "../testing/fake-controls.ts";
 import { clusterObject, topicObject, World } from "../testing/world.ts";
-
-// Minutes of the world's time pass in each, beside whatever else the machine does.
-jest.setTimeout(30_000);
 
 async function withTopic(spec: Partial<TopicSpec> = {}, row: TopicRow | null = null): Promise<World> {
   const world = new World();

@@ -1,4 +1,4 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import type { AclRow } from "#contract/acls.ts";
 import { propertiesIn } from "#contract/client-properties.ts";
 import { passwordChanges } from "#contract/verifier.ts";
@@ -7,9 +7,6 @@ import type { ClusterSpec } from "../../resources/cluster.ts";
 import { aclText } from "../../resources/user-acls.ts";
 import type { UserSpec } from "../../resources/user.ts";
 import { topicObject, userObject, World } from "../testing/world.ts";
-
-// Minutes of the world's time pass in each, beside whatever else the machine does.
-jest.setTimeout(60_000);
 
 const CLOSED: Partial<ClusterSpec> = { listeners: [{ port: 9092, authentication: {} }], authorization: {} };
 const SECRET = "billing-kafka";

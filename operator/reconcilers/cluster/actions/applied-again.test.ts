@@ -1,10 +1,7 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import type { Kind, KubernetesObject } from "../../../ports/kubernetes.ts";
 import { CLUSTER_ID_ANNOTATION } from "../../../specs/naming.ts";
 import { clusterObject, topicObject, World } from "../../testing/world.ts";
-
-// Minutes of the world's time pass in each, beside whatever else the machine does.
-jest.setTimeout(30_000);
 
 const MINUTE_MS = 60_000;
 

@@ -1,11 +1,9 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { secretText } from "../../../specs/certificates.ts";
 import { hasCertificateVolume } from "../../../specs/pod.ts";
 import { clusterObject, World } from "../../testing/world.ts";
 import { templateOf } from "../plans/stateful-set-plan.ts";
-
-jest.setTimeout(30_000);
 
 const TLS = "shop-internal-tls";
 

@@ -1,10 +1,8 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
 import { secretText } from "../../../specs/certificates.ts";
 import { clusterObject, World } from "../../testing/world.ts";
-
-jest.setTimeout(30_000);
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 

@@ -8,8 +8,6 @@ import { base64, secretText } from "../../../specs/certificates.ts";
 import { consoleSettingsIn } from "../../../specs/console.ts";
 import { userObject, World } from "../../testing/world.ts";
 
-jest.setTimeout(60_000);
-
 const NAME = "shop-console";
 const SECURE = { security: "Secure", console: {} } as const;
 const FORBIDDEN = { kind: "refused", status: 403, message: "forbidden" } as const;

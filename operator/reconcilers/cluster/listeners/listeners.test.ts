@@ -1,10 +1,7 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
 import { brokerWith } from "../../testing/fake-controls.ts";
 import { World } from "../../testing/world.ts";
-
-// Minutes of the world's time pass in each, beside whatever else the machine does.
-jest.setTimeout(30_000);
 
 const inside = { name: "internal", port: 9092 };
 const BALANCED: ClusterSpec["listeners"] = [inside, { name: "cloud", port: 9094, type: "loadbalancer" }];

@@ -11,8 +11,6 @@ import { base64, secretText } from "../../../specs/certificates.ts";
 import { brokerWith, topicWith } from "../../testing/fake-controls.ts";
 import { World } from "../../testing/world.ts";
 
-jest.setTimeout(60_000);
-
 const MIRROR = { source: { bootstrapServers: ["kafka:9093"], secretName: "old" }, topics: ["orders*"] };
 const SOURCE = { sourceClusterId: "old", sourceTopicId: "b".repeat(32) as TopicId };
 /** Longer than the interval at which the operator polls a mirror. */

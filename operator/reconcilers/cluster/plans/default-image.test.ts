@@ -1,8 +1,5 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import { World } from "../../testing/world.ts";
-
-// Minutes of the world's time pass in each, beside whatever else the machine does.
-jest.setTimeout(30_000);
 
 const deleted = (world: World): string[] =>
   world.kubernetes.writes

@@ -1,4 +1,4 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
 import type { TopicResource } from "../../../specs/custom-resources.ts";
@@ -6,8 +6,6 @@ import { PREVIOUS_TEMPLATE_ANNOTATION, SECURITY_RECORD_ANNOTATION } from "../../
 import { conditionOf } from "../../conditions.ts";
 import { clusterObject, topicObject, userObject, World } from "../../testing/world.ts";
 import { protectionStates } from "../security/protection-states.ts";
-
-jest.setTimeout(30_000);
 
 const BARE: ClusterSpec = { replicas: 3, storage: { size: "1Gi" } };
 const HELD = { status: "False", reason: "SecurityRemoved" };

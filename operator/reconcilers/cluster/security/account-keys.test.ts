@@ -1,9 +1,7 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
 import { accountKeysIn } from "../../../specs/service-accounts.ts";
 import { World } from "../../testing/world.ts";
-
-jest.setTimeout(30_000);
 
 const spec: Partial<ClusterSpec> = { listeners: [{ port: 9092, authentication: { serviceAccounts: {} } }] };
 const keysOf = (world: World) => accountKeysIn(world.kubernetes.see("ConfigMap", "shop-account-keys"));

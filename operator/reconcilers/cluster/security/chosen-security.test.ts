@@ -1,7 +1,5 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import { World } from "../../testing/world.ts";
-
-jest.setTimeout(30_000);
 
 const chosenIn = (world: World, name = "shop"): unknown =>
   (world.kubernetes.see("Cluster", name)?.["status"] as { security?: string } | undefined)?.security;

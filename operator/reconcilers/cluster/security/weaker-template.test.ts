@@ -1,7 +1,5 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import { World } from "../../testing/world.ts";
-
-jest.setTimeout(30_000);
 
 test("a failed roll is not reverted to the template from before the brokers were secured", async () => {
   const world = new World();

@@ -1,8 +1,6 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
 import { World } from "../../testing/world.ts";
-
-jest.setTimeout(30_000);
 
 test("Secured is True only when the last open broker has been replaced", async () => {
   const world = new World();
