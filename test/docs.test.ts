@@ -121,7 +121,8 @@ test("docs/reference/conditions.md names no condition or reason that the code la
   const names = [...page("conditions.md").matchAll(/`([A-Z][a-z][A-Za-z]+)`/g)].map(([, name = ""]) => name);
   expect(names.length).toBeGreaterThan(200);
   // A name is a string, or the key of an object.
-  expect(names.filter((name) => ![`"${name}"`, ` ${name}:`].some((form) => code.includes(form)))).toEqual([]);
+  const inCode = new Set(code.match(/(?<=")[A-Z]\w+(?=")|(?<= )[A-Z]\w+(?=:)/g));
+  expect(names.filter((name) => !inCode.has(name))).toEqual([]);
 });
 
 test("docs/reference/messages.md quotes messages as the code writes them", () => {

@@ -13,10 +13,17 @@ const notOurs = new Set(["node_modules", ".git", ".cache", "coverage", "dist", "
 const textual =
   /\.(?:tsx?|css|mjs|js|json|md|yaml|yml|sh|xml|properties|txt)$|(?:^|\/)(?:Makefile|tidemark|run|pre-commit)$/;
 
-const files: SourceFile[] = readdirSync(root, { recursive: true, withFileTypes: true })
-  .filter((entry) => entry.isFile())
-  .map((entry) => path.relative(root, path.join(entry.parentPath, entry.name)).split(path.sep).join("/"))
-  .filter((file) => !file.split("/").some((part) => notOurs.has(part)) && textual.test(file))
+function filesIn(directory: string): string[] {
+  return readdirSync(path.join(root, directory), { withFileTypes: true }).flatMap((entry) => {
+    if (notOurs.has(entry.name)) return [];
+    const name = path.posix.join(directory, entry.name);
+    if (entry.isDirectory()) return filesIn(name);
+    return entry.isFile() ? [name] : [];
+  });
+}
+
+const files: SourceFile[] = filesIn("")
+  .filter((file) => textual.test(file))
   .sort()
   .map((file) => ({ path: file, text: readFileSync(path.join(root, file), "utf8") }));
 const sources = files.filter((file) => /\.tsx?$/.test(file.path));

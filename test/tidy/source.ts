@@ -6,6 +6,8 @@ export interface SourceFile {
 
 type Mode = "code" | "line" | "block" | "regex" | '"' | "'" | "`";
 
+/** The characters that can start a comment, a regular expression or a string. */
+const MODE_START = /["'`/]/g;
 const regexMayFollow = /(^|[(,=:[!&|?{};+\-*%<>~^\n]|\b(?:return|typeof|case|in|of))\s*$/;
 
 function nextMode(text: string, at: number, code: string): Mode {
@@ -32,7 +34,10 @@ export function stripped(text: string, options: { keepStrings?: boolean } = {}):
   while (at < text.length) {
     const mode = nextMode(text, at, code);
     if (mode === "code") {
-      code += text[at++];
+      MODE_START.lastIndex = at + 1;
+      const end = MODE_START.exec(text)?.index ?? text.length;
+      code += text.slice(at, end);
+      at = end;
       continue;
     }
     const start = at;
@@ -51,10 +56,9 @@ export function stripped(text: string, options: { keepStrings?: boolean } = {}):
   return code;
 }
 
+const spaces = (text: string): string => text.replace(/[^\n]+/g, ({ length }) => " ".repeat(length));
 const blank = (piece: string, isString: boolean): string =>
-  isString && piece.length >= 2
-    ? piece[0] + piece.slice(1, -1).replace(/[^\n]/g, " ") + piece[piece.length - 1]
-    : piece.replace(/[^\n]/g, " ");
+  isString && piece.length >= 2 ? piece[0] + spaces(piece.slice(1, -1)) + piece[piece.length - 1] : spaces(piece);
 
 /** Number of the line on which the character at `index` stands, from 1. */
 export const lineAt = (text: string, index: number): number => text.slice(0, index).split("\n").length;
