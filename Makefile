@@ -14,28 +14,17 @@ OUT ?= .cache/tidemark-image$(IMAGE_SUFFIX).tar
 IMAGE_FLAGS = --arch "$(ARCH)" --builder "$(BUILDER)" --base "$(BASE_IMAGE)"
 # These targets and the processes that they start use the compile cache that `make setup` fills. Benchmarks and checks
 # of the package and the image do not, because they must start processes as users do.
-CACHED := test test-integration test-all test-properties check compat compat-roll e2e histories chaos sim sim-store sim-mirror sim-smoke sim-ci \
+CACHED := test test-changed test-integration test-all test-properties check compat compat-roll e2e histories chaos sim sim-store sim-mirror sim-smoke sim-ci \
 	conformance conformance-ci conformance-mirroring conformance-security dump-check test-crds test-crds-oldest \
 	panels-check drill soak
 $(CACHED): export NODE_COMPILE_CACHE := $(CURDIR)/node_modules/.cache/tidemark
-JEST := $(NODE) --experimental-vm-modules --disable-warning=ExperimentalWarning node_modules/jest/bin/jest.js
-# The integration tests, as path prefixes: tests that start real clusters, build the image or the package, or take
-# more than 20 s. `make test` runs all other test files.
-INTEGRATION := \
-	broker/storage/compaction/compaction-crash.test.ts \
-	broker/storage/compaction/compaction.test.ts \
-	broker/storage/compaction/transactions.test.ts \
-	tools/image/ \
-	cli/up/up.test.ts \
-	operator/chart-test.test.ts \
-	package/ \
-	test/compat/stored/ \
-	test/console/ \
-	test/e2e/ \
-	test/explorer/ \
-	test/golden/ \
-	test/object-store/ \
-	test/simulation/simulation.test.ts
+# V8's compilation cache and its retained maps (hidden classes) would keep the sandboxes of finished test files alive:
+# a gigabyte in each worker. Without them the heap is small, and may grow further between collections.
+JEST := $(NODE) --no-compilation-cache --retain-maps-for-n-gc=0 --heap-growing-percent=300 \
+	--experimental-vm-modules --disable-warning=ExperimentalWarning node_modules/jest/bin/jest.js
+INTEGRATION = $(shell $(NODE) -p 'require("./test/jest/integration.ts").INTEGRATION.join(" ")')
+# The unit tests of which `make test` runs only a sample of the seeds or crash points.
+SAMPLED = $(shell git grep --untracked -l '^import .*testing/sample\.ts' -- '*.test.ts')
 
 ##@ Everyday targets
 
@@ -52,13 +41,18 @@ setup: ## Install Node 26 and the dependencies, and the tidemark command for npx
 demo: setup ## Run the demo: three brokers, real data, a killed leader, nothing lost (INPUT=file uses your own data)
 	@$(NODE) examples/demo/main.ts $(if $(INPUT),--input "$(INPUT)")
 
+.PHONY: test-changed
+test-changed: setup ## Run the tests of `make test` that your uncommitted changes reach (BASE=main adds your commits)
+	@files=$$($(NODE) test/jest/changed.ts $(if $(BASE),"$(BASE)")) && \
+		if [ -n "$$files" ]; then TEST_SAMPLE=1 $(JEST) --runTestsByPath $$files; fi
+
 .PHONY: test
 test: setup ## Run the unit tests and a failover of a real cluster (T=path selects any tests, integration tests too)
-	@$(JEST) $(if $(T),$(T),$(INTEGRATION:%='--testPathIgnorePatterns=<rootDir>/%'))
+	@$(if $(T),,TEST_SAMPLE=1) $(JEST) $(if $(T),$(T),$(INTEGRATION:%='--testPathIgnorePatterns=<rootDir>/%'))
 
 .PHONY: test-integration
-test-integration: setup ## Run the tests that `make test` omits: real clusters, the image, the package and slow tests
-	@$(JEST) $(INTEGRATION:%=./%)
+test-integration: setup ## Run the tests that `make test` omits: real clusters, the image, the package, slow tests and all seeds
+	@$(JEST) $(INTEGRATION:%=./%) $(SAMPLED:%=./%)
 
 .PHONY: check
 check: setup ## Check formatting, lint, types and the repository's own rules

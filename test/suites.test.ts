@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
+import { INTEGRATION, isIntegrationTest } from "./jest/integration.ts";
 
 const root = path.resolve(import.meta.dirname, "..");
 
@@ -20,17 +21,16 @@ function filesOf(...args: string[]): string[] {
 
 const integration = filesOf("test-integration");
 
-test("`make test` and `make test-integration` together run every test file exactly once", () => {
+test("`make test` and `make test-integration` together run every test file, and only sampled files twice", () => {
   // `make package-check` runs the tests in examples/.
   const all = globSync("**/*.test.ts", { cwd: root, exclude: ["**/node_modules", "examples", "dist"] });
-  expect([...filesOf("test"), ...integration].sort()).toEqual(all.sort());
+  const isSampled = (file: string): boolean => /testing\/sample\.ts/.test(readFileSync(path.join(root, file), "utf8"));
+  const sampled = all.filter((file) => !isIntegrationTest(file) && isSampled(file));
+  expect([...filesOf("test"), ...integration].sort()).toEqual([...all, ...sampled].sort());
 });
 
-test("every path in the Makefile's list of integration tests selects a test file", () => {
-  const [, list = ""] = /^INTEGRATION :=((?:.*\\\n)*.*)/m.exec(readFileSync(path.join(root, "Makefile"), "utf8")) ?? [];
-  const prefixes = list.match(/[^\s\\]+/g) ?? [];
-  expect(prefixes).toContain("test/e2e/");
-  expect(prefixes.filter((prefix) => !integration.some((file) => file.startsWith(prefix)))).toEqual([]);
+test("every path in the list of integration tests selects a test file", () => {
+  expect(INTEGRATION.filter((prefix) => !integration.some((file) => file.startsWith(prefix)))).toEqual([]);
 });
 
 test("`make test T=…` selects an integration test too", () => {

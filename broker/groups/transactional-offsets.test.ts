@@ -1,6 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { below } from "#base/random.ts";
+import { sampleCount } from "#testing/sample.ts";
 import { seededRandom } from "../storage/testing/log-fixture.ts";
 import { OffsetsLife } from "./testing/offsets-life.ts";
 
@@ -210,7 +211,7 @@ describe("a transaction that stays open", () => {
 });
 
 test("whatever happens in whatever order, the last record of each key that counts is what is told", async () => {
-  for (let seed = 1; seed <= 40; seed++) await checkLifeAtRandom(seed);
+  for (let seed = 1; seed <= sampleCount(40); seed++) await checkLifeAtRandom(seed);
 });
 
 async function checkLifeAtRandom(seed: number): Promise<void> {

@@ -4,6 +4,7 @@ import { defaultLogConfig } from "../storage/log-config.ts";
 import { committedOf, shownOf } from "../storage/testing/committed-reader.ts";
 import { batchOf, endOf, seededRandom } from "../storage/testing/log-fixture.ts";
 import type { TransactionEnd } from "#protocol/records/end-marker.ts";
+import { sampleCount } from "#testing/sample.ts";
 import type { AppendResult, ReadResult, VerificationGuard } from "./replica-answers.ts";
 import { DiskStore } from "./testing/disk-store.ts";
 import { TestCluster } from "./testing/test-cluster.ts";
@@ -321,7 +322,7 @@ test("guards of transactions that never began are forgotten with their producers
 
 test("whoever compacts, dies and leads: consumers of committed records find the same everywhere", async () => {
   let compactions = 0;
-  for (let seed = 1; seed <= 25; seed++) {
+  for (let seed = 1; seed <= sampleCount(25); seed++) {
     const life = new TransactingCluster(seededRandom(seed));
     cluster = life.cluster;
     await life.live(250).catch((error: unknown) => {
@@ -330,5 +331,5 @@ test("whoever compacts, dies and leads: consumers of committed records find the 
     expect(cluster.failures).toEqual([]);
     compactions += life.compactions;
   }
-  expect(compactions).toBeGreaterThan(50);
-}, 120_000);
+  expect(compactions).toBeGreaterThan(sampleCount(50));
+});

@@ -1,5 +1,6 @@
-import { describe, expect, jest, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import { type Offset, offset } from "#base/ids.ts";
+import { SAMPLE_STRIDE, sampleCount } from "#testing/sample.ts";
 import { LogFolder } from "./log-folder.ts";
 import { encodeSnapshot } from "./producers/producer-snapshot.ts";
 import { ProducerStates } from "./producers/producer-state.ts";
@@ -8,9 +9,6 @@ import { batchOf, FOLDER, LogFixture, seededRandom, TOPIC_ID } from "./testing/l
 import { MemoryDisk } from "./testing/memory-disk.ts";
 import { MarkedLife, markAtRandom } from "./testing/marked-life.ts";
 import { applyRetention } from "./testing/retention.ts";
-
-// Some hundred lives each: seconds, and many of them where others compute besides.
-jest.setTimeout(120_000);
 
 const configs = {
   "one segment": { indexIntervalBytes: 200 },
@@ -55,7 +53,7 @@ async function live(life: MarkedLife): Promise<void> {
 describe.each(Object.entries(configs))("in %s, at every step of a log's life with transactions", (_, config) => {
   test.each(Object.entries(crashes))("after the crash of %s all that is known of them is true", async (_name, of) => {
     let steps = 0;
-    for (let step = 1; ; step++) {
+    for (let step = 1; ; step += SAMPLE_STRIDE) {
       const life = new MarkedLife(config);
       life.dieAt(step);
       await live(life);
@@ -70,12 +68,12 @@ describe.each(Object.entries(configs))("in %s, at every step of a log's life wit
         throw new Error(`at step ${step}: ${String(error)}`, { cause: error });
       });
     }
-    expect(steps).toBeGreaterThan(60);
+    expect(steps).toBeGreaterThan(60 / SAMPLE_STRIDE);
   });
 });
 
 test("in random lives all that is known of transactions is true", async () => {
-  for (let seed = 1; seed <= 40; seed++) {
+  for (let seed = 1; seed <= sampleCount(40); seed++) {
     const config = Object.values(configs)[seed % 2]!;
     await expect(
       markAtRandom(seededRandom(seed), config).then(

@@ -1,3 +1,4 @@
+// @sandbox: these tests change process.env, and the cloud SDKs cache what they read from it.
 import type { RequestListener } from "node:http";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { openPolicies } from "#adapters/object-store/policies/open-policies.ts";

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
+import { sampleCount } from "../testing/sample.ts";
 import type { BrokerId } from "../base/ids.ts";
 import { below, type Random } from "../base/random.ts";
 import { seededRandom } from "../base/testing/seeded-random.ts";
@@ -22,7 +23,7 @@ import {
   totalsOf,
 } from "./testing/clusters.ts";
 
-const SEEDS = Number(process.env["PLANNER_SEEDS"] ?? 25);
+const SEEDS = Number(process.env["PLANNER_SEEDS"] ?? sampleCount(25));
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 
 type Feature = "domains" | "loads" | "limits" | "outages";

@@ -1,19 +1,18 @@
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
+import { sampleCount } from "#testing/sample.ts";
 import { declaredApis, versionsOf } from "../protocol/declared-apis.ts";
 import { checkTarget } from "./properties.ts";
 import type { Target } from "./target.ts";
 import { requestTargets } from "./targets/requests.ts";
 
 test("every decoder round-trips valid input, and returns a value or its declared error for mutated input", () => {
-  // A plain program, because Jest's realm is much slower (docs/adr/0003).
-  const { status, stdout } = spawnSync(process.execPath, [path.join(import.meta.dirname, "main.ts")], {
-    encoding: "utf8",
-  });
+  const args = [path.join(import.meta.dirname, "main.ts"), "--inputs", String(sampleCount(100))];
+  const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8" });
   expect(stdout).toMatch(/^fuzz: seed 1, \d+ targets, \d+ mutated inputs, 0 failures\n$/);
   expect(status).toBe(0);
-}, 180_000);
+});
 
 test("every version of every declared API has a target", async () => {
   const declared = (await declaredApis()).flatMap((api) => versionsOf(api).map((version) => `${api.name} v${version}`));

@@ -2,13 +2,14 @@
 import { expect, test } from "@jest/globals";
 import { seededRandom } from "#base/testing/seeded-random.ts";
 import { type AclRow, aclKey } from "#contract/acls.ts";
+import { sampleCount } from "#testing/sample.ts";
 import { Authorizer } from "../../broker/security/authorizer.ts";
 import type { AclPlan } from "../../mirror/metadata/acl-plan.ts";
 import { applyAcls } from "../../mirror/metadata/acl-round.ts";
 import type { AclFacts } from "../../mirror/metadata/acl-scope.ts";
 import { NAMES, TENANT, World } from "./world.ts";
 
-const HISTORIES = Number(process.env["HISTORIES"] ?? 400);
+const HISTORIES = Number(process.env["HISTORIES"] ?? sampleCount(400));
 const ROUNDS = 12;
 const INTERRUPTED = new Error("the process has stopped");
 

@@ -2,6 +2,7 @@
 import { inspect } from "node:util";
 import { expect, test } from "@jest/globals";
 import { seededRandom } from "#base/testing/seeded-random.ts";
+import { sampleCount } from "#testing/sample.ts";
 import { isReassigning, targetOf } from "../../controller/machine/reassignment.ts";
 import { topicByName } from "../../controller/machine/state.ts";
 import { topicNameOf } from "../../operator/reconcilers/topic/topic-plan.ts";
@@ -9,7 +10,9 @@ import { HostedWorld } from "./hosted-world.ts";
 import { BROKERS_MAX, RoutineSteps } from "./routine-steps.ts";
 import { SafetyMargins } from "./safety-margins.ts";
 
-const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env["SEEDS"] ?? "1-16").split("-").map(Number);
+const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env["SEEDS"] ?? `1-${sampleCount(16)}`)
+  .split("-")
+  .map(Number);
 const STEP_COUNT = 10;
 const IDLE_WITHIN_S = 120;
 

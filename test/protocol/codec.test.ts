@@ -3,11 +3,13 @@ import { describe, expect, test } from "@jest/globals";
 import type { Api } from "#protocol/api.ts";
 import { handlers, interBrokerHandlers } from "../../broker/handlers/table.ts";
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "#protocol/frame.ts";
+import { sampleOf } from "#testing/sample.ts";
 import { declaredApis, versionsOf } from "./declared-apis.ts";
 import type { Filling } from "./sample-message.ts";
 import { sampleMessage } from "./sample-message.ts";
 
-const fillings: readonly Filling[] = ["least", "most", 1, 2, 3, 4, 5, 6, 7, 8];
+const seeds = sampleOf([1, 2, 3, 4, 5, 6, 7, 8]);
+const fillings: readonly Filling[] = ["least", "most", ...seeds];
 const apis = await declaredApis();
 
 /** A frame whose size prefix has been checked and taken off. */
@@ -18,7 +20,7 @@ function unsized(frame: Buffer): Buffer {
 
 /** A message as text: comparing byte strings element by element is what takes a test runner's time. */
 const comparable = (body: unknown): string =>
-  inspect(body, { depth: 12, maxArrayLength: 2_000, maxStringLength: null });
+  inspect(body, { depth: 12, breakLength: Infinity, maxArrayLength: 2_000, maxStringLength: null });
 
 function expectRequestRoundTrip(api: Api, version: number, filling: Filling): void {
   const body = sampleMessage(api.request, version, filling);

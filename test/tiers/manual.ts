@@ -10,6 +10,7 @@ export const manualTargets: Readonly<Record<string, readonly string[]>> = {
   ],
   "builds artifacts; the integration tests and test-container build them with the same code": ["image", "release"],
   "is `make test` and `make test-integration` together": ["test-all"],
+  "runs some of the files of `make test`": ["test-changed"],
   "runs some of the seeds of sim-ci": ["sim-smoke"],
   "leaves a cluster running; test-kind runs it, and removes the cluster": ["kind"],
   "measures speed or memory, which needs an idle machine and a reader of the figures": [

@@ -1,9 +1,10 @@
 import { expect, test } from "@jest/globals";
 import type { CallRule } from "#ports/testing/memory-object-store.ts";
+import { sampleOf } from "#testing/sample.ts";
 import { seededRandom } from "../../storage/testing/log-fixture.ts";
 import { BackupScene, COMPACTED, stateOf } from "./testing/backup-scene.ts";
 
-const SEEDS = [1, 2, 3, 4];
+const SEEDS = sampleOf([1, 2, 3, 4]);
 
 test.each(SEEDS)(
   "every entry has the state at its end offset, through elections and outages (seed %d)",

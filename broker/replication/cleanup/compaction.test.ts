@@ -5,6 +5,7 @@ import { SegmentCleaner } from "../../storage/compaction/segment-cleaner.ts";
 import { baseOffsetOf, batchPositions, lastOffsetOf } from "#protocol/records/record-batch.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { recordsOf } from "#protocol/records/record-batch-records.ts";
+import { sampleCount } from "#testing/sample.ts";
 import { seededRandom } from "../../storage/testing/log-fixture.ts";
 import { CompactingCluster } from "../testing/compacting-cluster.ts";
 import { DiskStore } from "../testing/disk-store.ts";
@@ -258,7 +259,7 @@ describe("a follower that compacted", () => {
 
 test("whoever compacts, dies and leads: no acknowledged record of a key is lost, none moves", async () => {
   let compactions = 0;
-  for (let seed = 1; seed <= 25; seed++) {
+  for (let seed = 1; seed <= sampleCount(25); seed++) {
     const life = new CompactingCluster(seededRandom(seed));
     cluster = life.cluster;
     await life.live(60).catch((error: unknown) => {
@@ -267,5 +268,5 @@ test("whoever compacts, dies and leads: no acknowledged record of a key is lost,
     expect(cluster.failures).toEqual([]);
     compactions += life.compactions;
   }
-  expect(compactions).toBeGreaterThan(100);
-}, 120_000);
+  expect(compactions).toBeGreaterThan(sampleCount(100));
+});

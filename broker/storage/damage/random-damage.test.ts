@@ -4,11 +4,12 @@ import { type Offset, type TimestampMs } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
 import type { Random } from "#base/random.ts";
 import { baseOffsetOf, batchPositions, sizeBytesOf } from "#protocol/records/record-batch.ts";
+import { sampleCount } from "#testing/sample.ts";
 import { committedOf, shownOf } from "../testing/committed-reader.ts";
 import { DamageableLog } from "../testing/damageable-log.ts";
 import { endOf, FOLDER, seededRandom } from "../testing/log-fixture.ts";
 
-const SEEDS = 60;
+const SEEDS = sampleCount(60);
 const CHECKSUMS = `${FOLDER}/index-checksums`;
 const TIMES = [0, 1100, 1200, 1300, 1400, 1500, 1590, 5000] as TimestampMs[];
 

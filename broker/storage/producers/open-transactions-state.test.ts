@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
+import { sampleCount } from "#testing/sample.ts";
 import { seededRandom } from "../testing/log-fixture.ts";
 import { type OpenTransaction, OpenTransactions } from "./open-transactions-state.ts";
 
@@ -15,7 +16,7 @@ function firstUnstable(all: readonly Plain[], highWatermark: number): number {
 }
 
 test("the first unstable offset is that of the oldest transaction without a committed marker", () => {
-  for (let seed = 1; seed <= 50; seed++) {
+  for (let seed = 1; seed <= sampleCount(50); seed++) {
     const random = seededRandom(seed);
     const below = (bound: number): number => Math.floor(random.next() * bound);
     const state = new OpenTransactions();

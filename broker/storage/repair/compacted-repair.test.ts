@@ -4,11 +4,12 @@ import { FIRST_OFFSET, type LeaderEpoch } from "#base/ids.ts";
 import { covers } from "#base/offset-ranges.ts";
 import type { Random } from "#base/random.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { sampleCount } from "#testing/sample.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { seededRandom } from "../testing/log-fixture.ts";
 import type { Source } from "./supply.ts";
 
-const SEEDS = Number(process.env["REPAIR_SEEDS"] ?? 25);
+const SEEDS = Number(process.env["REPAIR_SEEDS"] ?? sampleCount(25));
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const CONFIG = { segmentBytes: 400, indexIntervalBytes: 100, isCompacted: true, deleteRetentionMs: 10 };
 const PRODUCERS = [1, 2];

@@ -1,11 +1,12 @@
 import { expect, test } from "@jest/globals";
 import type { StoreOperation } from "#ports/testing/memory-object-store.ts";
+import { sampleCount } from "#testing/sample.ts";
 import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { seededRandom } from "../../storage/testing/log-fixture.ts";
 import { DELETE_DELAY_MS, NO_LOCAL_RETENTION, SWEEP_MS } from "../testing/tiered-scene.ts";
 import { CompactedScene, newProducer, TOMBSTONE_MS } from "./testing/compacted-scene.ts";
 
-const SEEDS = 12;
+const SEEDS = sampleCount(12);
 const STEPS = 100;
 const KEYS = 8;
 const OPERATIONS: readonly StoreOperation[] = ["put", "get", "list", "delete"];

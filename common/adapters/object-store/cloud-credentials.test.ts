@@ -1,3 +1,4 @@
+// @sandbox: these tests change process.env, and the cloud SDKs cache what they read from it.
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { CloudScene, rejection, reply } from "./testing/cloud-scene.ts";
 import { serviceAccountKey } from "./testing/service-account.ts";

@@ -1,3 +1,4 @@
+// @sandbox: these tests change process.env, and the cloud SDKs cache what they read from it.
 import { createHash } from "node:crypto";
 import type { RequestListener } from "node:http";
 import { buffer } from "node:stream/consumers";

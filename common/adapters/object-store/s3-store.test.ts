@@ -1,3 +1,4 @@
+// @sandbox: these tests change process.env, and the cloud SDKs cache what they read from it.
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

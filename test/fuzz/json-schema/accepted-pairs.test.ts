@@ -3,11 +3,12 @@ import { Ajv, type Options } from "ajv";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { isObject } from "#base/shape.ts";
 import { jsonSchema } from "#schemas/json/language.ts";
+import { sampleCount } from "#testing/sample.ts";
 import { SeededRandom } from "../../simulation/world/random.ts";
 import { documentFor } from "./generated-documents.ts";
 import { copyOf, type Keywords, NEGATING, SchemaGenerator, subschemasOf } from "./generated-schemas.ts";
 
-const SEEDS = Number(process.env["JSON_SCHEMA_SEEDS"] ?? 100);
+const SEEDS = Number(process.env["JSON_SCHEMA_SEEDS"] ?? sampleCount(100));
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const DOCUMENTS_PER_PAIR = 200;
 const META_SCHEMAS = {

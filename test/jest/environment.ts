@@ -1,13 +1,5 @@
-import { setFlagsFromString } from "node:v8";
 import { runInContext } from "node:vm";
 import { TestEnvironment } from "jest-environment-node";
-
-/**
- * V8's compilation cache and its retained maps (hidden classes) would each keep the sandboxes of finished test files
- * alive: a gigabyte in each worker, which every full garbage collection then traverses. Without them the heap is small,
- * and may grow further between collections.
- */
-const V8_FLAGS = "--no-compilation-cache --retain-maps-for-n-gc=0 --heap-growing-percent=300";
 
 /** Globals that loops use and that no test replaces. */
 const HOT_GLOBALS =
@@ -20,7 +12,6 @@ const HOT_GLOBALS =
  */
 export default class Environment extends TestEnvironment {
   override async setup(): Promise<void> {
-    setFlagsFromString(V8_FLAGS);
     await super.setup();
     if (this.context !== null) runInContext(`const { ${HOT_GLOBALS} } = globalThis;`, this.context);
   }
