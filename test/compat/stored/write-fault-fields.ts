@@ -1,7 +1,7 @@
 import { Scenario } from "../../../controller/machine/testing/scenario.ts";
 import { writeMetadataFixture } from "./metadata-fixture.ts";
 
-/* Writes fault-fields.json: metadata with a failed replica, a broker that lacks inodes, and a delayed topic deletion. */
+/* Writes fault-fields.json: metadata with a failed replica, brokers that lack inodes, and a delayed topic deletion. */
 
 const scenario = new Scenario();
 for (const command of ["register 1", "register 2", "create t on=1,2", "damage t-0 by=2 failure=x"])
