@@ -17,6 +17,7 @@ export interface Reservation {
   readonly speed: Speed;
   readonly bytes: number;
   state: "waiting" | "granted" | "released";
+  hasWaited: boolean;
   /** Called in a microtask, if the reservation had to wait. */
   readonly onGranted: () => void;
 }
@@ -66,8 +67,9 @@ export class TransferBudget {
 
   /** The reservation is granted at once, or waits. The caller must release it in either case. */
   reserve(speed: Speed, bytes: number, onGranted: () => void): Reservation {
-    const reservation: Reservation = { speed, bytes, state: "waiting", onGranted };
+    const reservation: Reservation = { speed, bytes, state: "waiting", hasWaited: false, onGranted };
     if (!this.#tryGrant(reservation)) {
+      reservation.hasWaited = true;
       this.#waiters.add(reservation);
       this.delayedCount++;
     }

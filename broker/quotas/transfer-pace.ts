@@ -12,7 +12,6 @@ export const WINDOW_BYTES_MIN = 256 * 1024;
 
 /** Measures the large transfers of one connection in one direction. Times are monotonic. */
 export class TransferPace {
-  /** Changes only when a transfer ends. */
   speed: Speed = UNMEASURED;
   /** A size that the connection is expected to transfer quickly. Each transfer raises it to at most twice its size. */
   windowBytes: number = WINDOW_BYTES_MIN;
@@ -20,6 +19,16 @@ export class TransferPace {
   #startedAtMs = 0;
   /** When a transfer at the minimum pace would have come as far. It is never in the future: a burst earns no pause. */
   #reachedMs = 0;
+
+  /** A quick small transfer proves nothing about a much larger one: the kernel's buffers may have absorbed it. */
+  speedFor(sizeBytes: number): Speed {
+    return this.speed === FAST && sizeBytes > this.windowBytes ? UNMEASURED : this.speed;
+  }
+
+  /** A slow connection may get only responses that are too small to measure, so its mark must also end by time. */
+  expireSlowMark(nowMs: number): void {
+    if (this.speed === SLOW && nowMs >= this.#slowUntilMs) this.speed = UNMEASURED;
+  }
 
   begin(nowMs: number): void {
     this.#startedAtMs = nowMs;

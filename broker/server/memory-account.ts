@@ -2,7 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { ResponseWaiter } from "../handlers/handler.ts";
 import type { BytePool, MemoryWaiter, RequestMemory } from "../quotas/request-memory.ts";
-import { FAST, type Reservation, SLOW, UNMEASURED } from "../quotas/transfer-budget.ts";
+import { FAST, type Reservation, SLOW, type Speed, UNMEASURED } from "../quotas/transfer-budget.ts";
 import { TransferPace, WINDOW_BYTES_MIN } from "../quotas/transfer-pace.ts";
 
 /** A transfer that is this far behind the minimum pace has stalled, if it blocks every user of its pool. */
@@ -61,6 +61,8 @@ export class MemoryAccount {
   #inputPace: TransferPace | null = null;
   #outputPace: TransferPace | null = null;
   #outputBytes = 0;
+  /** The share of the transfer budget in which `#outputBytes` are counted. */
+  #outputSpeed: Speed = UNMEASURED;
   /** All output since `#outputBytes` was last 0. */
   #transferBytes = 0;
   /** The stream's `drainedBytes` when the progress was last measured. */
@@ -83,7 +85,8 @@ export class MemoryAccount {
     const pace = (this.#inputPace ??= new TransferPace());
     if (pool === memory.requests) {
       const owner = this.#owner;
-      this.#frameReservation ??= memory.incoming.reserve(pace.speed, bytes, owner.onMemoryGranted.bind(owner));
+      const speed = pace.speedFor(bytes);
+      this.#frameReservation ??= memory.incoming.reserve(speed, bytes, owner.onMemoryGranted.bind(owner));
       if (!this.#isGranted(this.#frameReservation)) return false;
     }
     if (!this.#take(pool, bytes)) return false;
@@ -150,6 +153,7 @@ export class MemoryAccount {
   /** See `Call.recordBytesMax`. A response takes half of the free memory, so some is left for the next response. */
   recordBytesMax(charge: RequestCharge | null, minBytes: number): number {
     const { responses, outgoing, fetchBytesMax } = this.#shared.memory;
+    if (this.#outputPace?.speed === SLOW) this.#outputPace.expireSlowMark(this.#shared.clock.monotonic());
     const speed = this.#outputPace?.speed ?? UNMEASURED;
     // Consumers often start together, so other requests' disk reads count for a connection of unknown speed.
     const busyBytes = speed === FAST ? outgoing.heldBytes : responses.usedBytes - (charge?.responseBytes ?? 0);
@@ -168,7 +172,7 @@ export class MemoryAccount {
     const earlier = charge.reservation;
     if (earlier?.state === "granted" && earlier.bytes >= bytes) return true;
     if (earlier !== null) outgoing.release(earlier);
-    const speed = this.#outputPace?.speed ?? UNMEASURED;
+    const speed = this.#outputPace?.speedFor(sizeBytes) ?? UNMEASURED;
     charge.reservation = outgoing.reserve(speed, bytes, waiter.onMemoryGranted.bind(waiter));
     return this.#isGranted(charge.reservation);
   }
@@ -182,9 +186,11 @@ export class MemoryAccount {
   }
 
   /** Whether other connections wait for memory that `charge` holds. */
-  isContended({ frameBytes, decodedBytes, responseBytes }: RequestCharge): boolean {
+  isContended({ frameBytes, decodedBytes, responseBytes, reservation }: RequestCharge): boolean {
     const { memory } = this.#shared;
     return (
+      // A request that has waited for its reservation must get the time to read its records again.
+      (reservation?.hasWaited === false && memory.outgoing.isContended(reservation.speed)) ||
       (responseBytes > 0 && memory.responses.waiterCount > 0) ||
       (frameBytes > 0 && memory.poolForFrame(frameBytes).waiterCount > 0) ||
       (decodedBytes > 0 && memory.poolForDecoded(decodedBytes).waiterCount > 0)
@@ -201,11 +207,12 @@ export class MemoryAccount {
     const pace = (this.#outputPace ??= new TransferPace());
     if (before === 0) {
       pace.begin(clock.monotonic());
+      this.#outputSpeed = pace.speedFor(now);
       this.#transferBytes = 0;
       this.#drainedBytes = this.#stream.drainedBytes ?? 0;
     }
     const growth = Math.min(now, memory.countedResponseBytesMax) - Math.min(before, memory.countedResponseBytesMax);
-    memory.outgoing.add(pace.speed, growth);
+    memory.outgoing.add(this.#outputSpeed, growth);
     if (growth > 0) memory.responses.charge(growth);
     else memory.responses.release(-growth);
     if (now > before) this.#transferBytes += now - before;
@@ -216,7 +223,7 @@ export class MemoryAccount {
   /** Whether other requests wait for memory that this connection's unsent responses hold. */
   get isOutputContended(): boolean {
     const { responses, outgoing } = this.#shared.memory;
-    return responses.waiterCount > 0 || (this.#outputBytes > 0 && outgoing.isContended(this.#outputPace!.speed));
+    return responses.waiterCount > 0 || (this.#outputBytes > 0 && outgoing.isContended(this.#outputSpeed));
   }
 
   /** Which transfer holds memory that other connections wait for, and makes too little progress. */
@@ -230,7 +237,8 @@ export class MemoryAccount {
     const pool = memory.poolForFrame(this.#frameBytes);
     const lagMs = pace.lagMs(clock.monotonic());
     if (pool === memory.largeRequests) return pool.waiterCount > 0 && lagMs >= STALL_MS;
-    return (pool.waiterCount > 0 || memory.incoming.isContended(pace.speed)) && lagMs >= LONG_STALL_MS;
+    const isContended = pool.waiterCount > 0 || memory.incoming.isContended(pace.speedFor(this.#frameBytes));
+    return isContended && lagMs >= LONG_STALL_MS;
   }
 
   #isOutputStalled(pace: TransferPace): boolean {

@@ -69,6 +69,15 @@ class World {
     }
   }
 
+  /** Sends the first ShareFetch of a new share group for the topic `large`. */
+  acquire(client: TestClient, group: string, { maxWaitMs = 500, minBytes = 1 } = {}) {
+    this.shareStore.put({ group, topicId: idOf(1), partition: 0 }, { startOffset: 0 });
+    const member = { groupId: group, memberId: "m", shareSessionEpoch: 0, forgottenTopicsData: [] };
+    const limits = { maxWaitMs, minBytes, maxBytes: MIB, maxRecords: 500, batchSize: 500 };
+    const topics = [{ topicId: idOf(1), partitions: [{ partitionIndex: FIRST, acknowledgementBatches: [] }] }];
+    return client.request(shareFetch, 1, { ...member, ...limits, topics });
+  }
+
   expectAllServed(clients: readonly TestClient[]): void {
     expect(clients.filter(({ isClosed, openCount }) => isClosed || openCount > 0).length).toBe(0);
     this.expectNothingHeld();
@@ -139,6 +148,37 @@ describe("more slow consumers than the pool holds", () => {
     world.expectNothingHeld();
   });
 
+  test("do not delay a fast consumer although their buffers have absorbed a smaller response", async () => {
+    const world = new World();
+    const fast = world.broker.connect();
+    await read(fast, "large");
+    const slow = world.slowClients(CROWD);
+    await world.run({ seconds: 1, bytesPerSecond: Number.POSITIVE_INFINITY });
+    for (const client of slow) await read(client, "backlog", { maxBytes: 110_000 });
+    await world.run({ seconds: 1, bytesPerSecond: 0 });
+    for (const client of [...slow, fast]) void read(client, "large");
+    await world.run({ seconds: 1, bytesPerSecond: 15_000 });
+    expect(fast.openCount).toBe(0);
+  });
+
+  test("do not keep a consumer marked as slow after a single pause", async () => {
+    const world = new World();
+    const [near, far] = streamPair();
+    world.broker.server.accept(far, LISTENER);
+    const paused = new TestClient(near);
+    near.allow(0);
+    void read(paused, "large");
+    await world.run({ seconds: 2, bytesPerSecond: 0 });
+    near.allow(Number.POSITIVE_INFINITY);
+    await world.run({ seconds: 60, bytesPerSecond: 0 });
+    const slow = world.slowClients(CROWD);
+    for (const seconds of [12, 1]) {
+      for (const client of slow) void read(client, "large");
+      await world.run({ seconds, bytesPerSecond: 60_000 });
+    }
+    expect(sum(await read(paused, "backlog"))).toBeGreaterThan(WINDOW_BYTES_MIN / 2);
+  });
+
   test("get smaller responses without waiting if the batches are small", async () => {
     const world = new World();
     const slow = world.slowClients(2 * CROWD);
@@ -163,19 +203,26 @@ describe("more slow consumers than the pool holds", () => {
   test("of share groups acquire their records only when there is memory to send them", async () => {
     const world = new World();
     const slow = world.slowClients(CROWD);
-    const responses = slow.map((client, index) => {
-      world.shareStore.put({ group: `g${index}`, topicId: idOf(1), partition: 0 }, { startOffset: 0 });
-      const member = { groupId: `g${index}`, memberId: "m", shareSessionEpoch: 0, forgottenTopicsData: [] };
-      const limits = { maxWaitMs: 500, minBytes: 1, maxBytes: MIB, maxRecords: 500, batchSize: 500 };
-      const topics = [{ topicId: idOf(1), partitions: [{ partitionIndex: FIRST, acknowledgementBatches: [] }] }];
-      return client.request(shareFetch, 1, { ...member, ...limits, topics });
-    });
+    const responses = slow.map((client, index) => world.acquire(client, `g${index}`));
     await world.run({ seconds: 12, bytesPerSecond: 60_000 });
     world.expectAllServed(slow);
     for (const response of await Promise.all(responses)) {
       expect(response.responses[0]!.partitions[0]!.acquiredRecords).toMatchObject([{ deliveryCount: 1 }]);
     }
   });
+});
+
+test("a ShareFetch that holds records stops waiting for more when another consumer needs the memory", async () => {
+  const world = new World();
+  for (let group = 0; group < 9; group++) {
+    void world.acquire(world.broker.connect(), `g${group}`, { maxWaitMs: 10_000, minBytes: MIB });
+    await settle();
+    await world.broker.clock.advance(1);
+  }
+  const consumer = world.broker.connect();
+  void read(consumer, "large");
+  await world.run({ seconds: 1, bytesPerSecond: 0 });
+  expect([world.memory.outgoing.delayedCount, consumer.openCount]).toEqual([1, 0]);
 });
 
 test("a large Metadata response waits for memory, and a small one does not", async () => {

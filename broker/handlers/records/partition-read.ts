@@ -101,7 +101,8 @@ export class PartitionRead {
     for (let result = first; result !== null; result = this.#readNext(options)) {
       if (isPromise(result)) {
         // The first batch is read even if it exceeds `maxBytes`.
-        this.#budget.charge(Math.max(BLOCK_BYTES, Math.min(this.#maxBytes, this.#sizeBytes + BLOCK_BYTES)));
+        const batchBytes = this.#replica.reads.batchBytesAt(this.#nextOffset) || BLOCK_BYTES;
+        this.#budget.charge(Math.max(batchBytes, Math.min(this.#maxBytes, this.#sizeBytes + BLOCK_BYTES)));
         return result.then((read) => this.#collect(read, options));
       }
       this.#add(result);
