@@ -24,7 +24,7 @@ JEST := $(NODE) --no-compilation-cache --retain-maps-for-n-gc=0 --heap-growing-p
 	--experimental-vm-modules --disable-warning=ExperimentalWarning node_modules/jest/bin/jest.js
 INTEGRATION = $(shell $(NODE) -p 'require("./test/jest/integration.ts").INTEGRATION.join(" ")')
 # The unit tests of which `make test` runs only a sample of the seeds or crash points.
-SAMPLED = $(shell git grep --untracked -l '^import .*testing/sample\.ts' -- '*.test.ts')
+SAMPLED = $(shell grep -rl --include='*.test.ts' --exclude-dir=node_modules '^import .*testing/sample\.ts' *)
 
 ##@ Everyday targets
 
