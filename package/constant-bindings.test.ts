@@ -18,7 +18,7 @@ beforeAll(async () => {
       const imports = output.imports.filter(({ kind }) => kind === "import-statement").map((one) => one.path);
       return { code, sources: Object.keys(output.inputs), imports };
     });
-}, 60_000);
+});
 
 test("the data path is in function scope", () => {
   const dataPath = ["broker/server/connection.ts", "broker/storage/partition-log.ts", "common/protocol/reader.ts"];

@@ -1,11 +1,9 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import { type BackupProgress, type BackupStatus, DEFAULT_BACKUP_SETTINGS } from "#contract/backup.ts";
 import type { ObjectStoreSpec } from "../../resources/object-store.ts";
 import { partitionWith, tieringWith, topicWith } from "../testing/fake-controls.ts";
 import { World } from "../testing/world.ts";
 import { timestamp } from "../../resources/timestamp.ts";
-
-jest.setTimeout(30_000);
 
 const objectStore: ObjectStoreSpec = { bucket: "history", prefix: "kafka", credentials: { secretName: "s3" } };
 
