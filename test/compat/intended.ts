@@ -45,6 +45,16 @@ export interface Corrected {
 
 export const corrected: readonly Corrected[] = [
   {
+    title: "Metadata omits a stopped broker at once again",
+    reason: "librdkafka waits for every listed broker, even if it is frozen or has shut down.",
+    test: "broker/handlers/cluster/03-metadata.test.ts",
+  },
+  {
+    title: "Fetch responses are smaller for slow clients and while memory is short",
+    reason: "A few large responses to slow clients took the memory of all others.",
+    test: "broker/server/slow-clients.test.ts",
+  },
+  {
     title: "`fetch.min.bytes` also applies to reads from disk and from followers",
     reason: "A consumer of a follower got a response for every batch, whatever it had asked for.",
     test: "broker/handlers/records/partition-read.test.ts",
