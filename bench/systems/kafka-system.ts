@@ -70,12 +70,13 @@ export const kafkaSystem = (jars: string): System => ({
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
     const tls = tlsOf(folder, startOptions);
-    const listener = tls?.listener ?? "PLAINTEXT";
+    const protocol = tls?.listener ?? "PLAINTEXT";
+    const listener = startOptions.hasClientListener === true ? "CLIENTS" : protocol;
     const tool = { file: "java", args: javaArguments(jars, "256m") };
     const servers = await KafkaServer.format(tool, {
       directory: folder,
       servers: brokerCountOf(startOptions),
-      listeners: { [listenerOf(tls)]: listenerOf(tls), [listener]: listener },
+      listeners: { [listenerOf(tls)]: listenerOf(tls), [listener]: protocol },
       formatArguments: tls?.formatArguments ?? [],
       settings: settingsOf(startOptions, tls),
     });

@@ -34,6 +34,8 @@ export interface StartOptions {
   readonly isAlone?: boolean;
   /** The object store: a directory, or for Tidemark also a URL. */
   readonly store?: string;
+  /** Kafka only, without TLS: clients get their own listener, which carries no inter-broker traffic. */
+  readonly hasClientListener?: boolean;
   /** Tidemark only: further arguments of `tidemark up`. */
   readonly flags?: readonly string[];
   /** Tidemark only: runs as it is packaged, whatever the number of brokers. */

@@ -72,7 +72,8 @@ const AUTHORIZER = { listeners: [{ port: 9092, authentication: {} }], authorizat
 function flagsFor(folder: string, options: StartOptions): string[] {
   const { restartsBrokers, servesHttp, hasTls, config } = options;
   const replicas = brokerCountOf(options);
-  const flags = ["up", "--data", path.join(folder, "data"), "--port", "0", "--brokers", `${replicas}`];
+  const flags = ["up", "--data", path.join(folder, "data"), "--brokers", `${replicas}`];
+  if (options.flags?.includes("--listeners") !== true) flags.push("--port", "0");
   if (restartsBrokers === false) flags.push("--no-restart");
   if (servesHttp === true) flags.push("--http-port", "0");
   if (hasTls === true) flags.push("--secure");

@@ -71,7 +71,7 @@ var (
 	}
 	verbs = map[string]func(context.Context, task) error{
 		"write": write, "read": read, "create": create, "put": put, "member": member, "stream": stream,
-		"share": share, "history": history, "reread": reread,
+		"share": share, "history": history, "reread": reread, "slow-link": slowLink,
 		"make": makeTopic, "drop": drop, "transact": transact, "copy": copyOnce,
 	}
 )
