@@ -27,7 +27,7 @@ export function composeTransactions(
     ask,
     memory: stateMemory.pools.transactions,
     topic: composeCoordinatorTopic(parts, TRANSACTIONS_TOPIC),
-    offsetsRows: () => image.partitions(image.topicByName(OFFSETS_TOPIC)?.topicId ?? NO_TOPIC_ID),
+    offsetsTopic: { name: OFFSETS_TOPIC, rowOf: (partition) => rowOf({ topic: OFFSETS_TOPIC, partition }) },
     leaderOf: (at) => {
       // Only known partitions are added to a transaction, so an unknown partition was deleted.
       const row = rowOf(at);

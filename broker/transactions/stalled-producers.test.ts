@@ -1,11 +1,10 @@
 import { expect, test } from "@jest/globals";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
-import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
-import type { PartitionRow } from "#contract/rows.ts";
 import { Deadlines } from "../replication/deadlines.ts";
 import { StalledProducers } from "./stalled-producers.ts";
 
+const OFFSETS_TOPIC = "__consumer_offsets";
 const PRODUCER_ID = 7;
 const NEVER = Infinity;
 
@@ -16,7 +15,7 @@ class Scenario {
   readonly stalled = new StalledProducers({
     deadlines: new Deadlines(this.#clock),
     logger: silent,
-    offsetsRows: () => [this.#row as PartitionRow],
+    offsetsTopic: { name: OFFSETS_TOPIC, rowOf: () => this.#row },
   });
   #isClosed = false;
   readonly #connection = { stallLimit: null, remote: "client", close: () => void (this.#isClosed = true) };

@@ -1,6 +1,4 @@
 import type { Logger } from "#base/logging.ts";
-import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
-import type { PartitionRow } from "#contract/rows.ts";
 import { hashOf } from "../coordination/key-hash.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
 import type { TopicPartition } from "./partition-set.ts";
@@ -29,8 +27,11 @@ export interface ProducerConnection {
 export interface StalledProducersPorts {
   readonly deadlines: Deadlines;
   readonly logger: Logger;
-  /** The partitions of `__consumer_offsets`. */
-  offsetsRows(): readonly (PartitionRow | undefined)[];
+  /** `__consumer_offsets`. */
+  readonly offsetsTopic: {
+    readonly name: string;
+    rowOf(partition: number): { readonly leader: number; readonly leaderEpoch: number } | undefined;
+  };
 }
 
 export interface AddedOffsets {
@@ -95,7 +96,8 @@ export class StalledProducers {
     const history = this.#producers.get(producerId);
     if (history === undefined || history.commit === null) return;
     const { commit, verifiedPartitions } = history;
-    if (!partitions.some(({ topic, partition }) => topic === OFFSETS_TOPIC && partition === commit.partition)) return;
+    const { name } = this.#ports.offsetsTopic;
+    if (!partitions.some(({ topic, partition }) => topic === name && partition === commit.partition)) return;
     commit.isVerified = true;
     commit.leaderEpoch = this.#leaderEpochOf(commit.partition);
     recordReached(history, commit);
@@ -126,14 +128,14 @@ export class StalledProducers {
 
   /** A disconnection causes only one lookup, so every broker must have had the time to learn of the new leader. */
   #countInterval(commit: OffsetCommit): void {
-    const row = this.#ports.offsetsRows()[commit.partition];
+    const row = this.#ports.offsetsTopic.rowOf(commit.partition);
     const hasSameLeader = row !== undefined && row.leader >= 0 && row.leaderEpoch === commit.leaderEpoch;
     commit.watchedMs = hasSameLeader ? commit.watchedMs + CHECK_INTERVAL_MS : 0;
     commit.leaderEpoch = this.#leaderEpochOf(commit.partition);
   }
 
   #leaderEpochOf(partition: number): number {
-    return this.#ports.offsetsRows()[partition]?.leaderEpoch ?? -1;
+    return this.#ports.offsetsTopic.rowOf(partition)?.leaderEpoch ?? -1;
   }
 
   #remember(producerId: number, history: ProducerHistory): void {
