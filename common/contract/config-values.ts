@@ -243,11 +243,7 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     minInsyncReplicas: number("min.insync.replicas"),
     numPartitions: number("num.partitions"),
     offsetMetadataMaxBytes: number("offset.metadata.max.bytes"),
-    offsetsRetentionCheckIntervalMs: number("offsets.retention.check.interval.ms"),
-    offsetsRetentionMinutes: number("offsets.retention.minutes"),
-    offsetsTopicPartitions: number("offsets.topic.num.partitions"),
-    offsetsTopicReplicationFactor: number("offsets.topic.replication.factor"),
-    offsetsTopicSegmentBytes: number("offsets.topic.segment.bytes"),
+    ...offsetsValues(number),
     rewriteDeleteDelayMs: number("coordinator.rewrite.delete.delay.ms"),
     producerIdExpirationMs: number("producer.id.expiration.ms"),
     replicaLagTimeMaxMs: number("replica.lag.time.max.ms"),
@@ -290,6 +286,16 @@ const waitLimits = (number: (name: string) => number): WaitLimits => ({
   uncleanRecoveryTimeoutMs: number("unclean.recovery.timeout.ms"),
   logComparisonTimeoutMs: number("log.comparison.timeout.ms"),
   logComparisonLossTimeoutMs: number("log.comparison.loss.timeout.ms"),
+});
+
+const offsetsValues = (
+  number: (name: string) => number,
+): Pick<BrokerConfig, keyof BrokerConfig & `offsets${string}`> => ({
+  offsetsRetentionCheckIntervalMs: number("offsets.retention.check.interval.ms"),
+  offsetsRetentionMinutes: number("offsets.retention.minutes"),
+  offsetsTopicPartitions: number("offsets.topic.num.partitions"),
+  offsetsTopicReplicationFactor: number("offsets.topic.replication.factor"),
+  offsetsTopicSegmentBytes: number("offsets.topic.segment.bytes"),
 });
 
 const cleanerValues = (
