@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import type { LeaderEpoch, PartitionEpoch } from "#base/ids.ts";
+import type { LeaderEpoch, PartitionEpoch, PartitionIndex } from "#base/ids.ts";
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { apiVersions } from "#protocol/apis/18-api-versions.ts";
 import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
@@ -52,7 +52,11 @@ test.each([
 
 test("a producer that is slow to commit stays connected once its group coordinator has verified it", async () => {
   const { broker, client, producer, committed } = await start();
-  const transaction = { ...producer, verifyOnly: true, topics: [{ name: OFFSETS_TOPIC, partitions: [0] }] };
+  const transaction = {
+    ...producer,
+    verifyOnly: true,
+    topics: [{ name: OFFSETS_TOPIC, partitions: [0 as PartitionIndex] }],
+  };
   await committed(
     broker.connect().request(addPartitionsToTxn, 5, {
       transactions: [transaction],
