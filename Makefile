@@ -164,6 +164,10 @@ chaos: setup ## Run histories with damage, network partitions and power loss (MI
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/main.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED) \
 		$(if $(STORE),--store)
 
+.PHONY: slow-link
+slow-link: setup ## Compare clients behind a slow link with the newest release and Kafka (ARGS="--faults kill")
+	@$(NODE) test/slow-link/main.ts $(ARGS)
+
 .PHONY: soak
 soak: setup ## Check that no process grows under churn (MINUTES=60 runs the long form; S=cluster|operator)
 	@$(NODE) --disable-warning=ExperimentalWarning test/soak/main.ts $(if $(MINUTES),--minutes "$(MINUTES)") $(S)

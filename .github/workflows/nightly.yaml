@@ -30,6 +30,7 @@ jobs:
           - applications
           - applications-secure
           - kafka
+          - slow-link
           - migration
           - operator
           - packaging
@@ -52,10 +53,10 @@ jobs:
         uses: docker/setup-qemu-action@v3
         with:
           platforms: arm64
-      # Network partitions need root.
-      - if: matrix.part == 'faults'
-        run: sudo --preserve-env env "PATH=$PATH" make nightly PARTS=faults
-      - if: matrix.part != 'faults'
+      # Network namespaces need root.
+      - if: matrix.part == 'faults' || matrix.part == 'slow-link'
+        run: sudo --preserve-env env "PATH=$PATH" make nightly PARTS=${{ matrix.part }}
+      - if: matrix.part != 'faults' && matrix.part != 'slow-link'
         run: make nightly PARTS=${{ matrix.part }}
 
   # This part needs root on Debian 12. It uses the runner's Docker Engine.

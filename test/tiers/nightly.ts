@@ -94,6 +94,7 @@ const fixedParts: readonly Suite[] = [
       { target: "test-console-kafka" },
     ],
   },
+  { name: "slow-link", needs: ["ip", "java", "maven"], steps: [{ target: "slow-link" }] },
   { name: "migration", needs: ["java", "maven", "postgresql"], steps: [{ target: "conformance-mirroring" }] },
   {
     name: "operator",
