@@ -5,10 +5,10 @@ import path from "node:path";
 const root = path.resolve(import.meta.dirname, "../..");
 const CACHE = path.join(root, ".cache", "compat");
 
-/** The installed packages of a checkout's lock file, without the project's own entry and version. */
+/** The installed packages of a checkout's lock file, without the entries of the project and its workspaces. */
 function dependenciesOf(folder: string): string {
   const { packages } = JSON.parse(readFileSync(path.join(folder, "package-lock.json"), "utf8")) as { packages: object };
-  return JSON.stringify({ ...packages, "": null });
+  return JSON.stringify(Object.entries(packages).filter(([name]) => name.includes("node_modules/")));
 }
 
 /** Its own dependencies, or this checkout's where they are the same. */
