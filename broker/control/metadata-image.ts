@@ -68,8 +68,6 @@ export class MetadataImage {
   #restore: RestoreRow | null = null;
   #promotions: Promotions = NO_PROMOTIONS;
   #healsByDefault: boolean | null = null;
-  /** Computed on demand, at most once for each version. */
-  #leaders: { readonly version: MetadataVersion | null; readonly ids: ReadonlySet<BrokerId> } | null = null;
 
   /** Newest version applied; null before the first snapshot. */
   get version(): MetadataVersion | null {
@@ -121,15 +119,6 @@ export class MetadataImage {
 
   partition(topic: TopicId, index: PartitionIndex): PartitionRow | undefined {
     return this.#partitions.get(topic)?.[index];
-  }
-
-  leadsAnyPartition(broker: BrokerId): boolean {
-    if (this.#leaders === null || this.#leaders.version !== this.#version) {
-      const ids = new Set<BrokerId>();
-      for (const rows of this.#partitions.values()) rows.forEach(({ leader }) => ids.add(leader));
-      this.#leaders = { version: this.#version, ids };
-    }
-    return this.#leaders.ids.has(broker);
   }
 
   /**

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type BrokerId, NO_TOPIC_ID, type PartitionEpoch, type TopicId } from "#base/ids.ts";
+import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { brokerRow, CLUSTER, idOf, partitionRow, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
@@ -56,19 +56,6 @@ describe("brokers", () => {
     broker.apply({ brokers: [brokerRow(1, { isFenced: true })] });
     expect((await ask(broker.connect(), [])).controllerId).toBe(2);
   });
-});
-
-test("a request without topics omits another broker that is shutting down, once it leads no partition", async () => {
-  const broker = new TestBroker();
-  const listedFor = async (topics: [] | null) =>
-    (await ask(broker.connect(), topics)).brokers.map(({ nodeId }) => nodeId);
-  broker.addTopic({ name: "t", id: 1, leader: 3 });
-  broker.apply({ brokers: [1, 3].map((id) => brokerRow(id, { isShuttingDown: true })) });
-  expect(await listedFor([])).toEqual([1, 2, 3]);
-  const row = { partitionEpoch: 8 as PartitionEpoch };
-  broker.apply({ partitions: [partitionRow({ name: "t", id: 1, leader: 2, row }, 0)] });
-  expect(await listedFor([])).toEqual([1, 2]);
-  expect(await listedFor(null)).toEqual([1, 2, 3]);
 });
 
 describe("a fenced broker", () => {

@@ -9,14 +9,14 @@ import { NOT_REQUESTED, operationsOn, operationsOnCluster } from "../shared/auth
 import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
-import { controllerOf, type ListedBroker, listedBrokers, reachableLeader } from "../shared/leaders.ts";
+import { controllerOf, listedBrokers, reachableLeader } from "../shared/leaders.ts";
 
 /*
  * Metadata: 0–13.
  *
- * Behaviour: lists the live brokers, with their addresses on the client's listener. docs/adr/0077 has two exceptions
- * for requests without topics. Every broker accepts administrative requests, so each names itself as the controller.
- * A partition without a reachable leader has LEADER_NOT_AVAILABLE.
+ * Behaviour: lists the live brokers, with their addresses on the client's listener. If librdkafka asks for no topic,
+ * it also gets the brokers that have just crashed. Every broker accepts administrative requests, so each names itself
+ * as the controller. A partition without a reachable leader has LEADER_NOT_AVAILABLE.
  *
  * Unknown topics that a client names are created when `auto.create.topics.enable` and the request's own flag allow it.
  * The answer waits up to a second for them. Topics that take longer have LEADER_NOT_AVAILABLE, and the client asks
@@ -63,24 +63,14 @@ function namesToCreate(request: MetadataRequest, call: Call<unknown>, broker: Br
 const isForAll = (topics: MetadataRequest["topics"], version: number): boolean =>
   topics === null || (version < NULL_IS_ALL_SINCE && topics.length === 0);
 
-function brokersFor({ topics }: MetadataRequest, call: Call<unknown>, broker: BrokerContext): ListedBroker[] {
-  const asksOnlyForBrokers = topics?.length === 0 && !isForAll(topics, call.header.apiVersion);
-  return listedBrokers(broker, call.listener).filter(({ row }) => {
-    // Producers and consumers name their topics. They wait for a frozen leader until Metadata omits it.
-    if (!asksOnlyForBrokers) return !row.isFenced;
-    if (row.isFenced) return call.connection?.isLibrdkafka === true;
-    // An admin client lists groups at every broker, and a broker closes its listeners before it is fenced.
-    const isClosing = row.isShuttingDown && !broker.image.leadsAnyPartition(row.id);
-    return !isClosing || row.id === broker.brokerId;
-  });
-}
-
 function answer(
   request: MetadataRequest,
   call: Call<MetadataResponse>,
   { broker, creationErrors }: { broker: BrokerContext; creationErrors: ReadonlyMap<string, number> },
 ): void {
-  const listed = brokersFor(request, call, broker);
+  // Producers and consumers name their topics. They wait for a frozen leader until Metadata omits it.
+  const listsFenced = call.connection?.isLibrdkafka === true && request.topics?.length === 0;
+  const listed = listedBrokers(broker, call.listener).filter(({ row }) => !row.isFenced || listsFenced);
   const describe = (topic: TopicRow): TopicAnswer =>
     describeTopic(topic, {
       broker,
