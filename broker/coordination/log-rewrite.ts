@@ -30,7 +30,7 @@ export interface RewritePorts {
   readonly deleteDelayMs: () => number;
   /**
    * The last record of each key, as it is when the iterator gets there. The copy is appended before anything else can
-   * be. Records that have to stay where they are for now are left out.
+   * be. Records that cannot be copied yet are skipped.
    */
   standing(): Iterable<StandingRecord>;
   /** What transactions that are open keep of the log. Left out for a log without transactions. */
@@ -183,8 +183,8 @@ export class LogRewrite {
   }
 
   /**
-   * Records that were left out because a newer one was on its way are outdated once that one is committed, so this
-   * waits for it.
+   * Waits until all appends are committed. A record that was skipped because a newer record was in flight may be
+   * deleted only after that commit.
    */
   #finish(from: { offset: Offset; bytesBefore: number }, standingBytes: number): void {
     this.#log.whenAllCommitted((errorCode) => {

@@ -186,7 +186,7 @@ export class GroupStore {
     const records = commits.map(({ value }, at) => offsetRecord(keys[at]!, value));
     group.writes += 1;
     this.#log.appendInTransaction(producer, records, {
-      // Whoever wants to know stable offsets has to wait from now on, not only once the records are committed.
+      // A client that requires stable offsets must wait from the append on, even before the records are committed.
       onAppended: (first) =>
         commits.forEach(({ value }, at) => {
           this.offsets.staged.add(producer.id, keys[at]!, { ...value, place: plusRecords(first, at) });

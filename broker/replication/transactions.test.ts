@@ -93,7 +93,7 @@ describe("the first batch of a transaction", () => {
     expect(append("b", { at: 1, guard }).kind).toBe("appended");
   });
 
-  test("is sent again when the broker leads anew: the guard has gone", async () => {
+  test("is sent again when the broker is re-elected, which discards the guard", async () => {
     await started();
     const guard = guardOf(append("a", { at: 0 }));
     await cluster.elect(1, [1]);

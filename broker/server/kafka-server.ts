@@ -24,7 +24,7 @@ export interface KafkaServerOptions {
   /** Tests give their own; left out, it is the table of all handlers. */
   readonly handlers?: readonly Handler[];
   readonly limits?: Partial<Limits>;
-  /** Who may use which listener. Left out: nobody has to log in. */
+  /** How clients authenticate on each listener. If omitted, no listener requires authentication. */
   readonly authentication?: Authentication;
   /** Called when a handler threw, after its connection was closed. */
   readonly onBug?: (error: unknown) => void;

@@ -341,7 +341,7 @@ describe("offsets", () => {
     expect((await ask()).topics[0]?.partitions[0]?.committedOffset).toBe(3);
   });
 
-  test("do not fill the log: what stands is written anew, and the rest is deleted", async () => {
+  test("do not fill the log: current records are rewritten, and the others are deleted", async () => {
     const scene = new Scene();
     const { memberId: member, generationId: generation } = await scene.member();
     await scene.settled(scene.commit(5, { group: "other", partition: 1 }));
@@ -452,7 +452,7 @@ describe("a group", () => {
     expect((await next.client.request(listGroups, 5, ALL)).groups).toEqual([]);
   });
 
-  test("that nobody came to be in is forgotten", async () => {
+  test("that no member has joined is removed", async () => {
     const scene = new Scene();
     await scene.join("", 4);
     const listed = async () => (await scene.client.request(listGroups, 5, ALL)).groups.length;

@@ -484,7 +484,7 @@ describe("the next coordinator", () => {
     expect(pick(await next.init(pick(first)))).toEqual(pick(bumped));
   });
 
-  test("finds a short log: what stands is written anew, and the rest is deleted", async () => {
+  test("finds a short log: current records are rewritten, and the others are deleted", async () => {
     const config = { "transaction.state.log.segment.bytes": "2048", "coordinator.rewrite.delete.delay.ms": "0" };
     const scene = new Scene({ config });
     const other = await scene.init({}, { id: "other" });

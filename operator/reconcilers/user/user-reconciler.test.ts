@@ -189,7 +189,7 @@ describe("a password", () => {
     expect([isTaken(world, "third"), isTaken(world, "f".repeat(32))]).toEqual(["now", "still"]);
   });
 
-  test("is renewed when its key is removed, and changed when somebody writes another one", async () => {
+  test("is renewed when its key is removed, and changed when its value is overwritten", async () => {
     const world = await withUser({ passwordOverlapSeconds: 0 });
     world.nextIds.push("second");
     const secret = world.kubernetes.see("Secret", SECRET)!;

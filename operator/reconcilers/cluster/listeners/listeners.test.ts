@@ -114,7 +114,7 @@ describe("a nodeport listener", () => {
   });
 });
 
-test("a Service whose class of load balancers was wrong is made anew with the right one, or with none", async () => {
+test("a Service with the wrong loadBalancerClass is recreated with the right class, or with none", async () => {
   const world = new World();
   const classed = (loadBalancerClass?: string): NonNullable<ClusterSpec["listeners"]> => [
     inside,
