@@ -1,13 +1,15 @@
+import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, partitionIndex, type TopicId, topicId } from "#base/ids.ts";
 import { below, type Random } from "#base/random.ts";
 import type { AdminRequest, AdminResponse, PartitionName, ToBroker } from "#contract/control.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import type { Components } from "./components.ts";
 import type { EventResult, Move } from "./machine/decision.ts";
 import type { Event, PartitionEnds } from "./machine/events.ts";
 import { preferredStanding } from "./machine/leader-moves.ts";
-import { partitionsWhere, type State, topicByName } from "./machine/state.ts";
+import { isDemoted, partitionsWhere, type State, topicByName } from "./machine/state.ts";
 import { alterMirror, type MirrorLinks } from "./mirror-requests.ts";
 import { COPIES_MAX } from "./moves/automatic-moves.ts";
 import { type SkipLinks, skipDamaged } from "./recovery/skip-damaged.ts";
@@ -20,6 +22,7 @@ export interface AdminLinks
     Pick<MirrorLinks, "tenancy" | "askEnds">,
     Pick<Components, "handOvers" | "reassigner" | "automaticMoves" | "balancer" | "previews" | "backupReports">,
     Pick<Components, "sizes" | "loadQueries" | "stallMonitor" | "mirrorReports"> {
+  readonly clock: Clock;
   readonly random: Random;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
   send(broker: BrokerId, message: ToBroker): boolean;
@@ -142,6 +145,8 @@ function eventOf(request: Exclude<AdminRequest, { kind: Undecided }>, links: Adm
       return { kind: "configsAlterRequested", request };
     case "alterReassignments":
       return { kind: "reassignmentRequested", request, sizes: links.sizes };
+    case "demoteBroker":
+      return { kind: "demotionRequested", request, nowMs: Math.floor(links.clock.now()) };
     case "drainBroker":
       return { kind: "drainRequested", request };
     case "setReplicationFactor":
@@ -227,12 +232,18 @@ function standingOf(
         errorMessage: "The preferred replica is already the leader.",
       };
     case "notAvailable": {
-      const errorMessage = isDamaged(row, row.replicas[0]!)
-        ? "The preferred replica is damaged. Retry when it is repaired."
-        : "The preferred replica is offline or not in the ISR.";
+      const errorMessage = whyPreferredCannotLead(state, row);
       return { move: null, errorCode: kafkaErrors.PREFERRED_LEADER_NOT_AVAILABLE, errorMessage };
     }
     case "couldLead":
       return { move: standing.move, errorCode: kafkaErrors.NONE, errorMessage: null };
   }
+}
+
+function whyPreferredCannotLead(state: State, row: PartitionRow): string {
+  const preferred = row.replicas[0]!;
+  if (isDamaged(row, preferred)) return "The preferred replica is damaged. Retry when it is repaired.";
+  if (isDemoted(state, preferred))
+    return "The preferred replica's broker is demoted. Retry when the demotion has ended.";
+  return "The preferred replica is offline or not in the ISR.";
 }

@@ -283,6 +283,7 @@ export class Controller {
     }
     const { queue, handOvers, comparison, reassigner, sessions, backupReports } = active;
     return answerAdmin(request, {
+      clock: this.#ports.clock,
       random: this.#ports.random,
       handOvers,
       reassigner,

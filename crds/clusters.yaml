@@ -2101,6 +2101,21 @@ spec:
                         - "False"
                         - "TRUE"
                         - "FALSE"
+                    broker.demotion.enable:
+                      x-kubernetes-preserve-unknown-fields: true
+                      enum:
+                        - true
+                        - false
+                        - "true"
+                        - "false"
+                        - "True"
+                        - "False"
+                        - "TRUE"
+                        - "FALSE"
+                    broker.demotion.probation.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
                     broker.session.timeout.ms:
                       x-kubernetes-int-or-string: true
                       maxLength: 20

@@ -59,6 +59,7 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
       }),
     ),
   }),
+  demoteBroker: object(outcome),
   drainBroker: object({ ...outcome, assigned: whole(0), unconfirmed: whole(0) }),
   rebalance: object({ ...outcome, remaining: whole(0) }),
   setReplicationFactor: object({ ...outcome, remaining: whole(0) }),

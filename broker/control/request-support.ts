@@ -3,6 +3,7 @@ import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import {
   DAMAGE_FEATURE,
   DECLARED_LOST_FEATURE,
+  DEMOTION_FEATURE,
   GROUP_CONFIGS_FEATURE,
   LOAD_FEATURE,
   MIRROR_REPORTS_FEATURE,
@@ -24,6 +25,7 @@ const featuresOfRequests: { readonly [K in AdminRequest["kind"]]?: string } = {
   skipStoreCheck: TIERING_FEATURE,
   describeBalancing: LOAD_FEATURE,
   planReassignments: LOAD_FEATURE,
+  demoteBroker: DEMOTION_FEATURE,
   alterMirror: MIRRORING_FEATURE,
   mirrorReports: MIRROR_REPORTS_FEATURE,
 };

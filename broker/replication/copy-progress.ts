@@ -1,4 +1,4 @@
-import type { CopyProgress } from "#contract/control.ts";
+import type { CopyProgress } from "#contract/copy-progress.ts";
 import type { Replica } from "./replica.ts";
 import type { CopyThrottle } from "./transport/copy-throttle.ts";
 

@@ -28,6 +28,9 @@ export const SCHEMA_REGISTRY = "schema-registry";
 /** A leader rejects producers of a mirrored topic, and appends the source's batches (docs/adr/0074). */
 export const MIRRORING = "mirroring";
 
+/** A broker reports its waits, and as a leader keeps demoted followers out of the ISR (docs/adr/0081). */
+export const DEMOTION = "demotion";
+
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
 export const TIERED_STORAGE = "tiered-storage";
 
@@ -55,6 +58,7 @@ export const ABILITIES: readonly string[] = [
   THROTTLES_MOVES,
   SCHEMA_REGISTRY,
   MIRRORING,
+  DEMOTION,
 ];
 
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */

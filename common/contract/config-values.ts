@@ -72,6 +72,8 @@ export interface BrokerConfig {
   readonly auditLogEnable: boolean;
   readonly autoCreateTopicsEnable: boolean;
   readonly autoLeaderRebalanceEnable: boolean;
+  readonly brokerDemotionEnable: boolean;
+  readonly brokerDemotionProbationMs: number;
   readonly brokerSessionTimeoutMs: number;
   readonly connectionsMaxIdleMs: number;
   readonly connectionsMaxReauthMs: number;
@@ -210,6 +212,8 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     auditLogEnable: boolean("audit.log.enable"),
     autoCreateTopicsEnable: boolean("auto.create.topics.enable"),
     autoLeaderRebalanceEnable: boolean("auto.leader.rebalance.enable"),
+    brokerDemotionEnable: boolean("broker.demotion.enable"),
+    brokerDemotionProbationMs: number("broker.demotion.probation.ms"),
     brokerSessionTimeoutMs: number("broker.session.timeout.ms"),
     connectionsMaxIdleMs: number("connections.max.idle.ms"),
     connectionsMaxReauthMs: number("connections.max.reauth.ms"),

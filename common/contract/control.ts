@@ -29,7 +29,9 @@ import type { QuotaChange } from "./quotas.ts";
 import type { BrokerStore, TieringReport } from "./tiering.ts";
 import type { VerifierChange } from "./users.ts";
 import type { SetAsideSummary } from "./set-aside.ts";
-import type { ThrottleDelay } from "./throttles.ts";
+import type { CopyProgress } from "./copy-progress.ts";
+import type { DemotionRequest } from "./demotion.ts";
+import type { WaitReport } from "./wait-report.ts";
 import type { DrainRequest } from "./drain.ts";
 
 /** Grows when a message changes its meaning. Processes refuse each other when their versions differ. */
@@ -127,6 +129,8 @@ export interface Heartbeat extends Pick<BrokerRow, "diskShortage" | "lacksInodes
   readonly lacksOauthKeys?: boolean;
   /** Absent: the broker leads no mirrored partition. */
   readonly mirrorLag?: MirrorLagSummary;
+  /** Absent from brokers before version 0.6.0, and from heartbeats that are sent ahead of schedule. */
+  readonly waits?: WaitReport;
   /** Absent: the broker has no object store. */
   readonly objectStore?: BrokerStore;
 }
@@ -180,20 +184,6 @@ export interface TopicRemoved {
 export interface ReplicaRemoved extends PartitionName {
   readonly type: "replicaRemoved";
   readonly leaderEpoch: LeaderEpoch;
-}
-
-/** A leader's report on reassignments. */
-export interface CopyProgress {
-  readonly type: "copyProgress";
-  readonly partitions: readonly (PartitionName & {
-    readonly leaderEpoch: LeaderEpoch;
-    /** The bytes that new replicas still lack, and from 0.4.0 on also the other out-of-sync replicas of the target. */
-    readonly missing: readonly { readonly broker: BrokerId; readonly bytes: number }[];
-    /** In this partition epoch, all target replicas have synced what they copied. Older controllers ignore it. */
-    readonly syncedEpoch?: PartitionEpoch;
-  })[];
-  /** Absent: no throttle key has delayed a follower. */
-  readonly delays?: readonly ThrottleDelay[];
 }
 
 /** A leader reports whether `flush.messages=1` applies and all ISR members have synced their whole logs. */
@@ -430,6 +420,7 @@ export type AdminRequest =
   | BackupRequest
   | MirrorAdminRequest
   | BalancingRequest
+  | DemotionRequest
   | { readonly kind: "createTopics"; readonly topics: readonly NewTopic[]; readonly validateOnly: boolean }
   | {
       readonly kind: "deleteTopics";
@@ -579,6 +570,7 @@ export type AdminResponse =
   /** `remaining`: partitions that do not have the new number of replicas yet. */
   | ({ readonly kind: "setReplicationFactor"; readonly remaining: number } & Outcome)
   | ({ readonly kind: "removeBroker" } & Outcome)
+  | ({ readonly kind: "demoteBroker" } & Outcome)
   | ({ readonly kind: "setRacks" } & Outcome)
   /** `ranges`: the offsets that every replica reports as damaged, and is told to skip. Empty with an error. */
   | ({ readonly kind: "skipDamaged"; readonly ranges: OffsetRanges } & Outcome)

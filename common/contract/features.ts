@@ -28,6 +28,8 @@ export const MIRRORING_FEATURE = "mirroring";
 export const MIRROR_REPORTS_FEATURE = "mirror-reports";
 /** Of a controller: it reads `SkipRequest.declaredLost`, and enforces and clears `PartitionRow.declaredLost`. */
 export const DECLARED_LOST_FEATURE = "declared-lost";
+/** Of a controller: it decides on `demoteBroker`. */
+export const DEMOTION_FEATURE = "demotion";
 
 /**
  * The kinds of messages and frames that this process understands beyond those of the first release. A process of the
@@ -51,6 +53,7 @@ export const FEATURES: readonly string[] = [
   MIRRORING_FEATURE,
   MIRROR_REPORTS_FEATURE,
   DECLARED_LOST_FEATURE,
+  DEMOTION_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

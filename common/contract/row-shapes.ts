@@ -14,6 +14,7 @@ import {
 } from "../base/shape.ts";
 import { operations, patternTypes, permissions, resourceTypes } from "./acls.ts";
 import { backupRow, clusterDescription, generation, lostRanges, pointRef, restoreRow } from "./backup-shapes.ts";
+import { demotionShape } from "./demotion.ts";
 import { groupConfigRowShape } from "./group-settings.ts";
 import { acceptedIds } from "./mirror-report-requests.ts";
 import { MIRROR_STATES } from "./mirror.ts";
@@ -69,6 +70,7 @@ const brokerRow = object({
   rack: nullable(text),
   isFenced: flag,
   isShuttingDown: flag,
+  demotion: optional(demotionShape),
   diskShortage: optional(diskShortage),
   lacksInodes: optional(flag),
   abilities: optional(list(text)),

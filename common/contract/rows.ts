@@ -13,6 +13,7 @@ import type {
 import type { Able } from "./abilities.ts";
 import type { BackupRow, CappedReplication, TopicRestore } from "./backup.ts";
 import type { MoveCause } from "./balancing.ts";
+import type { Demotion } from "./demotion.ts";
 import type { Substitute } from "./healing.ts";
 import type { KnownLoss } from "./known-loss.ts";
 import type { LossCheck } from "./loss-check.ts";
@@ -176,6 +177,8 @@ export interface BrokerRow extends Able {
   /** A fenced broker has no session. It leads no partition, and soon leaves the metadata for clients. */
   readonly isFenced: boolean;
   readonly isShuttingDown: boolean;
+  /** Absent: the broker is not demoted. A controller before version 0.6.0 never sends the field. */
+  readonly demotion?: Demotion;
   /** Absent: it has enough space. */
   readonly diskShortage?: DiskShortage;
   /** The shortage is one of inodes, and not of bytes. Absent: false. */

@@ -6,6 +6,8 @@ export type StallReason =
   | "RecordsDamaged"
   /** A broker of the target assignment is down. */
   | "TargetDown"
+  /** A broker of the target assignment is demoted. */
+  | "TargetDemoted"
   /** A write of a target replica has failed. */
   | "TargetFailed"
   /** A cancelled or finished move keeps a surplus replica, because an assigned replica is down or has failed. */

@@ -1,7 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import { changesAssignment } from "#contract/assignments.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
-import { isAvailable, type State } from "../machine/state.ts";
+import { isAvailable, isDemoted, type State } from "../machine/state.ts";
 
 /* When continuous balancing starts no move. Each function returns the reason for administrators, or null. */
 
@@ -17,7 +17,7 @@ export function clusterPause(state: State, { options, hasOtherMoves, hasSession 
   if (state.restore !== null && state.restore.phase !== "done") return "a restore is in progress";
   // A broker whose replicas were all re-created elsewhere may stay down for good.
   const down = state.holdings.replicas.keys().find((broker) => !isAvailable(state, broker) || !hasSession(broker));
-  if (down !== undefined) return `broker ${down} is down`;
+  if (down !== undefined) return `broker ${down} is ${hasSession(down) && isDemoted(state, down) ? "demoted" : "down"}`;
   if (hasOtherMoves) return "healing, a drain or a rebalance is in progress";
   return null;
 }

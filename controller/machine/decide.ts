@@ -13,6 +13,8 @@ import { decideConflictChecked } from "./decide/conflict-checked.ts";
 import { decideLossDeclarationRequested } from "./decide/loss-declaration-requested.ts";
 import { decideDamageReported } from "./decide/damage-reported.ts";
 import { decideDamagedLeaderStuck } from "./decide/damaged-leader-stuck.ts";
+import { decideDemotionRequested } from "./decide/demotion-requested.ts";
+import { decideDemotionStep } from "./decide/demotion-steps.ts";
 import { decideDiskShortageReported } from "./decide/disk-shortage-reported.ts";
 import { decideDrainRequested } from "./decide/drain-requested.ts";
 import { decideHandOverAnswered } from "./decide/hand-over-answered.ts";
@@ -93,6 +95,11 @@ function decideEvent(state: State, event: Event): Decision {
       return decideShutdownStarted(state, event);
     case "shutdownPrepared":
       return decideShutdownPrepared(state, event);
+    case "brokerDegraded":
+    case "demotedFollowersFound":
+    case "demotedLeadersStuck":
+    case "demotionEnded":
+      return decideDemotionStep(state, event);
     case "replicaRemoved":
       return decideReplicaRemoved(state, event);
     case "movesPlanned":
@@ -120,6 +127,8 @@ function decideRequest(state: State, event: Extract<Event, { kind: `${string}Req
   switch (event.kind) {
     case "reassignmentRequested":
       return decideReassignmentRequested(state, event);
+    case "demotionRequested":
+      return decideDemotionRequested(state, event);
     case "drainRequested":
       return decideDrainRequested(state, event);
     case "replicationFactorRequested":

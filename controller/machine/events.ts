@@ -4,6 +4,7 @@ import type { EventCause } from "#contract/cluster-events.ts";
 import type { AdminRequest, IsrProposal, PartitionName, Registration } from "#contract/control.ts";
 import type { LogTail } from "#contract/log-tail.ts";
 import type { DamageReport } from "#contract/damage.ts";
+import type { AutomaticDemotion } from "#contract/demotion.ts";
 import type { ConflictVerdict, ReportedConflict } from "#contract/log-conflict.ts";
 import type { MirrorRequest, Tenancy } from "#contract/mirror.ts";
 import type { DiskShortage, TopicRow } from "#contract/rows.ts";
@@ -41,12 +42,25 @@ export type LossCause = Extract<
 export type HandOverCause = Extract<
   EventCause,
   | "shutdown"
+  | "demotion"
   | "preferred-election"
   | "preferred-election-requested"
   | "damaged-leader"
   | "reassignment"
   | "reassignment-requested"
 >;
+
+export type DemotionEvent =
+  | { readonly kind: "brokerDegraded"; readonly broker: BrokerId; readonly demotion: AutomaticDemotion }
+  /** The demoted broker may be in an ISR that can spare it. */
+  | { readonly kind: "demotedFollowersFound"; readonly broker: BrokerId }
+  /** The hand-overs from the demoted broker make no progress. */
+  | { readonly kind: "demotedLeadersStuck"; readonly broker: BrokerId }
+  | {
+      readonly kind: "demotionEnded";
+      readonly broker: BrokerId;
+      readonly cause: Extract<EventCause, "demotion-ended" | "demotion-reverted">;
+    };
 
 /** What happened: facts, in the past. Time and chance are values in them. */
 export type Event =
@@ -165,6 +179,9 @@ export type Event =
       readonly request: Admin<"alterReassignments">;
       readonly sizes?: KnownSizes;
     }
+  | DemotionEvent
+  /** `nowMs`: Unix time. */
+  | { readonly kind: "demotionRequested"; readonly request: Admin<"demoteBroker">; readonly nowMs: number }
   | { readonly kind: "drainRequested"; readonly request: Admin<"drainBroker"> }
   | { readonly kind: "movesPlanned"; readonly moves: readonly PlannedMove[] }
   | {

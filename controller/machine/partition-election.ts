@@ -13,7 +13,7 @@ import { withCurrentLossCheck } from "./log-comparison/current-loss-check.ts";
 /** What an election needs to know about the brokers. */
 export interface Circumstances {
   isAlive(broker: BrokerId): boolean;
-  /** Whether the broker is shutting down. Such a broker is elected only when no other replica can lead. */
+  /** Whether the broker is shutting down or demoted. It is then elected only if no other replica can lead. */
   isLeaving(broker: BrokerId): boolean;
   /** Elected, if it can lead, instead of the first replica in assignment order. */
   readonly successor?: BrokerId | undefined;

@@ -71,12 +71,13 @@ const rowPartition = (topic: TopicRow, row: PartitionRow, options: ModelOptions)
 });
 
 function plannerBroker(state: State, record: BrokerRecord, growth?: Growth): PlannerBroker {
-  const { id, rack, node, isDraining, isFenced, isShuttingDown, diskShortage } = record;
+  const { id, rack, node, isDraining, isFenced, isShuttingDown, demotion, diskShortage } = record;
+  const isUnavailable = isFenced || isShuttingDown || demotion !== undefined;
   return {
     id,
     rack,
     node,
-    state: isDraining ? "draining" : isFenced || isShuttingDown ? "unavailable" : "available",
+    state: isDraining ? "draining" : isUnavailable ? "unavailable" : "available",
     nodesMin: replacementOf(record)?.nodesMin,
     replicasMax: replicasMaxOf(state, record, growth),
     isDiskShort: diskShortage !== undefined,

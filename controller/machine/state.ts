@@ -237,6 +237,7 @@ export const brokerRowOf = (record: BrokerRecord): BrokerRow => ({
   rack: record.rack,
   isFenced: record.isFenced,
   isShuttingDown: record.isShuttingDown,
+  ...(record.demotion === undefined ? {} : { demotion: record.demotion }),
   ...(record.diskShortage === undefined ? {} : { diskShortage: record.diskShortage }),
   ...(record.lacksInodes === true ? { lacksInodes: true } : {}),
   ...(record.abilities === undefined ? {} : { abilities: record.abilities }),
@@ -299,9 +300,14 @@ export function isAlive(state: State, broker: BrokerId): boolean {
   return record !== undefined && !record.isFenced;
 }
 
+export const isShuttingDown = (state: State, broker: BrokerId): boolean =>
+  state.brokers.get(broker)?.isShuttingDown ?? false;
+
+export const isDemoted = (state: State, broker: BrokerId): boolean => state.brokers.get(broker)?.demotion !== undefined;
+
 /** A leaving broker is elected only if no other replica can lead. */
 export const isLeaving = (state: State, broker: BrokerId): boolean =>
-  state.brokers.get(broker)?.isShuttingDown ?? false;
+  isShuttingDown(state, broker) || isDemoted(state, broker);
 
 /** May get a leadership that it does not have yet. */
 export const isAvailable = (state: State, broker: BrokerId): boolean =>

@@ -38,7 +38,7 @@ export function successorsOf(state: State, departing: ReadonlySet<BrokerId>): Ma
   return successors;
 }
 
-/** The leadership transfers of a controlled shutdown. */
+/** The leadership transfers of a controlled shutdown or a demotion. */
 export const movesAwayFrom = (state: State, broker: BrokerId): Move[] =>
   Array.from(successorsOf(state, new Set([broker])), ([row, target]) => moveOf(row, target));
 

@@ -33,7 +33,15 @@ export interface AutomaticMoveLinks extends HealerLinks {
   onFatal(error: unknown): void;
 }
 
-const PLACEMENT_FIELDS = ["isFenced", "isShuttingDown", "isDraining", "rack", "node", "diskShortage"] as const;
+const PLACEMENT_FIELDS = [
+  "isFenced",
+  "isShuttingDown",
+  "demotion",
+  "isDraining",
+  "rack",
+  "node",
+  "diskShortage",
+] as const;
 
 const isSamePlacement = (a: BrokerRecord | undefined, b: BrokerRecord): boolean =>
   a !== undefined && PLACEMENT_FIELDS.every((field) => a[field] === b[field]);

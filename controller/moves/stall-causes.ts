@@ -7,7 +7,7 @@ import type { StallReason } from "#contract/stalled-moves.ts";
 import { canReportEnd } from "../machine/offline-partitions.ts";
 import { isDraining, isReplacing } from "../machine/planned-moves.ts";
 import { awaitsUpgrade, isTargetInSync, targetOf } from "../machine/reassignment.ts";
-import { hasLeader, isAlive, type State } from "../machine/state.ts";
+import { hasLeader, isAlive, isDemoted, type State } from "../machine/state.ts";
 
 export interface StallCause {
   readonly reason: StallReason;
@@ -21,12 +21,15 @@ export function reassignmentObstacle(
   isCopyPaused: (broker: BrokerId) => boolean,
 ): StallCause | null {
   if (!hasLeader(row)) return { reason: "NoLeader" };
-  if (isTargetInSync(row)) return awaitsUpgrade(state, row) ? { reason: "UpgradeRequired" } : null;
   const target = targetOf(row);
+  const hasNoSuccessor = row.removing.includes(row.leader) && target.every((broker) => isDemoted(state, broker));
+  if (hasNoSuccessor) return { reason: "TargetDemoted", broker: target[0]! };
+  if (isTargetInSync(row)) return awaitsUpgrade(state, row) ? { reason: "UpgradeRequired" } : null;
   for (const broker of target.filter((id) => !row.isr.includes(id))) {
     if (!changesAssignment(row) && !canReportEnd(state, row, broker)) return { reason: "ReplicaNeeded", broker };
     if (!isAlive(state, broker)) return { reason: "TargetDown", broker };
     if (hasFailed(row, broker)) return { reason: "TargetFailed", broker };
+    if (isDemoted(state, broker)) return { reason: "TargetDemoted", broker };
     if (row.adding.includes(broker) && isCopyPaused(broker)) return { reason: "CopyPaused", broker };
   }
   return [row.leader, ...target].some((id) => isDamaged(row, id)) ? { reason: "RecordsDamaged" } : null;
@@ -41,6 +44,10 @@ export function keptCopyObstacle(state: State, row: PartitionRow): StallCause | 
 
 function noSpareBroker(state: State): string {
   const down = [...state.brokers.values()].filter(({ isFenced, isDraining }) => isFenced && !isDraining);
+  const demoted = state.brokers.values().find(({ demotion, isDraining }) => demotion !== undefined && !isDraining);
+  if (down.length === 0 && demoted !== undefined) {
+    return `broker ${demoted.id} is demoted, and every other broker already has a replica. End the demotion, or cancel`;
+  }
   if (down.length === 0) return "every other broker already has a replica. Lower the replication factor, or cancel";
   const ids = down.map(({ id }) => id).sort((a, b) => a - b);
   return (
@@ -62,6 +69,8 @@ export function stallAdvice(state: State, { reason, broker }: StallCause): strin
       );
     case "TargetDown":
       return `broker ${broker} of the target assignment is down. Start or replace it, or cancel the reassignment.`;
+    case "TargetDemoted":
+      return `broker ${broker} of the target assignment is demoted. Repair it, end its demotion, or cancel the move.`;
     case "TargetFailed":
       return `writes fail on broker ${broker}. Check its log and its disk, or cancel the reassignment.`;
     case "ReplicaNeeded":

@@ -5,13 +5,13 @@ import {
   keptVersionOf,
   type AdminRequest,
   type AdminResponse,
-  type CopyProgress,
   type Delta,
   type Refused,
   type Registration,
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
+import type { CopyProgress } from "#contract/copy-progress.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";

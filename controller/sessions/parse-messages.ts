@@ -17,6 +17,7 @@ import { backupProgress, generation, lostRanges, pointRef, problem, restoreSourc
 import type { AdminRequest, ToController } from "#contract/control.ts";
 import { mirrorLagSummary } from "#contract/mirror-lag.ts";
 import { reportQuery } from "#contract/mirror-report-requests.ts";
+import { waitReport } from "#contract/wait-report.ts";
 import { quotaEntityShape, quotaValuesShape } from "#contract/quotas.ts";
 import {
   aclFields,
@@ -110,6 +111,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   }),
   listReassignments: object({ partitions: nullable(list(object(namedPartition))) }),
   // Only the operator replaces volumes, and it calls the controller directly.
+  demoteBroker: object({ broker: whole(0), isDemoted: flag, isForced: optional(flag), isManaged: optional(flag) }),
   drainBroker: object({ broker: whole(0), isDraining: flag, replacement: (value) => value === undefined }),
   rebalance: object({}),
   setReplicationFactor: object({ topic: text, replicationFactor: int32 }),
@@ -233,6 +235,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     setAside: optional(setAsideSummary),
     lacksOauthKeys: optional(flag),
     mirrorLag: optional(mirrorLagSummary),
+    waits: optional(waitReport),
     objectStore: optional(brokerStore),
   }),
   isrProposal: object({

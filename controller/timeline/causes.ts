@@ -23,6 +23,12 @@ const because = (cause: EventCause, ...brokers: BrokerId[]): Cause => ({
 });
 
 const DISK_CAUSES = { slowed: "disk-low", refused: "disk-full" } as const;
+const DEGRADATION_CAUSES = {
+  SlowDisk: "slow-disk",
+  SlowReplication: "slow-replication",
+  Pauses: "repeated-pauses",
+  SessionExpired: "unstable-session",
+} as const;
 
 /**
  * The cause of all changes that an event leads to. Every client sees the cause of a change to a broker, so that cause
@@ -84,7 +90,24 @@ export function commonCause(state: State, event: Event): Cause | null {
     case "storeCheckSkipRequested":
       return tieringCause(state, event);
     default:
-      return backupCause(event);
+      return demotionCause(event) ?? backupCause(event);
+  }
+}
+
+function demotionCause(event: Event): Cause | null {
+  switch (event.kind) {
+    case "brokerDegraded":
+      return because(DEGRADATION_CAUSES[event.demotion.reason], event.broker);
+    case "demotionRequested":
+      return because(event.request.isDemoted ? "demotion-requested" : "demotion-ended", event.request.broker);
+    case "demotedFollowersFound":
+      return because("demotion", event.broker);
+    case "demotedLeadersStuck":
+      return because("demotion-forced", event.broker);
+    case "demotionEnded":
+      return because(event.cause, event.broker);
+    default:
+      return null;
   }
 }
 
@@ -197,6 +220,6 @@ function lossCause(state: State, { brokers, cause }: Extract<Event, { kind: "bro
 }
 
 function handOverCause({ cause, broker, target }: Extract<Event, { kind: "handOverAnswered" }>): Cause {
-  if (cause === "shutdown" || cause === "damaged-leader") return because(cause, broker);
+  if (cause === "shutdown" || cause === "demotion" || cause === "damaged-leader") return because(cause, broker);
   return cause === "preferred-election" ? because(cause, target) : because(cause);
 }

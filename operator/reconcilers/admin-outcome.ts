@@ -28,6 +28,7 @@ function outcomesOf(response: AdminResponse): readonly Outcome[] {
     case "describeBalancing":
     case "planReassignments":
       return [];
+    case "demoteBroker":
     case "drainBroker":
     case "rebalance":
     case "setReplicationFactor":

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, type LeaderEpoch, type Offset } from "#base/ids.ts";
 import type { IsrProposal, IsrRefused } from "#contract/control.ts";
+import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { isUncompared } from "#contract/election-wait.ts";
 import { COMPARISON_FEATURE } from "#contract/features.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
@@ -52,13 +53,14 @@ export class IsrProposals {
     this.state = committedIsr(partition.row.isr);
   }
 
-  /** No proposal is pending, every ISR member has every record, and no other replica follows. */
+  /** No proposal is pending, every ISR member has every record, and no other replica can join. */
   get isSettled(): boolean {
     const { row, log } = this.#partition;
     if (this.state.kind !== "committed" || row.adding.length > 0 || this.#uncompared().length > 0) return false;
-    return this.#leader.followers.every(({ progress }) =>
-      row.isr.includes(progress.broker) ? hasAll(progress, log) : !progress.isAligned,
-    );
+    return this.#leader.followers.every(({ progress }) => {
+      if (row.isr.includes(progress.broker)) return hasAll(progress, log);
+      return !progress.isAligned || (hasAll(progress, log) && this.#isExcluded(progress.broker));
+    });
   }
 
   /** A newer row of the same leader epoch ends the pending proposal, whether or not the controller committed it. */
@@ -182,6 +184,7 @@ export class IsrProposals {
     const row = this.#ports.cluster.broker(progress.broker);
     // While the row is marked as synced, only a synced follower may join.
     if (row === undefined || (this.#partition.row.synced && !progress.isSynced)) return false;
+    if (this.#isExcluded(progress.broker)) return false;
     if (!this.#partition.row.elr.includes(progress.broker) && this.#awaitsLongerLog()) return false;
     const { logEnd, isAligned, brokerEpoch } = progress;
     const { isFenced, isShuttingDown, epoch: brokerEpochInMetadata } = row;
@@ -191,6 +194,10 @@ export class IsrProposals {
       { logEnd, isAligned, isLagging, brokerEpoch, brokerEpochInMetadata, isFenced, isShuttingDown, hidesDeleted },
       { highWatermark, epochStart },
     );
+  }
+
+  #isExcluded(broker: BrokerId): boolean {
+    return isExcludedByDemotion(this.#partition.row, broker, (id) => this.#ports.cluster.broker(id));
   }
 
   /** A live replica that is or last was in sync has not compared its log, which may have more committed records. */

@@ -395,6 +395,7 @@ export class Leadership {
       follower.earlyAck = null;
       if (earlyAck !== null) this.#applyAck(follower, earlyAck);
     }
+    if (!this.isSettled) this.#partition.scheduleTick();
     this.advance();
     this.#proposals.propose();
   }

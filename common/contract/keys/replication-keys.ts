@@ -8,6 +8,20 @@ export const replicationKeys: ConfigKeyDrafts = {
     defaultValue: "true",
     doc: "Whether leadership returns to the preferred (first) replica once it is back in sync.",
   },
+  "broker.demotion.enable": {
+    type: "boolean",
+    defaultValue: "true",
+    update: "clusterWide",
+    doc: "Whether the controller demotes a running broker that delays commits. Requested demotions are not affected.",
+  },
+  "broker.demotion.probation.ms": {
+    type: "int",
+    defaultValue: "60000",
+    least: 1000,
+    most: 1_800_000,
+    update: "clusterWide",
+    doc: "How long a broker must be healthy before its automatic demotion ends. Each relapse doubles it, up to 30 minutes.",
+  },
   "broker.session.timeout.ms": {
     type: "int",
     defaultValue: "4000",

@@ -8,6 +8,7 @@ import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
+import { demotionAfterRestart } from "../demotion/demoted-brokers.ts";
 import { isIncomplete, settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { internalTopicsAfterGrowth } from "../internal-topic-growth.ts";
@@ -82,8 +83,9 @@ function refusalOf(state: State, registration: Registration) {
   return mismatch === null ? null : refuse("WRONG_CLUSTER", mismatch);
 }
 
-/** What others said of a broker outlives its process: that it is drained, and where it stands if it does not know. */
+/** A drain, a demotion, and the rack and node that the operator has set all outlive the broker's process. */
 function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerRecord | null): BrokerRecord {
+  const demotion = known === null ? undefined : demotionAfterRestart(known, registration);
   return {
     id: registration.brokerId,
     incarnation: registration.incarnation,
@@ -98,6 +100,7 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
     device: registration.device,
     mountId: registration.mountId,
     isDraining: known?.isDraining ?? false,
+    ...(demotion === undefined ? {} : { demotion }),
     ...(known?.replacement === undefined ? {} : { replacement: known.replacement }),
     ...(known?.node === undefined ? {} : { node: known.node }),
     ...(known?.setAside === undefined ? {} : { setAside: known.setAside }),

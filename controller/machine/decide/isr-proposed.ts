@@ -1,6 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { IsrProposal } from "#contract/control.ts";
 import { isDeclaredLost } from "#contract/declared-lost.ts";
+import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -57,6 +58,9 @@ function memberProblem(state: State, row: PartitionRow, proposal: IsrProposal): 
       return `broker ${broker} has registered again`;
     }
     if (record.isShuttingDown && !row.isr.includes(broker)) return `broker ${broker} is shutting down`;
+    if (!row.isr.includes(broker) && isExcludedByDemotion(row, broker, (id) => state.brokers.get(id))) {
+      return `broker ${broker} is demoted`;
+    }
     if (hasFailed(row, broker) && !row.isr.includes(broker)) return `the replica on broker ${broker} has failed`;
     if (isDeclaredLost(row, broker)) return `broker ${broker} has not set aside its copy, which was declared lost`;
   }

@@ -5,7 +5,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { settleMembership } from "../elr.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { nextLeaderEpoch } from "../partition-election.ts";
-import { isLeaving, type State } from "../state.ts";
+import { isShuttingDown, type State } from "../state.ts";
 import { continuesEmptied, greatestEnd, isCurrent, isLastIsrKnown, isLastMember } from "./best-log.ts";
 import type { Findings } from "./findings.ts";
 import { compareEnds, epochsOf } from "./log-order.ts";
@@ -70,7 +70,7 @@ function afterCrash(state: State, { row, wait }: Findings, { leader, equal, shor
   const isClean = wait.brokers.length === 0;
   // A leader that has yet to consult the object store may extend its log.
   const isFinal = isClean && row.awaitsStore !== true && row.awaitsRestore !== true;
-  const inSync = isFinal ? equal.filter((broker) => row.elr.includes(broker) && !isLeaving(state, broker)) : [];
+  const inSync = isFinal ? equal.filter((broker) => row.elr.includes(broker) && !isShuttingDown(state, broker)) : [];
   const uncompared = (row.uncompared ?? []).filter((broker) => !equal.includes(broker));
   const led = { ...row, leader, leaderEpoch, uncompared, synced: row.synced && row.elr.includes(leader) };
   const membership = settleMembership(led, { isr: [leader, ...inSync], notWhole: short });

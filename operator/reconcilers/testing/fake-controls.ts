@@ -294,6 +294,8 @@ export class FakeControl implements ClusterControl {
         return constantAnswer(request);
       case "listReassignments":
         return { kind: "listReassignments", reassignments: this.#status.reassignments };
+      case "demoteBroker":
+        return { kind: "demoteBroker", ...fine };
       case "drainBroker":
         return { kind: "drainBroker", assigned: 0, unconfirmed: 0, ...fine };
       case "rebalance":

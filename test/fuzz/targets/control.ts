@@ -44,6 +44,7 @@ const REQUESTS: Readonly<Record<AdminRequest["kind"], object>> = {
   allocateProducerIds: {},
   alterReassignments: { partitions: [{ ...named, replicas: [0, 1] }], mayChangeReplicationFactor: true },
   listReassignments: { partitions: [named] },
+  demoteBroker: { broker: 1, isDemoted: true, isForced: true },
   drainBroker: { broker: 1, isDraining: true },
   rebalance: {},
   setReplicationFactor: { topic: "orders", replicationFactor: 2 },
@@ -94,6 +95,7 @@ const RESPONSES: Readonly<Record<AdminResponse["kind"], object>> = {
   listReassignments: {
     reassignments: [{ ...partition, ...named, replicas: [0, 1], adding: [1], removing: [], missingBytes: 100 }],
   },
+  demoteBroker: outcome,
   drainBroker: { ...outcome, assigned: 1, unconfirmed: 0 },
   rebalance: { ...outcome, remaining: 1 },
   setReplicationFactor: { ...outcome, remaining: 1 },

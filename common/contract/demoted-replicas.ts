@@ -1,0 +1,27 @@
+import type { BrokerId } from "../base/ids.ts";
+import { isUncompared } from "./election-wait.ts";
+import { isDamaged } from "./partition-damage.ts";
+import type { BrokerRow, PartitionRow } from "./rows.ts";
+
+type BrokerLookup = (id: BrokerId) => Pick<BrokerRow, "isFenced" | "isShuttingDown" | "demotion"> | undefined;
+
+/** Even with min ISR 1, a demotion never leaves committed records on a single disk. */
+const HEALTHY_MEMBERS_MIN = 2;
+
+/**
+ * Whether a partition's demoted replicas stay in the ISR, or may join it. The controller removes a replica by this
+ * rule, and the leader readmits a replica by this rule, so they cannot undo each other's change.
+ */
+export function needsDemotedReplicas(row: PartitionRow, brokerOf: BrokerLookup): boolean {
+  let healthyCount = 0;
+  for (const id of row.isr) {
+    const broker = brokerOf(id);
+    const isStaying = broker?.isFenced === false && !broker.isShuttingDown && broker.demotion === undefined;
+    if (isStaying && !isUncompared(row, id) && !isDamaged(row, id)) healthyCount++;
+  }
+  return healthyCount < Math.max(row.minIsr, HEALTHY_MEMBERS_MIN);
+}
+
+/** Whether a demotion keeps this replica out of the ISR. */
+export const isExcludedByDemotion = (row: PartitionRow, broker: BrokerId, brokerOf: BrokerLookup): boolean =>
+  brokerOf(broker)?.demotion !== undefined && !needsDemotedReplicas(row, brokerOf);

@@ -1,0 +1,35 @@
+import type { BrokerId } from "../base/ids.ts";
+import { type Check, list, object, whole } from "../base/shape.ts";
+
+/** A wait of this length is evidence of a degraded broker. */
+export const SLOW_WAIT_MS = 500;
+/** A degraded broker's waits are at least this many times those of the other brokers. */
+export const OUTLIER_FACTOR = 5;
+/** A shorter wait cannot affect a verdict, so brokers do not report it. */
+export const REPORTED_WAIT_MS_MIN = SLOW_WAIT_MS / OUTLIER_FACTOR;
+
+/** A POST request to this path of a broker returns its body. It tests a link with large packets. */
+export const ECHO_PATH = "/v1/echo";
+
+/**
+ * What a broker has waited for since its previous report. A wait is the age of the oldest unfinished operation, or the
+ * duration of the slowest finished operation if that is longer.
+ */
+export interface WaitReport {
+  readonly peers: readonly { readonly broker: BrokerId; readonly waitMs: number }[];
+  readonly diskWaitMs: number;
+  /** How long the broker's event loop did not run. No other wait includes that time. */
+  readonly pausedMs: number;
+  /** The CPU time of the event loop's thread. With `trafficBytes`, it tells a busy broker from a degraded broker. */
+  readonly cpuMs: number;
+  /** The bytes of records that the broker exchanged with clients and other brokers. */
+  readonly trafficBytes: number;
+}
+
+export const waitReport: Check = object({
+  peers: list(object({ broker: whole(0), waitMs: whole(0) })),
+  diskWaitMs: whole(0),
+  pausedMs: whole(0),
+  cpuMs: whole(0),
+  trafficBytes: whole(0),
+});

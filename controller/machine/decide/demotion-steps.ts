@@ -1,0 +1,52 @@
+import type { BrokerId } from "#base/ids.ts";
+import { isAutomatic } from "#contract/demotion.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { Change } from "../changes.ts";
+import { type Decision, decided } from "../decision.ts";
+import { demotionChange, isObsolete } from "../demotion/demoted-brokers.ts";
+import {
+  eligibleSuccessor,
+  isSpareFollower,
+  withEligibleSuccessor,
+  withoutFollower,
+  withSuccessor,
+} from "../demotion/demoted-rows.ts";
+import type { DemotionEvent } from "../events.ts";
+import { isAlive, isAvailable, partitionsWhere, type State } from "../state.ts";
+import { successorsOf } from "../successors.ts";
+
+const partitionChange = (row: PartitionRow): Change => ({ kind: "partition", row });
+
+/** The controller's own steps of a demotion. Each step is safe for any broker at any time: a verdict may be wrong. */
+export function decideDemotionStep(state: State, event: DemotionEvent): Decision {
+  const { broker } = event;
+  const record = state.brokers.get(broker);
+  if (record === undefined) return decided([]);
+  const { demotion } = record;
+  if (event.kind === "brokerDegraded") {
+    const mayDemote = demotion === undefined && isAlive(state, broker) && !isObsolete(state, event.demotion);
+    return decided(mayDemote ? [demotionChange(record, event.demotion)] : []);
+  }
+  if (demotion === undefined) return decided([]);
+  switch (event.kind) {
+    case "demotionEnded":
+      // An administrator may have taken over the demotion since the event was submitted.
+      return decided(isAutomatic(demotion) || isObsolete(state, demotion) ? [demotionChange(record, undefined)] : []);
+    case "demotedFollowersFound": {
+      const spared = partitionsWhere(state, (row) => isSpareFollower(state, row, broker));
+      return decided(spared.map(({ row }) => partitionChange(withoutFollower(row, broker))));
+    }
+    case "demotedLeadersStuck":
+      return decided(forcedElections(state, broker).map(partitionChange));
+  }
+}
+
+function forcedElections(state: State, broker: BrokerId): PartitionRow[] {
+  const successors = successorsOf(state, new Set([broker]));
+  return partitionsWhere(state, ({ leader }) => leader === broker).flatMap(({ row }) => {
+    const inSync = successors.get(row);
+    if (inSync !== undefined && isAvailable(state, inSync)) return withSuccessor(state, row, inSync);
+    const eligible = eligibleSuccessor(state, row);
+    return eligible === undefined ? [] : withEligibleSuccessor(state, row, eligible);
+  });
+}

@@ -1,0 +1,44 @@
+import { assert } from "#base/assert.ts";
+import { type BrokerId, NO_BROKER } from "#base/ids.ts";
+import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
+import { isUncompared } from "#contract/election-wait.ts";
+import { NO_BROKERS } from "#contract/packed-partitions.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { circumstancesOf } from "../circumstances.ts";
+import { settleMembership } from "../elr.ts";
+import { elect, revised } from "../partition-election.ts";
+import { isAvailable, type State } from "../state.ts";
+
+/** Whether the broker is a demoted follower in the ISR, and the partition can spare it. */
+export const isSpareFollower = (state: State, row: PartitionRow, broker: BrokerId): boolean =>
+  row.leader !== broker && row.isr.includes(broker) && isExcludedByDemotion(row, broker, (id) => state.brokers.get(id));
+
+export function withoutFollower(row: PartitionRow, broker: BrokerId): PartitionRow {
+  const isr = row.isr.filter((member) => member !== broker);
+  return revised(row, settleMembership(row, { isr }));
+}
+
+/**
+ * Replaces a demoted leader as in a failover. `successor` is in sync, so it has every committed record. The old leader
+ * stays in the ISR for as long as the partition needs it.
+ */
+export function withSuccessor(state: State, row: PartitionRow, successor: BrokerId): PartitionRow {
+  const next = elect({ ...row, leader: NO_BROKER }, row, circumstancesOf(state, { successor }));
+  assert(next.leader === successor, "a demoted leader is replaced by the chosen in-sync replica");
+  return next;
+}
+
+/** The ELR member that can replace a leader that is alone in the ISR, such as a leader that reaches no follower. */
+export function eligibleSuccessor(state: State, row: PartitionRow): BrokerId | undefined {
+  if (row.isr.length !== 1) return undefined;
+  return row.elr.find((id) => isAvailable(state, id) && !isUncompared(row, id) && !isDamaged(row, id));
+}
+
+/** Nothing was committed since `successor` entered the ELR. The old leader takes its place there. */
+export function withEligibleSuccessor(state: State, row: PartitionRow, successor: BrokerId): PartitionRow {
+  const next = elect(row, settleMembership(row, { isr: NO_BROKERS }), circumstancesOf(state, { successor }));
+  assert(next.leader === successor, "a demoted leader is replaced by the chosen ELR member");
+  assert(next.elr.includes(row.leader), "a demoted leader that was alone in the ISR stays eligible");
+  return next;
+}
