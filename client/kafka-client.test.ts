@@ -6,7 +6,7 @@ import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
 import { saslHandshake } from "#protocol/apis/17-sasl-handshake.ts";
 import { saslAuthenticate } from "#protocol/apis/36-sasl-authenticate.ts";
 import { deleteGroups } from "#protocol/apis/42-delete-groups.ts";
-import { type Address, directDial } from "./network/dial.ts";
+import { type Address, addressOf, directDial } from "./network/dial.ts";
 import { KafkaClient } from "./kafka-client.ts";
 import type { ClientSecurity } from "./security.ts";
 import { ScriptedBroker } from "./testing/scripted-broker.ts";
@@ -71,6 +71,24 @@ test("a retriable error code is retried, and any other is thrown at once", async
 test("a request that times out is sent to the next broker", async () => {
   const frozen = (await newBroker()).on(metadata, () => null);
   expect((await clientOf([frozen, await newBroker("second")], {}, 500).metadata([])).clusterId).toBe("second");
+});
+
+test("requests that time out together are all sent to the next broker", async () => {
+  const frozen = (await newBroker()).on(metadata, () => null);
+  const client = clientOf([frozen, await newBroker("second")], {}, 500);
+  await Promise.allSettled([client.metadataOnce([]), client.metadataOnce([])]);
+  expect((await client.metadataOnce([])).clusterId).toBe("second");
+});
+
+test("after a request timeout, the client replaces each connection that was idle meanwhile, once", async () => {
+  const [frozen, other] = [(await newBroker()).on(metadata, () => null), await newBroker()];
+  const client = clientOf([frozen], {}, 500);
+  const connect = () => client.connection(addressOf(other.address));
+  const idle = await connect();
+  await expect(client.metadataOnce([])).rejects.toThrow("Request timed out");
+  const fresh = await connect();
+  expect([idle.isOpen, fresh.isOpen]).toEqual([false, true]);
+  expect(await connect()).toBe(fresh);
 });
 
 test("a response may have more array elements than a broker accepts in a request", async () => {

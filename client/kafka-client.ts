@@ -52,6 +52,8 @@ export class KafkaClient {
   #discovered: readonly Address[] = [];
   /** The position of the broker that `sendToAny` tries first, among the bootstrap and discovered brokers. */
   #preferred = 0;
+  /** When the last request that timed out was sent. */
+  #silentSinceMs = Number.NEGATIVE_INFINITY;
   /** Fails all later connections, so that rejected credentials are not sent to the next broker. */
   #failure: Error | null = null;
 
@@ -69,6 +71,7 @@ export class KafkaClient {
       security,
       connectTimeoutMs: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
       requestTimeoutMs: options.requestTimeoutMs,
+      onRequestTimeout: (sentAtMs) => void (this.#silentSinceMs = sentAtMs),
       slabs: options.slabs,
     };
   }
@@ -103,6 +106,8 @@ export class KafkaClient {
     const { host, port } = this.#dial.known(address);
     const key = `${host}:${port} ${lane}`;
     const existing = this.#connections.get(key);
+    // An outage can leave many connections half-open, and each of them would cost another request timeout.
+    if (existing?.isIdleSince(this.#silentSinceMs)) existing.close();
     if (existing?.isOpen) return existing;
     const connecting =
       this.#connecting.get(key) ?? this.#open(address, key).finally(() => this.#connecting.delete(key));
@@ -165,10 +170,12 @@ export class KafkaClient {
   /** Sends a request to any broker, once. The caller checks the error codes. */
   async sendToAny<Q extends Shape, S extends Shape>(api: Api<Q, S>, body: RequestBody<Q>): Promise<Infer<S>> {
     const connection = await this.anyConnection();
+    const position = this.#preferred;
     try {
       return await connection.send(api, body);
     } catch (error) {
-      this.#preferred++;
+      // Requests that fail together must advance only once, or they could select the same broker again.
+      if (this.#preferred === position) this.#preferred++;
       throw error;
     }
   }

@@ -22,6 +22,8 @@ export interface ConnectionOptions {
   readonly connectTimeoutMs: number;
   /** A request without a response by then closes the connection, because responses arrive in order. */
   readonly requestTimeoutMs: number;
+  /** Called when a request times out, with the monotonic time at which it was sent. */
+  readonly onRequestTimeout?: (sentAtMs: number) => void;
   /**
    * Large responses are read into these slabs, without a copy. Their byte strings are valid only in the turn of the
    * event loop in which `send` resolves, unless the caller takes a lease (docs/adr/0069).
@@ -58,6 +60,7 @@ export class Connection {
   readonly #inFlight: InFlight[] = [];
   #versions: ReadonlyMap<number, VersionRange> = new Map();
   #correlationId = 0;
+  #lastSentAtMs = 0;
   #failure: Error | null = null;
   /** Requests wait for it: a broker accepts no other request during authentication. */
   #authenticated: Promise<void> = Promise.resolve();
@@ -97,6 +100,11 @@ export class Connection {
 
   get isOpen(): boolean {
     return this.#failure === null;
+  }
+
+  /** Whether no request is in flight, and none was sent after this monotonic time. */
+  isIdleSince(timeMs: number): boolean {
+    return this.#inFlight.length === 0 && this.#lastSentAtMs <= timeMs;
   }
 
   supports(api: Pick<Api, "key" | "name" | "versions">): boolean {
@@ -198,7 +206,12 @@ export class Connection {
   }
 
   async #withTimeout<T>(pending: Promise<T>): Promise<T> {
-    const timer = this.#failAfter(this.#options.requestTimeoutMs, "Request timed out");
+    const sentAtMs = this.#clock.monotonic();
+    this.#lastSentAtMs = sentAtMs;
+    const timer = this.#clock.after(this.#options.requestTimeoutMs, () => {
+      this.#options.onRequestTimeout?.(sentAtMs);
+      this.#fail(new Error("Request timed out"));
+    });
     try {
       return await pending;
     } finally {
