@@ -35,6 +35,8 @@ export interface BrokerPorts {
   readonly relieveMemory?: () => void;
   /** The total time for which the event loop has been busy. If omitted, the broker reports a utilization of 0. */
   readonly eventLoopBusyMs?: () => number;
+  /** The total CPU time of the event loop's thread. If omitted, the broker reports none. */
+  readonly eventLoopCpuMs?: () => number;
   /** Loads the keys that verify tokens. If omitted, only keys that are inline in the settings are used. */
   readonly readKeys?: ReadKeys;
   /** If omitted, the broker has no tiered storage. The broker closes the store when it stops. */

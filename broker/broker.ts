@@ -12,6 +12,7 @@ import {
   REPAIR_PATH,
   REPLICATION_PATH,
 } from "#contract/control.ts";
+import { ECHO_PATH } from "#contract/wait-report.ts";
 import type { ByteStream, ExchangeServer } from "#ports/network.ts";
 import type { BrokerPorts, BrokerSetup } from "./broker-setup.ts";
 import { ControlSession, type Directive } from "./control/control-session.ts";
@@ -77,6 +78,7 @@ export class Broker {
         lacksInodes: () => this.#running?.context.space.lacksInodes ?? false,
         setAside: () => this.#running?.setAside.summary ?? null,
         mirrorLag: () => mirrorLag.summary(this.#running?.replicas ?? null),
+        waits: () => this.#running?.waits.report(),
         lacksOauthKeys: () => this.#lacksOauthKeys,
         objectStore: () => this.#running?.remote?.health.report ?? null,
         onChange: (change, update) => this.#onChange(change, update),
@@ -138,6 +140,7 @@ export class Broker {
         else this.#running.replicas.acceptFollower(accept());
       },
       onPost: async (path, body) => {
+        if (path === ECHO_PATH) return { status: 200, body };
         if (path !== ANNOUNCE_PATH) return { status: 404, body: { error: `no endpoint at ${path}` } };
         const announcement = parseAnnouncement(body);
         if (announcement === null)

@@ -52,6 +52,8 @@ import { Services } from "./tasks/services.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
 import { DataFolder } from "./storage/directory/data-folder.ts";
 import type { TieringService } from "./tiering/tiering-service.ts";
+import { addWaitMetrics } from "./waits/wait-metrics.ts";
+import { WaitReporter } from "./waits/wait-reporter.ts";
 
 /** The components that exist before the data directory is recovered. */
 export interface BrokerBase {
@@ -103,6 +105,7 @@ export class RunningBroker {
   readonly peers: Peers;
   readonly lag: GroupLagWatch;
   readonly load: LoadReporter;
+  readonly waits: WaitReporter;
   readonly services: Services;
   /** Null without an object store. */
   readonly tiering: TieringService | null;
@@ -163,7 +166,6 @@ export class RunningBroker {
       verifiesAllReads: this.#config.ofBroker().logVerifyAllReadsEnable,
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
     });
-    addSyncMetrics(metrics, () => logs.backgroundSync.oldestAgeMs(clock.monotonic()));
     const services = newRemote?.(this.#remoteHost());
     this.remote = services?.remote ?? null;
     this.tiering = services?.tiering ?? null;
@@ -212,6 +214,7 @@ export class RunningBroker {
     addGroupMetrics(metrics, () => this.lag.lags);
     addTransactionMetrics(metrics, this.context.transactions);
     this.load = this.#newLoadReporter();
+    this.waits = this.#newWaitReporter(logs);
     this.services = this.#newServices(logs);
   }
 
@@ -244,6 +247,7 @@ export class RunningBroker {
     const { replicas, context, peers } = this;
     const { ports, metrics } = this.#base;
     const { clock, disk } = ports;
+    addSyncMetrics(metrics, () => backgroundSync.oldestAgeMs(clock.monotonic()));
     const issuers = this.authentication?.issuers ?? null;
     const cleaner = this.#logCleaner();
     addCleanerMetrics(metrics, cleaner.figures, ...(this.tiering === null ? [] : [this.tiering.cleanerFigures]));
@@ -400,6 +404,23 @@ export class RunningBroker {
       busyMs: () => ports.eventLoopBusyMs?.() ?? 0,
       send: (report) => session.send(report),
     });
+  }
+
+  #newWaitReporter({ diskWaits }: LogFolders): WaitReporter {
+    const { ports, setup, image, metrics, onBug } = this.#base;
+    const reporter = new WaitReporter(ports, {
+      me: setup.brokerId,
+      diskWaits,
+      broker: (id) => image.broker(id),
+      brokers: () => image.brokers(),
+      takeLinkSamples: (nowMs) => this.replicas.links().map((link) => link.takeSample(nowMs)),
+      cpuMs: () => ports.eventLoopCpuMs?.() ?? 0,
+      clientBytes: () => this.replicas.traffics.clientBytes,
+      isEnabled: () => this.#config.ofBroker().brokerDemotionEnable && !this.#tasks.isStopped,
+      onBug,
+    });
+    addWaitMetrics(metrics, reporter);
+    return reporter;
   }
 
   #newScrubber(): Scrubber {

@@ -10,6 +10,8 @@ import { LoadTable, windowMsOf } from "./balancing/load-table.ts";
 import { Previews } from "./balancing/previews.ts";
 import type { DecisionQueue } from "./commits/decision-queue.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
+import { DegradationMonitor } from "./demotion/degradation-monitor.ts";
+import { DemotedReplicas } from "./demotion/demoted-replicas.ts";
 import type { Change } from "./machine/changes.ts";
 import type { KnownSizes } from "./machine/copy-ledger.ts";
 import type { LossCause } from "./machine/events.ts";
@@ -42,6 +44,7 @@ export interface Components {
   readonly sessions: BrokerSessions;
   readonly events: EventFeed;
   readonly detector: FailureDetector;
+  readonly degradation: DegradationMonitor;
   readonly handOvers: HandOvers;
   readonly comparison: LogComparison;
   readonly reassigner: Reassigner;
@@ -71,13 +74,32 @@ export interface ComponentHost {
   readonly onFatal: (error: unknown) => void;
 }
 
+/** The components that detect dead and degraded brokers. */
+function createDetectors(ports: ControllerPorts, host: ComponentHost): Pick<Components, "detector" | "degradation"> {
+  const { queue, onStatusChange } = host;
+  const detector: FailureDetector = new FailureDetector(ports, {
+    sessionTimeoutMs: clusterConfigOf(queue.state).brokerSessionTimeoutMs,
+    onLost: (lost, cause) => {
+      if (cause === "session-timeout") for (const { broker } of lost) degradation.onSessionExpired(broker);
+      host.onLost(lost, cause);
+    },
+  });
+  const degradation = new DegradationMonitor(ports, {
+    state: () => queue.state,
+    submit: (event, done) => queue.submit(event, done),
+    silenceMs: (broker) => detector.silenceMs(broker),
+    onStatusChange,
+  });
+  return { detector, degradation };
+}
+
 export function createComponents(ports: ControllerPorts, host: ComponentHost): Components {
-  const { queue, feed, clientDnsCacheMs, hasClusterAddress, admin, onLost, onAhead } = host;
+  const { queue, feed, clientDnsCacheMs, hasClusterAddress, admin, onAhead } = host;
   const state = (): State => queue.state;
   const submit: DecisionQueue["submit"] = (event, done) => queue.submit(event, done);
   const send: BrokerSessions["send"] = (broker, message) => sessions.send(broker, message);
   const { brokerSessionTimeoutMs: sessionTimeoutMs } = clusterConfigOf(queue.state);
-  const detector = new FailureDetector(ports, { sessionTimeoutMs, onLost });
+  const { detector, degradation } = createDetectors(ports, host);
   const handOvers = new HandOvers(ports, { submit, send });
   const comparison = new LogComparison(ports, { submit, state, send });
   const lossChecks = new LossChecks(ports, { submit, state, askEnds: (id, names) => comparison.askEnds(id, names) });
@@ -87,7 +109,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const windowMs = (): number => windowMsOf(host.moveOptions().balancing);
   const loads = new LoadTable(ports.clock, { state, windowMs });
   const loadQueries = new LoadQueries(ports.clock, loads, { state, windowMs, send });
-  const shared = { queue, events, detector, handOvers, comparison, backupReports, loadQueries };
+  const shared = { queue, events, detector, degradation, handOvers, comparison, backupReports, loadQueries };
   const sessions: BrokerSessions = new BrokerSessions(ports, {
     ...shared,
     feed,
@@ -103,6 +125,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const preferredLeaders = new PreferredLeaders(ports, { ...links, clientDnsCacheMs });
   const reassigner = new Reassigner(ports, links);
   const damagedLeaders = new DamagedLeaders(ports, { ...links, silenceMs });
+  const demotedReplicas = new DemotedReplicas(ports, { ...links, silenceMs, isSlow: (id) => degradation.isSlow(id) });
   const { moveOptions, onStatusChange, onFatal } = host;
   const planner = new MovePlanner(ports, { state, moveOptions, hasSession, loads, loadQueries });
   const moveLinks = { ...links, planner, moveOptions, onStatusChange, onFatal };
@@ -133,5 +156,6 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner, automaticMoves, balancer, raises];
   const moves = { balancer, previews, reassigner, automaticMoves, stallMonitor, sizes };
   const mirrorReports = new MirrorReports(ports.clock, () => queue.state.topics.values());
-  return { ...shared, ...moves, sessions, mirrorReports, tasks: [...tasks, lossChecks, stallMonitor] };
+  const monitors = [lossChecks, stallMonitor, degradation, demotedReplicas];
+  return { ...shared, ...moves, sessions, mirrorReports, tasks: [...tasks, ...monitors] };
 }

@@ -229,6 +229,7 @@ export class Controller {
       throttles: () => this.#active?.reassigner.throttles() ?? [],
       mirrorReports: this.#active?.mirrorReports,
       stallMonitor: this.#active?.stallMonitor,
+      suspects: this.#active?.degradation.suspects,
       healing: () => this.#active?.automaticMoves.healingStatus(),
       hasPendingReturns: () => this.#active?.automaticMoves.hasPendingReturns ?? false,
       startedMoves: this.#active?.automaticMoves.startedMoves,

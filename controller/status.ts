@@ -21,6 +21,7 @@ export interface Runtime extends Pick<ControllerStanding, "condition" | "reason"
   readonly stallMonitor?: Pick<StallMonitor, "stalls" | "stallsOf"> | undefined;
   readonly healing?: () => HealingStatus | undefined;
   readonly hasPendingReturns?: () => boolean;
+  readonly suspects?: ControllerStanding["suspects"];
   readonly startedMoves?: ControllerStanding["startedMoves"];
   readonly balancing?: () => BalancingStatus | undefined;
   /** Milliseconds since a broker's last sign of life; null without a session. */
@@ -49,6 +50,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
   }));
   const throttles = at.throttles?.() ?? [];
   const stalledMoves = at.stallMonitor?.stalls ?? [];
+  const suspects = at.suspects ?? [];
   const mirrorReport = at.mirrorReports?.figures();
   const healing = at.healing?.();
   const balancing = at.balancing?.();
@@ -63,6 +65,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
     ...(throttles.length === 0 ? {} : { throttles }),
     ...(stalledMoves.length === 0 ? {} : { stalledMoves }),
+    ...(suspects.length === 0 ? {} : { suspects }),
     ...(healing === undefined ? {} : { healing }),
     ...(at.hasPendingReturns?.() === true ? { hasPendingReturns: true } : {}),
     ...(balancing === undefined ? {} : { balancing }),

@@ -42,6 +42,7 @@ import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { QueryLoad } from "#contract/load.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
+import type { WaitReport } from "#contract/wait-report.ts";
 import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
 import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-image.ts";
 import { parseRedirect, parseToBroker } from "./parse.ts";
@@ -73,6 +74,8 @@ export interface ControlHandlers {
   lacksOauthKeys(): boolean;
   setAside?(): SetAsideSummary | null;
   mirrorLag?(): MirrorLagSummary | null;
+  /** Called once in every heartbeat interval, also without a session. */
+  waits?(): WaitReport | undefined;
   /** For the registration and every heartbeat. Null or absent: the broker has no object store. */
   objectStore?(): BrokerStore | null;
   /** After every change of the image, in the same turn. */
@@ -484,12 +487,13 @@ export class ControlSession {
   }
 
   #tick(): void {
+    const waits = this.#handlers.waits?.();
     const silentMs = this.#clock.monotonic() - this.#heardAtMs;
     if (this.#state.kind === "registering") {
       if (silentMs > this.#timeout.stretch(2 * DIAL_TIMEOUT_MS)) this.#breakAndRedial("registration timed out");
     } else if (this.#state.kind === "registered") {
       if (silentMs > this.#sessionTimeoutMs) this.#breakAndRedial("the controller's heartbeat timed out");
-      else this.#sendHeartbeat();
+      else this.#sendHeartbeat(waits);
     }
   }
 
@@ -498,7 +502,7 @@ export class ControlSession {
     if (this.isRegistered) this.#sendHeartbeat();
   }
 
-  #sendHeartbeat(): void {
+  #sendHeartbeat(waits?: WaitReport): void {
     const diskShortage = this.#handlers.diskShortage();
     const setAside = this.#handlers.setAside?.() ?? null;
     const objectStore = this.#handlers.objectStore?.() ?? null;
@@ -510,6 +514,7 @@ export class ControlSession {
       ...(diskShortage === null ? {} : { diskShortage }),
       ...(this.#handlers.lacksInodes?.() === true ? { lacksInodes: true } : {}),
       ...(setAside === null ? {} : { setAside }),
+      ...(waits === undefined ? {} : { waits }),
       ...(mirrorLag === null ? {} : { mirrorLag }),
       ...(this.#handlers.lacksOauthKeys() ? { lacksOauthKeys: true } : {}),
       ...(objectStore === null ? {} : { objectStore }),

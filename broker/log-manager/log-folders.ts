@@ -376,6 +376,10 @@ export class LogFolders implements LogStore {
     await this.#folder.writeCheckpoints(checkpoints);
   }
 
+  get diskWaits(): SharedStorage["diskWaits"] {
+    return this.#shared.diskWaits;
+  }
+
   get backgroundSync(): BackgroundSync {
     return this.#shared.backgroundSync;
   }

@@ -37,7 +37,7 @@ import { METADATA_FILES } from "../control/metadata-file.ts";
 import type { HttpApi } from "../http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
-import { eventLoopBusyMs } from "#adapters/event-loop.ts";
+import { eventLoopBusyMs, eventLoopCpuMs } from "#adapters/event-loop.ts";
 import { slabPoolFor } from "../quotas/request-memory.ts";
 import type { CommonOptions } from "./options.ts";
 
@@ -87,7 +87,10 @@ export interface ServePorts {
 const backgroundPorts = async (
   options: ServeOptions,
 ): Promise<
-  Pick<BrokerPorts, "newCompactor" | "schemaWorker" | "relieveMemory" | "eventLoopBusyMs" | "objectStore" | "restore">
+  Pick<
+    BrokerPorts,
+    "newCompactor" | "schemaWorker" | "relieveMemory" | "eventLoopBusyMs" | "eventLoopCpuMs" | "objectStore" | "restore"
+  >
 > => ({
   ...(options.objectStore === null ? {} : { objectStore: await openObjectStore(options.objectStore) }),
   ...(options.restore === null
@@ -97,6 +100,7 @@ const backgroundPorts = async (
   schemaWorker: new ThreadSchemaWorker(SCHEMA_THREAD),
   relieveMemory: collectUnderPressure(),
   eventLoopBusyMs,
+  eventLoopCpuMs,
 });
 
 function openDataDirectory({ dataFolder, config }: ServeOptions, { onShortage }: ProcessFiles): Promise<OwnedFolder> {

@@ -162,7 +162,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.#tasks.every(TICK_MS, () => this.#tick());
     this.#tasks.every(COPY_PROGRESS_MS, () => this.#reportCopyProgress());
     this.#tasks.every(KEEP_ALIVE_CHECK_MS, () => {
-      for (const link of [...this.#linksToFollowers, ...this.#linksToLeaders.values()]) link.checkKeepAlive();
+      for (const link of this.links()) link.checkKeepAlive();
     });
     this.#upkeep.start();
   }
@@ -178,6 +178,10 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
 
   replicas(): Iterable<Replica> {
     return this.#table.all();
+  }
+
+  links(): (LinkToFollower | LinkToLeader)[] {
+    return [...this.#linksToFollowers, ...this.#linksToLeaders.values()];
   }
 
   nextAttempt(): number {

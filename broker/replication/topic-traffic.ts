@@ -40,6 +40,13 @@ export class TopicTraffics {
     if (known.partitions === 0) this.#byTopic.delete(topic);
   }
 
+  /** The bytes that clients have produced to and consumed from the current topics. */
+  get clientBytes(): number {
+    let bytes = 0;
+    for (const { traffic } of this.#byTopic.values()) bytes += traffic.bytesIn + traffic.bytesOut;
+    return bytes;
+  }
+
   *all(): Generator<readonly [topic: string, traffic: TopicTraffic]> {
     for (const [topic, { traffic }] of this.#byTopic) yield [topic, traffic];
   }

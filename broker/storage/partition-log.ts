@@ -536,7 +536,8 @@ export class PartitionLog {
 
   /** Raises `syncedEnd` to the current `writtenEnd`. False if the log fails, closes or is truncated first. */
   sync(): Promise<boolean> {
-    return this.#core.syncTo(this.writtenEnd);
+    const core = this.#core;
+    return core.folder.shared.diskWaits.measure(core.clock, core.syncTo(this.writtenEnd));
   }
 
   /** Syncs everything appended so far, and advances the recovery point to it. Rejects when the disk has failed. */

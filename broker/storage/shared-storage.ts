@@ -6,6 +6,7 @@ import type { Offset, TopicId } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { runAtOnce, type TimeSlices } from "#base/time-slices.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
+import { WaitMeter } from "#base/wait-meter.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
 import { BriefDisk } from "./files/brief-disk.ts";
@@ -44,6 +45,8 @@ export class SharedStorage {
   /** Writes that must first create or open files, by topic: thousands of them must not delay other topics. */
   readonly coldWrites = new FairSemaphore(Number.POSITIVE_INFINITY, { places: COLD_WRITES_AT_ONCE });
   readonly backgroundSync = new BackgroundSync();
+  /** The writes and fsyncs that commits await. A write in the event loop is not measured: it shows as a pause. */
+  readonly diskWaits = new WaitMeter();
   /** Resolves when the broker's checkpoint records no synced end above `end` for this partition directory. */
   lowerSyncedEnd: (folder: string, end: Offset) => Promise<void> = () => DONE;
   /** Whether recovery could restore this directory's topic id from the broker's checkpoint after a power loss. */

@@ -2,7 +2,7 @@ import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { PartitionName } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
-import { isAlive, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
+import { isAlive, isDemoted, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
 
 export interface Wait extends PartitionName {
   readonly sinceMs: number;
@@ -21,6 +21,8 @@ const changesReplicas = (before: State, change: Change): boolean =>
 export class ReplicaWaits {
   /** By broker, then by partition key, oldest first. */
   readonly #waits = new Map<BrokerId, Map<string, Wait>>();
+  /** A running demoted broker may not join the ISRs, so that time does not count. */
+  readonly #paused = new Map<BrokerId, { readonly waits: Map<string, Wait>; readonly atMs: number }>();
   readonly #returnedAtMs = new Map<BrokerId, number>();
   /** By partition key: rows with a live broker outside the ISR. That broker's failure may not change the row. */
   readonly #lagging = new Map<string, PartitionRow>();
@@ -42,6 +44,8 @@ export class ReplicaWaits {
 
   onCommitted(changes: readonly Change[], { before, after }: { before: State; after: State }, nowMs: number): void {
     const failed: BrokerId[] = [];
+    const changedBrokers = changes.filter((change) => change.kind === "broker").map(({ broker }) => broker.id);
+    for (const broker of changedBrokers) this.#resume(before, broker, nowMs);
     // Unless an assignment has changed, only a row's own replicas can have a wait for it.
     const isReassigned = this.#waits.size > 0 && changes.some((change) => changesReplicas(before, change));
     for (const change of changes) {
@@ -57,10 +61,29 @@ export class ReplicaWaits {
       }
     }
     this.#startAll(failed, nowMs);
+    for (const broker of changedBrokers)
+      if (isAlive(after, broker) && isDemoted(after, broker)) this.#pause(broker, nowMs);
     if (!changes.some(({ kind }) => kind === "topicDeleted")) return;
     for (const [key, { topicId }] of this.#lagging) if (!after.topics.has(topicId)) this.#lagging.delete(key);
     for (const [broker, waits] of this.#waits) {
       for (const [key, { topicId }] of waits) if (!after.topics.has(topicId)) this.#end(broker, key);
+    }
+  }
+
+  #pause(broker: BrokerId, nowMs: number): void {
+    const waits = this.#waits.get(broker);
+    if (waits !== undefined) this.#paused.set(broker, { waits, atMs: nowMs });
+    this.#waits.delete(broker);
+  }
+
+  #resume(state: State, broker: BrokerId, nowMs: number): void {
+    const paused = this.#paused.get(broker);
+    if (paused === undefined) return;
+    this.#paused.delete(broker);
+    for (const [key, wait] of paused.waits) {
+      const row = partitionOf(state, wait);
+      const isMissing = row?.replicas.includes(broker) === true && !row.isr.includes(broker);
+      if (isMissing) this.#start(broker, key, waitOf(wait, wait.sinceMs + nowMs - paused.atMs));
     }
   }
 

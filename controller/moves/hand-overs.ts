@@ -7,7 +7,7 @@ import type { Event, HandOverCause } from "../machine/events.ts";
 /** The old leader answers within 500 ms. The rest is for the network and the store. */
 const ANSWER_TIMEOUT_MS = 1500;
 /** Partitions whose appends are held at the same time. */
-const IN_FLIGHT_MAX = 64;
+export const IN_FLIGHT_MAX = 64;
 
 interface Pending {
   readonly move: Move;

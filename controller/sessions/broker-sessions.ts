@@ -21,6 +21,7 @@ import type { ByteStream } from "#ports/network.ts";
 import type { BackupReports } from "../backup/backup-reports.ts";
 import type { LoadQueries } from "../balancing/load-queries.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
+import type { DegradationMonitor } from "../demotion/degradation-monitor.ts";
 import type { Change } from "../machine/changes.ts";
 import type { EventResult } from "../machine/decision.ts";
 import { judgeKeptVersion } from "../machine/kept-version.ts";
@@ -42,6 +43,7 @@ export interface BrokerSessionsOptions {
   readonly feed: MetadataFeed;
   readonly events: EventFeed;
   readonly detector: FailureDetector;
+  readonly degradation: DegradationMonitor;
   readonly handOvers: HandOvers;
   readonly comparison: LogComparison;
   readonly backupReports: BackupReports;
@@ -195,6 +197,7 @@ export class BrokerSessions {
           return session.break("the broker sent a message with another broker epoch");
         session.lacksOauthKeys = message.lacksOauthKeys === true;
         session.mirrorLag = message.mirrorLag;
+        if (message.waits !== undefined) this.#options.degradation.onReport(broker, message.waits);
         if (message.objectStore !== undefined) this.#onStore(holder, message.objectStore);
         this.#onSetAside(holder, message.setAside);
         return this.#onSpace(holder, message.diskShortage ?? null, message.lacksInodes === true);

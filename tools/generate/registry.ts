@@ -1,3 +1,4 @@
+import { addWaitMetrics } from "../../broker/waits/wait-metrics.ts";
 import { addSyncMetrics } from "../../broker/http/sync-metrics.ts";
 import { addScrubMetrics } from "../../broker/http/scrub-metrics.ts";
 import type { Registry } from "prom-client";
@@ -79,6 +80,7 @@ function brokerMetrics(): Metrics {
   addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0, logConflictCount: 0 }, repair);
   addSetAsideMetrics(metrics, { summary: null, failureCount: 0 });
   addSyncMetrics(metrics, () => 0);
+  addWaitMetrics(metrics, { waits: new Map([[0 as BrokerId, 0]]), demotion: { reason: "Requested", sinceMs: 0 } });
   addScrubMetrics(metrics, { figures: { bytesRead: 0, verifiedAtMs: 0 }, nowMs: () => 0 });
   addStableOffsetMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
   new ApiMetrics(metrics, { readers: () => 1 }).answered("GET", "/topics", 200);

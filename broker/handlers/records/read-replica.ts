@@ -20,13 +20,16 @@ export type ReadRole = "leaderOnly" | "sendsAway" | "servesAsFollower";
  */
 export function readRoleFor(broker: BrokerContext, rack: string): ReadRole {
   if (rack === "" || broker.config().replicaSelector !== "rackAware") return "leaderOnly";
-  return broker.image.broker(broker.brokerId)?.rack === rack ? "servesAsFollower" : "sendsAway";
+  const own = broker.image.broker(broker.brokerId);
+  // A demoted follower may be far behind, and its consumers would stay until their metadata expires.
+  if (own?.demotion !== undefined) return "leaderOnly";
+  return own?.rack === rack ? "servesAsFollower" : "sendsAway";
 }
 
 /**
  * The follower that serves a consumer outside the leader's rack, or null. It must be in the consumer's rack and on its
- * listener, in sync, not shutting down, and have the offset `from`. Among several, the highest log end wins, then the
- * lowest id. Source: KIP-392, RackAwareReplicaSelector.
+ * listener, in sync, neither shutting down nor demoted, and have the offset `from`. Among several, the highest log end
+ * wins, then the lowest id. Source: KIP-392, RackAwareReplicaSelector.
  */
 export function preferredReplica(
   broker: BrokerContext,
@@ -37,7 +40,7 @@ export function preferredReplica(
   const isNear = (id: BrokerId): boolean => {
     const candidate = broker.image.broker(id);
     if (candidate?.rack !== at.rack || candidate.isFenced || candidate.isShuttingDown) return false;
-    return endpointOf(candidate, at.listener) !== undefined;
+    return candidate.demotion === undefined && endpointOf(candidate, at.listener) !== undefined;
   };
   if (row?.isr.some(isNear) !== true) return null;
   const near = of.replica.followersAt(at.from).filter((follower) => isNear(follower.broker));

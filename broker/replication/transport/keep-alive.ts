@@ -15,6 +15,10 @@ export class KeepAlive {
     this.#readAtMs = clock.monotonic();
   }
 
+  get readAtMs(): number {
+    return this.#readAtMs;
+  }
+
   onRead(): void {
     this.#readAtMs = this.#clock.monotonic();
   }

@@ -6,9 +6,11 @@ import type { Leadership } from "../leader/leadership.ts";
 import type { Replica } from "../replica.ts";
 import type { OpenFrame } from "./frames.ts";
 import type { PacedCopy } from "./copy-pacer.ts";
+import type { AckWaits, Push } from "./link-waits.ts";
 
 /** The stream that carries a channel; see LinkToFollower. */
 interface ChannelLink {
+  readonly ackWaits: AckWaits;
   queue(channel: Channel): void;
   queueMark(channel: Channel): void;
   sendStart(channel: Channel): void;
@@ -18,9 +20,8 @@ interface ChannelLink {
   sendEnded(channel: Channel): void;
 }
 
-interface Pushed {
+interface Pushed extends Push {
   readonly end: Offset;
-  readonly bytes: number;
 }
 
 /** One partition's channel, as its leader sees it, from `open` to `close` or the end of the stream. */
@@ -61,17 +62,27 @@ export class Channel implements PushTarget {
     return this.isAligned && this.leadership !== null && this.replica.leadership === this.leadership;
   }
 
-  notePush(end: Offset, bytes: number): void {
-    this.pushedEnd = end;
-    this.#unacked.push({ end, bytes });
-    this.unackedBytes += bytes;
+  /** Since when a commit has waited for the follower's next ack; null if none does. */
+  get awaitedSinceMs(): number | null {
+    const oldest = this.#unacked.first;
+    return oldest !== undefined && this.isLive ? oldest.awaitedSinceMs : null;
   }
 
-  /** Removes the pushes up to `logEnd` from the window of unacked bytes. Returns their bytes. */
-  release(logEnd: Offset): number {
+  notePush(push: Pushed): void {
+    this.pushedEnd = push.end;
+    this.#unacked.push(push);
+    this.unackedBytes += push.bytes;
+  }
+
+  /** Removes the pushes up to `logEnd` from the window, after an ack or at the channel's end. Returns their bytes. */
+  release(logEnd: Offset, ackedAtMs?: number): number {
     const unacked = this.#unacked;
     let bytes = 0;
-    while (unacked.first !== undefined && unacked.first.end <= logEnd) bytes += unacked.shift().bytes;
+    while (unacked.first !== undefined && unacked.first.end <= logEnd) {
+      const push = unacked.shift();
+      bytes += push.bytes;
+      if (ackedAtMs !== undefined) this.link.ackWaits.onAcked(push, ackedAtMs);
+    }
     this.unackedBytes -= bytes;
     return bytes;
   }

@@ -35,6 +35,7 @@ import {
   type AckFrame,
 } from "./frames.ts";
 import { KeepAlive } from "./keep-alive.ts";
+import { AckWaits, type LinkSample } from "./link-waits.ts";
 import { PendingMarks } from "./pending-marks.ts";
 import { leaderEpochStanding } from "../leader-epochs.ts";
 import type { Replica } from "../replica.ts";
@@ -72,6 +73,7 @@ export interface LinkToFollowerHost extends RestartPointsHost {
  * channels in one write, and never more than the follower's acks allow.
  */
 export class LinkToFollower {
+  readonly ackWaits = new AckWaits();
   readonly #host: LinkToFollowerHost;
   readonly #stream: ByteStream;
   readonly #decoder: FrameDecoder;
@@ -120,6 +122,11 @@ export class LinkToFollower {
   /** Bytes pushed and not yet acked. */
   get unackedBytes(): number {
     return this.#unackedBytes;
+  }
+
+  takeSample(nowMs: number): LinkSample {
+    const channels = this.#unackedBytes > 0 ? this.#channels.values() : [];
+    return { peer: this.follower, ...this.ackWaits.takeSample(channels, nowMs) };
   }
 
   close(): void {
@@ -279,7 +286,7 @@ export class LinkToFollower {
   #onAck(frame: AckFrame): void {
     const channel = this.#channels.get(frame.handle);
     if (channel === undefined) return;
-    this.#unackedBytes -= channel.release(frame.logEnd);
+    this.#unackedBytes -= channel.release(frame.logEnd, this.#keepAlive.readAtMs);
     if (this.#queue.size > 0) this.#scheduleFlush();
     if (channel.paced !== null) this.#host.copyThrottle.pacer.onAck(channel.paced, frame.logEnd);
     const { leaderEpoch, brokerEpoch } = channel.frame;
@@ -337,11 +344,12 @@ export class LinkToFollower {
     this.#isFlushQueued = false;
     if (this.#isClosed || this.#queue.size === 0) return;
     this.#stream.cork();
+    const nowMs = this.#host.clock.monotonic();
     const blocked: Channel[] = [];
     while (this.#queue.size > 0 && this.#hasRoom()) {
       const channel = this.#queue.shift();
       channel.isQueued = false;
-      const outcome = this.#push(channel);
+      const outcome = this.#push(channel, nowMs);
       if (outcome === "done") continue;
       channel.isQueued = true;
       if (outcome === "more") this.#queue.push(channel);
@@ -359,7 +367,7 @@ export class LinkToFollower {
   }
 
   /** Pushes one frame. An ack, a completed disk read or a drained stream requeues a blocked channel. */
-  #push(channel: Channel): "done" | "more" | "blocked" {
+  #push(channel: Channel, nowMs: number): "done" | "more" | "blocked" {
     if (!channel.isLive || channel.isReading) return "done";
     const { log } = channel.replica;
     if (channel.pushedEnd >= log.logEnd) return "done";
@@ -377,7 +385,7 @@ export class LinkToFollower {
       void this.#readDisk(channel);
       return "done";
     }
-    this.#send(channel, chunks);
+    this.#send(channel, chunks, nowMs);
     releaseAll(leases);
     return channel.isLive && channel.pushedEnd < log.logEnd ? "more" : "done";
   }
@@ -415,7 +423,7 @@ export class LinkToFollower {
       const chunks = await log.read(channel.pushedEnd, limits);
       channel.isReading = false;
       channel.hasReadFailed = false;
-      if (channel.isLive && !this.#isClosed) this.#send(channel, chunks);
+      if (channel.isLive && !this.#isClosed) this.#send(channel, chunks, this.#host.clock.monotonic());
     } catch (error) {
       if (channel.isLive && !this.#isClosed) this.#readLater(channel, error);
     } finally {
@@ -454,18 +462,21 @@ export class LinkToFollower {
     });
   }
 
-  #send(channel: Channel, chunks: readonly Uint8Array[]): void {
+  #send(channel: Channel, chunks: readonly Uint8Array[], nowMs: number): void {
     const last = chunks[chunks.length - 1];
     if (last === undefined) return;
     if (baseOffsetOf(chunks[0]!, 0) < channel.pushedEnd) return this.#endMisaligned(channel);
     let bytes = 0;
     for (const chunk of chunks) bytes += chunk.length;
-    if (this.#isCatchingUp(channel)) this.#host.copyThrottle.spend(bytes, channel.replica.row, this.follower);
-    const { highWatermark, start } = channel.replica;
+    const { highWatermark, start, row, log } = channel.replica;
+    const isCatchingUp = this.#isCatchingUp(channel);
+    if (isCatchingUp) this.#host.copyThrottle.spend(bytes, row, this.follower);
     const { handle } = channel.frame;
     this.#write(encodeDataHeader({ handle, highWatermark, logStart: start.propagated }, bytes));
     for (const chunk of chunks) writeAndRelease(this.#stream, chunk);
-    channel.notePush(offsetAfter(last), bytes);
+    const end = offsetAfter(last);
+    const isBacklog = isCatchingUp || (end < log.logEnd && !row.isr.includes(this.follower));
+    channel.notePush({ end, bytes, awaitedSinceMs: isBacklog ? null : nowMs });
     if (channel.paced !== null) this.#host.copyThrottle.pacer.onSent(channel.paced, { bytes, end: channel.pushedEnd });
     channel.sentMark = highWatermark;
     this.#unackedBytes += bytes;

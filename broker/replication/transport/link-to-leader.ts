@@ -35,6 +35,7 @@ import {
   type SyncFrame,
 } from "./frames.ts";
 import { KeepAlive } from "./keep-alive.ts";
+import type { LinkSample } from "./link-waits.ts";
 import { RetryStreak } from "./retry-streak.ts";
 
 const DIAL_TIMEOUT_MS = 1000;
@@ -120,6 +121,9 @@ export class LinkToLeader {
   readonly #limitedLogger: Logger;
   #redial: Timer | null = null;
   #nextHandle = 1;
+  /** Since when this follower has tried to reach the leader; null once the leader has responded on a stream. */
+  #diallingSinceMs: number | null = null;
+  #receivedBytes = 0;
   readonly #keepAlive: KeepAlive;
 
   constructor(host: LinkToLeaderHost, leader: BrokerId) {
@@ -132,6 +136,14 @@ export class LinkToLeader {
 
   get isConnected(): boolean {
     return this.#stream !== null;
+  }
+
+  takeSample(nowMs: number): LinkSample {
+    const awaitsLeader = this.#stream === null ? this.#copies.size > 0 : this.#channels.size > 0;
+    if (!awaitsLeader) this.#diallingSinceMs = null;
+    const bytes = this.#receivedBytes;
+    this.#receivedBytes = 0;
+    return { peer: this.leader, waitMs: nowMs - (this.#diallingSinceMs ?? nowMs), bytes };
   }
 
   follow(following: Following): void {
@@ -191,6 +203,7 @@ export class LinkToLeader {
     const address = this.#host.addressOf(this.leader);
     if (address === null) return this.#redialLater("its address is unknown");
     if (this.#dialling !== null && this.#hasDialled(address)) return;
+    this.#diallingSinceMs ??= this.#host.clock.monotonic();
     const dialling = {};
     this.#dialling = dialling;
     this.#dialled = address;
@@ -357,6 +370,7 @@ export class LinkToLeader {
 
   /** Handles the result of the leader's log comparison: replicate, truncate first, start over, or retry later. */
   #onOpened(frame: OpenedFrame): void {
+    this.#diallingSinceMs = null;
     this.#redialBackoff.reset();
     this.#redials.reset();
     const channel = this.#channels.get(frame.handle);
@@ -388,6 +402,7 @@ export class LinkToLeader {
   }
 
   #onRecords(frame: DataFrame): void {
+    this.#receivedBytes += frame.batches.length;
     const channel = this.#channels.get(frame.handle);
     if (channel === undefined || channel.state === "asked") return;
     const { following } = channel;

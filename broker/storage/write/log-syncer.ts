@@ -1,4 +1,6 @@
+import type { Clock } from "#base/clock.ts";
 import type { Offset } from "#base/ids.ts";
+import { type LogConfig, mustSync } from "../log-config.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { LogTurns } from "../log-turns.ts";
 import type { Segment } from "../segment.ts";
@@ -14,6 +16,8 @@ export async function syncSegment(shared: SharedStorage, segment: Segment): Prom
 }
 
 export interface SyncedLog extends UnsyncedLog {
+  readonly clock: Clock;
+  readonly config: LogConfig;
   readonly folder: LogFolder;
   /** The segments as they are now, oldest first. */
   readonly segments: readonly Segment[];
@@ -62,7 +66,9 @@ export class LogSyncer {
     try {
       while (this.#isAskedAgain) {
         this.#isAskedAgain = false;
-        await this.#syncOnce();
+        const { clock, config, folder } = this.#log;
+        const sync = this.#syncOnce();
+        await (mustSync(config) ? folder.shared.diskWaits.measure(clock, sync) : sync);
         if (this.#isAskedAgain) this.#wake();
       }
     } catch (error) {

@@ -121,8 +121,9 @@ export class LogWriter {
     if (segment === undefined) return false;
     // A busy log does not queue at a segment roll.
     const isClosed = segment.isOnDisk && folder.shared.files.peek(segment.path) === null;
-    if (!isClosed && !this.#log.persistence.mustCopyEpochs) return await this.#writeTo(segment);
-    return (await folder.shared.coldWrites.pass(topicOfFolder(folder.path), () => this.#writeTo(segment))) === true;
+    const write = (): Promise<boolean> => folder.shared.diskWaits.measure(this.#log.clock, this.#writeTo(segment));
+    if (!isClosed && !this.#log.persistence.mustCopyEpochs) return await write();
+    return (await folder.shared.coldWrites.pass(topicOfFolder(folder.path), write)) === true;
   }
 
   async #writeTo(segment: Segment): Promise<boolean> {

@@ -1,10 +1,11 @@
+import type { BrokerId } from "#base/ids.ts";
 import { canAll, DEMOTION } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
-import { type Demotion, isAutomatic } from "#contract/demotion.ts";
+import { type Demotion, type DemotionObstacle, isAutomatic } from "#contract/demotion.ts";
 import type { Change } from "../changes.ts";
 import { type BrokerRecord, clusterConfigOf, type State, UNKNOWN_STORAGE } from "../state.ts";
 
-/** A leader of an older version would keep proposing a demoted follower, and its commits would wait for that follower. */
+/** A leader of an older version would keep proposing a demoted follower, and waiting for it. */
 export const supportsDemotion = (state: State): boolean => canAll([...state.brokers.values()], DEMOTION);
 
 export function demotionChange(record: BrokerRecord, demotion: Demotion | undefined): Change {
@@ -16,8 +17,32 @@ export function demotionChange(record: BrokerRecord, demotion: Demotion | undefi
 export const isObsolete = (state: State, demotion: Demotion): boolean =>
   !supportsDemotion(state) || (isAutomatic(demotion) && !clusterConfigOf(state).brokerDemotionEnable);
 
-/** A restart alone repairs nothing. A new volume ends an automatic demotion, because the evidence is about the old one. */
+/** A restart alone repairs nothing, but a new volume ends an automatic demotion. */
 export function demotionAfterRestart(known: BrokerRecord, { storageId }: Registration): Demotion | undefined {
   const hasNewVolume = known.storageId !== UNKNOWN_STORAGE && known.storageId !== storageId;
   return hasNewVolume && isAutomatic(known.demotion) ? undefined : known.demotion;
+}
+
+/** The running, automatically demoted brokers that are not on the node of all `suspects`. */
+export function rivalDemotions(state: State, suspects: readonly BrokerId[]): BrokerRecord[] {
+  const sharesNode = ({ node }: BrokerRecord): boolean =>
+    node !== undefined && suspects.every((id) => state.brokers.get(id)?.node === node);
+  const demoted = [...state.brokers.values()].filter(({ demotion, isFenced }) => isAutomatic(demotion) && !isFenced);
+  // All brokers of a small cluster may share one node.
+  return leavesEnoughBrokers(state, suspects) ? demoted.filter((record) => !sharesNode(record)) : demoted;
+}
+
+/** At most half of the running brokers are demoted by a verdict. */
+function leavesEnoughBrokers(state: State, suspects: readonly BrokerId[]): boolean {
+  const running = [...state.brokers.values()].filter(({ isFenced }) => !isFenced);
+  const demotedCount = running.filter(({ id, demotion }) => demotion !== undefined || suspects.includes(id)).length;
+  return 2 * demotedCount <= running.length;
+}
+
+/** Why these degraded brokers of one node cannot be demoted; null if they can. */
+export function demotionObstacle(state: State, suspects: readonly BrokerId[]): DemotionObstacle | null {
+  if (!clusterConfigOf(state).brokerDemotionEnable) return "Disabled";
+  if (!supportsDemotion(state)) return "UpgradeRequired";
+  const hasRoom = leavesEnoughBrokers(state, suspects) && rivalDemotions(state, suspects).length === 0;
+  return hasRoom ? null : "OtherBrokerDemoted";
 }

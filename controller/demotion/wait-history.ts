@@ -1,0 +1,82 @@
+import type { BrokerId } from "#base/ids.ts";
+import type { DegradationReason } from "#contract/demotion.ts";
+import { SLOW_WAIT_MS, type WaitReport } from "#contract/wait-report.ts";
+import { involves, type SlowWait } from "../machine/demotion/slow-waits.ts";
+import { SUSPECT_MS, WINDOW_MS } from "../machine/demotion/verdict.ts";
+
+/** A broker that has just registered opens its logs and streams, so waits for it are no evidence yet. */
+const STARTUP_MS = 5000;
+
+interface Reporter {
+  readonly observedFromMs: number;
+  reports: { readonly atMs: number; readonly report: WaitReport }[];
+}
+
+/** The recent reports of the brokers. Nothing is stored: a new controller collects its own evidence. */
+export class WaitHistory {
+  readonly #reporters = new Map<BrokerId, Reporter>();
+  #waits: SlowWait[] = [];
+
+  get waits(): readonly SlowWait[] {
+    return this.#waits;
+  }
+
+  waitsOf(broker: BrokerId): SlowWait[] {
+    return this.#waits.filter((wait) => involves(wait, [broker]));
+  }
+
+  reportsOf(broker: BrokerId): WaitReport[] {
+    return this.#reporters.get(broker)?.reports.map(({ report }) => report) ?? [];
+  }
+
+  /** From when the broker's waits count; ∞ before its first report. */
+  observedFromMs(broker: BrokerId): number {
+    return this.#reporters.get(broker)?.observedFromMs ?? Number.POSITIVE_INFINITY;
+  }
+
+  add(reporter: BrokerId, report: WaitReport, nowMs: number): void {
+    if (!this.#reporters.has(reporter))
+      this.#reporters.set(reporter, { observedFromMs: nowMs + STARTUP_MS, reports: [] });
+    this.#reporters.get(reporter)!.reports.push({ atMs: nowMs, report });
+    const addIfSlow = (reason: DegradationReason, awaited: BrokerId, waitMs: number): void => {
+      const fromMs = Math.max(nowMs - waitMs, this.observedFromMs(reporter), this.observedFromMs(awaited));
+      if (waitMs >= SLOW_WAIT_MS && fromMs < nowMs)
+        this.#waits.push({ reason, reporter, awaited, waitMs, fromMs, toMs: nowMs });
+    };
+    addIfSlow("SlowDisk", reporter, report.diskWaitMs);
+    addIfSlow("Pauses", reporter, report.pausedMs);
+    for (const { broker, waitMs } of report.peers) addIfSlow("SlowReplication", broker, waitMs);
+  }
+
+  /** A process has returned after its session expired. That alone makes it suspect. */
+  addExpiry(broker: BrokerId, { silenceMs, nowMs }: { silenceMs: number; nowMs: number }): void {
+    const toMs = Math.ceil(nowMs);
+    const span = { waitMs: Math.round(silenceMs), fromMs: toMs - SUSPECT_MS, toMs };
+    this.#waits.push({ reason: "SessionExpired", reporter: broker, awaited: broker, ...span });
+  }
+
+  /** The broker was fenced, or has restarted. */
+  forget(broker: BrokerId): void {
+    this.#reporters.delete(broker);
+    this.forgetWaits(broker);
+  }
+
+  forgetWaits(broker: BrokerId): void {
+    this.#waits = this.#waits.filter((wait) => !involves(wait, [broker]));
+  }
+
+  /** Discards the waits up to now, also those that brokers have yet to report. */
+  restart(nowMs: number): void {
+    this.#waits = [];
+    for (const [broker, { observedFromMs }] of this.#reporters) {
+      this.#reporters.set(broker, { observedFromMs: Math.max(observedFromMs, nowMs), reports: [] });
+    }
+  }
+
+  dropOld(nowMs: number): void {
+    this.#waits = this.#waits.filter(({ toMs }) => toMs > nowMs - WINDOW_MS);
+    for (const reporter of this.#reporters.values()) {
+      reporter.reports = reporter.reports.filter(({ atMs }) => atMs > nowMs - SUSPECT_MS);
+    }
+  }
+}

@@ -1,0 +1,52 @@
+import type { BrokerId } from "#base/ids.ts";
+import type { DegradationReason, Evidence } from "#contract/demotion.ts";
+
+/** A wait of at least `SLOW_WAIT_MS`. Times are on the controller's monotonic clock. */
+export interface SlowWait {
+  readonly reason: DegradationReason;
+  readonly reporter: BrokerId;
+  /** A peer for `SlowReplication`, otherwise the reporter itself. */
+  readonly awaited: BrokerId;
+  readonly waitMs: number;
+  /** The part of the wait that counts as evidence. */
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** A fault at either end of a link explains a wait on that link. */
+export const involves = (wait: SlowWait, brokers: readonly BrokerId[]): boolean =>
+  brokers.includes(wait.reporter) || brokers.includes(wait.awaited);
+
+/** The broker itself for a wait that concerns no link. */
+export const otherEnd = (wait: SlowWait, broker: BrokerId): BrokerId =>
+  wait.reporter === broker ? wait.awaited : wait.reporter;
+
+/** For how long at least one of the waits was in progress since `sinceMs`. */
+export function slowTimeMs(waits: readonly SlowWait[], sinceMs: number): number {
+  let totalMs = 0;
+  let countedToMs = sinceMs;
+  for (const { fromMs, toMs } of waits.toSorted((a, b) => a.fromMs - b.fromMs)) {
+    totalMs += Math.max(0, toMs - Math.max(fromMs, countedToMs));
+    countedToMs = Math.max(countedToMs, toMs);
+  }
+  return totalMs;
+}
+
+export const longestWaitMs = (waits: readonly { readonly waitMs: number }[]): number =>
+  waits.reduce((longestMs, { waitMs }) => Math.max(longestMs, waitMs), 0);
+
+/** Each fault can cause the symptoms that follow it: a slow disk blocks the event loop, and a pause delays acks. */
+const ROOT_CAUSES: readonly DegradationReason[] = ["SessionExpired", "SlowDisk", "Pauses"];
+/** A single unrelated pause must not be named as the cause of slow links. */
+const ROOT_CAUSE_SHARE_MIN = 0.25;
+
+/** Summarizes the waits that involve `broker`. */
+export function evidenceOf(broker: BrokerId, waits: readonly SlowWait[], sinceMs: number): Evidence {
+  const significantMs = ROOT_CAUSE_SHARE_MIN * slowTimeMs(waits, sinceMs);
+  const byReason = Map.groupBy(waits, ({ reason }) => reason);
+  const isSignificant = (cause: DegradationReason): boolean =>
+    slowTimeMs(byReason.get(cause) ?? [], sinceMs) >= significantMs;
+  const reason = ROOT_CAUSES.find(isSignificant) ?? "SlowReplication";
+  const peers = new Set(byReason.get("SlowReplication")?.map((wait) => otherEnd(wait, broker)));
+  return { reason, waitMs: longestWaitMs(byReason.get(reason) ?? []), peers: [...peers].sort((a, b) => a - b) };
+}

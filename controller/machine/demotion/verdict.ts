@@ -1,0 +1,147 @@
+/* Decides from the brokers' waits which broker is degraded (docs/concepts/demotion.md). */
+import type { BrokerId } from "#base/ids.ts";
+import { getOrCreate } from "#base/maps.ts";
+import type { DemotionObstacle, Evidence } from "#contract/demotion.ts";
+import { OUTLIER_FACTOR, type WaitReport } from "#contract/wait-report.ts";
+import { evidenceOf, involves, longestWaitMs, otherEnd, type SlowWait, slowTimeMs } from "./slow-waits.ts";
+
+/** A broker is suspect if it was slow for `SUSPECT_MS` of the last `WINDOW_MS`, continuously or not. */
+export const WINDOW_MS = 15_000;
+/** Longer than the default session timeout, so that a broker that dies or freezes once is fenced instead. */
+export const SUSPECT_MS = 5000;
+/** Bounds the work of a verdict when a large cluster is overloaded. */
+const SUSPECTS_MAX = 8;
+/** A busy broker has this many times the load of the other brokers, and at least one of these loads in `SUSPECT_MS`. */
+const BUSY_FACTOR = 1.5;
+const BUSY_LOAD_MIN = { cpuMs: SUSPECT_MS / 4, trafficBytes: 25 * 1024 * 1024 };
+/** Load does not explain a longer wait. */
+const BUSY_WAIT_MS_MAX = 8000;
+
+export interface ObservedBroker {
+  readonly id: BrokerId;
+  readonly node: string | undefined;
+  /** The reports of the last `SUSPECT_MS`. */
+  readonly reports: readonly WaitReport[];
+}
+
+export interface Observations {
+  readonly nowMs: number;
+  /** The running brokers that are not demoted. The waits that involve any other broker are ignored. */
+  readonly brokers: readonly ObservedBroker[];
+  readonly waits: readonly SlowWait[];
+  leaderCount(broker: BrokerId): number;
+}
+
+export interface Verdict {
+  readonly suspects: readonly (Evidence & { readonly broker: BrokerId })[];
+  /** Null if the suspects are degraded. They are then one broker, or brokers of one node. */
+  readonly doubt: Extract<DemotionObstacle, "NoSingleCause" | "Busy"> | null;
+}
+
+export function degradationVerdict(all: Observations): Verdict {
+  const ids = new Set(all.brokers.map(({ id }) => id));
+  const observed = {
+    ...all,
+    waits: all.waits.filter(({ reporter, awaited }) => ids.has(reporter) && ids.has(awaited)),
+  };
+  const suspects = suspectsOf(observed);
+  const [first] = suspects;
+  if (first === undefined) return { suspects, doubt: null };
+  const candidates = [[first.broker], brokersOnNodeOf(observed, first.broker)];
+  const culprits = candidates.find((brokers) => explainsAllWaits(observed, brokers));
+  if (culprits === undefined) return { suspects, doubt: "NoSingleCause" };
+  const possiblyBusy = concernsOneLink(first) ? [...culprits, ...first.peers] : culprits;
+  const isExcused = first.waitMs < BUSY_WAIT_MS_MAX && possiblyBusy.some((id) => isBusy(observed, id));
+  return { suspects, doubt: isExcused ? "Busy" : null };
+}
+
+/** The fault may be at either end of that link. */
+export const concernsOneLink = ({ reason, peers }: Evidence): boolean =>
+  reason === "SlowReplication" && peers.length === 1;
+
+/** Each suspect explains the most of the remaining waits, so a broker that only waits for a suspect is not listed. */
+function suspectsOf(observed: Observations): Verdict["suspects"] {
+  const sinceMs = observed.nowMs - WINDOW_MS;
+  const suspects: Verdict["suspects"][number][] = [];
+  let remaining = observed.waits;
+  while (suspects.length < SUSPECTS_MAX) {
+    const [worst] = [...byBroker(remaining)]
+      .filter(([, waits]) => slowTimeMs(waits, sinceMs) >= SUSPECT_MS)
+      .map(([broker, waits]) => blameOf(broker, waits, sinceMs))
+      .sort((a, b) => compareBlame(observed, a, b));
+    if (worst === undefined) break;
+    suspects.push({ broker: worst.broker, ...evidenceOf(worst.broker, worst.waits, sinceMs) });
+    remaining = remaining.filter((wait) => !involves(wait, [worst.broker]));
+  }
+  return suspects;
+}
+
+function byBroker(waits: readonly SlowWait[]): Map<BrokerId, SlowWait[]> {
+  const groups = new Map<BrokerId, SlowWait[]>();
+  for (const wait of waits) {
+    getOrCreate(groups, wait.reporter, () => []).push(wait);
+    if (wait.awaited !== wait.reporter) getOrCreate(groups, wait.awaited, () => []).push(wait);
+  }
+  return groups;
+}
+
+interface Blame {
+  readonly broker: BrokerId;
+  readonly waits: readonly SlowWait[];
+  /** The slow time of the broker itself, plus that of each of its links. */
+  readonly explainedMs: number;
+  readonly isAwaited: boolean;
+}
+
+function blameOf(broker: BrokerId, waits: readonly SlowWait[], sinceMs: number): Blame {
+  const byLink = Map.groupBy(waits, (wait) => otherEnd(wait, broker));
+  const explainedMs = byLink.values().reduce((sumMs, link) => sumMs + slowTimeMs(link, sinceMs), 0);
+  return { broker, waits, explainedMs, isAwaited: waits.some(({ awaited }) => awaited === broker) };
+}
+
+/** Both ends explain a single slow link equally. The awaited end comes first, or else the end with fewer leaders. */
+const compareBlame = (observed: Observations, a: Blame, b: Blame): number =>
+  b.explainedMs - a.explainedMs ||
+  Number(b.isAwaited) - Number(a.isAwaited) ||
+  observed.leaderCount(a.broker) - observed.leaderCount(b.broker) ||
+  a.broker - b.broker;
+
+function brokersOnNodeOf({ brokers }: Observations, broker: BrokerId): BrokerId[] {
+  const { node } = brokers.find(({ id }) => id === broker)!;
+  return node === undefined ? [broker] : brokers.filter((other) => other.node === node).map(({ id }) => id);
+}
+
+/** Whether the other brokers are no minority, and among themselves are rarely slow and usually much faster. */
+function explainsAllWaits({ brokers, waits, nowMs }: Observations, culprits: readonly BrokerId[]): boolean {
+  const sinceMs = nowMs - WINDOW_MS;
+  const others = brokers.filter(({ id }) => !culprits.includes(id));
+  if (others.length < culprits.length) return false;
+  const explained = waits.filter((wait) => involves(wait, culprits));
+  const unexplained = waits.filter((wait) => !involves(wait, culprits));
+  const toleratedMs = slowTimeMs(explained, sinceMs) / OUTLIER_FACTOR;
+  if (
+    byBroker(unexplained)
+      .values()
+      .some((own) => slowTimeMs(own, sinceMs) > toleratedMs)
+  )
+    return false;
+  const otherIds = new Set(others.map(({ id }) => id));
+  const waitMsAmongOthers = ({ peers, diskWaitMs, pausedMs }: WaitReport): number =>
+    Math.max(diskWaitMs, pausedMs, longestWaitMs(peers.filter(({ broker }) => otherIds.has(broker))));
+  const usualWaitMs = median(others.map(({ reports }) => median(reports.map(waitMsAmongOthers))));
+  return median(explained.map(({ waitMs }) => waitMs)) >= OUTLIER_FACTOR * usualWaitMs;
+}
+
+/** A demotion would only move a busy broker's load to another broker. */
+function isBusy({ brokers }: Observations, broker: BrokerId): boolean {
+  return (["cpuMs", "trafficBytes"] as const).some((measure) => {
+    const loadOf = ({ reports }: ObservedBroker): number => reports.reduce((sum, report) => sum + report[measure], 0);
+    const load = loadOf(brokers.find(({ id }) => id === broker)!);
+    const usualLoad = median(brokers.filter(({ id }) => id !== broker).map(loadOf));
+    return load >= BUSY_LOAD_MIN[measure] && load >= BUSY_FACTOR * usualLoad;
+  });
+}
+
+/** The lower median; 0 without values. */
+const median = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? 0;
