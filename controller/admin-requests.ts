@@ -21,7 +21,7 @@ export interface AdminLinks
   extends SkipLinks,
     Pick<MirrorLinks, "tenancy" | "askEnds">,
     Pick<Components, "handOvers" | "reassigner" | "automaticMoves" | "balancer" | "previews" | "backupReports">,
-    Pick<Components, "sizes" | "loadQueries" | "stallMonitor" | "mirrorReports"> {
+    Pick<Components, "sizes" | "loadQueries" | "stallMonitor" | "mirrorReports" | "degradation"> {
   readonly clock: Clock;
   readonly random: Random;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
@@ -88,7 +88,8 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
   return answer.response;
 }
 
-function describeBalancing({ automaticMoves, balancer, reassigner, stallMonitor }: AdminLinks): AdminResponse {
+function describeBalancing(links: AdminLinks): AdminResponse {
+  const { automaticMoves, balancer, reassigner, stallMonitor, degradation } = links;
   const running = reassigner.list(null);
   return {
     kind: "describeBalancing",
@@ -100,6 +101,7 @@ function describeBalancing({ automaticMoves, balancer, reassigner, stallMonitor 
     ),
     throttles: reassigner.throttles(),
     stalledMoves: stallMonitor.stalls,
+    suspects: degradation.suspects,
   };
 }
 

@@ -27,6 +27,7 @@ import {
 } from "#protocol/apis/32050-alter-mirror.ts";
 import { ALTER_OPERATIONS, type AlterBackupRequest, alterBackup } from "#protocol/apis/32007-alter-backup.ts";
 import { releaseSetAside } from "#protocol/apis/32012-release-set-aside.ts";
+import { demoteBroker } from "#protocol/apis/32032-demote-broker.ts";
 import type { Draft, Infer, Shape } from "#protocol/schema.ts";
 import { rowOf } from "../security/acl-wire.ts";
 
@@ -169,6 +170,10 @@ const table: ReadonlyMap<number, Changes> = new Map([
   of(skipStoreCheck, ({ topic, validateOnly }, { partitions, errorCode }) =>
     validateOnly ? [] : [{ what: `object store check skipped for ${topic} [${partitions.join(",")}]`, errorCode }],
   ),
+  of(demoteBroker, ({ broker, isDemoted, isForced }, { errorCode }) => {
+    const demoted = isForced ? "demoted with forced elections" : "demoted";
+    return [{ what: `broker ${broker} ${isDemoted ? demoted : "reinstated"}`, errorCode }];
+  }),
   of(releaseSetAside, ({ topic, id }, { errorCode }) => [
     { what: `set-aside records ${id} of ${topic} released`, errorCode },
   ]),

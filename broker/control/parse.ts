@@ -85,6 +85,7 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
     moves: list(object({ topic: text, partition: whole(0), cause: text })),
     throttledMoves: optional(list(object({ topic: text, partition: whole(0), bytesPerSecond: whole(1) }))),
     throttles: optional(list(object({ key: text, topic: text, followers: brokerIds }))),
+    suspects: optional(list(object({ broker: whole(0), reason: text, peers: brokerIds, obstacle: text }))),
     stalledMoves: optional(list(object({ reason: text, partitions: whole(0), blocksDrain: flag, message: text }))),
   }),
   planReassignments: object({

@@ -37,6 +37,7 @@ import { describeMirroredGroups } from "#protocol/apis/32055-describe-mirrored-g
 import { commitMirroredOffsets } from "#protocol/apis/32056-commit-mirrored-offsets.ts";
 import { describeBalancing } from "#protocol/apis/32030-describe-balancing.ts";
 import { planReassignments } from "#protocol/apis/32031-plan-reassignments.ts";
+import { demoteBroker } from "#protocol/apis/32032-demote-broker.ts";
 import { listSetAside } from "#protocol/apis/32010-list-set-aside.ts";
 import { readSetAside } from "#protocol/apis/32011-read-set-aside.ts";
 import { releaseSetAside } from "#protocol/apis/32012-release-set-aside.ts";
@@ -251,11 +252,13 @@ test("what is asked of the cluster takes rights to the cluster", async () => {
     (await client.request(skipStoreCheck, 0, { topic: "open", partition: 0, validateOnly: true, timeoutMs: 1 }))
       .errorCode,
     (await client.request(alterMirror, 0, { operation: 0, timeoutMs: 1 })).errorCode,
+    (await client.request(demoteBroker, 0, { broker: 1 as BrokerId, isDemoted: true, isForced: false, timeoutMs: 1 }))
+      .errorCode,
     (await client.request(describeBalancing, 0, { timeoutMs: 1 })).errorCode,
     (await client.request(planReassignments, 0, { topics: null, brokers: null, removedBrokers: [], timeoutMs: 1 }))
       .errorCode,
   ];
-  expect(errors).toEqual(Array.from({ length: 10 }, () => CLUSTER_DENIED));
+  expect(errors).toEqual(Array.from({ length: 11 }, () => CLUSTER_DENIED));
   const cluster = await client.request(describeCluster, 1, {
     includeClusterAuthorizedOperations: true,
     includeFencedBrokers: false,

@@ -83,6 +83,8 @@ import { releaseSetAsideHandler } from "./cluster/32012-release-set-aside.ts";
 import type { Handler } from "./handler.ts";
 import { describeBalancingHandler } from "./cluster/32030-describe-balancing.ts";
 import { planReassignmentsHandler } from "./cluster/32031-plan-reassignments.ts";
+import { demoteBrokerHandler } from "./cluster/32032-demote-broker.ts";
+import { describeDemotionsHandler } from "./cluster/32033-describe-demotions.ts";
 import { alterMirrorHandler } from "./mirror/32050-alter-mirror.ts";
 import { appendMirroredHandler } from "./mirror/32051-append-mirrored.ts";
 import { describeMirrorHandler } from "./mirror/32052-describe-mirror.ts";
@@ -171,6 +173,8 @@ const withoutVersions: readonly Handler[] = [
   releaseSetAsideHandler,
   describeBalancingHandler,
   planReassignmentsHandler,
+  demoteBrokerHandler,
+  describeDemotionsHandler,
   describeSchemasHandler,
   alterMirrorHandler,
   appendMirroredHandler,

@@ -1,4 +1,5 @@
 import type { BalancingStatus, MoveCause } from "./balancing.ts";
+import type { Suspect } from "./demotion.ts";
 import type { HealingStatus } from "./healing.ts";
 import type { StalledMoves } from "./stalled-moves.ts";
 import type { ThrottleStatus } from "./throttles.ts";
@@ -48,6 +49,8 @@ export interface MoveStatuses {
   readonly throttles?: readonly ThrottleStatus[];
   /** Controllers of 0.3.0 omit it. */
   readonly stalledMoves?: readonly Omit<StalledMoves, "broker">[];
+  /** Controllers before 0.6.0 omit it. */
+  readonly suspects?: readonly Suspect[];
 }
 
 export type BalancingRequest =

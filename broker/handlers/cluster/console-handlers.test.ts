@@ -5,6 +5,7 @@ import type { ClusterEvent } from "#contract/cluster-events.ts";
 import { CLUSTER, idOf, TestBroker } from "../../testing/test-broker.ts";
 import { describeClusterEvents } from "#protocol/apis/32002-describe-cluster-events.ts";
 import { describeTopicDetails } from "#protocol/apis/32003-describe-topic-details.ts";
+import { describeDemotions } from "#protocol/apis/32033-describe-demotions.ts";
 
 let broker: TestBroker;
 
@@ -106,5 +107,30 @@ describe("DescribeTopicDetails", () => {
     broker.addTopic({ name: "open", id: 1, leader: 2, row: { awaitsStore: true } });
     broker.apply({ topics: [tiered] });
     expect(await details(null)).toMatchObject([{ isTiered: true, awaitingStore: [0], ledPartitions: [] }]);
+  });
+});
+
+describe("DescribeDemotions", () => {
+  const affected = async (topic: string | null) =>
+    (await broker.connect().request(describeDemotions, 0, { topic, timeoutMs: 0 })).demotedBrokers[0]?.affected;
+
+  beforeEach(() => {
+    broker.addTopic({ name: "open", id: 1 });
+    broker.addTopic({ name: "secret", id: 2 });
+    const { image } = broker.context;
+    const leader = image.broker(image.partitions(idOf(1))[0]!.leader)!;
+    broker.apply({ brokers: [{ ...leader, demotion: { reason: "Requested", sinceMs: 1 } }] });
+  });
+
+  test("omits the topics that the client may not describe", async () => {
+    expect(await affected(null)).toMatchObject([{ count: 1, partitions: [{ topic: "open" }] }]);
+    expect(await affected("secret")).toEqual([]);
+  });
+
+  test("counts their partitions for a client that may describe the cluster, but does not name them", async () => {
+    allowDescribe("CLUSTER", CLUSTER_NAME);
+    expect(await affected(null)).toMatchObject([{ count: 2 }]);
+    expect(JSON.stringify(await affected(null))).not.toContain("secret");
+    expect(await affected("secret")).toEqual([]);
   });
 });
