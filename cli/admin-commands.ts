@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import { aclsCommand, quotasCommand, usersCommand } from "./access/command.ts";
 import { backupCommand } from "./backup/command.ts";
+import { brokersCommand } from "./brokers/command.ts";
 import { mirrorCommand } from "./mirror/command.ts";
 import { reassignCommand } from "./reassign/command.ts";
 import { brokerIds, collect, adminCommand as command, partitionOption, integerIn } from "./terminal/command-options.ts";
@@ -140,6 +141,7 @@ export const adminCommands = (): Command[] => [
   transactionsCommand(),
   setAsideCommand(),
   reassignCommand(),
+  brokersCommand(),
   usersCommand(),
   aclsCommand(),
   quotasCommand(),

@@ -1,6 +1,7 @@
 import { printable } from "#base/printable.ts";
 import type { KubeconfigOptions } from "./client/kubernetes/kubeconfig.ts";
 import { withCluster } from "./client/kubernetes/kubernetes-access.ts";
+import { CONTROLLER_OUTAGE_EFFECT } from "./terminal/controller-outage.ts";
 import { jsonText, type Output, table } from "./terminal/table.ts";
 
 /** The operator renews its heartbeat once a minute. */
@@ -33,7 +34,10 @@ export function clusterReport(name: string, reported: ClusterStatus, nowMs: numb
   const lines = [
     `Cluster ${name}, as the operator last reported it`,
     ...(isStale
-      ? [`this status is stale: it was last confirmed at ${lastHeartbeatTime}; is the operator running?`]
+      ? [
+          `this status is stale: it was last confirmed at ${lastHeartbeatTime}; is the operator running?`,
+          `without the operator, ${CONTROLLER_OUTAGE_EFFECT}`,
+        ]
       : []),
     "",
     ...table([["CONDITION", "STATUS", "REASON", "MESSAGE"], ...rows]),

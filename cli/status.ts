@@ -2,6 +2,8 @@ import { TidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
 import { shellCommand, withClusterOptions } from "#base/shell-command.ts";
 import type { BrokerStatus, ControllerStatus, PartitionStatus } from "#contract/controller-status.ts";
+import { degradedLines } from "#contract/degraded-advice.ts";
+import { type DegradedBrokers, degradedIds, demotedBrokersOf } from "#contract/degraded-brokers.ts";
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import { partitionDamageOf } from "#contract/partition-damage.ts";
 import type { DiskShortage } from "#contract/rows.ts";
@@ -17,7 +19,7 @@ import {
 import { backupLines, disabledBackupLines, restoreLines } from "./backup/status-report.ts";
 import { type ClientOptions, rejectKubernetesOptions } from "./client/broker-access.ts";
 import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
-import { topicHealth } from "../client/admin/topic-health.ts";
+import { topicHealth, withDegradedCount } from "../client/admin/topic-health.ts";
 import { type DamagedPartition, damageLines } from "./damage/damage-report.ts";
 import { faultToleranceLines, fragileTopicsOf } from "./fault-tolerance-report.ts";
 import type { ClusterFile } from "./local/cluster-file.ts";
@@ -28,6 +30,7 @@ import { lossLines } from "./loss-report.ts";
 import { mirrorLines } from "./mirror/mentions.ts";
 import { balancingLines, healingLines, keptCopyLines, stallLines } from "./reassign/moves-report.ts";
 import { throttleLines } from "./reassign/throttle-report.ts";
+import { CONTROLLER_OUTAGE_EFFECT } from "./terminal/controller-outage.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { recoveryAdvice } from "./terminal/recovery-advice.ts";
 import { idCell, jsonText, type Output, table } from "./terminal/table.ts";
@@ -55,14 +58,16 @@ export async function status(options: StatusOptions): Promise<void> {
   if (!isOurs) await brokersOn(options.data, { isNamed: true });
   const answer = isOurs ? await controllerStatus(controllerOf(options.data)) : null;
   if (answer === null) {
-    const says = `the controller at ${running.controller.url} does not respond; brokers keep serving without it`;
+    const says = `the controller at ${running.controller.url} does not respond; ${CONTROLLER_OUTAGE_EFFECT}`;
     throw new TidemarkError("PEER_UNREACHABLE", `${says}; is \`tidemark up\` running?`);
   }
   const damaged = damagedIn(answer);
   const fragileTopics = fragileTopicsOf(answer);
+  const { demotedBrokers } = degradedIn(answer);
   const json = {
     ...answer,
     ...(running.schemaRegistry !== undefined && { schemaRegistry: running.schemaRegistry }),
+    ...(demotedBrokers.length > 0 && { demotedBrokers }),
     ...(damaged.length > 0 && { damaged }),
     ...(fragileTopics.length > 0 && { fragileTopics }),
   };
@@ -85,15 +90,27 @@ function damagedIn({ brokers, topics, partitions }: ControllerStatus): DamagedPa
   });
 }
 
+function degradedIn({ brokers, topics, partitions, suspects = [] }: ControllerStatus): DegradedBrokers {
+  const names = new Map(topics.map((topic) => [topic.topicId, topic.name]));
+  const demotedBrokers = demotedBrokersOf(brokers, {
+    rows: () => partitions,
+    topicOf: (row) => names.get(row.topicId),
+  });
+  return { demotedBrokers, suspects };
+}
+
 /** Of conditions that come without one. */
 const reasons: Readonly<Record<string, string>> = {
   storeUnreachable: "its directory cannot be written; free some disk space",
 };
 
-function stateOf({ isFenced, isShuttingDown, isDraining, diskShortage, lacksInodes }: BrokerStatus): string {
+function stateOf(broker: BrokerStatus, { suspects = [] }: ControllerStatus): string {
+  const { id, isFenced, isShuttingDown, isDraining, diskShortage, lacksInodes, demotion } = broker;
   if (isFenced) return "away";
   if (isShuttingDown) return "leaving";
   if (diskShortage !== undefined) return lacksInodes === true ? "out of inodes" : "disk full";
+  if (demotion !== undefined) return "demoted";
+  if (suspects.some((suspect) => suspect.broker === id)) return "suspect";
   return isDraining ? "draining" : "up";
 }
 
@@ -102,27 +119,32 @@ function brokerRows(running: ClusterFile, answer: ControllerStatus): string[][] 
     const broker = answer.brokers.find((one) => one.id === entry.id);
     const leads = answer.partitions.filter((partition) => partition.leader === entry.id).length;
     const has = answer.partitions.filter((partition) => partition.replicas.includes(entry.id as never)).length;
-    const state = broker === undefined ? "not registered" : stateOf(broker);
+    const state = broker === undefined ? "not registered" : stateOf(broker, answer);
     return [String(entry.id), state, String(entry.pid ?? "-"), entry.kafka, entry.http, String(leads), String(has)];
   });
 }
 
 export function statusReport(running: ClusterFile, answer: ControllerStatus, { data }: { data: string }): string {
   const schemas = running.schemaRegistry === undefined ? "" : `  schemas ${running.schemaRegistry}`;
+  const degraded = degradedIn(answer);
   const lines = [
     `cluster ${answer.clusterId}  bootstrap ${running.bootstrap}${schemas}  controller ${running.controller.url}`,
     ...(answer.condition === "active"
       ? []
       : [`the controller is ${answer.condition}: ${answer.reason ?? reasons[answer.condition] ?? "no reason given"}`]),
     ...(answer.condition === "blocked" ? [recoveryAdvice(data)] : []),
+    ...(answer.condition === "active" ? [] : [CONTROLLER_OUTAGE_EFFECT]),
     "",
     ...table([["BROKER", "STATE", "PID", "KAFKA", "HTTP", "LEADS", "REPLICAS"], ...brokerRows(running, answer)]),
   ];
   // Above the tables of topics and partitions, which can fill several screens.
-  lines.push(...healingLines(answer.healing), ...stallLines(answer.stalledMoves));
+  lines.push(...degradedLines(degraded), ...healingLines(answer.healing), ...stallLines(answer.stalledMoves));
   lines.push(...balancingLines(answer.balancing), ...mirrorLines(answer.topics));
   if (answer.topics.length > 0)
-    lines.push("", ...table([["TOPIC", "PARTITIONS", "REPLICAS", "STATE"], ...topicRows(answer)]));
+    lines.push(
+      "",
+      ...table([["TOPIC", "PARTITIONS", "REPLICAS", "STATE"], ...topicRows(answer, degradedIds(degraded))]),
+    );
   const troubled = troubledRows(answer);
   if (troubled.length > 0) {
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
@@ -151,7 +173,7 @@ function setAsideLines(brokers: readonly BrokerStatus[]): string[] {
 const replicaCount = (partition: PartitionStatus | undefined): number =>
   partition === undefined ? 0 : partition.replicas.length - partition.removing.length;
 
-function topicRows(answer: ControllerStatus): string[][] {
+function topicRows(answer: ControllerStatus, degraded: readonly number[]): string[][] {
   const byTopic = Map.groupBy(answer.partitions, ({ topicId }) => topicId);
   return [...answer.topics]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -166,7 +188,8 @@ function topicRows(answer: ControllerStatus): string[][] {
       // Disk shortages hold back only produce requests, and not the writes of coordinators.
       const shortage = isCoordinatorTopic(topic.name) ? null : shortageText(partitions, answer.brokers);
       const state = shortage === null ? health : health === "healthy" ? shortage : `${health}, ${shortage}`;
-      return [topic.name, String(topic.partitionCount), String(replicaCount(partitions[0])), state];
+      const layout = [String(topic.partitionCount), String(replicaCount(partitions[0]))];
+      return [topic.name, ...layout, withDegradedCount(state, partitions, degraded)];
     });
 }
 

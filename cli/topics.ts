@@ -1,17 +1,20 @@
 import { printable } from "#base/printable.ts";
 import { withClusterOptions } from "#base/shell-command.ts";
+import { degradedLines } from "#contract/degraded-advice.ts";
+import { degradedIds, NO_DEGRADED_BROKERS } from "#contract/degraded-brokers.ts";
 import { withShownFailure } from "#contract/mirror.ts";
 import { clusterArguments } from "./client/cluster-arguments.ts";
 import { withAdmin } from "./client/with-admin.ts";
 import { noSuchTopic } from "../client/admin/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
 import { type TierSizes, tierReport } from "../client/admin/tiered-topics.ts";
-import { topicHealth } from "../client/admin/topic-health.ts";
+import { topicHealth, withDegradedCount } from "../client/admin/topic-health.ts";
 import { requestDeletion, requestPartitions, requestTopic } from "../client/admin/topic-requests.ts";
 import { type KnownOffsets, knownOffsets, unknownOffsetLines } from "../client/admin/known-offsets.ts";
 import { topicPartitionKey } from "../client/topic-partition.ts";
 import { damageLines } from "./damage/damage-report.ts";
 import { damagedPartitions } from "../client/admin/damage-requests.ts";
+import { degradedBrokers, degradedFieldsOf } from "../client/admin/demotion-status.ts";
 import { mirrorStatus } from "../client/admin/mirror-status.ts";
 import { mirrorLines } from "./mirror/mentions.ts";
 import { endWithReader } from "./terminal/exit.ts";
@@ -49,12 +52,17 @@ export async function listTopics(options: TopicOptions): Promise<void> {
     const found = await client.cluster(null);
     const damaged = Map.groupBy(await damagedPartitions(client, null), ({ topic }) => topic);
     const tiers = await tierReport(client, { topic: null, brokers: found.brokers.values() });
+    const degraded = degradedIds(await degradedBrokers(client, null));
     const topics = [...found.topics]
       .map(([name, partitions]) => ({
         name,
         partitions: partitions.length,
         replicationFactor: partitions[0]?.replicas.length ?? 0,
-        state: topicHealth(partitions, damaged.get(name) ?? [], tiers?.awaitingStore(name)),
+        state: withDegradedCount(
+          topicHealth(partitions, damaged.get(name) ?? [], tiers?.awaitingStore(name)),
+          partitions,
+          degraded,
+        ),
         ...tiers?.topicSizes(name, partitions.length),
       }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -93,9 +101,11 @@ export async function showTopics(named: string | undefined, options: TopicOption
     );
     const mirrored = (await mirrorStatus(client, named === undefined ? null : [named]))?.topics ?? [];
     const mirrors = new Map(mirrored.map(({ name, mirror }) => [name, mirror && { mirror: withShownFailure(mirror) }]));
+    const degraded = await degradedBrokers(client, named ?? null);
     const found = sorted.map(([topic, rows]) => ({
       topic,
       ...mirrors.get(topic),
+      ...degradedFieldsOf(degraded, topic, rows),
       partitions: rows.map((row) => ({
         ...row,
         ...offsetFields(offsets.get(topicPartitionKey({ topic, ...row }))),
@@ -125,7 +135,8 @@ export async function showTopics(named: string | undefined, options: TopicOption
     const waiting = sorted.flatMap(([topic]) => tiers?.awaitingStore(topic).map((one) => `${topic}-${one}`) ?? []);
     if (waiting.length > 0)
       process.stdout.write(`\n${printable(`Waiting for the object store: ${waiting.join(", ")}`)}\n`);
-    for (const line of [...damageLines(damaged, options), ...mirrorLines(mirrored)]) {
+    const relevant = named === undefined ? degraded : { ...NO_DEGRADED_BROKERS, ...found[0] };
+    for (const line of [...degradedLines(relevant), ...damageLines(damaged, options), ...mirrorLines(mirrored)]) {
       printLine(withClusterOptions(line, clusterArguments(options)));
     }
   });

@@ -23,7 +23,6 @@ import { type ControllerAt, controllerStanding, incarnationAt } from "../local/c
 import { boundLog, makeFolder, readText, removeFile, writeJson, writeSecretFile } from "../local/files.ts";
 import { lockDataDirectory } from "../local/directory-lock.ts";
 import { credentialsIn } from "../local/tls-files.ts";
-import { recoveryAdvice } from "../terminal/recovery-advice.ts";
 import { adoptableProcesses, rejectLocked, rejectStray } from "./adoption.ts";
 import { applyNodes } from "./apply-nodes.ts";
 import { clusterConfig } from "./cluster-config.ts";
@@ -44,6 +43,7 @@ import { LocalScaling, rejectScaleDown } from "./local-scaling.ts";
 import { LocalStore } from "./local-store.ts";
 import { firstPorts } from "./port-plan.ts";
 import { type ClusterLinks, whenRegistered } from "./registration.ts";
+import { StandingNotices } from "./standing-notices.ts";
 import { startWarnings } from "./start-warnings.ts";
 import { type ProcessExit, SupervisedProcess } from "./supervised-process.ts";
 
@@ -104,6 +104,7 @@ export class LocalCluster {
   #copy = "";
   #token = "";
   readonly #kept: KeptFiles;
+  readonly #notices: StandingNotices;
   readonly #access: LocalAccess;
   readonly #listeners: LocalListeners;
   readonly #store: LocalStore;
@@ -123,7 +124,6 @@ export class LocalCluster {
   #pollTimer: Timer | null = null;
   #isStopping = false;
   #isMovingData = false;
-  #wasBlocked = false;
 
   constructor(ports: LocalEndpoints, options: LocalOptions) {
     this.#clock = ports.clock;
@@ -131,6 +131,7 @@ export class LocalCluster {
     this.#onLogFile = ports.onLogFile;
     this.#options = options;
     this.#kept = new KeptFiles({ clock: ports.clock, say: this.#say });
+    this.#notices = new StandingNotices(options.folder, this.#say);
     this.#access = new LocalAccess(options, this.#say);
     this.#listeners = new LocalListeners(options, this.#say);
     this.#store = new LocalStore(options.store, this.#say);
@@ -533,7 +534,7 @@ export class LocalCluster {
     } satisfies ClusterFile);
   }
 
-  /** Repairs the files of a running cluster, and reports a blocked controller once. */
+  /** Repairs the files of a running cluster, and reports changes of its health. */
   async #watchRunning(): Promise<void> {
     if (readIdentity(this.#path(IDENTITY_FILE)) !== null) {
       this.#restoreToken();
@@ -541,13 +542,9 @@ export class LocalCluster {
       if (!this.#isStopping) this.#writeClusterFile();
     }
     const standing = await controllerStanding(this.#controllerAt());
-    const isBlocked = standing?.condition === "blocked";
-    if (isBlocked && !this.#wasBlocked) {
-      this.#say(`the controller is blocked: ${standing.reason}; ${recoveryAdvice(this.#options.folder)}`);
-    }
-    this.#wasBlocked = isBlocked;
+    this.#notices.update(standing);
     if (!this.#isStopping) this.#restore.onStatus(standing?.restore);
-    if (isBlocked || this.#isStopping) return;
+    if (standing?.condition === "blocked" || this.#isStopping) return;
     await this.#renewAccess();
     await this.#scaling.rebalance();
     await this.#moves.refresh();

@@ -19,3 +19,16 @@ export function topicHealth(
   const behind = partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length;
   return behind > 0 ? `${behind} under-replicated` : "healthy";
 }
+
+/** Adds the partitions that have a demoted or suspect broker in their ISR to the result of `topicHealth`. */
+export function withDegradedCount(
+  health: string,
+  partitions: readonly Pick<PartitionView, "leader" | "isr">[],
+  degraded: readonly number[],
+): string {
+  const count = partitions.filter(({ leader, isr }) => leader >= 0 && degraded.some((id) => isr.includes(id))).length;
+  if (count === 0) return health;
+  const brokers = degraded.filter((id) => partitions.some(({ isr }) => isr.includes(id)));
+  const affected = `${count} affected by broker ${brokers.join(",")}`;
+  return health === "healthy" ? affected : `${health}, ${affected}`;
+}

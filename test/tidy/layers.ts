@@ -367,6 +367,7 @@ const operator: readonly Layer[] = [
 /** What every command needs: terminal output, and connections to brokers. */
 const commands = [base, contract, "common/protocol/apis", "client", "cli/terminal", "cli/client", "cli/local/files"];
 const commandHint = "a command selects its cluster with cli/client, and sends requests with client/";
+const commandLayer = (path: string): Layer => ({ path, may: commands, hint: commandHint });
 
 const cli: readonly Layer[] = [
   {
@@ -416,10 +417,10 @@ const cli: readonly Layer[] = [
     may: ["common", "client", "console/server", "cli/terminal", "cli/client", "cli/local"],
     hint: "the command selects a cluster and a port, and console/ does the rest",
   },
-  { path: "cli/consume", may: commands, hint: commandHint },
+  commandLayer("cli/consume"),
   // It reads the JSON that `consume` prints.
   { path: "cli/produce", may: [...commands, "cli/consume/record-format"], hint: commandHint },
-  { path: "cli/damage", may: commands, hint: commandHint },
+  commandLayer("cli/damage"),
   {
     path: "cli/verify",
     may: [
@@ -460,11 +461,7 @@ const cli: readonly Layer[] = [
     may: [...commands, "common", "mirror"],
     hint: "the command selects two clusters, and mirror/ does the rest",
   },
-  { path: "cli/groups", may: commands, hint: commandHint },
-  { path: "cli/schemas", may: commands, hint: commandHint },
-  { path: "cli/set-aside", may: commands, hint: commandHint },
-  { path: "cli/transactions", may: commands, hint: commandHint },
-  { path: "cli/access", may: commands, hint: commandHint },
+  ...["cli/access", "cli/brokers", "cli/groups", "cli/schemas", "cli/set-aside", "cli/transactions"].map(commandLayer),
   { path: "cli/reassign", may: [...commands, "common/planner"], hint: commandHint },
   {
     path: "cli",
