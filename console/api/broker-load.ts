@@ -24,7 +24,7 @@ export function brokerLoads({ brokers, topics }: Pick<ClusterState, "brokers" | 
       load.replicas++;
       if (id === leader) load.leaders++;
       if (id === replicas[0]) load.preferred++;
-      if (id === replicas[0] && id !== leader && isInSync) load.electable++;
+      if (id === replicas[0] && id !== leader && isInSync && load.degradation?.state !== "demoted") load.electable++;
       if (!isInSync && !adding.includes(id)) load.outOfSync++;
       if (damaged.includes(id)) load.damaged++;
     }

@@ -8,6 +8,8 @@ export interface BrokerState {
   readonly isAlive: boolean;
   /** Metadata lists it as alive, but it did not respond to the latest round of requests. */
   readonly isUnreachable?: boolean;
+  /** Absent unless the broker is demoted or suspect. `lines` give the evidence and the affected partitions. */
+  readonly degradation?: { readonly state: "demoted" | "suspect"; readonly lines: readonly string[] };
   readonly address: string | null;
   readonly rack: string | null;
   /** When `isAlive` was seen to change. */

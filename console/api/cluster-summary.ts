@@ -54,6 +54,16 @@ function mirrorTrouble({ topics, mirrorReport }: Summarized): string | null {
   return mirrorReport.state === "current" ? null : "the mirror may have unreported issues";
 }
 
+function writesClause({ brokers, topics }: Summarized): string | null {
+  // The controller has already reacted to a demoted broker.
+  if (brokers.some(({ isUnreachable, degradation }) => isUnreachable && degradation?.state !== "demoted")) {
+    return "writes may fail until the controller reacts";
+  }
+  const degraded = brokers.filter(({ degradation }) => degradation !== undefined);
+  const affected = partitionsThat(topics, ({ isr }) => degraded.some(({ id }) => isr.includes(id)));
+  return affected === 0 ? outlookOf(topics) : `writes to ${counted(affected, "partition")} may be delayed`;
+}
+
 export function summaryOf(state: Summarized): ClusterSummary {
   const { failure, brokers, topics } = state;
   if (failure !== null)
@@ -68,6 +78,12 @@ export function summaryOf(state: Summarized): ClusterSummary {
     brokers.filter(({ isUnreachable }) => isUnreachable),
     ["does not respond", "do not respond"],
   );
+  const inState = (wanted: "demoted" | "suspect"): BrokerState[] =>
+    brokers.filter(({ isAlive, degradation }) => isAlive && degradation?.state === wanted);
+  const degraded = [
+    brokersThat(inState("demoted"), ["is demoted", "are demoted"]),
+    brokersThat(inState("suspect"), ["delays commits", "delay commits"]),
+  ];
   const total = partitionsThat(topics, () => true);
   const failing = [
     clause(withHealth("offline"), HAS, "no leader, so reads and writes fail there"),
@@ -75,21 +91,22 @@ export function summaryOf(state: Summarized): ClusterSummary {
   ];
   const unreadable = partitionsThat(topics, ({ isUnreadable }) => isUnreadable === true);
   const loss = clause(unreadable, HAS, "records that are damaged on every replica");
-  if (failing.some(Boolean)) return { tone: "bad", sentence: sentenceOf([down, silent, ...failing, loss]) };
+  if (failing.some(Boolean))
+    return { tone: "bad", sentence: sentenceOf([down, silent, ...degraded, ...failing, loss]) };
 
   const damaged = partitionsThat(topics, ({ damaged = [], isUnreadable }) => damaged.length > 0 && !isUnreadable);
   const trouble = [
     down,
     silent,
+    ...degraded,
     clause(withHealth("under-replicated"), IS, "under-replicated"),
     clause(damaged, HAS, "a damaged replica"),
     loss,
   ];
   if (trouble.some(Boolean)) {
-    const writes = silent === null ? outlookOf(topics) : "writes may fail until the controller reacts";
     return {
       tone: loss === null ? "warning" : "bad",
-      sentence: sentenceOf([...trouble, writes, mirrorTrouble(state)]),
+      sentence: sentenceOf([...trouble, writesClause(state), mirrorTrouble(state)]),
     };
   }
 

@@ -1,10 +1,12 @@
 import type { Clock } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
+import { type DegradedBrokers, NO_DEGRADED_BROKERS } from "#contract/degraded-brokers.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
 import { describeCluster } from "#protocol/apis/60-describe-cluster.ts";
 import { describeSchemas } from "#protocol/apis/32040-describe-schemas.ts";
 import { topicDetails } from "../../../client/admin/cluster-events.ts";
 import type { BrokerAccess } from "../../../client/access.ts";
+import { readDegradedBrokers } from "../../../client/admin/demotion-status.ts";
 import { readReport } from "../../../client/admin/mirror-reports.ts";
 import { throwIfPermanent } from "../../../client/errors.ts";
 import { type ClusterMetadata, KafkaClient } from "../../../client/kafka-client.ts";
@@ -54,6 +56,7 @@ export class ClusterPoller {
   #brokers: readonly ListedBroker[] = [];
   #operations: ClusterState["operations"] = null;
   #unreachable: ReadonlySet<number> = new Set();
+  #degraded: DegradedBrokers = NO_DEGRADED_BROKERS;
   #hasSchemas = false;
   #hasDamage = false;
   #mirrorReport: ClusterState["mirrorReport"] = null;
@@ -79,6 +82,10 @@ export class ClusterPoller {
   /** The ids of the live brokers that did not respond in the latest `measure`. */
   get unreachable(): ReadonlySet<number> {
     return this.#unreachable;
+  }
+
+  get degraded(): DegradedBrokers {
+    return this.#degraded;
   }
 
   get operations(): ClusterState["operations"] {
@@ -183,6 +190,7 @@ export class ClusterPoller {
       this.#measureLeaders(ask, live),
       ask(this.#selector.current, "", (connection) => readMinIsr(connection, this.#topics, nowMs)),
       this.#findReassignments(ask),
+      this.#findDegraded(ask),
       this.#measureMirrors(ask, live),
     ]);
     if (this.#kafka !== kafka) return false;
@@ -244,6 +252,13 @@ export class ClusterPoller {
     this.#reportReadAtMs = nowMs;
     const report = await ask(this.#selector.current, "controller", readReport);
     this.#mirrorReport = shownReport(this.#mirrorReport, { rows, report });
+  }
+
+  async #findDegraded(ask: Ask): Promise<void> {
+    const found = await ask(this.#selector.current, "controller", (connection) =>
+      readDegradedBrokers(connection, null),
+    );
+    this.#degraded = found ?? this.#degraded;
   }
 
   async #findReassignments(ask: Ask): Promise<void> {

@@ -182,6 +182,7 @@ export class LiveCluster {
     const brokers = brokerStates(this.#state.brokers, {
       listed: this.#poller.brokers,
       unreachable: this.#poller.unreachable,
+      degraded: this.#poller.degraded,
       topics: this.#poller.topics,
       sinceMs: (id, isAlive, hasChanged) =>
         (hasChanged ? changedAtMs : null) ?? (isAlive ? null : this.#timeline.downAtMs(id)),

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from "@jest/globals";
+import { NO_DEGRADED_BROKERS } from "#contract/degraded-brokers.ts";
 import type { ClusterEvent } from "#contract/cluster-events.ts";
 import { observedEvents } from "./observed-changes.ts";
 import { type Placement, topicMetadata, trackedTopic } from "./testing/topics.ts";
@@ -14,7 +15,13 @@ let before: ReturnType<typeof topology>;
 function topology(alive: readonly number[], topics: readonly TrackedTopic[]) {
   const listed = alive.map((id) => ({ id, host: "broker", port: id, rack: null, isAlive: true }));
   const byName = new Map(topics.map((topic) => [topic.name, topic]));
-  const brokers = brokerStates([], { listed, unreachable: new Set(), topics: byName, sinceMs: () => null });
+  const brokers = brokerStates([], {
+    listed,
+    unreachable: new Set(),
+    degraded: NO_DEGRADED_BROKERS,
+    topics: byName,
+    sinceMs: () => null,
+  });
   return { brokers, topics: topics.map((topic) => topic.state()) };
 }
 

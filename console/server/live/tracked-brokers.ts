@@ -1,4 +1,6 @@
 import { addressText } from "#base/address-text.ts";
+import { demotedLines, suspectLines } from "#contract/degraded-advice.ts";
+import type { DegradedBrokers } from "#contract/degraded-brokers.ts";
 import type { BrokerState } from "../../api/cluster-state.ts";
 import { kept, keptList } from "./identity.ts";
 import { allPartitions } from "./topic-requests.ts";
@@ -16,15 +18,26 @@ interface BrokerSources {
   /** If a broker is listed twice, the later entry applies. */
   readonly listed: readonly ListedBroker[];
   readonly unreachable: ReadonlySet<number>;
+  readonly degraded: DegradedBrokers;
   readonly topics: TrackedTopics;
   /** When the change of a broker's liveness happened; null if that is not known. */
   readonly sinceMs: (id: number, isAlive: boolean, hasChanged: boolean) => number | null;
 }
 
+type Degradation = BrokerState["degradation"];
+
+function degradationOf(id: number, { demotedBrokers, suspects }: DegradedBrokers, before: Degradation): Degradation {
+  const demoted = demotedBrokers.find(({ broker }) => broker === id);
+  if (demoted !== undefined)
+    return kept(before, { state: "demoted", lines: keptList(before?.lines, demotedLines(demoted)) });
+  const suspect = suspects.find(({ broker }) => broker === id);
+  return suspect && kept(before, { state: "suspect", lines: keptList(before?.lines, suspectLines(suspect)) });
+}
+
 /** The listed brokers and all that hold replicas, by id. A replica has its leader's size, once it is added. */
 export function brokerStates(
   before: readonly BrokerState[],
-  { listed, unreachable, topics, sinceMs }: BrokerSources,
+  { listed, unreachable, degraded, topics, sinceMs }: BrokerSources,
 ): readonly BrokerState[] {
   const known = new Map(before.map((broker) => [broker.id, broker]));
   const byId = new Map(listed.map((broker) => [broker.id, broker]));
@@ -38,10 +51,12 @@ export function brokerStates(
     const [old, now] = [known.get(id), byId.get(id)];
     const isAlive = now?.isAlive ?? false;
     const hasChanged = old?.isAlive !== isAlive;
+    const degradation = degradationOf(id, degraded, old?.degradation);
     return kept<BrokerState>(old, {
       id,
       isAlive,
       isUnreachable: isAlive && unreachable.has(id),
+      ...(degradation && { degradation }),
       address: now === undefined ? (old?.address ?? null) : addressText(now),
       rack: (now ?? old)?.rack ?? null,
       sinceMs: (hasChanged ? null : old?.sinceMs) ?? sinceMs(id, isAlive, hasChanged),

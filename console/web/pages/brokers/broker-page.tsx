@@ -8,6 +8,7 @@ import { cluster } from "../../lib/cluster.ts";
 import { parameter } from "../../lib/location.ts";
 import { paths } from "../../lib/paths.ts";
 import { Button } from "../../ui/button.tsx";
+import { DegradedBrokers } from "../../ui/degraded-brokers.tsx";
 import { Facts, Page, Tabs } from "../../ui/page.tsx";
 import { Empty, Loading } from "../../ui/states.tsx";
 import { Bytes, Name, Unknown } from "../../ui/values.tsx";
@@ -48,6 +49,7 @@ function BrokerDetails({ state, broker }: { state: ClusterState; broker: BrokerL
           ["Size", <Bytes key="size" value={sizeBytes} />],
         ]}
       />
+      <DegradedBrokers brokers={[broker]} />
       <Reassignments state={state} broker={id} />
       <Tabs label="Views of the broker" tabs={tabs} />
       {current === "replicas" && <BrokerReplicas topics={state.topics} broker={id} />}

@@ -2,10 +2,11 @@ import "./brokers.css";
 import { CircleX, TriangleAlert } from "lucide-preact";
 import type { VNode } from "preact";
 import type { BrokerLoad } from "../../../api/broker-load.ts";
-import { exact } from "../../../api/format.ts";
+import { capitalized, exact } from "../../../api/format.ts";
 import { Ago, Badge } from "../../ui/values.tsx";
 
-export function BrokerStatus({ broker: { isAlive, sinceMs, outOfSync, damaged } }: { broker: BrokerLoad }): VNode {
+export function BrokerStatus({ broker }: { broker: BrokerLoad }): VNode {
+  const { isAlive, sinceMs, outOfSync, damaged, degradation } = broker;
   if (!isAlive) {
     return (
       <span class="broker-badges">
@@ -30,7 +31,11 @@ export function BrokerStatus({ broker: { isAlive, sinceMs, outOfSync, damaged } 
     );
   return (
     <span class="broker-badges">
-      <span class="muted">Up</span>
+      {degradation === undefined ? (
+        <span class="muted">Up</span>
+      ) : (
+        <Badge tone="warning">{capitalized(degradation.state)}</Badge>
+      )}
       {warning(outOfSync, "out of sync")}
       {warning(damaged, "damaged")}
     </span>

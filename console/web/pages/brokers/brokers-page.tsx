@@ -10,6 +10,7 @@ import { paths } from "../../lib/paths.ts";
 import { whyBlocked } from "../../lib/session.ts";
 import { Button } from "../../ui/button.tsx";
 import { type Column, DataTable } from "../../ui/data-table.tsx";
+import { DegradedBrokers } from "../../ui/degraded-brokers.tsx";
 import { Facts, Page } from "../../ui/page.tsx";
 import { Empty, Loading, Notice } from "../../ui/states.tsx";
 import { Bar, Bytes, Name, Unknown } from "../../ui/values.tsx";
@@ -80,6 +81,7 @@ function BrokerList({ state, loads }: { state: ClusterState; loads: readonly Bro
         ]}
       />
       <DataTable label="Brokers" columns={columns} rows={loads} keyOf={({ id }) => id} />
+      <DegradedBrokers brokers={loads} />
       {electable > 0 && (
         <Notice icon={Crown}>
           Leadership is out of balance: the preferred leader of {counted(electable, "partition")} is in sync but does

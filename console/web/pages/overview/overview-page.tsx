@@ -8,6 +8,7 @@ import { paths } from "../../lib/paths.ts";
 import { commandFor, currentSession } from "../../lib/session.ts";
 import { Button } from "../../ui/button.tsx";
 import { CodeBlock } from "../../ui/code.tsx";
+import { DegradedBrokers } from "../../ui/degraded-brokers.tsx";
 import { FaultToleranceNotice } from "../../ui/fault-tolerance-notice.tsx";
 import { Section, useTitle } from "../../ui/page.tsx";
 import { Loading } from "../../ui/states.tsx";
@@ -54,6 +55,7 @@ function Overview({ state }: { state: ClusterState }): VNode {
       </div>
       {state.brokers.length > 0 && (
         <>
+          <DegradedBrokers brokers={state.brokers} />
           <Figures state={state} />
           <BackupSection state={state} />
           <div class="overview-columns">

@@ -69,7 +69,7 @@ function BrokerStrip({ state: { brokers, topics } }: { state: ClusterState }): V
   const isCompact = brokers.length > 12;
   return (
     <ul class="broker-strip" aria-label="Brokers">
-      {brokers.map(({ id, isAlive, isUnreachable, sinceMs }, index) => (
+      {brokers.map(({ id, isAlive, isUnreachable, sinceMs, degradation }, index) => (
         <li key={id}>
           <a
             href={paths.broker(id)}
@@ -80,6 +80,8 @@ function BrokerStrip({ state: { brokers, topics } }: { state: ClusterState }): V
             <strong>{isCompact ? id : `Broker ${id}`}</strong>
             {isUnreachable === true ? (
               <span>does not respond</span>
+            ) : isAlive && degradation !== undefined ? (
+              <span>{degradation.state}</span>
             ) : isAlive ? (
               !isCompact && <span class="muted">leads {exact(leaders.get(id) ?? 0)}</span>
             ) : (

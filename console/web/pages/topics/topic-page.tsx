@@ -14,6 +14,7 @@ import { currentSession, whyBlocked } from "../../lib/session.ts";
 import { useCall } from "../../lib/use-call.ts";
 import { Button } from "../../ui/button.tsx";
 import { CodeBlock } from "../../ui/code.tsx";
+import { DegradedBrokers } from "../../ui/degraded-brokers.tsx";
 import { FaultToleranceNotice } from "../../ui/fault-tolerance-notice.tsx";
 import { Facts, Page, Tabs } from "../../ui/page.tsx";
 import { Empty, Loading, Notice } from "../../ui/states.tsx";
@@ -145,6 +146,11 @@ function ExistingTopic({ topic, state, tab }: { topic: TopicState; state: Cluste
       {topic.wait !== null && <WaitNotice topic={topic} state={state} />}
       {mirror !== null && <MirrorNotice topic={name} mirror={mirror} />}
       <MirrorIssues topic={name} />
+      <DegradedBrokers
+        brokers={state.brokers.filter(
+          ({ id, degradation }) => degradation && topic.partitions.some(({ replicas }) => replicas.includes(id)),
+        )}
+      />
       <FaultToleranceNotice topics={[topic]} brokers={state.brokers.length} />
       <Tabs label="Views of the topic" tabs={tabs} />
       {tab === "records" && <RecordsTab topic={name} />}

@@ -1,0 +1,48 @@
+import { afterAll, beforeAll, expect, test } from "@jest/globals";
+import { until } from "#testing/until.ts";
+import { expectText, inspect, TestBrowser } from "./browser.ts";
+import { ConsoleSite } from "./harness.ts";
+
+let site: ConsoleSite;
+let browser: TestBrowser;
+
+beforeAll(async () => {
+  const layout = (replicationFactor: number) => ({ partitions: 3, replicationFactor });
+  const options = { brokers: 3, topics: { single: layout(1), pair: layout(2), orders: layout(3) } };
+  [site, browser] = await Promise.all([ConsoleSite.start(options), TestBrowser.launch()]);
+});
+
+afterAll(() => Promise.all([browser.close(), site.dispose()]));
+
+test("a broker that does not exist is rejected in one line", async () => {
+  const err = "tidemark: broker 7 does not exist; see `tidemark status`\n";
+  expect(await site.told("brokers", "demote", "7")).toMatchObject({ code: 1, out: "", err });
+});
+
+test("the commands, status and the console name a demoted broker and the partitions that remain affected", async () => {
+  const incomplete = await site.told("brokers", "demote", "0");
+  expect(incomplete.code).toBe(1);
+  expect(incomplete.out).toMatch(/1 partition remains affected \(single-\d\): broker 0 has the only replica/);
+
+  const { out: status } = await site.told("status");
+  expect(status).toMatch(/^0 +demoted /m);
+  expect(status).toMatch(/^Broker 0 is demoted since \S+, because an administrator requested it/m);
+  expect(status).toMatch(/^pair +3 +2 +2 affected by broker 0$/m);
+  expect(status).not.toMatch(/healthy|Healing is due/i);
+  const affected = [{ cause: "NeededInIsr", count: 2 }];
+  expect(await site.json("topics", "show", "pair")).toMatchObject({ demotedBrokers: [{ broker: 0, affected }] });
+
+  const page = await browser.open(await site.console());
+  await expectText(
+    page,
+    "Broker 0 is demoted; 3 partitions are under-replicated; writes to 3 partitions may be delayed",
+  );
+  await expectText(page, "tidemark brokers reinstate 0");
+  await inspect(page, "overview-demoted");
+
+  await site.json("topics", "delete", "single");
+  expect(await site.json("brokers", "demote", "0")).toMatchObject({ isComplete: true, affected });
+  expect(await site.json("brokers", "reinstate", "0")).toEqual({ broker: 0, isDemoted: false });
+  await until("every replica is in sync", () => site.isWhole());
+  await expectText(page, "All 6 partitions are in sync");
+});
