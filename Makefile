@@ -149,6 +149,7 @@ compat-roll: setup ## Test a rolling upgrade and rollback while clients write (F
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM)
 	@$(NODE) test/compat/schemas.ts
 	@$(NODE) test/compat/mirroring.ts
+	@$(NODE) test/compat/demotion.ts
 	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)
 
 .PHONY: e2e

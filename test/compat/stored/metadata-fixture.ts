@@ -16,7 +16,7 @@ import { orderedState } from "./shards.ts";
 export async function writeMetadataFixture(
   file: string,
   commits: readonly ((state: State) => readonly Change[])[],
-): Promise<void> {
+): Promise<State> {
   const api = new FakeApi();
   const writer = await new Writer(api, "w", { limits: { ...SHARD_LIMITS, smallBytesMax: 0 } }).load();
   const disk = new MemoryDisk();
@@ -34,4 +34,5 @@ export async function writeMetadataFixture(
   const journal = Buffer.from(disk.contentOf("journal")!).toString("base64");
   const kept = { journal, shards: [...api.objects.values()], state: orderedState(writer.state) };
   writeFileSync(path.join(import.meta.dirname, file), `${JSON.stringify(kept)}\n`);
+  return writer.state;
 }

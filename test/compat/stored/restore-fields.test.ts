@@ -13,6 +13,7 @@ import { stateOf } from "../../../controller/machine/state.ts";
 import { FileStore } from "../../../controller/store/file-store.ts";
 import { FakeApi } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { stateIn } from "../../../operator/adapters/kubernetes/testing/store-writer.ts";
+import { STORED_DEMOTIONS } from "./demotions.ts";
 import { orderedState, type StoredShards } from "./shards.ts";
 
 const read = (name: string): unknown => JSON.parse(readFileSync(path.join(import.meta.dirname, name), "utf8"));
@@ -38,6 +39,7 @@ test.each([
       partitions: [{ substitutes: [{ broker: 2, replaces: 1, isPlanned: true }] }],
     },
   ],
+  ["demotions.json", { brokers: [...STORED_DEMOTIONS.map((demotion) => ({ demotion })), {}] }],
   ["surplus-copy.json", { partitions: [{ leader: 2, surplus: [2], knownLoss: { keptEpoch: 0, keptEnd: 20 } }] }],
   [
     "mirror-annotations.json",
