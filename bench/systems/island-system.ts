@@ -10,7 +10,12 @@ const BROKERS = [0, 1, 2];
 const KAFKA_PORT = 9092;
 const HTTP_PORT = 8081;
 const CONTROLLER_PORT = 8090;
-const CONFIG = { "default.replication.factor": "3", "min.insync.replicas": "2" };
+const CONFIG = {
+  "default.replication.factor": "3",
+  "min.insync.replicas": "2",
+  // A broker that was cut off is demoted when it returns, and rejoins the ISR after its probation.
+  "broker.demotion.probation.ms": "1000",
+};
 
 /** A running cluster of which each broker can be cut off from everything else. */
 export interface IslandCluster extends Running {

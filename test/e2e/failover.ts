@@ -99,6 +99,8 @@ async function main(): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
   process.once("exit", () => supervisor.process.kill("SIGTERM"));
   await supervisor.ready();
+  // The frozen broker is demoted when it returns, and rejoins the ISR after its probation.
+  await site.json("configs", "set", "--broker", "all", "broker.demotion.probation.ms=1000");
   const lanes = await startWriting();
   await check(lanes, "a leader is killed", async () => site.killBroker(await leaderOf(0)));
   await check(lanes, "the controller is killed", async () => site.signal("controller", "SIGKILL"));
