@@ -34,7 +34,7 @@ export interface ControllerView {
   partitionsOf(topicId: TopicId): readonly PartitionRow[];
   /** Partitions of a new topic that names no number. */
   defaultPartitionCount(): number;
-  broker(broker: BrokerId): Pick<BrokerRow, "isFenced" | "isShuttingDown"> | null;
+  broker(broker: BrokerId): Pick<BrokerRow, "isFenced" | "isShuttingDown" | "demotion"> | null;
   /** Whether the broker is registered and not fenced. */
   isUp(broker: BrokerId): boolean;
   /** What an offline partition waits for. */

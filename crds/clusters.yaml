@@ -177,6 +177,18 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[1-9][0-9]{0,3}[smhd]$')
                           message: must be 1 to 9999 seconds, minutes, hours or days, such as 30s, 10m or 2h
+                demotedBrokers:
+                  type: array
+                  description: Brokers to demote, for example for maintenance. A demoted broker keeps replicating, but leads and is in the
+                    ISR only where a partition needs it. Remove an id to end its demotion.
+                  maxItems: 100
+                  x-kubernetes-list-type: set
+                  items:
+                    type: integer
+                    description: Id of a broker.
+                    format: int32
+                    minimum: 0
+                    maximum: 99
                 storage:
                   type: object
                   description: Storage of the brokers' data.
@@ -5026,6 +5038,74 @@ spec:
                       format: int32
                       minimum: 0
                       maximum: 2147483647
+                demotedBrokers:
+                  type: array
+                  description: Brokers that are demoted, automatically or on request. Absent without any.
+                  maxItems: 100
+                  items:
+                    type: object
+                    required:
+                      - id
+                    properties:
+                      id:
+                        type: integer
+                        description: Id of the broker.
+                        format: int32
+                        minimum: 0
+                        maximum: 99
+                      node:
+                        type: string
+                        description: Node of the broker's pod.
+                        maxLength: 253
+                      message:
+                        type: string
+                        description: Human-readable description, with the evidence.
+                        maxLength: 4096
+                      reason:
+                        type: string
+                        description: SlowDisk, Pauses, SlowReplication, SessionExpired or Requested.
+                        maxLength: 256
+                      since:
+                        type: string
+                        description: When the demotion started.
+                        format: date-time
+                      affectedPartitions:
+                        type: integer
+                        description: Number of partitions that still have the broker as their leader or in their ISR.
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                suspectBrokers:
+                  type: array
+                  description: Brokers that delay commits, but are not demoted. Absent without any.
+                  maxItems: 100
+                  items:
+                    type: object
+                    required:
+                      - id
+                    properties:
+                      id:
+                        type: integer
+                        description: Id of the broker.
+                        format: int32
+                        minimum: 0
+                        maximum: 99
+                      node:
+                        type: string
+                        description: Node of the broker's pod.
+                        maxLength: 253
+                      message:
+                        type: string
+                        description: Human-readable description, with the evidence.
+                        maxLength: 4096
+                      reason:
+                        type: string
+                        description: SlowDisk, Pauses, SlowReplication or SessionExpired.
+                        maxLength: 256
+                      obstacle:
+                        type: string
+                        description: Why the broker is not demoted, such as Disabled or NoSingleCause.
+                        maxLength: 256
                 pendingTopicDeletions:
                   type: object
                   description: Topics that will be deleted after spec.topicDeletionDelay. Absent if there are none.

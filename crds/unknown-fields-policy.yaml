@@ -22,7 +22,7 @@ spec:
     - name: fields
       expression: |-
         {'Cluster': {
-        'spec': ['replicas', 'brokersPerNode', 'balancing', 'storage', 'objectStore', 'backup', 'restore', 'mirror', 'security', 'listeners', 'http', 'console', 'authorization', 'config', 'rack', 'image', 'imagePullPolicy', 'imagePullSecrets', 'resources', 'affinity', 'tolerations', 'topologySpreadConstraints', 'priorityClassName', 'podSecurityContext', 'podLabels', 'podAnnotations', 'logLevel', 'env', 'volumes', 'volumeMounts', 'sidecars', 'podDisruptionBudget', 'networkPolicy', 'monitoring', 'topicDeletionDelay', 'allowedNamespaces'],
+        'spec': ['replicas', 'brokersPerNode', 'balancing', 'demotedBrokers', 'storage', 'objectStore', 'backup', 'restore', 'mirror', 'security', 'listeners', 'http', 'console', 'authorization', 'config', 'rack', 'image', 'imagePullPolicy', 'imagePullSecrets', 'resources', 'affinity', 'tolerations', 'topologySpreadConstraints', 'priorityClassName', 'podSecurityContext', 'podLabels', 'podAnnotations', 'logLevel', 'env', 'volumes', 'volumeMounts', 'sidecars', 'podDisruptionBudget', 'networkPolicy', 'monitoring', 'topicDeletionDelay', 'allowedNamespaces'],
         'spec.balancing': ['enabled', 'excludedTopics', 'minGainPercent', 'cooldown'],
         'spec.storage': ['size', 'storageClass', 'volumeAttributesClass', 'ephemeral', 'replaceOutdatedVolumes', 'replaceLostVolumes', 'deletionPolicy'],
         'spec.objectStore': ['provider', 'account', 'bucket', 'prefix', 'endpoint', 'region', 'forcePathStyle', 'credentials', 'caSecretName', 'encryption'],

@@ -1,5 +1,6 @@
 import type { Labels, Metrics, Sample } from "#base/metrics.ts";
 import { LOSS_RESULTS } from "#contract/loss-check.ts";
+import { addDemotionMetrics } from "./demotion-metrics.ts";
 import type { SupervisedController } from "./hosting/supervised-controller.ts";
 import { addMirrorReportMetrics } from "./mirror-metrics.ts";
 import { addMoveMetrics } from "./move-metrics.ts";
@@ -85,6 +86,7 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
   addLossGauge(metrics, clusters);
   const overviews = () => Array.from(clusters(), (one) => ({ labels: labelsOf(one), overview: one.lastOverview }));
   addMoveMetrics(metrics, overviews);
+  addDemotionMetrics(metrics, overviews);
   addMirrorReportMetrics(metrics, overviews);
   addHostingMetrics(metrics, clusters);
 }

@@ -224,6 +224,8 @@ export class LocalCluster {
     const users = await Promise.race([fault, this.#renewAccess()]);
     await Promise.race([fault, this.#restore.reach("CopyingHistory", () => this.#controllerAt())]);
     const nodes = await Promise.race([fault, applyNodes(this.#controllerAt(), resources?.cluster?.spec)]);
+    // A demotion that the spec no longer requests would block the scale-down.
+    await Promise.race([fault, this.#moves.demotions.apply()]);
     await Promise.race([fault, this.#scaleDown()]);
     const topics = await Promise.race([fault, this.#topics.apply()]);
     await this.#scaling.rebalance();

@@ -7,6 +7,7 @@ import { balancingOptionsOf } from "../../operator/resources/balancing.ts";
 import type { Resources } from "../../operator/resources/read.ts";
 import { PAUSE_ANNOTATION } from "../../operator/specs/naming.ts";
 import { sendMoveSettings } from "../local/controller-client.ts";
+import { LocalDemotions } from "./local-demotions.ts";
 import type { LocalOptions } from "./local-options.ts";
 import type { ClusterLinks } from "./registration.ts";
 
@@ -33,10 +34,11 @@ function settingsOf(resources: Resources | null, overrides: ConfigMap): MoveSett
 }
 
 /**
- * Gives the controller the Cluster's settings for healing and balancing, also when the files change. They must apply
- * without a restart, because a restart would also start the broker that is down.
+ * Gives the controller the Cluster's settings for healing, balancing and demotion, also when the files change. They
+ * must apply without a restart, because a restart would also start the broker that is down.
  */
 export class LocalMoves {
+  readonly demotions: LocalDemotions;
   readonly #links: MovesLinks;
   readonly #changedResources: LocalOptions["changedResources"];
   readonly #overrides: ConfigMap;
@@ -45,6 +47,7 @@ export class LocalMoves {
   #isSent = true;
 
   constructor({ resources, changedResources, config }: LocalOptions, links: MovesLinks) {
+    this.demotions = new LocalDemotions(resources, links);
     this.#links = links;
     this.#changedResources = changedResources;
     this.#overrides = config;
@@ -78,8 +81,11 @@ export class LocalMoves {
     this.#settings = settings;
     if (isChanged) this.#links.store(this.controllerOptions(this.#config));
     if (isChanged || !this.#isSent) await this.send();
+    const hasNewDemotions = resources !== null && this.demotions.update(resources);
+    await this.demotions.apply();
     if (resources === null) return;
-    const applied = isChanged ? "applied the settings of healing and balancing; other changes" : "the changes";
+    const rest = hasNewDemotions ? "changes other than spec.demotedBrokers" : "the changes";
+    const applied = isChanged ? "applied the settings of healing and balancing; other changes" : rest;
     this.#links.say(`the resource files changed: ${applied} apply at the next start`);
   }
 }

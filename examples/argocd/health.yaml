@@ -23,6 +23,8 @@ data:
       health.status = "Degraded"
     elseif by.Reconciled.reason == "PartitionsOffline" or by.Reconciled.reason == "BrokerUnreachable" then
       health.status = "Degraded"
+    elseif by.Reconciled.reason == "BrokerDemoted" then
+      health.status = "Degraded"
     end
     return health
   resource.customizations.health.tidemark.dev_Topic: *health

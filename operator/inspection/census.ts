@@ -16,6 +16,9 @@ function locationsOf(brokers: readonly RegisteredBroker[], countsByNode: boolean
   return JSON.stringify(brokers.map(({ id, rack, node, isDraining }) => [id, rack, node, isDraining]));
 }
 
+const demotedIdsOf = (brokers: readonly RegisteredBroker[]): BrokerId[] =>
+  brokers.filter(({ demotion }) => demotion !== undefined).map(({ id }) => id);
+
 /**
  * Sums over all partitions of a cluster. A changed row is counted out and its successor in, so the work follows what
  * was committed. The rows are the controller's own, not copies.
@@ -32,6 +35,8 @@ export class Census {
   readonly unsettled = new Set<PartitionRow>();
   readonly misplaced = new Set<PartitionRow>();
   readonly crowded = new Set<PartitionRow>();
+  /** For each demoted broker, the partitions that have it in their ISR. */
+  readonly affected: ReadonlyMap<BrokerId, Set<PartitionRow>>;
   /** By their JSON. */
   readonly #stopLimits = new Map<string, number>();
   readonly #counted = new Map<TopicId, readonly PartitionRow[]>();
@@ -44,14 +49,16 @@ export class Census {
   /** @param countsByNode  false omits `misplaced` and the stop limits. */
   constructor(brokers: readonly RegisteredBroker[], countsByNode = true) {
     this.#brokers = new Map(brokers.map((broker) => [broker.id, broker]));
+    this.affected = new Map(demotedIdsOf(brokers).map((id) => [id, new Set()]));
     this.#staying = brokers.filter(({ isDraining }) => !isDraining);
     this.#locations = locationsOf(brokers, countsByNode);
     this.#countsByNode = countsByNode;
   }
 
-  /** False when a broker has moved to another node: then everything has to be counted anew. */
+  /** False when a broker has moved to another node, or a demotion has started or ended. A new census is needed then. */
   holdsFor(brokers: readonly RegisteredBroker[], countsByNode: boolean): boolean {
-    return this.#locations === locationsOf(brokers, countsByNode);
+    const hasSameDemotions = [...this.affected.keys()].join() === demotedIdsOf(brokers).join();
+    return hasSameDemotions && this.#locations === locationsOf(brokers, countsByNode);
   }
 
   stopLimits(): StopLimit[] {
@@ -94,6 +101,7 @@ export class Census {
     const lossResult = lossResultOf(row);
     if (lossResult !== null) addCount(this.lossResults, lossResult, step);
     if (isUnsettled(row)) mark(this.unsettled, row, step);
+    for (const [broker, rows] of this.affected) if (row.isr.includes(broker)) mark(rows, row, step);
     if (this.#locations !== "") this.#stepNodes(row, step);
     this.#shared?.census.step(row, step);
   }

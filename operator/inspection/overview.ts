@@ -21,9 +21,9 @@ import {
   dependsOn,
   hasNoIntactCopy,
   isAtRisk,
+  isLagging,
   isMissing,
   isOnlyRepairSource,
-  isUnderReplicated,
   isUnsettled,
   targetFactor,
   problemsOf,
@@ -49,6 +49,7 @@ export function* overviewOf(
   const tally = (sorted: readonly PartitionRow[]): Tally => tallyOfSorted(sorted, view);
   const isMovable = (row: PartitionRow): boolean => !isExcludedTopic(balancing, view.topic(row.topicId)?.name ?? "");
   const counted = standing.brokers.map((broker) => ({ ...broker, ...countsOf(census, broker.id) }));
+  const affected = new Map(Array.from(census.affected, ([id, rows]) => [id, tallyOf(rows, view)]));
   const sizes = { count: census.partitionCount, factors: [...census.factors.keys()].sort((a, b) => a - b) };
   const totals = {
     lossResults: Object.fromEntries(census.lossResults),
@@ -62,7 +63,8 @@ export function* overviewOf(
   const brokers: BrokerOverview[] = [];
   for (const broker of counted) {
     yield;
-    brokers.push({ ...broker, ...brokerHealthOf(broker, hosted.get(broker.id) ?? [], tally) });
+    const health = brokerHealthOf(broker, hosted.get(broker.id) ?? [], { view, tally });
+    brokers.push({ ...broker, ...health, affected: affected.get(broker.id) ?? NO_TALLY });
   }
   const problems = yield* problemsOf(unsettled, { view, tally });
   yield;
@@ -105,11 +107,13 @@ const countsOf = (census: Census, id: BrokerId): BrokerCounts => ({
 function brokerHealthOf(
   broker: RegisteredBroker,
   rows: readonly PartitionRow[],
-  tally: (rows: readonly PartitionRow[]) => Tally,
-): Omit<BrokerOverview, keyof RegisteredBroker | keyof BrokerCounts> {
+  { view, tally }: { view: ControllerView; tally: (rows: readonly PartitionRow[]) => Tally },
+): Omit<BrokerOverview, keyof RegisteredBroker | keyof BrokerCounts | "affected"> {
   const { id } = broker;
   // A partition that waits for the object store or a restore serves no client, and a roll may fix the settings.
   const serving = rows.filter(({ awaitsStore, awaitsRestore }) => awaitsStore !== true && awaitsRestore !== true);
+  const awaitsReplica = (row: PartitionRow): boolean =>
+    row.replicas.some((other) => isLagging(row, other, view) && (other !== id || broker.demotion === undefined));
   const isLastCopy = ({ isr, elr }: PartitionRow): boolean =>
     isr.every((member) => member === id) && elr.every((member) => member === id);
   const peersIn = ({ replicas, adding, removing, surplus }: PartitionRow): readonly BrokerId[] =>
@@ -117,7 +121,7 @@ function brokerHealthOf(
       ? replicas
       : replicas.filter((other) => !surplus?.includes(other) && !(removing.includes(id) && adding.includes(other)));
   return {
-    underReplicated: tally(serving.filter((row) => isUnderReplicated(row) && !hasNoIntactCopy(row))),
+    underReplicated: tally(serving.filter((row) => awaitsReplica(row) && !hasNoIntactCopy(row))),
     behind: tally(rows.filter((row) => isMissing(row, id))),
     dependent: tally(serving.filter((row) => dependsOn(row, id))),
     lastCopies: broker.isFenced ? tally(rows.filter(isLastCopy)) : NO_TALLY,

@@ -2,6 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import { getOrCreate } from "#base/maps.ts";
 import { withoutRange } from "#base/offset-ranges.ts";
 import { mapInSteps } from "#base/time-slices.ts";
+import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { isUncompared, type WaitReason } from "#contract/election-wait.ts";
 import { rangesOnlyOn, unreadableRanges } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -18,6 +19,13 @@ export const isMissing = (row: PartitionRow, replica: BrokerId): boolean =>
   !row.isr.includes(replica) &&
   !row.adding.includes(replica) &&
   (!row.removing.includes(replica) || row.isr.length < targetFactor(row));
+
+const isExcluded = (row: PartitionRow, replica: BrokerId, view: ControllerView): boolean =>
+  isMissing(row, replica) && isExcludedByDemotion(row, replica, (id) => view.broker(id) ?? undefined);
+
+/** The replica is missing, and joins the ISR once it has caught up. */
+export const isLagging = (row: PartitionRow, replica: BrokerId, view: ControllerView): boolean =>
+  isMissing(row, replica) && !isExcluded(row, replica, view);
 
 /** How many replicas a partition is to have. */
 export const targetFactor = (row: PartitionRow): number => row.replicas.length - row.removing.length;
@@ -95,6 +103,8 @@ export function* problemsOf(
     awaitingStore: tally(rows.filter((row) => row.awaitsStore === true && !isOffline(row))),
     awaitingRestore: tally(rows.filter((row) => row.awaitsRestore === true)),
     underReplicated: tally(rows.filter(isUnderReplicated)),
+    lagging: tally(rows.filter((row) => row.replicas.some((id) => isLagging(row, id, view)))),
+    excludedBrokers: brokersIn(rows, (row) => row.replicas.filter((id) => isExcluded(row, id, view))),
     notWhole: tally(rows.filter((row) => isOffline(row) || isUnderReplicated(row))),
     underMinIsr: tally(rows.filter(isUnderMinIsr)),
     damaged: tally(damaged.filter((row) => row.damaged?.some(({ ranges }) => ranges.length > 0))),

@@ -1,6 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { BrokerStatus, ControllerStanding } from "#contract/controller-status.ts";
+import type { Demotion } from "#contract/demotion.ts";
 import type { ElectionWait } from "#contract/election-wait.ts";
 import type { LossResult } from "#contract/loss-check.ts";
 import type { CurrentUser } from "#contract/managed-user.ts";
@@ -34,6 +35,10 @@ export interface PartitionHealth {
   readonly awaitingRestore: Tally;
   /** A replica is not in sync, other than one that is being added or is no longer needed. */
   readonly underReplicated: Tally;
+  /** Under-replicated, and not only because a demotion keeps a replica out of the ISR. */
+  readonly lagging: Tally;
+  /** The brokers that a demotion keeps out of an ISR. */
+  readonly excludedBrokers: readonly BrokerId[];
   /** Offline or under-replicated. */
   readonly notWhole: Tally;
   readonly underMinIsr: Tally;
@@ -65,8 +70,13 @@ export interface BrokerOverview extends BrokerStatus {
   readonly retained: number;
   /** Partitions that it hosts and that have no other in-sync replica, apart from those still being added. */
   readonly onlyCopies: number;
-  /** Under-replicated partitions that it hosts, except those that have lost records or wait for the store. */
+  /**
+   * Its partitions that are `lagging`, except those that have lost records or wait for the store. If the broker is
+   * demoted, its own replicas do not count.
+   */
   readonly underReplicated: Tally;
+  /** Partitions that have it in their ISR although it is demoted. */
+  readonly affected: Tally;
   /** Partitions that it has yet to catch up with. */
   readonly behind: Tally;
   /** Partitions that would fall below their min ISR without it, and for which waiting would help. */
@@ -88,6 +98,15 @@ export const isVacated = ({ isFenced, assigned, unconfirmed }: BrokerStatus): bo
 
 export const vacatedBrokers = (status: ClusterOverview | null): number[] =>
   (status?.brokers ?? []).filter(isVacated).map(({ id }) => id);
+
+export type DemotedBroker = BrokerOverview & { readonly demotion: Demotion };
+
+export const demotedBrokers = (status: ClusterOverview | null): DemotedBroker[] =>
+  (status?.brokers ?? []).filter((broker): broker is DemotedBroker => broker.demotion !== undefined);
+
+/** The demoted brokers that count as unavailable. No partition misses a broker without replicas. */
+export const demotedReplicaHosts = (status: ClusterOverview | null): DemotedBroker[] =>
+  demotedBrokers(status).filter(({ assigned }) => assigned > 0);
 
 /** Of these brokers, which share a node, only `spare` may stop together: some partition needs the others. */
 export interface StopLimit {
@@ -251,6 +270,8 @@ export const NO_PARTITIONS: PartitionHealth = {
   awaitingStore: NO_TALLY,
   awaitingRestore: NO_TALLY,
   underReplicated: NO_TALLY,
+  lagging: NO_TALLY,
+  excludedBrokers: [],
   notWhole: NO_TALLY,
   underMinIsr: NO_TALLY,
   damaged: NO_TALLY,

@@ -19,6 +19,8 @@ const PASSING_FIELDS = [
   "restore",
   "healing",
   "balancing",
+  "demotedBrokers",
+  "suspectBrokers",
   "pendingTopicDeletions",
   "reassigningPartitions",
   "bytesLeft",
@@ -56,7 +58,7 @@ export function isWarning({ type, status, reason }: Pick<Condition, "type" | "st
   if (USUAL.has(reason) || RESTORE_AND_BACKUP_STEPS.has(reason) || type === "RetentionPaused") return false;
   if (type === "Healing") return status === "False" && reason !== "Healed" && reason !== "NotNeeded";
   if (type === "Mirroring") return status === "False" && reason !== "Promoted";
-  if (type === "Degraded") return status === "True";
+  if (type === "Degraded") return status === "True" && reason !== "DemotionRequested";
   if (type === "Progressing") return status === "False" && isStuck({ reason });
   return status === "False" && type !== "ReconciliationPaused" && type !== "Reassigning";
 }

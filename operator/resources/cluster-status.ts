@@ -3,6 +3,7 @@ import { backupStatusSchema } from "./backup.ts";
 import { balancingStatusSchema } from "./balancing.ts";
 import { conditionsSchema } from "./conditions.ts";
 import { securitySchema } from "./cluster-security.ts";
+import { demotedBrokersStatusSchema, suspectBrokersStatusSchema } from "./demotion.ts";
 import { closed, count, dateTime, wholeNumber } from "./fields.ts";
 import { healingStatusSchema } from "./healing.ts";
 import { restoreStatusSchema } from "./restore.ts";
@@ -62,6 +63,8 @@ export const clusterStatusSchema = closed(
     restore: Type.Optional(restoreStatusSchema),
     healing: Type.Optional(healingStatusSchema),
     balancing: Type.Optional(balancingStatusSchema),
+    demotedBrokers: Type.Optional(demotedBrokersStatusSchema),
+    suspectBrokers: Type.Optional(suspectBrokersStatusSchema),
     pendingTopicDeletions: Type.Optional(pendingTopicDeletionsSchema),
     topics: count("Number of topics."),
     partitions: count("Number of partitions."),

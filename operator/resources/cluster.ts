@@ -11,8 +11,10 @@ import {
 } from "./cluster-security.ts";
 import { clusterStatusSchema } from "./cluster-status.ts";
 import { consoleSchema } from "./console.ts";
+import { demotedBrokersSchema } from "./demotion.ts";
 import {
   API_VERSION,
+  BROKERS_MAX,
   CLUSTER_NAME_LENGTH_MAX,
   CLUSTER_NAME_PATTERN,
   closed,
@@ -37,8 +39,6 @@ import { authorizationSchema } from "./security.ts";
 import { storageSchema, volumesStay } from "./storage.ts";
 import { adoptionSchema, limitsSchema } from "./tenants.ts";
 import { topicDeletionDelaySchema } from "./topic-deletion.ts";
-
-export const BROKERS_MAX = 100;
 
 interface AllowedNamespaces {
   readonly from?: string;
@@ -149,6 +149,7 @@ const specSchema = closed(
       }),
     ),
     balancing: Type.Optional(balancingSchema),
+    demotedBrokers: Type.Optional(demotedBrokersSchema),
     storage: Type.Optional(storageSchema),
     objectStore: Type.Optional(objectStoreSchema),
     backup: Type.Optional(backupSchema),

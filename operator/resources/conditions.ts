@@ -10,6 +10,7 @@ export type SummaryConditionType = (typeof SUMMARY_CONDITIONS)[number];
  * an object store `ObjectStoreReady`, with backup `BackupReady`, and with a restore `Restored` and `RetentionPaused`.
  * With `spec.resources` it has `ResourcesComplete`, and with nodes to retire `NodesRetired`.
  * With a tlsroute listener it has `RoutesReady`, and with a mirror or mirrored topics `Mirroring`.
+ * With `spec.demotedBrokers` it has `DemotionsApplied`.
  */
 const CLUSTER_CONDITIONS = [
   "Ready",

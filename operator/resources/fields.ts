@@ -39,6 +39,7 @@ export const namespaceName = (description: string) =>
 
 /** Its longest Service is NAME-bootstrap-LISTENER (or NAME-broker-99-LISTENER): 63 characters with a listener's 12. */
 export const CLUSTER_NAME_LENGTH_MAX = 40;
+export const BROKERS_MAX = 100;
 export const CLUSTER_NAME_PATTERN = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
 export const clusterName = (description: string) =>
   Type.String({

@@ -58,6 +58,17 @@ test("edited settings of healing and balancing apply without a restart, and surv
   expect((await site.status()).balancing?.message).toContain("the Cluster is paused");
 });
 
+test("spec.demotedBrokers applies without a restart, and an unknown id gets a warning", async () => {
+  const demoted = async (): Promise<number[]> =>
+    (await site.status()).brokers.filter(({ demotion }) => demotion?.reason === "Requested").map(({ id }) => id);
+  declare({ replicas: 2, demotedBrokers: [1, 7] });
+  await up.says("warning: spec.demotedBrokers: broker 7 does not exist");
+  expect(await demoted()).toEqual([1]);
+  declare({ replicas: 2 });
+  await up.says("reinstated broker 1");
+  expect(await demoted()).toEqual([]);
+});
+
 test("a scale-down below a replication factor is rejected, and changes nothing", async () => {
   expect(await site.told("topics", "create", "wide", "--replication-factor", "2")).toMatchObject({ code: 0 });
   await site.stop(up);

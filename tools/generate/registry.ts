@@ -39,8 +39,8 @@ import { addBackupMetrics, BackupFigures } from "../../broker/backup/backup-metr
 import { MeasuredStore } from "../../broker/remote/store/measured-store.ts";
 import { addTieringMetrics } from "../../broker/tiering/tiering-metrics.ts";
 import { addControllerMetrics, type MeasuredCluster } from "../../operator/cluster-metrics.ts";
-import { blankOverview } from "../../operator/inspection/inspector.ts";
 import { type MeasuredOperator, OperatorMetrics } from "../../operator/metrics.ts";
+import { brokerWith, overviewWith, SLOW_DISK } from "../../operator/reconcilers/testing/fake-controls.ts";
 import { addResourceMetrics } from "../../operator/resource-metrics.ts";
 import { addSecurityMetrics } from "../../operator/security-metrics.ts";
 
@@ -125,11 +125,12 @@ function addStoreMetrics(metrics: Metrics): void {
   new BackupFigures(metrics).onFailure("StoreUnavailable");
 }
 
-function overviewWithMoves(): MeasuredCluster["lastOverview"] {
+function overviewWithAllSeries(): MeasuredCluster["lastOverview"] {
   const broker = 0 as BrokerId;
   const rates = { bytesInPerSecond: 0, bytesOutPerSecond: 0, eventLoopUtilization: 0 };
   return {
-    ...blankOverview("active"),
+    ...overviewWith({ brokers: [brokerWith(broker, { demotion: SLOW_DISK })] }),
+    suspects: [{ ...SLOW_DISK, broker, obstacle: "Disabled" }],
     mirrorReport: { isCurrent: true, issueCounts: {} },
     startedMoves: { healing: 0, drain: 0, rebalance: 0, load: 0, diskUsage: 0 },
     healing: {
@@ -155,7 +156,7 @@ function clusterMetrics(): Metrics {
   const metrics = new Metrics();
   const cluster: MeasuredCluster = {
     cluster: { namespace: "shop", name: "log" },
-    lastOverview: overviewWithMoves(),
+    lastOverview: overviewWithAllSeries(),
     heap: { usedBytes: 0, limitBytes: 0 },
     restarts: { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 },
   };

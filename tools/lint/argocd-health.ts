@@ -20,6 +20,7 @@ const cases: readonly { what: string; observed?: number; said?: Said; fields?: o
   { what: "an applied change", observed: 2, said: IN_FORCE, health: "Healthy" },
   { what: "a roll in progress", observed: 2, said: working("Rolling"), health: "Progressing" },
   { what: "a lost broker", observed: 2, said: working("BrokerUnreachable"), health: "Degraded" },
+  { what: "a degraded broker", observed: 2, said: working("BrokerDemoted"), health: "Degraded" },
   { what: "a mistyped key", observed: 2, said: stalled("InvalidConfig"), health: "Degraded" },
   { what: "a conflict", observed: 2, said: stalled("ResourceConflict"), health: "Degraded" },
   {

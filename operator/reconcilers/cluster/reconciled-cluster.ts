@@ -23,6 +23,8 @@ import { ensureAdminUser, type VerifiedPassword } from "./security/admin-user.ts
 import { ClusterCertificates } from "./certificates/certificates.ts";
 import { ClientCa } from "./certificates/client-ca.ts";
 import { ReconciledConsole } from "./console/reconciled-console.ts";
+import { demotionEvents, demotionFieldsOf } from "./demotion/demotion-status.ts";
+import { ShownSuspects } from "./demotion/shown-suspects.ts";
 import { ReconciledMirror } from "./mirror/reconciled-mirror.ts";
 import { newerBackupExistsOf } from "./status/backup-status.ts";
 import { balancingEvent, hotPartitionWarning } from "./status/balancing-status.ts";
@@ -86,6 +88,7 @@ export class ReconciledCluster {
   readonly #refusals = new Map<string, string>();
   /** The message of the last warning Event, by reason, so that the Event is not repeated. */
   readonly #answers = new Map<string, string>();
+  readonly #suspects = new ShownSuspects();
   #adminPassword: VerifiedPassword | null = null;
   #balancedLayout: string | null = null;
   readonly #sinceMs: number;
@@ -159,7 +162,9 @@ export class ReconciledCluster {
     }
     const consoleStatus = await this.#console.reconcile(observed, facts.served, control);
     const mirroring = await this.#mirror.reconcile(observed, facts.served, control);
-    const isWritten = await this.#writeStatus(observed, { ...facts, console: consoleStatus, mirroring });
+    const suspects = this.#suspects.update(observed.status?.suspects ?? [], this.#ports.clock.monotonic());
+    const demotions = demotionFieldsOf(observed, suspects);
+    const isWritten = await this.#writeStatus(observed, { ...facts, console: consoleStatus, mirroring, demotions });
     if (hasFailed || !isWritten) return RETRY;
     const rests = [restOf(observed, facts), componentRestOf(consoleStatus?.ready ?? null), componentRestOf(mirroring)];
     return { requeueAfterMs: Math.min(...rests), hasFailed: false };
@@ -250,6 +255,7 @@ export class ReconciledCluster {
     if ((await this.#status.write(cluster, { ...status, lastHeartbeatTime })) !== "written") return false;
     const event = balancingEvent(cluster, observed.status?.balancing);
     if (event !== null) this.#ports.kubernetes.event(cluster, event);
+    for (const change of demotionEvents(cluster, status)) this.#ports.kubernetes.event(cluster, change);
     return true;
   }
 

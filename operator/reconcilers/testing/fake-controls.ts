@@ -22,6 +22,7 @@ import { NO_SECURITY, type Security, type SecurityRows, withSecurityRows } from 
 import type { TieringStatus } from "#contract/tiering.ts";
 import { withOwner } from "../../../controller/machine/decide/topics-own-requested.ts";
 import type { ControllerView } from "../../../controller/view.ts";
+import type { AutomaticDemotion } from "#contract/demotion.ts";
 import { PendingUpdate } from "../../inspection/pending-update.ts";
 import { Inspector } from "../../inspection/inspector.ts";
 import type {
@@ -53,6 +54,14 @@ export const brokerWith = (id: number, different: Partial<BrokerStatus> = {}): B
   isDraining: false,
   ...different,
 });
+
+export const SLOW_DISK: AutomaticDemotion = {
+  reason: "SlowDisk",
+  waitMs: 2100,
+  peers: [],
+  sinceMs: 0,
+  probationMs: 60_000,
+};
 
 export const partitionWith = (different: Partial<PartitionRow> = {}): PartitionRow => ({
   topicId: idOf("a"),

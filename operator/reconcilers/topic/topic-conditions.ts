@@ -13,6 +13,7 @@ import { offlineConditionOf } from "../offline-condition.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { conditionsOf, type ConditionState, type ConditionStates, condition } from "../conditions.ts";
 import { intactOf } from "../damage-condition.ts";
+import { exclusionNote } from "../exclusion-note.ts";
 import { isSettling } from "../settling.ts";
 import type { Status } from "../status-writer.ts";
 import { summaryOf } from "../summary.ts";
@@ -122,7 +123,12 @@ function replicatedOf({ blocker, row, partitions }: TopicPlan): ConditionState {
   if (blocker !== null || row === null)
     return condition("Unknown", "NoTopic", "This Topic does not manage a topic yet; see Ready.");
   const short = partitions.notWhole;
-  if (short.count > 0) return condition("False", "UnderReplicated", `Not in sync: partition ${listNames(short)}.`);
+  if (short.count > 0)
+    return condition(
+      "False",
+      "UnderReplicated",
+      `Not in sync: partition ${listNames(short)}.${exclusionNote(partitions)}`,
+    );
   return condition("True", "InSync", "Every replica is in sync.");
 }
 

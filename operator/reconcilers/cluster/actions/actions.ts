@@ -48,7 +48,9 @@ type OtherKind = "PodDisruptionBudget" | "NetworkPolicy" | "PodMonitor" | "TLSRo
 /** Keys of the actions whose refusals have conditions of their own. */
 export const CONFIG_KEY = "config";
 export const resizeKey = (claim: { readonly name: string }, size: string): string => `resize ${claim.name} to ${size}`;
-export const hasOwnCondition = (key: string): boolean => key === CONFIG_KEY || key.startsWith("resize ");
+export const demotionKey = (broker: number): string => `demotion of broker ${broker}`;
+export const hasOwnCondition = (key: string): boolean =>
+  key === CONFIG_KEY || key.startsWith("resize ") || key.startsWith("demotion ");
 
 export const apply = (object: KubernetesObject): Action => ({
   kind: "apply",

@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { brokerId, partitionIndex } from "#base/ids.ts";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
 import { budgetIn } from "../../../specs/disruption-budget.ts";
-import { brokerWith, partitionWith, topicWith } from "../../testing/fake-controls.ts";
+import { brokerWith, partitionWith, SLOW_DISK, topicWith } from "../../testing/fake-controls.ts";
 import { World } from "../../testing/world.ts";
 
 const BROKERS = [0, 1, 2, 3, 4, 5];
@@ -166,4 +166,43 @@ test("replicas that meet on a node are reported without spec.brokersPerNode, and
   expect(world.condition("ReplicasSpread")).toMatchObject({ status: "False", reason: "SharedNode", message });
   expect(world.kubernetes.events.filter(({ reason }) => reason === "SharedNode")).toMatchObject([{ type: "Warning" }]);
   expect(world.control.requests.map(({ kind }) => kind)).not.toContain("rebalance");
+});
+
+describe("a demotion", () => {
+  function demote(world: World, ids: readonly number[]): void {
+    const { brokers } = world.control.status();
+    world.control.set({
+      brokers: brokers.map(({ demotion: _, ...row }) => (ids.includes(row.id) ? { ...row, demotion: SLOW_DISK } : row)),
+    });
+  }
+
+  test.each([
+    { name: "exempts the pods of the broker's node", demoted: [2], outOfSync: [2], expected: [2, 3] },
+    { name: "protects a broker that an ISR needs", demoted: [2], outOfSync: [4], expected: [] },
+    { name: "protects a broker that must rejoin an ISR", demoted: [2], outOfSync: [2, 4], expected: [3] },
+    { name: "on two nodes exempts brokers outside the ISRs", demoted: [2, 5], outOfSync: [2, 5], expected: [2, 5] },
+    { name: "on two nodes protects brokers that share an ISR", demoted: [2, 4], outOfSync: [], expected: [] },
+  ])("$name", async ({ demoted, outOfSync, expected }) => {
+    const { world, report } = await started();
+    demote(world, demoted);
+    report(outOfSync);
+    await settle(world);
+    expect([exempt(world), budgetIn(objectOf(world)).maxUnavailable]).toEqual([expected, 0]);
+  });
+
+  test("exempts a broker that has its own node, unless another pod is unavailable", async () => {
+    const world = new World();
+    world.nodeOf = (pod) => `n${pod.at(-1)}`;
+    await world.start();
+    world.control.set({ topics: [topicWith()], partitions: [partitionWith()] });
+    demote(world, [2]);
+    await settle(world);
+    expect(exempt(world)).toEqual([2]);
+    world.setPod(podOf(1), "Unschedulable");
+    await settle(world);
+    expect(exempt(world)).toEqual([]);
+    demote(world, []);
+    await settle(world);
+    expect(budgetIn(objectOf(world))).toMatchObject({ maxUnavailable: 1, exempt: [] });
+  });
 });

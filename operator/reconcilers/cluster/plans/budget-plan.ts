@@ -1,5 +1,10 @@
 import type { V1PodDisruptionBudgetStatus } from "@kubernetes/client-node";
-import { type ClusterOverview, vacatedBrokers } from "../../../ports/cluster-overview.ts";
+import {
+  type ClusterOverview,
+  type DemotedBroker,
+  demotedReplicaHosts,
+  vacatedBrokers,
+} from "../../../ports/cluster-overview.ts";
 import { type Json, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import { type Budget, budgetIn } from "../../../specs/disruption-budget.ts";
 import type { BrokerPod } from "../observation/pods.ts";
@@ -63,7 +68,8 @@ export function planBudget(all: BudgetInput): BudgetPlan {
   // Evictions of exempt pods leave no trace in the budget: block all evictions before any other pod may go.
   if (wasExempt.length > 0) return plan(exempt.every((pod) => wasExempt.includes(pod)) ? { exempt } : {});
   if (exempt.length > 0 && isStatusCurrent(input)) return plan({ exempt }, { ifVersion: version });
-  if (input.newAddresses.length > 0) return plan({});
+  // A demoted broker counts as unavailable, but Kubernetes does not know that while its pod is ready.
+  if (input.newAddresses.length > 0 || demotedReplicaHosts(input.status).length > 0) return plan({});
   return plan({ maxUnavailable: maxUnavailableOf(input) });
 }
 
@@ -92,33 +98,54 @@ function isStatusCurrent(input: BudgetInput): boolean {
 }
 
 /**
- * The pods of the one node that has unavailable brokers, as far as min ISR allows. Only if waiting does not help: an
- * evicted pod with a local volume stays unschedulable until the drain is over.
+ * The pods of the one node that has unavailable or demoted brokers, as far as min ISR allows. Only if waiting does not
+ * help: an evicted pod with a local volume stays unschedulable until the drain is over, and a demotion can last until
+ * the node is repaired.
  */
 function exemptPods(input: BudgetInput): string[] {
   const { pods, status, sharing, nowMs } = input;
-  if (status === null || sharing.partitions === null) return [];
+  if (status === null) return [];
+  const demoted = demotedReplicaHosts(status);
   const isStuck = (pod: BrokerPod): boolean =>
     !pod.isReady && (pod.waitsFor === "Unschedulable" || nowMs - pod.waitsSinceMs >= RESTART_MS_MAX);
-  if (!pods.some(isStuck)) return [];
-  const leaving = new Set(Array.from({ length: input.brokers }, (_, id) => id));
-  for (const { broker } of availablePods(input)) leaving.delete(broker);
-  for (const { id, isShuttingDown } of status.brokers) if (isShuttingDown && id < input.brokers) leaving.add(id);
-  for (const id of vacatedBrokers(status)) leaving.delete(id);
-  const node = Object.values(sharing.nodes).find((ids) => [...leaving].every((id) => ids.includes(id)));
-  const { evictionLimits } = sharing.partitions;
-  const keepsMinIsr = (): boolean =>
-    evictionLimits.every(({ brokers, spare }) => brokers.filter((id) => leaving.has(id)).length <= spare);
-  if (node === undefined || leaving.size === 0 || !keepsMinIsr()) return [];
-  for (const id of node.filter((one) => !leaving.has(one))) {
-    leaving.add(id);
-    if (!keepsMinIsr()) leaving.delete(id);
-  }
+  if (demoted.length === 0 && !pods.some(isStuck)) return [];
+  const unavailable = new Set(Array.from({ length: input.brokers }, (_, id) => id));
+  for (const { broker } of availablePods(input)) unavailable.delete(broker);
+  for (const { id, isShuttingDown } of status.brokers) if (isShuttingDown && id < input.brokers) unavailable.add(id);
+  for (const id of vacatedBrokers(status)) unavailable.delete(id);
+  for (const { id } of demoted) unavailable.add(id);
+  const leaving = evictableOnSharedNode(sharing, unavailable) ?? evictableDemoted(demoted, unavailable);
   // An offline partition's last records may be in a pod that is not ready. Unscheduled pods need no exemption.
   const isNeeded = (pod: BrokerPod): boolean =>
     (!pod.isReady && status.partitions.offline.count > 0) ||
     status.brokers.some(
       ({ id, isFenced, lastIntactCopies }) => id === pod.broker && !isFenced && lastIntactCopies.count > 0,
+    ) ||
+    demoted.some(
+      ({ id, dependent, underReplicated }) => id === pod.broker && dependent.count + underReplicated.count > 0,
     );
   return pods.filter((pod) => leaving.has(pod.broker) && !isNeeded(pod)).map(({ name }) => name);
+}
+
+/** Null unless the unavailable brokers are on one shared node, and can stop together. */
+function evictableOnSharedNode(sharing: SharingObserved, unavailable: ReadonlySet<number>): Set<number> | null {
+  if (sharing.partitions === null) return null;
+  const leaving = new Set(unavailable);
+  const node = Object.values(sharing.nodes).find((ids) => [...leaving].every((id) => ids.includes(id)));
+  const { evictionLimits } = sharing.partitions;
+  const keepsMinIsr = (): boolean =>
+    evictionLimits.every(({ brokers, spare }) => brokers.filter((id) => leaving.has(id)).length <= spare);
+  if (node === undefined || leaving.size === 0 || !keepsMinIsr()) return null;
+  for (const id of node.filter((one) => !leaving.has(one))) {
+    leaving.add(id);
+    if (!keepsMinIsr()) leaving.delete(id);
+  }
+  return leaving;
+}
+
+/** Exempt pods can be evicted together. So if several brokers are demoted, only those that are in no ISR qualify. */
+function evictableDemoted(demoted: readonly DemotedBroker[], unavailable: ReadonlySet<number>): Set<number> {
+  const isOtherUnavailable = unavailable.size > demoted.length;
+  if (isOtherUnavailable) return new Set();
+  return new Set(demoted.filter(({ affected }) => demoted.length === 1 || affected.count === 0).map(({ id }) => id));
 }

@@ -24,6 +24,7 @@ import {
 import { type AcceptedConfig, acceptConfig, planDynamicConfig } from "../cluster-config.ts";
 import { certificateActions } from "../actions/certificate-actions.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
+import { demotionActions } from "../demotion/requested-demotions.ts";
 import { appliedImage } from "./default-image.ts";
 import { heldActions } from "./hold-plan.ts";
 import { missingClaimActions, retentionActions } from "./retained-objects.ts";
@@ -182,6 +183,7 @@ function actionsOf(
     ...retentionActions(observed),
     ...storageActions(observed, storage),
     ...configActions(dynamic.changes),
+    ...demotionActions(observed),
     ...restoreActions({ ...observed, status }),
     ...placementActions(facts),
     ...scaleActions(observed, scale),

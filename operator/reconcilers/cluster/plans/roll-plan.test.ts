@@ -1,7 +1,15 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, partitionIndex } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { brokerWith, idOf, overviewWith, partitionWith, tieringWith, topicWith } from "../../testing/fake-controls.ts";
+import {
+  brokerWith,
+  idOf,
+  overviewWith,
+  partitionWith,
+  SLOW_DISK,
+  tieringWith,
+  topicWith,
+} from "../../testing/fake-controls.ts";
 import { type BrokerPod, brokerPodOf } from "../observation/pods.ts";
 import { planRoll, type RollInput } from "./roll-plan.ts";
 
@@ -336,5 +344,42 @@ describe("a sidecar that keeps exiting", () => {
     expect(roll({ pods: beside(podWith(1, { isReady: false, isTerminating: true })) }).kind).toBe("wait");
     expect(roll({ pods: beside(podWith(1, { isReady: false, revision: NEW })) }).kind).toBe("wait");
     expect(roll({ pods: beside(podWith(1, { revision: NEW })) })).toMatchObject({ pods: [{ broker: 2 }] });
+  });
+});
+
+describe("a roll while broker 0 is demoted", () => {
+  const statusOf = (isr: number[], replicas = [0, 1, 2]) =>
+    overviewWith({
+      brokers: [brokerWith(0, { demotion: SLOW_DISK }), brokerWith(1), brokerWith(2)],
+      partitions: [partitionWith({ leader: brokerId(1), isr: isr.map(brokerId), replicas: replicas.map(brokerId) })],
+    });
+  const restarted = renewed(0, { isReady: false });
+
+  test("restarts that broker first, also if it cannot rejoin an ISR that needs it", () => {
+    expect(replaced(roll({ status: statusOf([1, 2]) }))).toEqual([0]);
+    expect(replaced(roll({ status: statusOf([1], [0, 1]) }))).toEqual([0]);
+  });
+
+  test("does not restart it while another replica is out of sync", () => {
+    expect(replaced(roll({ status: statusOf([0, 1]) }))).toBe("wait");
+    expect(replaced(roll({ status: statusOf([1]) }))).toBe("wait");
+  });
+
+  test("then waits without a rollback, and names the demotion", () => {
+    expect(roll({ status: statusOf([1, 2]), ...pods(restarted, podWith(1), podWith(2)) })).toMatchObject({
+      kind: "wait",
+      message: expect.stringContaining("waits for broker 0, which is demoted because its disk is slow"),
+    });
+  });
+
+  test("continues if the broker has no replicas", () => {
+    expect(replaced(roll({ status: statusOf([1, 2], [1, 2]), ...pods(renewed(0), podWith(1), podWith(2)) }))).toEqual([
+      1,
+    ]);
+  });
+
+  test("ends although the broker stays out of the ISR", () => {
+    const all = pods(restarted, renewed(1), renewed(2));
+    expect(roll({ status: statusOf([1, 2]), wasRolling: true, ...all })).toEqual({ kind: "upToDate" });
   });
 });

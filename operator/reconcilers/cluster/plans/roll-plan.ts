@@ -1,12 +1,15 @@
 import {
   type BrokerOverview,
   type ClusterOverview,
+  demotedBrokers,
+  demotedReplicaHosts,
   NO_TALLY,
   listNames,
   type Tally,
   usedStoreOf,
   vacatedBrokers,
 } from "../../../ports/cluster-overview.ts";
+import { blockingDemotionText, isRunningDemoted } from "../demotion/blocking-demotion.ts";
 import { type BrokerPod, isPermanentlyStuck, sidecarProblemOf } from "../observation/pods.ts";
 
 export interface RollInput {
@@ -79,7 +82,9 @@ export function planRoll(input: RollInput): RollPlan {
     vacated.has(broker) && (areOthersDone || old.some((pod) => pod.broker === broker));
   const plan = planRestarts({
     ...input,
-    pods: input.pods.filter((pod) => !isSkipped(pod.broker)).map((pod) => ignoringOldSidecar(pod, input)),
+    pods: input.pods
+      .filter((pod) => !isSkipped(pod.broker))
+      .map((pod) => ignoringDemotion(ignoringOldSidecar(pod, input), input)),
     brokers: input.brokers.filter((broker) => !isSkipped(broker)),
   });
   return plan.kind === "upToDate" ? (replaceDown(input, old) ?? plan) : plan;
@@ -93,6 +98,9 @@ function ignoringOldSidecar(pod: BrokerPod, { updateRevision, alive }: RollInput
   const isServing = pod.unreadySidecar !== undefined && alive.has(pod.broker);
   return isServing && pod.revision !== updateRevision ? { ...pod, isReady: true } : pod;
 }
+
+const ignoringDemotion = (pod: BrokerPod, { status }: RollInput): BrokerPod =>
+  pod.unreadySidecar === undefined && isRunningDemoted(pod, status) ? { ...pod, isReady: true } : pod;
 
 /**
  * One broker or node at a time, and the next only when every partition it hosts, and every one that those before it
@@ -123,7 +131,7 @@ function planRestarts(input: RollInput): RollPlan {
   return planNext(input, outdated);
 }
 
-/** Everybody has the newest template; a roll is over when the last of them is back in every ISR. */
+/** All pods have the newest template. The roll ends when every replica that may join its ISR has done so. */
 function planOfRest(input: RollInput, broken: BrokerPod | undefined): RollPlan {
   if (broken !== undefined) return wait("WaitingForBroker", says(broken));
   const { pods, status } = input;
@@ -136,7 +144,7 @@ function planOfRest(input: RollInput, broken: BrokerPod | undefined): RollPlan {
     const isLost = input.nowMs - away.waitsSinceMs >= RETURN_MS_MAX;
     return wait(isLost ? "WaitingForBroker" : "Rolling", `Broker ${away.broker} is not ready yet.`);
   }
-  const held = status.partitions.underReplicated;
+  const held = status.partitions.lagging;
   if (held.count > 0) return wait("Rolling", `All brokers have restarted; not yet in sync: ${listNames(held)}.`);
   return away === undefined ? { kind: "upToDate" } : wait("Rolling", `Broker ${away.broker} is not ready yet.`);
 }
@@ -205,7 +213,21 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   const renewed = input.pods.filter((pod) => !outdated.includes(pod));
   const storeless = waitsForStore(status, { renewed, outdated });
   if (storeless !== null) return storeless;
-  const next = [...eligible].sort(
+  const demoted = eligible.filter((pod) => demotedBrokers(status).some(({ id }) => id === pod.broker));
+  const [unavailable] = demotedReplicaHosts(status);
+  if (demoted.length === 0 && unavailable !== undefined) {
+    return wait("WaitingForBroker", blockingDemotionText("The rolling restart", unavailable));
+  }
+  return planRestart(input, status, { candidates: demoted.length > 0 ? demoted : eligible, renewed });
+}
+
+/** Restarts the candidate with the fewest leaders, once its partitions can spare it. */
+function planRestart(
+  input: RollInput,
+  status: ClusterOverview,
+  { candidates, renewed }: { candidates: readonly BrokerPod[]; renewed: readonly BrokerPod[] },
+): RollPlan {
+  const next = [...candidates].sort(
     (a, b) => (input.leads.get(a.broker) ?? 0) - (input.leads.get(b.broker) ?? 0) || b.broker - a.broker,
   )[0]!;
   const held = [next, ...renewed].map((pod) => tallyOf(status, pod, "underReplicated")).find(({ count }) => count > 0);
@@ -234,9 +256,9 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
     return wait("Rolling", `Waiting for clients' DNS caches to drop the old address of broker ${recent.join(", ")}.`);
   }
   const why = next.revision === input.updateRevision ? ", whose address has changed" : "";
-  const left = `${outdated.length} of ${input.pods.length} remain`;
+  const left = `${input.pods.length - renewed.length} of ${input.pods.length} remain`;
   // The first broker tries the new template alone.
-  const mates = input.restartsNodes && renewed.length > 0 ? eligible.filter(({ node }) => node === next.node) : [];
+  const mates = input.restartsNodes && renewed.length > 0 ? candidates.filter(({ node }) => node === next.node) : [];
   const pods = together(next, mates, status);
   return { kind: "replace", pods, message: `Restarting ${listed(pods)}${why}; ${left}.` };
 }

@@ -1,10 +1,16 @@
 import type { BrokerId } from "#base/ids.ts";
 import { stallText } from "#contract/stalled-moves.ts";
 import { isSameReplacement, type ReplacementDrain } from "#contract/drain.ts";
-import { type BrokerOverview, type ClusterOverview, isVacated } from "../../../ports/cluster-overview.ts";
+import {
+  type BrokerOverview,
+  type ClusterOverview,
+  demotedBrokers,
+  isVacated,
+} from "../../../ports/cluster-overview.ts";
 import { hashOf } from "../../../specs/hash.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import { heldBy, type MoveRequest } from "../../reassignment-requests.ts";
+import { degradedDrainNote } from "../demotion/blocking-demotion.ts";
 import { setAsideWarning } from "../status/set-aside-warning.ts";
 
 export interface ScaleInput {
@@ -162,7 +168,8 @@ function drainCondition(
   const progress = `Draining broker ${busy.join(", ")}: ${partitions} partitions remain`;
   const stalls = status.stalledMoves?.filter(({ blocksDrain }) => blocksDrain) ?? [];
   if (stalls.length === 0) {
-    return condition("True", "ScalingDown", `${progress}${copyNote(status)}.${keptNote(status, leaving)}`);
+    const notes = `${keptNote(status, leaving)}${degradedDrainNote(status, busy)}`;
+    return condition("True", "ScalingDown", `${progress}${copyNote(status)}.${notes}`);
   }
   const cancel = `To cancel the scale-down, set spec.replicas to ${Math.max(...leaving) + 1}.`;
   return condition("False", "ScaleDownBlocked", `${progress}. ${stallText(stalls)} ${cancel}`);
@@ -196,7 +203,7 @@ function planLevelling(
   const isEmpty = (id: number): boolean => heldBy(status, id) === 0 && !returning.has(id);
   const newcomers = replicas < 2 * wanted ? [] : registered.filter(({ id }) => isEmpty(id));
   const locations = registered.map(({ id, node, rack }) => [id, node ?? null, rack, isEmpty(id)]);
-  const layout = hashOf({ locations, excludedTopics });
+  const layout = hashOf({ locations, excludedTopics, demoted: demotedBrokers(status).map(({ id }) => id) });
   const isLevelling = (newcomers.length > 0 && layout !== balancedLayout) || (wasLevelling && rebalanceLeft !== 0);
   if (!isLevelling) return { ...base, isLevelling: false, conditionState: null };
   if (!areLocationsKnown) {

@@ -1,5 +1,4 @@
 import { ignoredKeysOf } from "#contract/ignored-keys.ts";
-import type { DiskShortage } from "#contract/rows.ts";
 import { stallText } from "#contract/stalled-moves.ts";
 import {
   type BrokerOverview,
@@ -30,24 +29,29 @@ import {
   NOT_DECIDING,
 } from "../../conditions.ts";
 import { intactOf } from "../../damage-condition.ts";
+import { exclusionNote } from "../../exclusion-note.ts";
 import { heldBy } from "../../reassignment-requests.ts";
 import type { Status } from "../../status-writer.ts";
 import { isStuck, summaryOf } from "../../summary.ts";
 import { pendingDeletionsFieldOf } from "../../topic/deletion-delay.ts";
 import { CONFIG_KEY, hasOwnCondition } from "../actions/actions.ts";
 import { type ConsoleStatus, securedWithConsole } from "../console/console-status.ts";
+import { isRunningDemoted } from "../demotion/blocking-demotion.ts";
+import { type DemotionFields, RECONCILED_DEGRADATIONS, withDemotions } from "../demotion/demotion-status.ts";
+import { demotionsAppliedOf } from "../demotion/requested-demotions.ts";
 import { bootstrapOf } from "../listeners/advertised.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import type { ClusterFacts } from "../plans/cluster-plan.ts";
 import type { RestoreInput } from "../plans/restore-plan.ts";
 import { backupReadyOf, backupStatusOf, newerBackupExistsOf } from "./backup-status.ts";
 import { balancingFieldOf } from "./balancing-status.ts";
+import { fullDisks } from "./full-disks.ts";
 import { healingFieldOf, healingOf, withHealing } from "./healing-status.ts";
 import { nextStepsFor } from "./lost-broker.ts";
 import { isAnyBlocked, isAnyOverdue, missingBrokers } from "./missing-brokers.ts";
 import { objectStoreReadyOf } from "./object-store-condition.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
-import { cannotStart, sidecarProblemOf } from "../observation/pods.ts";
+import { type BrokerPod, cannotStart, sidecarProblemOf } from "../observation/pods.ts";
 import { recoveryRefusal } from "./recovery-request.ts";
 import { resourcesCompleteOf } from "./resources-condition.ts";
 import { restoredOf, restoreStatusOf, retentionPausedOf, unrestoredOf } from "./restore-status.ts";
@@ -66,7 +70,7 @@ const restoreInputOf = (observed: ClusterObserved): RestoreInput => ({
   status: activeControllerStatus(observed),
 });
 
-/** The first rejected request. Resizing and configuration have their own conditions. */
+/** The first rejected request. Resizing, configuration and demotions have their own conditions. */
 function refusalOf({ memory }: ClusterObserved): string | null {
   for (const [key, message] of memory.refusals) {
     if (!hasOwnCondition(key)) return `${key}: ${message}`;
@@ -111,7 +115,7 @@ function unready(observed: ClusterObserved): ConditionState | null {
 
 function notTaken(reason: string | null): string {
   const says = reason === null ? "" : ` Error: ${reason}`;
-  return `The metadata cannot be written to the API server, so there is no failover.${says}`;
+  return `The metadata cannot be written to the API server. If a broker stops now, all its partitions stall.${says}`;
 }
 
 function lost({ problem, reason }: ClusterOverview, cluster: ClusterResource): ConditionState {
@@ -171,7 +175,8 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
     return condition("False", "NoBrokerReady", `${state}${podProblem(observed)}`);
   }
   const areKnown = !observed.unread.has("Pod") && !observed.unread.has("StatefulSet");
-  const own = areKnown ? ownPods(observed).filter((pod) => pod.isReady).length : ready;
+  const isUp = (pod: BrokerPod): boolean => pod.isReady || isRunningDemoted(pod, status);
+  const own = areKnown ? ownPods(observed).filter(isUp).length : ready;
   if (!hasBeenReady(cluster) && own < awaitedCount) {
     return condition("False", "BrokersStarting", `${own} of ${wanted} brokers are ready.${podProblem(observed)}`);
   }
@@ -260,12 +265,8 @@ function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, h
   if (full !== null) return full;
   const intact = replicasIntactOf(observed, health);
   if (intact.status === "False") return { ...intact, status: "True" };
-  if (health.underReplicated.count > 0) {
-    return condition(
-      "True",
-      "UnderReplicated",
-      `Not in sync: ${listNames(health.underReplicated)}; brokers are catching up.`,
-    );
+  if (health.lagging.count > 0) {
+    return condition("True", "UnderReplicated", `Not in sync: ${listNames(health.lagging)}; brokers are catching up.`);
   }
   const missing = missingBrokers(observed, status);
   if (missing.length > 0) {
@@ -289,22 +290,6 @@ function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, h
     return condition("True", "SidecarFailing", `${sidecar} The pod is not ready until you fix or remove the sidecar.`);
   }
   return condition("False", "AllWell", "All brokers are running and in sync.");
-}
-
-/** The condition for brokers whose full disks throttle or reject writes; null when there are none. */
-function fullDisks({ brokers }: ClusterOverview, resize: ConditionState): ConditionState | null {
-  const named = (shortage: DiskShortage): string =>
-    brokers.flatMap((one) => (one.diskShortage === shortage ? [one.id] : [])).join(", ");
-  const [refused, slowed] = [named("refused"), named("slowed")];
-  if (refused + slowed === "") return null;
-  const [who, are] = refused === "" ? [slowed, "throttled"] : [refused, "rejected"];
-  const lacking = brokers.flatMap((one) => (one.lacksInodes === true ? [one.id] : [])).join(", ");
-  const state = lacking === who ? "out of inodes" : lacking === "" ? "full" : `full (broker ${lacking}: out of inodes)`;
-  const says = `The disk of broker ${who} is nearly ${state}: writes are ${are}.`;
-  const topics = lacking === who ? "topics with many segments" : "large topics";
-  const isRaised = resize.status === "False";
-  const next = isRaised ? "The volumes have not been expanded yet: see StorageResized" : "Raise spec.storage.size";
-  return condition("True", "DiskFull", `${says} ${next}, or lower the retention of ${topics}.`);
 }
 
 function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: Health): ConditionState {
@@ -372,9 +357,11 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
   return condition("False", "UpToDate", "The cluster matches its spec.");
 }
 
-function replicatedOf(observed: ClusterObserved, { notWhole, count }: Health): ConditionState {
+function replicatedOf(observed: ClusterObserved, health: Health): ConditionState {
+  const { notWhole, count } = health;
   if (activeControllerStatus(observed) === null) return NOT_DECIDING;
-  if (notWhole.count > 0) return condition("False", "UnderReplicated", `Not in sync: ${listNames(notWhole)}.`);
+  if (notWhole.count > 0)
+    return condition("False", "UnderReplicated", `Not in sync: ${listNames(notWhole)}.${exclusionNote(health)}`);
   return condition("True", "InSync", `Every replica of ${count} partitions is in sync.`);
 }
 
@@ -414,6 +401,7 @@ function configOf(observed: ClusterObserved, facts: ClusterFacts): ConditionStat
 export type StatusFacts = ClusterFacts & {
   readonly console: ConsoleStatus | null;
   readonly mirroring: ConditionState | null;
+  readonly demotions: DemotionFields;
 };
 
 function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): ConditionStates<ClusterConditionType> {
@@ -438,17 +426,19 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
   const healing = healingOf(status, facts.replace);
   const resources = resourcesCompleteOf(observed.cluster.spec);
   const nodesRetired = nodesRetiredOf(observed, facts.replacement);
+  const demotionsApplied = demotionsAppliedOf(observed);
   const deleted = facts.deletedClaims.message;
   const states = {
     Ready: readyOf(observed, health),
     Progressing: progressingOf(observed, facts, health),
-    Degraded: withHealing(degradedOf(observed, facts, health), healing),
+    Degraded: withDemotions(withHealing(degradedOf(observed, facts, health), healing), facts.demotions),
     Healing: healing,
     FullyReplicated: replicatedOf(observed, health),
     ReplicasIntact: replicasIntactOf(observed, health),
     ConfigApplied: configOf(observed, facts),
     StorageResized: deleted === null ? facts.storage.conditionState : condition("False", "ClaimDeleted", deleted),
     ...(nodesRetired && { NodesRetired: nodesRetired }),
+    ...(demotionsApplied && { DemotionsApplied: demotionsApplied }),
     RacksKnown: facts.rack.conditionState,
     ReplicasSpread: facts.spread.conditionState,
     CertificatesValid: certificatesOf(certificates, observed.nowMs),
@@ -479,7 +469,7 @@ function openOf(
     return conditionState === undefined || isSettled(conditionState) ? null : conditionState;
   };
   return [
-    unless("Degraded", ({ status }) => status !== "True"),
+    unless("Degraded", ({ status, reason }) => status !== "True" || RECONCILED_DEGRADATIONS.has(reason)),
     unless("ReplicasIntact", ({ status }) => status !== "False"),
     // Missing names are not reported as a problem here, because clients may have hostname verification turned off.
     unless("CertificatesValid", ({ status, reason }) => status === "True" || reason === "NamesMissing"),
@@ -488,6 +478,7 @@ function openOf(
     unless("RoutesReady", ({ status }) => status === "True"),
     unless("Progressing", ({ reason }) => reason === "UpToDate"),
     unless("ConfigApplied", ({ status }) => status === "True"),
+    unless("DemotionsApplied", ({ status }) => status === "True"),
     unless("StorageResized", ({ status }) => status === "True"),
     unless("RacksKnown", ({ status }) => status === "True"),
     // Only moves in progress are reported here: a Cluster may deliberately have fewer nodes than replicas per
@@ -525,6 +516,7 @@ export function clusterStatus(observed: ClusterObserved, facts: StatusFacts, now
           minimumReplicas: Math.max(0, ...health.factors),
           ...progressOf(facts, health),
           ...healingFieldOf(status.healing),
+          ...facts.demotions,
           ...balancingFieldOf(status.balancing),
           ...pendingDeletionsFieldOf(cluster, status.pendingDeletions),
         };
@@ -571,6 +563,7 @@ const COUNTS = [
   "offlinePartitions",
   "minimumReplicas",
   "pendingTopicDeletions",
+  "demotedBrokers",
 ];
 const keptPods = (cluster: ClusterResource): Record<string, unknown> => kept(cluster, ["replicas", "readyReplicas"]);
 const keptCounts = (cluster: ClusterResource): Record<string, unknown> => kept(cluster, COUNTS);

@@ -42,7 +42,7 @@ export function operatorMemoryOf({ breakdown, shortOf }: HostObserved): Conditio
 export function startingOf(host: HostObserved): ConditionState {
   const { kind } = host.breakdown ?? {};
   if (kind === undefined) return condition("Unknown", "Starting", "The cluster's controller is starting.");
-  const meanwhile = "Until it has restarted, brokers serve clients but there is no failover.";
+  const meanwhile = "Until it has restarted, there is no failover: if a broker stops, its partitions stall.";
   if (kind === "outOfMemory") {
     return condition("Unknown", "ControllerOutOfMemory", `${operatorMemoryOf(host).message} ${meanwhile}`);
   }

@@ -1,12 +1,14 @@
 import { assert } from "#base/assert.ts";
+import { isAutomatic } from "#contract/demotion.ts";
 import type { ReplacedVolume, ReplacementDrain } from "#contract/drain.ts";
 import { stallText } from "#contract/stalled-moves.ts";
-import type { BrokerOverview } from "../../../ports/cluster-overview.ts";
-import { BROKERS_MAX } from "../../../resources/cluster.ts";
+import { type BrokerOverview, demotedBrokers } from "../../../ports/cluster-overview.ts";
+import { BROKERS_MAX } from "../../../resources/fields.ts";
 import { RETIRE_ANNOTATION } from "../../../specs/naming.ts";
 import { storageSizeOf } from "../../../specs/stateful-set.ts";
 import { isStuck } from "../../summary.ts";
 import { type Action, deleteClaim, podIdentity } from "../actions/actions.ts";
+import { blockingDemotionText, degradedDrainNote } from "../demotion/blocking-demotion.ts";
 import { copyNote } from "../plans/scale-plan.ts";
 import { claimTemplateOf } from "../plans/stateful-set-plan.ts";
 import { type Claim, isTemplateOld } from "../plans/storage-plan.ts";
@@ -33,7 +35,19 @@ const listed = (members: readonly Member[]): string => `broker ${members.map(({ 
 const holdsNothing = ({ assigned, unconfirmed, setAside }: BrokerOverview): boolean =>
   assigned + unconfirmed === 0 && setAside === undefined;
 
-/** Starts to drain the first batch that has somewhere to go. */
+/**
+ * A reassignment cannot complete while a broker of its target is demoted, and replicas do not move back to a demoted
+ * broker. Null if no broker is demoted, or if the volume of a demoted broker is next to be replaced.
+ */
+export function awaitDemotions({ cluster, status, outdated }: Situation): Step | null {
+  const demoted = demotedBrokers(status).filter(({ id }) => id < cluster.spec.replicas);
+  const [first] = demoted;
+  if (first === undefined || demoted.some(({ id }) => outdated.includes(id))) return null;
+  const message = blockingDemotionText("The volume replacement", first);
+  return isAutomatic(first.demotion) ? working(message) : blocked(message);
+}
+
+/** Starts to drain the first batch that has somewhere to go. Demoted brokers are drained before all others. */
 export function startBatch(situation: Situation): Step {
   const { cluster, status, outdated, nodesMin } = situation;
   const shrinking = shrinkingOf(situation, outdated);
@@ -47,9 +61,11 @@ export function startBatch(situation: Situation): Step {
   const groups = Map.groupBy(located, ({ broker, node }) =>
     cluster.spec.brokersPerNode === undefined ? broker : node,
   );
-  const batches = [...groups.values()].map(
+  const all = [...groups.values()].map(
     (group): Batch => ({ ...group[0]!, brokers: group.map(({ broker }) => broker) }),
   );
+  const demoted = all.filter(({ brokers }) => demotedBrokers(status).some(({ id }) => brokers.includes(id)));
+  const batches = demoted.length > 0 ? demoted : all;
   assert(batches.length > 0, "an outdated broker runs on a node");
   const batch = batches.find((one) => awaitCapacity(situation, one) === null);
   if (batch === undefined) return awaitCapacity(situation, batches[0]!)!;
@@ -154,7 +170,7 @@ function awaitDrain(situation: Situation, members: readonly Member[], batch: Bat
   );
   const racks =
     staysInRack || cluster.spec.rack === undefined ? "" : ` Until they return, rack ${batch.rack} has no replica.`;
-  return waiting ?? working(`${progress}${copyNote(status)}.${racks}`);
+  return waiting ?? working(`${progress}${copyNote(status)}.${racks}${degradedDrainNote(status, batch.brokers)}`);
 }
 
 function claimDeletion(situation: Situation, member: Member): Action {

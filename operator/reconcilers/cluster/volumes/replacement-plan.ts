@@ -8,7 +8,7 @@ import { activeControllerStatus, type ClusterObserved } from "../observation/clu
 import { copyNote, type ReplacementScale } from "../plans/scale-plan.ts";
 import { replicasOf } from "../plans/stateful-set-plan.ts";
 import type { Claim } from "../plans/storage-plan.ts";
-import { awaitBrokers, continueBatch, drainsOf, type Member, startBatch } from "./batch-plan.ts";
+import { awaitBrokers, awaitDemotions, continueBatch, drainsOf, type Member, startBatch } from "./batch-plan.ts";
 import { missingNodesNote, sizeOf } from "./capacity.ts";
 import { brokerOfClaim, isOutdated, retiredNodesOf, temporaryClaims } from "./outdated-volumes.ts";
 import { blocked, type Situation, type Step, working } from "./replacement-step.ts";
@@ -81,11 +81,10 @@ function nextStep(situation: Situation, members: readonly Member[]): Step {
   // A removal that has started completes, even if there is new work.
   if (extra.some(({ isDraining }) => isDraining)) return removeTemporaryBrokers(situation);
   if (unreadable !== null) return unreadable;
-  if (outdated.length > 0 && !hasUnusableBrokers(situation)) {
-    return awaitBrokers(situation) ?? awaitMoves(status) ?? startBatch(situation);
-  }
+  const waiting = awaitBrokers(situation) ?? awaitDemotions(situation) ?? awaitMoves(status);
+  if (outdated.length > 0 && !hasUnusableBrokers(situation)) return waiting ?? startBatch(situation);
   const areNeeded = extra.some(({ assigned }) => assigned > 0);
-  return (areNeeded ? (awaitBrokers(situation) ?? awaitMoves(status)) : null) ?? removeTemporaryBrokers(situation);
+  return (areNeeded ? waiting : null) ?? removeTemporaryBrokers(situation);
 }
 
 /** Null once the replicas of the previous batch are back. */

@@ -6,6 +6,7 @@ import type { Action } from "../actions/actions.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
 import { cannotStart } from "../observation/pods.ts";
 import { claimOfBroker } from "./outdated-volumes.ts";
+import { isRunningDemoted } from "../demotion/blocking-demotion.ts";
 
 /** A new pod is unschedulable for a moment, while its old PVC disappears and its new PVC is bound. */
 const SCHEDULING_MS = 30_000;
@@ -51,7 +52,8 @@ export const brokerIn = ({ status }: Situation, broker: number): BrokerOverview 
 export function isRunning(situation: Situation, id: number): boolean {
   const [broker, pod] = [brokerIn(situation, id), situation.pods.find((one) => one.broker === id)];
   const hasSession = broker !== undefined && broker.sessionAgeMs !== null && !broker.isFenced && !broker.isShuttingDown;
-  return hasSession && pod?.isReady === true && !pod.isTerminating && claimOfBroker(situation, id)?.isPending === false;
+  const isUp = pod !== undefined && !pod.isTerminating && (pod.isReady || isRunningDemoted(pod, situation.status));
+  return hasSession && isUp && claimOfBroker(situation, id)?.isPending === false;
 }
 
 /** Waits for brokers on new volumes; null once all of them run. */

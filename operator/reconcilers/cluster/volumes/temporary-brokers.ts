@@ -1,4 +1,4 @@
-import { BROKERS_MAX } from "../../../resources/cluster.ts";
+import { BROKERS_MAX } from "../../../resources/fields.ts";
 import { TEMPORARY_ANNOTATION } from "../../../specs/naming.ts";
 import { claimFor } from "../../../specs/stateful-set.ts";
 import { type Action, claimIdentity, deleteClaim } from "../actions/actions.ts";

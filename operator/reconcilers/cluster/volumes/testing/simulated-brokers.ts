@@ -1,6 +1,7 @@
 import type { Incarnation, StorageId } from "#base/ids.ts";
-import { SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
+import { DEMOTION, SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
 import { DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
+import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import type { LoadReport } from "#contract/load.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -105,7 +106,7 @@ export class SimulatedBrokers implements ClusterControls {
       incarnation: pod.uid as Incarnation,
       storageId: pod.volume as StorageId,
       device: pod.volume,
-      abilities: [SYNCS_REASSIGNMENTS],
+      abilities: [SYNCS_REASSIGNMENTS, DEMOTION],
     });
     broker.load = () => this.#loadOf(pod);
     this.#running.set(pod.broker, broker);
@@ -122,9 +123,11 @@ export class SimulatedBrokers implements ClusterControls {
     const { topicId, partition, leaderEpoch, partitionEpoch: syncedEpoch } = row;
     const name = { topicId, partition, leaderEpoch };
     const leader = this.#registered(row.leader);
+    const { brokers } = this.cluster.metadata.state;
     const isr = row.replicas.flatMap((broker) => {
       const brokerEpoch = this.#registered(broker)?.registered?.brokerEpoch;
-      return brokerEpoch === undefined ? [] : { broker, brokerEpoch };
+      const isExcluded = !row.isr.includes(broker) && isExcludedByDemotion(row, broker, (id) => brokers.get(id));
+      return brokerEpoch === undefined || isExcluded ? [] : { broker, brokerEpoch };
     });
     if (this.isCopying && isr.length > row.isr.length) leader?.propose(row, isr);
     else if (row.removing.length > 0 || row.awaitsSync === true) {
