@@ -7,6 +7,7 @@ import {
   ANNOUNCE_PATH,
   CONTRACT_VERSION,
   KAFKA_PATH,
+  PEER_VIEW_PATH,
   type Refused,
   type Registration,
   REPAIR_PATH,
@@ -84,6 +85,7 @@ export class Broker {
         onChange: (change, update) => this.#onChange(change, update),
         onRegistered: (registered) => this.#registered(registered.clusterId),
         onDirective: (directive) => this.#onDirective(directive),
+        onTick: () => this.#onTick(),
         onRegistrationRejected: (refused) => ends.onRegistrationRejected(refused),
       },
     });
@@ -141,6 +143,7 @@ export class Broker {
       },
       onPost: async (path, body) => {
         if (path === ECHO_PATH) return { status: 200, body };
+        if (path === PEER_VIEW_PATH && this.#running !== null) return this.#running.suspension.respond(body);
         if (path !== ANNOUNCE_PATH) return { status: 404, body: { error: `no endpoint at ${path}` } };
         const announcement = parseAnnouncement(body);
         if (announcement === null)
@@ -278,12 +281,19 @@ export class Broker {
     this.#running.earlierRows = null;
     folder.adopt(clusterId).catch((error: unknown) => this.#fail(error));
     this.#isServing = true;
+    this.#running.suspension.tick();
     replicas.onSession();
     services.onSession();
     this.#departure?.ask();
     const waiting = this.#onRegistered;
     this.#onRegistered = [];
     for (const wake of waiting) wake();
+  }
+
+  #onTick(): void {
+    if (!this.#isServing) return;
+    this.#running?.suspension.tick();
+    this.#running?.stalled.tick();
   }
 
   #onDirective(directive: Directive): void {

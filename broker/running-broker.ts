@@ -29,12 +29,15 @@ import { addCleanerMetrics } from "./http/cleaner-metrics.ts";
 import { addDamageMetrics } from "./http/damage-metrics.ts";
 import { addGroupMetrics } from "./http/group-metrics.ts";
 import { addMirrorMetrics } from "./http/mirror-metrics.ts";
+import { addOutageMetrics } from "./http/outage-metrics.ts";
 import { addReplicaMetrics } from "./http/replica-metrics.ts";
 import { addStableOffsetMetrics } from "./http/stable-offset-metrics.ts";
 import { addTransactionMetrics } from "./http/transaction-metrics.ts";
 import { clientBytesOf, LoadReporter } from "./load/load-reporter.ts";
 import { earlierLogConfigs, logConfigOf } from "./log-manager/log-config-of.ts";
 import { LogFolders } from "./log-manager/log-folders.ts";
+import { StalledPartitions } from "./outage/stalled-partitions.ts";
+import { Suspension } from "./outage/suspension.ts";
 import { Peers } from "./peers/peers.ts";
 import { RepairService } from "./repair/repair-service.ts";
 import { LogCleaner } from "./replication/cleanup/log-cleaner.ts";
@@ -96,6 +99,8 @@ export class RunningBroker {
    */
   earlierRows: MetadataRows | null;
   readonly replicas: ReplicaManager;
+  readonly stalled: StalledPartitions;
+  readonly suspension: Suspension;
   readonly repair: RepairService;
   readonly setAside: SetAsideRecords;
   readonly context: BrokerContext;
@@ -150,7 +155,7 @@ export class RunningBroker {
 
   private constructor(base: BrokerBase, folder: DataFolder, { earlierRows, newRemote, newRegistry }: Recovered) {
     const { ports, setup, image, session, metrics, onBug } = base;
-    const { clock, random, logger } = ports;
+    const { clock, logger } = ports;
     this.#base = base;
     this.#scheduler = new Scheduler(clock);
     this.#tasks = this.#scheduler.child();
@@ -174,32 +179,10 @@ export class RunningBroker {
     this.replicas = replicas;
     const copies = { quarantine: logs.quarantine, stranded: this.setAside.pending };
     this.repair = new RepairService(ports, { ...copies, tasks: this.#tasks, replicas, cluster: image, onBug });
+    this.stalled = new StalledPartitions({ logger, session, replicas: () => replicas.replicas() });
+    this.suspension = this.#newSuspension();
     this.#addReplicaMetrics();
-    const parts: BrokerParts = {
-      brokerId: setup.brokerId,
-      clusterId: () => session.clusterId,
-      clock,
-      random,
-      logger,
-      image,
-      events: session.events,
-      replicas,
-      controller: session,
-      config: this.#config,
-      stateMemory: this.#memory,
-      backup: this.backup,
-      setAside: this.setAside,
-      ask: (broker, question) => this.peers.ask(broker, question),
-      access: this.#accessControl(),
-      lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
-      limitReservations: ports.disk.limitReservations?.bind(ports.disk),
-      onDiskShortage: () => session.hurryHeartbeat(),
-      onSpaceChecked: (result) => replicas.onSpaceChecked(result),
-      keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
-      heapLimitBytes: setup.heapLimitBytes,
-      relieveMemory: ports.relieveMemory,
-      slabs: ports.slabs,
-    };
+    const parts = this.#contextParts();
     this.context = new BrokerContext(parts, newRegistry && ((broker) => newRegistry(broker, this.#memory)));
     for (const part of [this.context.quotas, this.context.space, this.context.memory]) part.addMetrics(metrics);
     addFetchSessionMetrics(metrics, this.context.fetchSessions);
@@ -277,6 +260,52 @@ export class RunningBroker {
       this.server,
       { onRows: ({ brokers }) => brokers.length > 0 && peers.refresh(), stop: () => peers.stop() },
     ]);
+  }
+
+  #contextParts(): BrokerParts {
+    const { replicas } = this;
+    const { ports, setup, image, session } = this.#base;
+    const { clock, random, logger } = ports;
+    return {
+      brokerId: setup.brokerId,
+      clusterId: () => session.clusterId,
+      clock,
+      random,
+      logger,
+      image,
+      events: session.events,
+      replicas,
+      suspension: this.suspension,
+      controller: session,
+      config: this.#config,
+      stateMemory: this.#memory,
+      backup: this.backup,
+      setAside: this.setAside,
+      ask: (broker, question) => this.peers.ask(broker, question),
+      access: this.#accessControl(),
+      lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
+      limitReservations: ports.disk.limitReservations?.bind(ports.disk),
+      onDiskShortage: () => session.hurryHeartbeat(),
+      onSpaceChecked: (result) => replicas.onSpaceChecked(result),
+      keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
+      heapLimitBytes: setup.heapLimitBytes,
+      relieveMemory: ports.relieveMemory,
+      slabs: ports.slabs,
+    };
+  }
+
+  #newSuspension(): Suspension {
+    const { ports, setup, image, session } = this.#base;
+    return new Suspension({
+      me: setup.brokerId,
+      logger: ports.logger,
+      network: ports.network,
+      image,
+      session,
+      replicas: () => this.replicas.replicas(),
+      suspendsWhenIsolated: () => this.#config.ofBroker().brokerDemotionEnable,
+      disconnectClients: () => this.server.disconnectClients(),
+    });
   }
 
   #accessControl(): AccessControl | null {
@@ -369,6 +398,7 @@ export class RunningBroker {
   #addReplicaMetrics(): void {
     const { replicas } = this;
     const { metrics, image, ports } = this.#base;
+    addOutageMetrics(metrics, this);
     addDamageMetrics(metrics, replicas, this.repair.figures);
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
     addMirrorMetrics(metrics, { topics: () => image.topics(), copies: () => copiesOf(replicas.replicas()) });

@@ -433,7 +433,9 @@ export class Controller {
     const active = this.#active;
     if (active === null) return;
     const { version } = active.queue.state;
-    active.sessions.broadcast(encodeLine({ type: "controllerHeartbeat", version }));
+    const cannotCommit = this.condition !== "active" || this.#committer.pendingMs > HEARTBEAT_INTERVAL_MS;
+    const heartbeat = { type: "controllerHeartbeat", version, ...(cannotCommit && { cannotCommit }) };
+    active.sessions.broadcast(encodeLine(heartbeat));
     active.events.flush();
     active.loadQueries.tick();
     active.balancer.tick();

@@ -35,6 +35,8 @@ export interface BrokerParts {
   readonly image: MetadataImage;
   readonly events: ReceivedEvents;
   readonly replicas: Replicas;
+  /** Counts the suspended replicas. If omitted, there are none. */
+  readonly suspension?: { readonly count: number };
   readonly controller: ControllerCalls;
   readonly config: EffectiveConfig;
   readonly stateMemory: StateMemory;

@@ -76,6 +76,9 @@ export class BrokerContext {
   /** The delivery state of share groups, on whichever broker coordinates it. */
   readonly shareStore: RemoteStateStore;
   readonly shareSessions: ShareSessions;
+  /** Batches that were not acknowledged within their request's timeout. */
+  produceTimeoutCount = 0;
+  readonly #suspension: BrokerParts["suspension"];
   readonly #random: Random;
   readonly #clusterId: () => string;
   readonly #config: EffectiveConfig;
@@ -100,6 +103,7 @@ export class BrokerContext {
     const { heapLimitBytes = DEFAULT_HEAP_BYTES, relieveMemory, slabs } = parts;
     this.memory = new RequestMemory(heapLimitBytes, relieveMemory && (() => this.slices.defer(relieveMemory)), slabs);
     this.audit = new AuditLog(parts.logger, () => this.config().auditLogEnable);
+    this.#suspension = parts.suspension;
     this.#random = parts.random;
     this.#clusterId = parts.clusterId;
     this.#config = parts.config;
@@ -136,6 +140,11 @@ export class BrokerContext {
       slots: () => this.config().fetchSessionSlots,
     });
     this.registry = newRegistry?.(this);
+  }
+
+  /** The broker has suspended partitions, so clients should get their metadata from another broker. */
+  get hasStaleMetadata(): boolean {
+    return (this.#suspension?.count ?? 0) > 0;
   }
 
   /** "" until the broker was registered for the first time. */

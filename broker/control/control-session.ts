@@ -86,6 +86,8 @@ export interface ControlHandlers {
    */
   onRegistered(registered: Registered): void;
   onDirective(directive: Directive): void;
+  /** Called at every heartbeat interval, also without a session. */
+  onTick?(): void;
   /** This broker must not join the cluster; `refused.reason` is a one-line message for the user. */
   onRegistrationRejected(refused: Refused): void;
 }
@@ -142,6 +144,8 @@ export class ControlSession {
   /** When to warn that there is no controller; null while there is one. */
   #warnAtMs: number | null = null;
   #heardAtMs = 0;
+  #absenceMs = 0;
+  #cannotCommit = false;
   #ticker: Timer | null = null;
   #waitingForSession: (() => void)[] = [];
 
@@ -173,6 +177,21 @@ export class ControlSession {
 
   get isRegistered(): boolean {
     return this.#state.kind === "registered";
+  }
+
+  /** 0 until this broker has registered once. */
+  get sessionTimeoutMs(): number {
+    return this.#sessionTimeoutMs;
+  }
+
+  /** The time since the last message of a session. It is counted in ticks, so pauses of this process do not count. */
+  get absenceMs(): number {
+    return this.#absenceMs;
+  }
+
+  /** Whether an ISR change of this broker could be committed now, as far as the broker knows. */
+  get canControllerCommit(): boolean {
+    return this.isRegistered && !this.#cannotCommit && this.#absenceMs <= 2 * HEARTBEAT_INTERVAL_MS;
   }
 
   start(): void {
@@ -307,7 +326,7 @@ export class ControlSession {
     this.#redialLater(isRejectedAgain ? overloadDelayMs(this.#clock.monotonic() - startMs) : 0);
   }
 
-  /** The warning states the consequence: the partitions of a broker that restarts now would have no leader. */
+  /** The broker cannot tell whether the controller is down or only unreachable, so the warning covers both. */
   #warnOfAbsence({ host, port }: Address, why: string): void {
     const nowMs = this.#clock.monotonic();
     this.#warnAtMs ??= nowMs + ABSENCE_MS;
@@ -316,7 +335,8 @@ export class ControlSession {
     const cost =
       this.#clusterId === ""
         ? "this broker cannot serve clients until it has registered"
-        : "this broker continues to serve clients; do not restart it, because no new leaders can be elected";
+        : "if the controller is running, it moves this broker's leaderships; if it is down, do not restart any " +
+          "broker, because acks=all writes to all of that broker's partitions would stall";
     this.#logger.warn(`no controller is reachable: ${cost}`, { controller: `${host}:${port}`, why });
   }
 
@@ -359,6 +379,7 @@ export class ControlSession {
   #receive(stream: ByteStream, read: () => (ToBroker | null)[]): void {
     if (this.#stream !== stream) return;
     this.#heardAtMs = this.#clock.monotonic();
+    if (this.isRegistered) this.#absenceMs = 0;
     let messages: (ToBroker | null)[];
     try {
       messages = read();
@@ -389,6 +410,7 @@ export class ControlSession {
         if (this.isRegistered) this.events.add(message.event);
         return;
       case "controllerHeartbeat":
+        this.#cannotCommit = message.cannotCommit === true;
         if (!this.#isCurrent(message.version))
           this.#breakAndRedial("the controller has a newer metadata version than this broker received");
         return;
@@ -454,6 +476,7 @@ export class ControlSession {
     this.events.isRecording = stream.features.has(EVENTS_FEATURE);
     this.#state = { kind: "registered", stream };
     this.#warnAtMs = null;
+    this.#absenceMs = 0;
     this.#failures = 0;
     this.#apply(update);
     this.#sendHeartbeat();
@@ -483,6 +506,7 @@ export class ControlSession {
       this.#breakAndRedial("a metadata update is missing");
       return;
     }
+    this.#cannotCommit = false;
     this.#apply({ kind: "delta", version: message.version, rows: message.rows });
   }
 
@@ -495,6 +519,8 @@ export class ControlSession {
       if (silentMs > this.#sessionTimeoutMs) this.#breakAndRedial("the controller's heartbeat timed out");
       else this.#sendHeartbeat(waits);
     }
+    this.#absenceMs += HEARTBEAT_INTERVAL_MS;
+    this.#handlers.onTick?.();
   }
 
   /** Sends the contents of the next heartbeat to the controller immediately. */

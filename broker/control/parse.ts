@@ -123,7 +123,7 @@ const messages: Readonly<Record<ToBroker["type"], Check>> = {
   refused: object({ code: text, reason: text, controller: nullable(controllerAddress) }),
   delta: object({ version: metadataVersion, rows: metadataRows }),
   clusterEvent: object({ event: clusterEvent }),
-  controllerHeartbeat: object({ version: metadataVersion }),
+  controllerHeartbeat: object({ version: metadataVersion, cannotCommit: optional(flag) }),
   isrRefused: object({
     ...partitionName,
     leaderEpoch: whole(-1),

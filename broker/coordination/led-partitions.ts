@@ -32,10 +32,12 @@ export class LedPartitions<Partition extends CoordinatorPartition> {
     return this.#led.get(index);
   }
 
-  /** The partition that stores `key`. Undefined if another broker leads it, or the topic does not exist. */
+  /** The partition that stores `key`. Undefined if it has another leader, is suspended, or does not exist. */
   ofKey(key: string, partitioner = partitionOfKey): Partition | undefined {
     const { length } = this.#topic.rows();
-    return length === 0 ? undefined : this.#led.get(partitioner(key, length));
+    if (length === 0) return undefined;
+    const index = partitioner(key, length);
+    return this.#topic.replica(index)?.isSuspended === true ? undefined : this.#led.get(index);
   }
 
   get all(): readonly Partition[] {

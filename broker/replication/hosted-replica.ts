@@ -37,6 +37,7 @@ export type HostedReplica = Pick<
   | "isReadyAsLeader"
   | "mayBeShort"
   | "isUnderMinIsr"
+  | "isSuspended"
   | "awaitsStartCheck"
   | "mustAwaitStart"
   | "errorForEpoch"

@@ -23,6 +23,10 @@ import type { TopicTraffic } from "./topic-traffic.ts";
 
 const NOT_LEADER: Rejection = { kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
 const NOT_ENOUGH_REPLICAS: Rejection = { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
+const STALLED: Rejection = {
+  ...NOT_ENOUGH_REPLICAS,
+  errorMessage: "an in-sync replica does not respond, and no controller can remove it from the ISR",
+};
 const UNKNOWN_TRANSACTIONS: Rejection = {
   kind: "refused",
   errorCode: kafkaErrors.KAFKA_STORAGE_ERROR,
@@ -41,6 +45,7 @@ interface WrittenReplica extends AppendingPartition, InheritingReplica {
   readonly leaderEpoch: LeaderEpoch;
   readonly highWatermark: Offset;
   readonly isUnderMinIsr: boolean;
+  readonly isSuspended: boolean;
   producedBytes: number;
   scheduleTick(): void;
 }
@@ -70,6 +75,8 @@ export class ReplicaWrites {
   readonly #hold = new AppendHold();
   /** Null unless the topic is mirrored, or has just become writable. */
   mirror: MirroredPartition | null = null;
+  /** Set by StalledPartitions. A commit or the end of the role clears it at once. */
+  isStalled = false;
   // These four are created on first use: most of a broker's partitions need few of them.
   handOver: HandOverWatch | null = null;
   #commitWaiters: CommitWaiters | null = null;
@@ -84,7 +91,8 @@ export class ReplicaWrites {
 
   /**
    * Appends one validated batch, which then belongs to the log. Records get their offsets in the order of the calls.
-   * With acks=all the batch is rejected with NOT_ENOUGH_REPLICAS while the ISR is below minIsr.
+   * With acks=all the batch is rejected with NOT_ENOUGH_REPLICAS while the ISR is below minIsr, and while the
+   * partition is stalled.
    */
   append(batch: Uint8Array, options: AppendOptions): AppendResult {
     const { permits, leadership } = this.#replica;
@@ -95,7 +103,7 @@ export class ReplicaWrites {
       if (rejection !== null) return rejection;
       if (this.mirror.isObsolete) this.mirror = null;
     }
-    const obstacle = this.#obstacle(options.acks);
+    const obstacle = this.#outageRejection(batch, options) ?? this.#obstacle(options.acks);
     if (obstacle !== null) return obstacle;
     // Every client retries after this error.
     if (this.#replica.lossyEpoch >= 0 && this.isUnconfirmed(producerIdOf(batch, 0))) return NOT_ENOUGH_REPLICAS;
@@ -202,6 +210,20 @@ export class ReplicaWrites {
     this.#inherited?.confirm(producerId);
   }
 
+  /** Coordinators are exempt: they stay loaded, and expect their log to accept records until the term ends. */
+  #outageRejection(batch: Uint8Array, { acks, transactionVersion }: AppendOptions): Rejection | null {
+    const { isSuspended, topic, log } = this.#replica;
+    if (!(isSuspended || this.isStalled) || isInternalTopic(topic)) return null;
+    if (isSuspended) return NOT_LEADER;
+    if (acks !== -1) return null;
+    // The retry of an appended batch waits for its commit: a rejection would say that the batch is not in the log.
+    return log.producers.check(batch, 0, transactionVersion).kind === "duplicate" ? null : STALLED;
+  }
+
+  onSuspended(): void {
+    if (!isInternalTopic(this.#replica.topic)) this.failWaiters();
+  }
+
   /** The result for an append that the leader must hold or reject; null if the leader may append. */
   #obstacle(acks: AppendOptions["acks"]): Rejection | { readonly kind: "held" } | null {
     if (this.#hold.isClosed) return { kind: "held" };
@@ -297,6 +319,7 @@ export class ReplicaWrites {
   }
 
   onCommitted(highWatermark: Offset): void {
+    this.isStalled = false;
     this.#commitWaiters?.passed(highWatermark);
   }
 
@@ -309,6 +332,7 @@ export class ReplicaWrites {
 
   /** Ends the hand-over and releases the held appends. */
   onRoleEnd(): void {
+    this.isStalled = false;
     this.handOver?.end();
     this.#hold.open("unwritten");
     this.#hold.open("backup");

@@ -89,6 +89,7 @@ export class Replica implements LogListener {
   #lossyElectionAtMs: number | null = null;
   #lossyEpoch = NO_EPOCH;
   #isTicking = false;
+  #isSuspended = false;
   #unavailable: OffsetRanges = NO_ITEMS;
   #failure: string | null = null;
 
@@ -143,6 +144,18 @@ export class Replica implements LogListener {
   /** No replica is reported as offline while its partition is being restored. */
   get role(): ReplicaRole {
     return this.isRestoring ? "opening" : this.permits.role;
+  }
+
+  /** Clients get NOT_LEADER_OR_FOLLOWER, although the replica keeps its state; see Suspension. */
+  get isSuspended(): boolean {
+    return this.#isSuspended;
+  }
+
+  setSuspended(isSuspended: boolean): void {
+    if (isSuspended === this.#isSuspended) return;
+    this.#isSuspended = isSuspended;
+    if (isSuspended) this.writes.onSuspended();
+    this.notify();
   }
 
   get isRestoring(): boolean {

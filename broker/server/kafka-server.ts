@@ -142,6 +142,11 @@ export class KafkaServer {
       );
   }
 
+  /** Sends the responses that are ready, and closes the clients' connections. Clients may connect again. */
+  disconnectClients(): void {
+    for (const connection of this.#connections) if (connection.listener !== NO_LISTENER) connection.close();
+  }
+
   /** Accepts no more connections. Sends the answers that are ready, and closes every connection. */
   stop(): void {
     this.#isStopped = true;

@@ -117,6 +117,7 @@ export class FakeReplica implements HostedReplica {
   syncedEnd = 0;
   mayBeShort = false;
   isUnderMinIsr = false;
+  isSuspended = false;
   awaitsStartCheck = false;
   readonly mustAwaitStart = (): boolean => this.awaitsStartCheck;
   /** What leaders know of their followers. */

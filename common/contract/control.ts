@@ -51,6 +51,8 @@ export const REPLICATION_PATH = "/v1/replication";
 export const KAFKA_PATH = "/v1/kafka";
 /** Where a broker refetches damaged ranges from another replica. Brokers before 0.2.0 respond with 404. */
 export const REPAIR_PATH = "/v1/repair";
+/** A broker without a controller asks a peer by POST whether it still leads. Brokers up to 0.5.0 respond with 404. */
+export const PEER_VIEW_PATH = "/v1/peer-view";
 
 /** How often brokers send a heartbeat. A session expires if none arrives within the session timeout. */
 export const HEARTBEAT_INTERVAL_MS = 500;
@@ -299,6 +301,8 @@ export interface Delta {
 export interface ControllerHeartbeat {
   readonly type: "controllerHeartbeat";
   readonly version: MetadataVersion;
+  /** The controller is halted, or its store fails or does not respond. */
+  readonly cannotCommit?: boolean;
 }
 
 /**

@@ -31,6 +31,7 @@ export class Committer {
   readonly #store: MetadataStore;
   #isStopped = false;
   #isUnsettled = false;
+  #pendingSinceMs: number | null = null;
 
   constructor(ports: { clock: Clock; logger: Logger; store: MetadataStore }, options: { writer: string }) {
     this.#clock = ports.clock;
@@ -42,6 +43,11 @@ export class Committer {
   /** The outcome of the last write is still unknown: the store cannot be reached. */
   get isUnsettled(): boolean {
     return this.#isUnsettled;
+  }
+
+  /** The age of the write in progress; 0 without one. A store that hangs causes no error until a timeout. */
+  get pendingMs(): number {
+    return this.#pendingSinceMs === null ? 0 : this.#clock.monotonic() - this.#pendingSinceMs;
   }
 
   stop(): void {
@@ -71,6 +77,7 @@ export class Committer {
   }): Promise<Settled> {
     const write: StoreWrite = { ...commit, writer: this.writer };
     const retry = this.#retries();
+    this.#pendingSinceMs = this.#clock.monotonic();
     try {
       while (!this.#isStopped) {
         const outcome = await this.#store.commit(write);
@@ -88,6 +95,7 @@ export class Committer {
       return "stopped";
     } finally {
       this.#isUnsettled = false;
+      this.#pendingSinceMs = null;
     }
   }
 

@@ -121,6 +121,11 @@ const broker: readonly Layer[] = [
     hint: "replication returns values, from which broker/handlers builds responses; it uses only record batches",
   },
   {
+    path: "broker/outage",
+    may: [base, contract, ports, "broker/control", "broker/replication"],
+    hint: "a broker without a controller only marks its replicas; handlers act on the marks",
+  },
+  {
     path: "broker/repair",
     may: [
       base,

@@ -22,6 +22,7 @@ import { addCleanerMetrics } from "../../broker/http/cleaner-metrics.ts";
 import { addDamageMetrics } from "../../broker/http/damage-metrics.ts";
 import { addGroupMetrics } from "../../broker/http/group-metrics.ts";
 import { addTransactionMetrics } from "../../broker/http/transaction-metrics.ts";
+import { addOutageMetrics } from "../../broker/http/outage-metrics.ts";
 import { addPageMetrics } from "../../broker/http/pages.ts";
 import { addMirrorMetrics } from "../../broker/http/mirror-metrics.ts";
 import { addReplicaMetrics, type MeasuredReplica } from "../../broker/http/replica-metrics.ts";
@@ -78,6 +79,7 @@ function brokerMetrics(): Metrics {
   });
   const repair = { repairedRanges: 0, repairedBytes: 0, failedAttempts: 0, skippedRanges: 0 };
   addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0, logConflictCount: 0 }, repair);
+  addOutageMetrics(metrics, { stalled: { count: 0 }, suspension: { count: 0 }, context: { produceTimeoutCount: 0 } });
   addSetAsideMetrics(metrics, { summary: null, failureCount: 0 });
   addSyncMetrics(metrics, () => 0);
   addWaitMetrics(metrics, { waits: new Map([[0 as BrokerId, 0]]), demotion: { reason: "Requested", sinceMs: 0 } });

@@ -10,6 +10,7 @@ import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { controllerOf, listedBrokers, reachableLeader } from "../shared/leaders.ts";
+import { mustRedirect, redirected } from "./stale-metadata.ts";
 
 /*
  * Metadata: 0–13.
@@ -17,6 +18,7 @@ import { controllerOf, listedBrokers, reachableLeader } from "../shared/leaders.
  * Behaviour: lists the live brokers, with their addresses on the client's listener. If librdkafka asks for no topic,
  * it also gets the brokers that have just crashed. Every broker accepts administrative requests, so each names itself
  * as the controller. A partition without a reachable leader has LEADER_NOT_AVAILABLE.
+ * A broker with suspended partitions omits itself, and then closes the connection (stale-metadata.ts).
  *
  * Unknown topics that a client names are created when `auto.create.topics.enable` and the request's own flag allow it.
  * The answer waits up to a second for them. Topics that take longer have LEADER_NOT_AVAILABLE, and the client asks
@@ -85,14 +87,16 @@ function answer(
     : deduplicated(request.topics ?? [], keyOf).map((asked) =>
         describeAsked(asked, { broker, call, describe, creationErrors }),
       );
-  call.answer({
+  const response: MetadataResponse = {
     throttleTimeMs: 0,
     brokers: listed.map(({ row, host, port }) => ({ nodeId: row.id, host, port, rack: row.rack })),
     clusterId: broker.clusterId,
     controllerId: controllerOf(broker, listed),
     topics,
     clusterAuthorizedOperations: request.includeClusterAuthorizedOperations ? operationsOnCluster(call) : NOT_REQUESTED,
-  });
+  };
+  if (mustRedirect(response, broker)) call.answerLast(redirected(response, broker.brokerId));
+  else call.answer(response);
 }
 
 /** No topic has a space in its name. */

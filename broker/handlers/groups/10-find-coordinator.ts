@@ -11,7 +11,7 @@ import {
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Problem, problemOfCoordinatorTopic } from "../shared/coordinator-topic.ts";
-import { type Call, handler } from "../handler.ts";
+import { type Call, handler, NO_LISTENER } from "../handler.ts";
 import { endpointOf, reachableLeader } from "../shared/leaders.ts";
 
 /*
@@ -54,8 +54,11 @@ async function find(
     found(broker, { key, place, problem: denials[at] ?? problem, listener: call.listener }),
   );
   const [first] = coordinators;
-  if (isOfOne && first !== undefined) return call.answer({ ...first, throttleTimeMs: 0, coordinators: [] });
-  call.answer({ ...UNUSED, throttleTimeMs: 0, coordinators });
+  const fields = isOfOne && first !== undefined ? { ...first, coordinators: [] } : { ...UNUSED, coordinators };
+  const response = { ...fields, throttleTimeMs: 0 };
+  // A client repeats the lookup at the same broker for as long as the connection is open.
+  if (broker.hasStaleMetadata && call.listener !== NO_LISTENER) call.answerLast(response);
+  else call.answer(response);
 }
 
 const BATCHED_SINCE = 4;

@@ -465,6 +465,7 @@ class ProduceOperation {
 
   #end(answer: PartitionAnswer, errorCode: number): void {
     if (errorCode !== 0) {
+      if (errorCode === kafkaErrors.REQUEST_TIMED_OUT) this.#broker.produceTimeoutCount++;
       answer.errorCode = errorCode;
       answer.baseOffset = NO_OFFSET;
       answer.logAppendTimeMs = NO_TIMESTAMP;

@@ -39,6 +39,8 @@ export function controllerOf(broker: BrokerContext, listed: readonly ListedBroke
 /** The leader of a partition, if it serves and has a session and an address on `listener`; −1 otherwise. */
 export function reachableLeader(broker: BrokerContext, row: PartitionRow, listener: string): BrokerId {
   if (row.awaitsStore === true || row.awaitsRestore === true) return -1 as BrokerId;
+  const isSuspended = broker.hasStaleMetadata && broker.replicas.get(row.topicId, row.partition)?.isSuspended === true;
+  if (isSuspended && row.leader === broker.brokerId) return NO_BROKER;
   const leader = broker.image.broker(row.leader);
   if (leader === undefined || leader.isFenced || endpointOf(leader, listener) === undefined) return -1 as BrokerId;
   return row.leader;
@@ -109,6 +111,7 @@ export function findReplica(broker: BrokerContext, target: TargetTopic, at: Part
     const errorCode = isKnown ? kafkaErrors.NOT_LEADER_OR_FOLLOWER : kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION;
     return { kind: "refused", errorCode };
   }
+  if (replica.isSuspended) return { kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
   const epochError = replica.errorForEpoch(at.leaderEpoch);
   if (epochError !== 0) return { kind: "refused", errorCode: epochError };
   return { kind: "found", topic, replica };

@@ -1,0 +1,90 @@
+import { assert } from "#base/assert.ts";
+import type { BrokerId } from "#base/ids.ts";
+import { PEER_VIEW_PATH } from "#contract/control.ts";
+import { type BrokerRow, isNewer } from "#contract/rows.ts";
+import type { Network } from "#ports/network.ts";
+import type { MetadataImage } from "../control/metadata-image.ts";
+import { isPeerViewResponse, type PeerView, type PeerViewRequest } from "./peer-view.ts";
+
+/** In a large cluster, this many unreachable peers in a row stand for all peers. */
+const UNREACHABLE_PEERS_MAX = 8;
+
+export interface PeerProbesOptions {
+  readonly me: BrokerId;
+  readonly clusterId: string;
+  readonly sessionTimeoutMs: number;
+  readonly image: MetadataImage;
+  /** A peer has responded. */
+  onResponse(): void;
+}
+
+/**
+ * Probes the peers in turn during one absence of the controller. Times count from the controller's last message. A tick
+ * starts at most one probe, because all brokers probe during a controller outage, and each probe opens a connection.
+ */
+export class PeerProbes {
+  readonly #network: Pick<Network, "post">;
+  readonly #options: PeerProbesOptions;
+  /** The next peer to probe is the first. The metadata does not change without a controller. */
+  readonly #peers: BrokerRow[];
+  readonly #inFlight = new Set<BrokerId>();
+  /** The peers whose probes have failed since the last contact with any peer. */
+  readonly #unreachable = new Set<BrokerId>();
+  #view: PeerView | null = null;
+  #nowMs = 0;
+  #contactAtMs = 0;
+  #probeAtMs = 0;
+
+  constructor(network: Pick<Network, "post">, options: PeerProbesOptions) {
+    this.#network = network;
+    this.#options = options;
+    const { me, image } = options;
+    const brokers = image.brokers();
+    // Each broker starts with a different peer.
+    this.#peers = [...brokers.filter(({ id }) => id > me), ...brokers.filter(({ id }) => id < me)];
+  }
+
+  /** The newest view of any peer; null while no peer has newer metadata than this broker. */
+  get view(): PeerView | null {
+    return this.#view;
+  }
+
+  /** The broker has had no contact with any peer for two session timeouts, and its probes have failed. */
+  get isIsolated(): boolean {
+    const required = Math.min(this.#peers.length, UNREACHABLE_PEERS_MAX);
+    const silenceMs = this.#nowMs - this.#contactAtMs;
+    return required > 0 && this.#unreachable.size >= required && silenceMs >= 2 * this.#options.sessionTimeoutMs;
+  }
+
+  noteContact(): void {
+    this.#contactAtMs = this.#nowMs;
+    this.#unreachable.clear();
+  }
+
+  tick(nowMs: number): void {
+    this.#nowMs = nowMs;
+    const next = this.#peers.findIndex(({ id }) => !this.#inFlight.has(id));
+    if (nowMs < this.#probeAtMs || next < 0) return;
+    const peer = this.#peers.splice(next, 1)[0]!;
+    this.#peers.push(peer);
+    void this.#probe(peer);
+  }
+
+  async #probe({ id, http }: BrokerRow): Promise<void> {
+    const { me, clusterId, image, sessionTimeoutMs } = this.#options;
+    assert(image.version !== null, "a broker probes its peers only after it has registered");
+    const request: PeerViewRequest = { clusterId, broker: me, version: this.#view?.version ?? image.version };
+    this.#inFlight.add(id);
+    const reply = await this.#network.post(http, PEER_VIEW_PATH, request, { timeoutMs: sessionTimeoutMs });
+    this.#inFlight.delete(id);
+    const response = reply?.status === 200 && isPeerViewResponse(reply.body) ? reply.body : null;
+    const isOlderRelease = reply?.status === 404;
+    if (response === null && !isOlderRelease) return void this.#unreachable.add(id);
+    this.noteContact();
+    // Leaders change only while there is a controller.
+    if (response?.hasController !== true) this.#probeAtMs = this.#nowMs + sessionTimeoutMs;
+    const view = response?.view ?? null;
+    if (view !== null && isNewer(view.version, this.#view?.version ?? request.version)) this.#view = view;
+    this.#options.onResponse();
+  }
+}
