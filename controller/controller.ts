@@ -294,6 +294,7 @@ export class Controller {
       sizes: active.sizes,
       mirrorReports: active.mirrorReports,
       stallMonitor: active.stallMonitor,
+      degradation: active.degradation,
       loadQueries: active.loadQueries,
       backupReports,
       state: () => queue.state,

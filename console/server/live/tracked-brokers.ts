@@ -29,9 +29,9 @@ type Degradation = BrokerState["degradation"];
 function degradationOf(id: number, { demotedBrokers, suspects }: DegradedBrokers, before: Degradation): Degradation {
   const demoted = demotedBrokers.find(({ broker }) => broker === id);
   if (demoted !== undefined)
-    return kept(before, { state: "demoted", lines: keptList(before?.lines, demotedLines(demoted)) });
+    return kept(before, { state: "demoted" as const, lines: keptList(before?.lines, demotedLines(demoted)) });
   const suspect = suspects.find(({ broker }) => broker === id);
-  return suspect && kept(before, { state: "suspect", lines: keptList(before?.lines, suspectLines(suspect)) });
+  return suspect && kept(before, { state: "suspect" as const, lines: keptList(before?.lines, suspectLines(suspect)) });
 }
 
 /** The listed brokers and all that hold replicas, by id. A replica has its leader's size, once it is added. */
