@@ -18,6 +18,9 @@ export interface Budget {
   /** Reassignments, cancellations and healing. */
   readonly moves?: number;
   readonly deletions?: number;
+  readonly demotions?: number;
+  /** The hand-over from a demoted leader times out, and the controller elects another leader. */
+  readonly stuckHandOvers?: number;
   /** Expired waits and forced elections. */
   readonly endedWaits?: number;
 }
@@ -76,6 +79,23 @@ export const SMALL = {
     budget: { writes: 1, faults: 2, moves: 1 },
   },
   delays: { ...PAIR, minIsr: 1, faults: ["delay", "lag", "diskLoss"], budget: { writes: 1, faults: 3 } },
+  demotions: {
+    ...THREE,
+    faults: ["crash", "delay"],
+    budget: { writes: 1, faults: 1, demotions: 1, stuckHandOvers: 1 },
+  },
+  "demoted-pair": {
+    ...PAIR,
+    minIsr: 1,
+    faults: ["lag", "lostEnd"],
+    budget: { writes: 1, faults: 1, demotions: 2, stuckHandOvers: 2 },
+  },
+  "demoted-elr": {
+    ...PAIR,
+    minIsr: 2,
+    faults: ["lag", "crash", "lostEnd"],
+    budget: { writes: 1, faults: 2, demotions: 1, stuckHandOvers: 1 },
+  },
 } as const satisfies Record<string, Bounds>;
 
 /** The searches of `make nightly`. */
@@ -88,6 +108,24 @@ export const LARGE = {
     isFlushed: true,
     faults: ["powerLoss", "lag"],
     budget: { writes: 1, faults: 3, endedWaits: 1 },
+  },
+  "long-demotions": {
+    ...THREE,
+    faults: ["lag", "powerLoss"],
+    budget: { writes: 1, faults: 2, demotions: 1, stuckHandOvers: 1 },
+  },
+  "two-demotions": {
+    ...THREE,
+    minIsr: 1,
+    faults: ["lag", "lostEnd"],
+    budget: { writes: 1, faults: 1, demotions: 2, stuckHandOvers: 2 },
+  },
+  "demoted-moves": {
+    ...PAIR_AND_SPARE,
+    minIsr: 2,
+    faults: ["lag", "damage"],
+    targets: [[2, 1]],
+    budget: { writes: 1, faults: 1, moves: 1, demotions: 1, stuckHandOvers: 1 },
   },
   "long-moves": {
     ...PAIR_AND_SPARE,

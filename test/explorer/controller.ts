@@ -12,6 +12,7 @@ import { checkInvariants } from "../../controller/machine/invariants.ts";
 import {
   EMPTY_STORED_STATE,
   isAlive,
+  isDemoted,
   partitionOf,
   type State,
   stateOf,
@@ -80,7 +81,7 @@ interface ControllerState {
 
 /**
  * The product's controller as a numbered graph, which grows on demand. Its states differ only in the explored row and
- * in the fenced brokers: after each event, every broker gets its first incarnation and broker epoch again.
+ * in the fenced and demoted brokers: after each event, every broker gets its first incarnation and broker epoch again.
  */
 export class Controller {
   readonly states: ControllerState[] = [];
@@ -113,9 +114,13 @@ export class Controller {
     const fields = Object.entries(row).toSorted(([a], [b]) => a.localeCompare(b));
     const rowIndex = getOrCreate(this.#rowIndexes, JSON.stringify(fields), () => this.rows.push(row) - 1);
     const alive = [...state.brokers.keys()].filter((id) => isAlive(state, id));
-    return getOrCreate(this.#stateIndexes, `${rowIndex} ${alive.join()}`, () => {
+    const demoted = [...state.brokers.keys()].filter((id) => isDemoted(state, id));
+    return getOrCreate(this.#stateIndexes, `${rowIndex} ${alive.join()} ${demoted.join()}`, () => {
       const stored = storedOf(this.#initial);
-      const brokers = stored.brokers.map((broker) => ({ ...broker, isFenced: !alive.includes(broker.id) }));
+      const brokers = stored.brokers.map((broker) => {
+        const { demotion } = state.brokers.get(broker.id)!;
+        return { ...broker, isFenced: !alive.includes(broker.id), ...(demotion && { demotion }) };
+      });
       const partitions = stored.partitions.map((one) => (one.topicId === row.topicId ? row : one));
       const normalized = stateOf({ ...stored, brokers, partitions }, VERSION, CONFIG);
       return this.states.push({ state: normalized, rowIndex, transitions: new Map() }) - 1;

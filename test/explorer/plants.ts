@@ -71,6 +71,33 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     search: "delays",
     violates: "kept",
   },
+  "demotion-leaves-one-copy": {
+    file: "common/contract/demoted-replicas.ts",
+    edit: ["Math.max(row.minIsr, HEALTHY_MEMBERS_MIN)", "row.minIsr"],
+    search: "demoted-pair",
+    violates: "redundant",
+  },
+  "demotion-elects-uncompared": {
+    file: "controller/machine/decide/demotion-steps.ts",
+    edit: ["const eligible =", "row = { ...row, uncompared: [] }; const eligible ="],
+    search: "demoted-elr",
+    violates: "redundant",
+  },
+  "demotion-elects-out-of-sync": {
+    file: "controller/machine/decide/demotion-steps.ts",
+    edit: ["successors.get(row);", "row.replicas.find((id) => id !== broker); row = { ...row, isr: row.replicas };"],
+    search: "demoted-pair",
+    violates: "redundant",
+  },
+  "demoted-replica-not-readmitted": {
+    file: "common/contract/demoted-replicas.ts",
+    edit: [
+      "&& !needsDemotedReplicas(row, brokerOf)",
+      "&& !(row.isr.includes(broker) && needsDemotedReplicas(row, brokerOf))",
+    ],
+    search: "demoted-pair",
+    violates: "available",
+  },
 };
 
 /** To be called before the product is imported. The import fails if the edit no longer applies. */

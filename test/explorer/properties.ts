@@ -1,9 +1,11 @@
 import type { Offset } from "#base/ids.ts";
+import { isUncompared } from "#contract/election-wait.ts";
 import { keepReasonOf } from "#contract/removed-copies.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Event } from "../../controller/machine/events.ts";
 import { waitsOf } from "../../controller/machine/offline-partitions.ts";
-import { isReassigning } from "../../controller/machine/reassignment.ts";
+import { isReassigning, targetOf } from "../../controller/machine/reassignment.ts";
+import { isDemoted } from "../../controller/machine/state.ts";
 import { reassignmentObstacle } from "../../controller/moves/stall-causes.ts";
 import { endOf, has, hasIntact, includes, lastEpochOf, type RecordId, recordsOf } from "./log.ts";
 import { type Broker, type CommittedRecord, isConnected, type Limit, type World } from "./world.ts";
@@ -13,6 +15,7 @@ export const PROPERTIES = {
   kept: "a committed record that a broker has intact stays in the partition",
   reported: "a committed record leaves the partition only after a loss was reported",
   exportable: "a broker sets a committed record aside before it deletes a copy that the leader lacks",
+  redundant: "a demotion shrinks no ISR below min ISR or below two, and elects only a compared ISR or ELR member",
   available: "without further faults, the partition gets a working leader or names what it waits for",
 } as const;
 
@@ -68,9 +71,21 @@ function limitOf(world: World, record: CommittedRecord, { before, event }: Elect
   return holders.every(({ wasSpare }) => wasSpare) ? "spareCopy" : null;
 }
 
+const isrFloorOf = ({ minIsr }: PartitionRow): number => Math.max(minIsr, 2);
+
+function checkDemotionStep(row: PartitionRow, { before, event }: Election): void {
+  if (event.kind !== "demotedFollowersFound" && event.kind !== "demotedLeadersStuck") return;
+  if (row.isr.length < Math.min(before.isr.length, isrFloorOf(row))) {
+    throw new Violation("redundant", `the ISR shrinks to brokers ${row.isr.join()}`);
+  }
+  const wasEligible = [...before.isr, ...before.elr].includes(row.leader) && !isUncompared(before, row.leader);
+  if (row.leader !== before.leader && !wasEligible) throw new Violation("redundant", `broker ${row.leader} is elected`);
+}
+
 /** The controller has changed the row. */
 export function noteRow(world: World, election: Election): void {
   const { row } = world;
+  checkDemotionStep(row, election);
   for (const broker of world.brokers) {
     broker.wasSpare = row.removed.includes(broker.id) && (broker.wasSpare || keepReasonOf(row) === "uncompared");
   }
@@ -157,13 +172,18 @@ export function checkAtRest(world: World): void {
   // Limit 9: a last in-sync replica has deleted its whole log, and the leader has missed that deletion.
   const isAhead = ({ id, log }: Broker): boolean =>
     [...row.isr, ...row.elr, ...row.lost].includes(id) && lastEpochOf(log) < 0 && log.logStart > leader.log.logStart;
+  const undemoted = row.isr.filter((id) => !isDemoted(state, id));
+  const isSpare = ({ id }: Pick<Broker, "id">): boolean => isDemoted(state, id) && undemoted.length >= isrFloorOf(row);
+  expect(!row.isr.some((id) => isSpare({ id })), "a demoted replica stays in an ISR that can spare it");
   expect(
-    running.every((one) => row.isr.includes(one.id) || isAhead(one)),
+    running.every((one) => row.isr.includes(one.id) || isAhead(one) || isSpare(one)),
     "a running replica stays out of sync",
   );
   if (running.some(isAhead)) return;
   if (row.isr.length >= row.minIsr) expect(leader.highWatermark === endOf(leader.log), "a record stays uncommitted");
   if (!brokers.every(isConnected)) return;
-  expect(!isReassigning(row) && row.removed.length === 0, "a move stays incomplete");
+  // A move to a demoted broker waits for the end of the demotion, and names that cause.
+  const isTargetDemoted = targetOf(row).some((id) => isDemoted(state, id));
+  expect(isTargetDemoted || (!isReassigning(row) && row.removed.length === 0), "a move stays incomplete");
   expect(row.uncompared === undefined && brokers.every(({ pending }) => pending === null), "a copy stays uncompared");
 }

@@ -4,6 +4,7 @@ import { fingerprintOf } from "./fingerprint.ts";
 import { applyRow, reportDamage } from "./metadata.ts";
 import { checkAtRest, checkDiscards, forgetDestroyed, Violation } from "./properties.ts";
 import { copySteps } from "./steps/copies.ts";
+import { demotionSteps } from "./steps/demotions.ts";
 import { electionSteps } from "./steps/elections.ts";
 import { absenceSteps, faultSteps } from "./steps/faults.ts";
 import { followerSteps } from "./steps/follower.ts";
@@ -31,6 +32,7 @@ function stepsOf(world: World): Step[] {
   const steps = [...moveSteps(world), ...(world.row.leader < 0 ? electionSteps(world) : [])];
   for (const broker of world.brokers) {
     if (!isConnected(broker)) steps.push(...absenceSteps(world, broker));
+    if (world.budget.demotions !== undefined) steps.push(...demotionSteps(world, broker));
     if (broker.outage !== null) continue;
     steps.push(...(broker.leadership === null ? followerSteps : leaderSteps)(world, broker));
     steps.push(...copySteps(world, broker));

@@ -1,5 +1,6 @@
 import { type BrokerId, higherOffset, type Offset, partitionEpoch } from "#base/ids.ts";
 import type { IsrProposal } from "#contract/control.ts";
+import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { isUncompared } from "#contract/election-wait.ts";
 import { syncingReplicas } from "#contract/removed-copies.ts";
 import { highWatermarkMembers, nextHighWatermark } from "../../../broker/replication/leader/high-watermark.ts";
@@ -73,6 +74,8 @@ function* isrSteps(world: World, leader: Broker): Generator<Step> {
 function mayJoin(world: World, leader: Broker, id: BrokerId): boolean {
   const { followers, isEndKnown, epochStart } = leader.leadership!;
   const { isr, elr, lost } = world.rowOf(leader);
+  // A leader whose control stream is delayed may not know of the demotion.
+  if (isConnected(leader) && isExcludedByDemotion(world.row, id, (one) => world.state.brokers.get(one))) return false;
   // The leader's wait for the logs of running members never times out here.
   const isAwaited = (one: BrokerId): boolean =>
     one !== leader.id && isAlive(world.state, one) && !hasFollowed(followers[one]!);

@@ -1,17 +1,17 @@
 import { brokerId } from "#base/ids.ts";
 import { cancellationOf } from "../../../controller/healing/due-replicas.ts";
 import type { Event } from "../../../controller/machine/events.ts";
-import { movesFromDamaged } from "../../../controller/machine/leader-moves.ts";
+import { canTakeOver, movesFromDamaged } from "../../../controller/machine/leader-moves.ts";
 import { moveOf } from "../../../controller/machine/planned-moves.ts";
 import { isReassigning, mustHandOver, targetOf } from "../../../controller/machine/reassignment.ts";
-import { isAlive } from "../../../controller/machine/state.ts";
+import { isAlive, isDemoted } from "../../../controller/machine/state.ts";
 import { PARTITION, TOPIC } from "../controller.ts";
 import { endOf } from "../log.ts";
 import { submit } from "../metadata.ts";
 import { isConnected, type Step, type World } from "../world.ts";
 import { ackedEndOf } from "./leader.ts";
 
-const submitting = (event: Event) => (world: World) => void submit(world, event);
+export const submitting = (event: Event) => (world: World) => void submit(world, event);
 
 /** Reassignments, healing and leadership transfers. */
 export function* moveSteps(world: World): Generator<Step> {
@@ -33,7 +33,10 @@ export function* moveSteps(world: World): Generator<Step> {
   }
   const leader = world.leaderOf(row);
   if (leader === null || !isConnected(leader)) return;
-  for (const target of mustHandOver(row) ? targetOf(row) : fromDamaged.map((move) => move.target)) {
+  const successors = isDemoted(state, leader.id)
+    ? row.replicas.filter((id) => canTakeOver(state, row, id))
+    : fromDamaged.map((move) => move.target);
+  for (const target of mustHandOver(row) ? targetOf(row) : successors) {
     if (ackedEndOf(leader, target) !== endOf(leader.log)) continue;
     const transfer = { broker: leader.id, partition: PARTITION, leaderEpoch: row.leaderEpoch, target };
     const label = (): string => `broker ${leader.id} transfers leadership to broker ${target}`;
