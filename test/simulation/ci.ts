@@ -19,6 +19,7 @@ const SHARES = [
   ["outages", 0.13],
   ["healing", 0.1],
   ["backup", 0.1],
+  ["degradation", 0.36],
   ["healing+outages", 0.03],
   ["healing+damage", 0.03],
   ["tiering+outages", 0.03],

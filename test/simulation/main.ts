@@ -8,12 +8,13 @@ import type { RunResult } from "./run.ts";
 
 /*
  * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--plant NAME] [--trace]
- *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages|healing|schemas|mirror]
+ *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages|healing|schemas|mirror|degradation]
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and
  * `--with tiering` with an object store, and `--with backup` with backup and restores. `--with outages` takes all
  * brokers down repeatedly, and `--with healing` loses some for good. `--with schemas` adds the schema registry,
  * and `--with mirror` a mirrored topic. Repeat the option to combine modes.
+ * `--with degradation` has one lasting fault instead of random faults, and cannot be combined.
  * `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
 
@@ -70,9 +71,15 @@ function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boo
     hasHealing,
     hasSchemas,
     hasMirror,
+    hasDegradation: needs.includes("degradation"),
     hasDelayedAcks: needs.includes("delayed-acks"),
     hasStaleCoordinators: needs.includes("stale-coordinators"),
   };
+}
+
+function rejectUsage(problem: string): void {
+  process.stderr.write(`${problem}\n`);
+  process.exitCode = 2;
 }
 
 async function main(): Promise<void> {
@@ -88,11 +95,9 @@ async function main(): Promise<void> {
   const { MODES, TRAITS, traitsOf } = await import("./plan.ts");
   const known: readonly string[] = [...MODES, ...TRAITS];
   const unknown = needs.find((kind) => !known.includes(kind));
-  if (unknown !== undefined) {
-    process.stderr.write(`unknown value "${unknown}" for --with; use one of: ${known.join(", ")}\n`);
-    process.exitCode = 2;
-    return;
-  }
+  if (unknown !== undefined)
+    return rejectUsage(`unknown value "${unknown}" for --with; use one of: ${known.join(", ")}`);
+  if (needs.includes("degradation") && needs.length > 1) return rejectUsage("--with degradation cannot be combined");
   const form = formOf(needs, { hasPlant: injected !== null });
   const wanted = needs.filter((kind) => MODES.every((mode) => mode !== kind));
   const { runSeed } = await import("./run-seed.ts");

@@ -2,6 +2,9 @@ import { SimulatedBackup } from "./backup/simulated-backup.ts";
 import type { SimulatedConsumer } from "./clients/consumer.ts";
 import { SimulatedCopiers } from "./copiers.ts";
 import { DamageFaults } from "./damage/damage-faults.ts";
+import { type DegradationPlan, degradedRunPlanOf } from "./demotion/degradation-plan.ts";
+import { RequestedDemotions } from "./demotion/requested-demotions.ts";
+import { SimulatedDegradation } from "./demotion/simulated-degradation.ts";
 import { Faults } from "./faults.ts";
 import { classicGroups, newGroups, SimulatedGroups } from "./groups.ts";
 import { SimulatedHealing } from "./healing/simulated-healing.ts";
@@ -75,6 +78,7 @@ export class Run {
   readonly #faults: Faults;
   readonly #topicChanges: TopicChanges;
   readonly #reassignments: Reassignments;
+  readonly #demotions: RequestedDemotions;
   readonly #groups: SimulatedGroups;
   readonly #copiers: SimulatedCopiers;
   /** Null: there is no share group. */
@@ -102,8 +106,8 @@ export class Run {
   constructor(seed: number, options: RunOptions) {
     this.#seed = seed;
     const random = new SeededRandom(seed, "run");
-    this.#plan = planOf(random.split("plan"), options);
-    const hasOwnFaults = options.hasOutages === true || options.hasHealing === true;
+    this.#plan = options.hasDegradation ? degradedRunPlanOf(seed, random) : planOf(random.split("plan"), options);
+    const hasOwnFaults = options.hasOutages === true || options.hasHealing === true || options.hasDegradation === true;
     const isShort = options.isTiered || options.hasSchemas === true || options.hasMirror === true;
     this.#least = options.damage === "dense" || hasOwnFaults ? DENSE : isShort ? TIERED : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
@@ -127,6 +131,7 @@ export class Run {
       random.split("topics"),
     );
     this.#reassignments = new Reassignments(this.#cluster, this.#client, random.split("reassignments"));
+    this.#demotions = new RequestedDemotions(this.#cluster, this.#client, random.split("demotions"));
     const [topic] = this.#plan.workload.topics as [TopicPlan];
     const plans = this.#plan.hasNewGroups ? [...classicGroups, ...newGroups] : classicGroups;
     this.#groups = new SimulatedGroups(this.#cluster, { client: this.#client, topic, plans }, random.split("groups"));
@@ -176,6 +181,26 @@ export class Run {
   execute(options: RunOptions & { toleratesBugs: boolean }): RunResult {
     this.#cluster.startController(0);
     for (const slot of this.#cluster.brokers) this.#cluster.startBroker(slot);
+    const goOn = (): boolean => this.#isSound(options.toleratesBugs);
+    const { degradation } = this.#plan;
+    if (degradation === undefined) this.#runRandomFaults(options, goOn);
+    else this.#runScenario(degradation, goOn);
+    if (goOn()) this.#finish(goOn);
+    const lost = judgeLedgers(this.#facts, { isHealed: goOn() });
+    if (goOn()) this.#backup?.restore();
+    return this.#result(lost);
+  }
+
+  #runScenario(plan: DegradationPlan, goOn: () => boolean): void {
+    const runUntil = (isDone: () => boolean): boolean => {
+      this.#until(isDone, goOn);
+      return goOn();
+    };
+    const random = new SeededRandom(this.#seed, "degradation");
+    new SimulatedDegradation(this.#cluster, { client: this.#client, plan, runUntil }, random).run();
+  }
+
+  #runRandomFaults(options: RunForm, goOn: () => boolean): void {
     this.#client.start();
     this.#groups.start();
     if (options.hasStaleCoordinators) this.#groups.startProbes();
@@ -186,6 +211,7 @@ export class Run {
     this.#mirror?.start();
     this.#scheduler.after(FAULTS_FROM_MS * 1000, null, () => {
       if (this.#hasFaults) this.#faults.start();
+      if (this.#hasFaults) this.#demotions.start();
       this.#outages?.start();
       this.#healing?.start();
       this.#damage?.start();
@@ -193,15 +219,10 @@ export class Run {
       this.#topicChanges.start();
       this.#reassignments.start();
     });
-    const goOn = (): boolean => this.#isSound(options.toleratesBugs);
     const areEnough = (): boolean =>
       this.#nowMs >= this.#least.faultsUntilMs &&
       (this.#facts.counters.faults >= this.#least.faults || this.#nowMs >= FAULTS_UNTIL_MS_MAX);
     this.#until(areEnough, goOn);
-    if (goOn()) this.#finish(goOn);
-    const lost = judgeLedgers(this.#facts, { isHealed: goOn() });
-    if (goOn()) this.#backup?.restore();
-    return this.#result(lost);
   }
 
   #isSound(toleratesBugs: boolean): boolean {
@@ -237,6 +258,7 @@ export class Run {
     this.#backup?.stop();
     this.#outages?.stop();
     this.#faults.stop();
+    this.#demotions.stop();
     this.#topicChanges.stop();
     this.#reassignments.stop();
     this.#groups.stopChanges();

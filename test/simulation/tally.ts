@@ -42,6 +42,8 @@ const LEAST_OF_2000: Partial<Counters> = {
   diskFaults: 5000,
   damagedBatches: 20_000,
   failedReplicas: 500,
+  demotions: 1000,
+  demotedFollowers: 500,
 };
 /** The same over 2,000 seeds with tiering. */
 const LEAST_OF_2000_TIERED: Partial<Counters> = {
@@ -85,6 +87,7 @@ const leastOfForms = {
   ordinary: LEAST_OF_2000,
   tiering: LEAST_OF_2000_TIERED,
   backup: LEAST_OF_2000_BACKED_UP,
+  degradation: { demotions: 800, demotedFollowers: 1500, secondFailures: 100 },
   // CI runs few seeds of a combination, so these only show that both modes were active.
   "healing+outages": { healingMoves: 300, outages: 2000 },
   "healing+damage": { healingMoves: 300, diskFaults: 5000 },

@@ -47,6 +47,7 @@ export const brokerConfigOf = (random: SeededRandom): Record<string, string> => 
   "log.flush.interval.messages": "1",
   "min.insync.replicas": "2",
   "default.replication.factor": "3",
+  "broker.demotion.probation.ms": "1000",
   "broker.session.timeout.ms": String(random.pick([2000, 4000])),
   "replica.lag.time.max.ms": String(random.pick([1000, 3000, 10_000])),
   "auto.create.topics.enable": "false",

@@ -1,3 +1,4 @@
+import { isAutomatic } from "#contract/demotion.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
@@ -56,7 +57,10 @@ export function handOversLoseNothing(facts: Facts): Invariant {
       if (before === null || after.leaderEpoch === before.leaderEpoch) return;
       const isSettled = !facts.isUnsettled(partition, after.leader) && !partition.hasRetention;
       const hasFailed = failedIn.get(partition) === before.leaderEpoch;
-      if (isSettled && !hasFailed && isHandOver(before, after)) check({ ...change, before });
+      // The controller may replace such a leader as in a failover, and the old leader then stays in the ISR.
+      const demotion = facts.registry.get(before.leader)?.demotion;
+      const mayBeForced = isAutomatic(demotion) || demotion?.isForced === true;
+      if (isSettled && !hasFailed && !mayBeForced && isHandOver(before, after)) check({ ...change, before });
       acked.delete(partition);
     },
   };

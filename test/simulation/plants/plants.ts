@@ -1,3 +1,4 @@
+import { demotionBugs } from "./demotion-plants.ts";
 import { excuseBugs } from "./excuse-plants.ts";
 import { healingBugs } from "./healing-plants.ts";
 import type { InjectedBug } from "./injected-bug.ts";
@@ -492,6 +493,7 @@ export const injectedBugs: readonly InjectedBug[] = [
   },
   ...excuseBugs,
   ...healingBugs,
+  ...demotionBugs,
   ...schemaBugs,
   ...mirrorBugs,
   ...migrationBugs,

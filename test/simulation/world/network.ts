@@ -25,6 +25,8 @@ export interface Way {
 }
 
 const HOSTS_MAX = 256;
+const [OPEN, CUT, DROPS_LARGE_PACKETS] = [0, 1, 2];
+const SMALL_PACKET_BYTES_MAX = 1400;
 
 const nameOf = (address: Address): string => `${address.host}:${address.port}`;
 
@@ -40,6 +42,7 @@ export class SimulatedNetwork implements Wire {
   slownessUs = 0;
   #hostCount = 0;
   readonly #cuts = new Uint8Array(HOSTS_MAX * HOSTS_MAX);
+  readonly #delaysUs = new Uint32Array(HOSTS_MAX * HOSTS_MAX);
   readonly #hostOf = new Map<string, number>();
   readonly #isDown = new Set<number>();
   readonly #listeners = new Map<string, Listener>();
@@ -76,18 +79,25 @@ export class SimulatedNetwork implements Wire {
     this.#listeners.set(nameOf(address), listener);
   }
 
-  cut({ from, to }: Way): void {
-    this.#cuts[from * HOSTS_MAX + to] = 1;
+  /** With `passesSmallPackets`, a connection works until its first large write, as with a wrong MTU. */
+  cut({ from, to }: Way, { passesSmallPackets = false } = {}): void {
+    this.#cuts[from * HOSTS_MAX + to] = passesSmallPackets ? DROPS_LARGE_PACKETS : CUT;
   }
 
-  isCut(fromHost: number, toHost: number): boolean {
-    return this.#cuts[fromHost * HOSTS_MAX + toHost] === 1;
+  isCut(fromHost: number, toHost: number, sizeBytes = 0): boolean {
+    const state = this.#cuts[fromHost * HOSTS_MAX + toHost];
+    return state === CUT || (state === DROPS_LARGE_PACKETS && sizeBytes > SMALL_PACKET_BYTES_MAX);
+  }
+
+  /** Sets the additional latency of these ways. */
+  delay(ways: readonly Way[], delayUs: number): void {
+    for (const { from, to } of ways) this.#delaysUs[from * HOSTS_MAX + to] = delayUs;
   }
 
   /** These ways are free again: what was held arrives late, or the connection breaks. */
   heal(ways: readonly Way[]): void {
-    const healed = ways.filter(({ from, to }) => this.isCut(from, to));
-    for (const { from, to } of healed) this.#cuts[from * HOSTS_MAX + to] = 0;
+    const healed = ways.filter(({ from, to }) => this.#cuts[from * HOSTS_MAX + to] !== OPEN);
+    for (const { from, to } of healed) this.#cuts[from * HOSTS_MAX + to] = OPEN;
     if (healed.length === 0) return;
     for (const half of this.#halves) {
       if (half.isClosed) this.#halves.delete(half);
@@ -101,7 +111,7 @@ export class SimulatedNetwork implements Wire {
   healAll(): void {
     const ways: Way[] = [];
     for (let at = 0; at < this.#cuts.length; at++) {
-      if (this.#cuts[at] === 1) ways.push({ from: Math.floor(at / HOSTS_MAX), to: at % HOSTS_MAX });
+      if (this.#cuts[at] !== OPEN) ways.push({ from: Math.floor(at / HOSTS_MAX), to: at % HOSTS_MAX });
     }
     this.heal(ways);
   }
@@ -135,9 +145,10 @@ export class SimulatedNetwork implements Wire {
     }
   }
 
-  latencyUs(): number {
+  latencyUs(fromHost: number, toHost: number | undefined): number {
+    const delayUs = this.slownessUs + (toHost === undefined ? 0 : this.#delaysUs[fromHost * HOSTS_MAX + toHost]!);
     const { random } = this;
-    return random.between(40, 400) + (random.chance(0.02) ? random.between(500, 8000) : 0) + this.slownessUs;
+    return random.between(40, 400) + (random.chance(0.02) ? random.between(500, 8000) : 0) + delayUs;
   }
 
   flushAtTurnEnd(half: StreamHalf): void {
@@ -218,7 +229,7 @@ export class SimulatedNetwork implements Wire {
       if (!settle(fromDialler.isClosed ? null : fromDialler)) fromDialler.destroy();
       fromDialler.resume();
     };
-    this.scheduler.after(this.latencyUs(), process, open);
+    this.scheduler.after(this.latencyUs(fromServer.host, process.host), process, open);
   }
 
   #probe(process: SimulatedProcess, call: { address: Address; timeoutMs: number }): Promise<ProbeResult> {
@@ -240,10 +251,12 @@ export class SimulatedNetwork implements Wire {
   ): Promise<{ status: number; body: unknown } | null> {
     return new Promise((resolve) => {
       const settle = this.#once<{ status: number; body: unknown } | null>(process, call.timeoutMs, null, resolve);
-      const body: unknown = JSON.parse(JSON.stringify(call.body));
+      const request = JSON.stringify(call.body);
+      const body: unknown = JSON.parse(request);
       this.#reach(process, call.address, (reached) => {
         if (reached.kind === "refused" || reached.listener.kind !== "http") return void settle(null);
         const { process: target, server } = reached.listener;
+        if (this.isCut(process.host, target.host, request.length)) return;
         const answer = (result: { status: number; body: unknown }): void => {
           const text = JSON.stringify(result.body ?? null);
           this.#back(target, process, () => settle({ status: result.status, body: JSON.parse(text) }));
@@ -272,12 +285,12 @@ export class SimulatedNetwork implements Wire {
   /** Goes to an address. `found` runs as an event of the process there, or of the dialler when it was refused. */
   #reach(process: SimulatedProcess, address: Address, found: (reached: Reached) => void): void {
     const host = this.#hostOf.get(address.host);
-    this.scheduler.after(this.latencyUs(), null, () => {
+    this.scheduler.after(this.latencyUs(process.host, host), null, () => {
       if (!process.isAlive || host === undefined || this.isCut(process.host, host) || this.#isDown.has(host)) return;
       const listener = this.#listeners.get(nameOf(address));
       if (listener === undefined) {
         if (this.isCut(host, process.host)) return;
-        this.scheduler.after(this.latencyUs(), process, () => found({ kind: "refused" }));
+        this.scheduler.after(this.latencyUs(host, process.host), process, () => found({ kind: "refused" }));
       } else {
         this.scheduler.after(1, listener.process, () => found({ kind: "listener", listener }));
       }
@@ -286,7 +299,7 @@ export class SimulatedNetwork implements Wire {
 
   /** An answer on its way back. */
   #back(from: SimulatedProcess, to: SimulatedProcess, run: () => void): void {
-    this.scheduler.after(this.latencyUs(), to, () => {
+    this.scheduler.after(this.latencyUs(from.host, to.host), to, () => {
       if (!this.isCut(from.host, to.host)) run();
     });
   }

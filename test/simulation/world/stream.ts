@@ -19,8 +19,8 @@ const SIMULATED_FEATURES = FEATURES.filter((feature) => feature !== EVENTS_FEATU
 export interface Wire {
   readonly scheduler: Scheduler;
   readonly random: SeededRandom;
-  isCut(fromHost: number, toHost: number): boolean;
-  latencyUs(): number;
+  isCut(fromHost: number, toHost: number, sizeBytes?: number): boolean;
+  latencyUs(fromHost: number, toHost: number | undefined): number;
   /** At the end of this turn, `half` sends what was written during it. */
   flushAtTurnEnd(half: StreamHalf): void;
 }
@@ -179,7 +179,7 @@ export class StreamHalf implements ByteStream {
     const [head] = this.#way;
     const peer = this.#peer;
     if (head === undefined || peer === null || this.#isArriving || peer.#isReadPaused) return;
-    if (this.isMute || this.#wire.isCut(this.host, peer.host)) return;
+    if (this.isMute || this.#wire.isCut(this.host, peer.host, head.bytes?.length)) return;
     this.#isArriving = true;
     this.#wire.scheduler.after(head.atUs - this.#wire.scheduler.nowUs, peer.owner, () => this.#deliver());
   }
@@ -194,7 +194,7 @@ export class StreamHalf implements ByteStream {
     const peer = this.#peer;
     const [head] = this.#way;
     if (peer === null || head === undefined || peer.#isReadPaused) return;
-    if (this.#wire.isCut(this.host, peer.host)) return;
+    if (this.#wire.isCut(this.host, peer.host, head.bytes?.length)) return;
     this.#way.shift();
     if (head.bytes !== null) this.#wayBytes -= head.bytes.length;
     this.arrive();
@@ -206,7 +206,7 @@ export class StreamHalf implements ByteStream {
 
   #send(bytes: Uint8Array | null): void {
     const { scheduler } = this.#wire;
-    const atUs = Math.max(scheduler.nowUs + this.#wire.latencyUs(), this.#lastAtUs + 1);
+    const atUs = Math.max(scheduler.nowUs + this.#wire.latencyUs(this.host, this.#peer?.host), this.#lastAtUs + 1);
     this.#lastAtUs = atUs;
     this.#way.push({ bytes, atUs });
     if (bytes !== null) this.#wayBytes += bytes.length;
