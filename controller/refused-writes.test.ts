@@ -52,11 +52,28 @@ describe("a write that the store refuses for good", () => {
     await cluster.pass(60_000);
     expect(cluster.controller.status()).toMatchObject({ condition: "storeUnreachable", reason: "forbidden" });
     expect(refused).toBeLessThan(100);
+    const heartbeat = () => cluster.broker(2).received.findLast(({ type }) => type === "controllerHeartbeat");
+    expect(heartbeat()).toHaveProperty("cannotCommit", true);
     cluster.metadata.refuses = () => null;
     await cluster.pass(15_000);
     expect([...cluster.metadata.state.partitions.values()][0]?.[0]?.leader).toBe(brokerId(2));
     expect(cluster.controller.status()).toMatchObject({ condition: "active", reason: null });
+    expect(heartbeat()).not.toHaveProperty("cannotCommit");
   });
+});
+
+test("heartbeats tell the brokers while a write to the store hangs", async () => {
+  let delayMs = 0;
+  const cluster = new TestCluster({ faults: { next: () => ({ kind: "none", delayMs }) } });
+  await cluster.start(3);
+  const heartbeat = () => cluster.broker(2).received.findLast(({ type }) => type === "controllerHeartbeat");
+  delayMs = 10_000;
+  cluster.broker(1).die();
+  await cluster.pass(3000);
+  expect(heartbeat()).toHaveProperty("cannotCommit", true);
+  delayMs = 0;
+  await cluster.pass(10_000);
+  expect(heartbeat()).not.toHaveProperty("cannotCommit");
 });
 
 describe("changes of quotas", () => {

@@ -134,7 +134,7 @@ describe("control session", () => {
     expect(warned).toEqual([]);
     await clock.advance(100_000);
     expect(warned).toHaveLength(2);
-    expect(warned[0]).toContain("do not restart it");
+    expect(warned[0]).toContain("do not restart any broker");
   });
 
   test("reconnects until a controller responds", async () => {

@@ -8,10 +8,10 @@ interface Measured {
 
 export function addOutageMetrics(metrics: Metrics, of: Measured): void {
   // The Java client disconnects just before the broker's timeout, so the count of error responses misses its timeouts.
-  metrics.countersOf(
+  metrics.counterOf(
     "tidemark_produce_timeouts_total",
     "Appended batches that were not acknowledged within their request's timeout, even if the client has disconnected.",
-    () => [{ labels: {}, value: of.context.produceTimeoutCount }],
+    () => of.context.produceTimeoutCount,
   );
   metrics.gauge(
     "tidemark_stalled_partitions",

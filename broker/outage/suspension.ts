@@ -67,7 +67,7 @@ export class Suspension {
     return { status: 200, body: { hasController: session.isRegistered, view: peerViewOf(image, request) } };
   }
 
-  /** Whether a follower's ack has committed records since the last call. Streams may work while new connections fail. */
+  /** Whether a follower's ack has committed records since the last call. Streams may work while dials fail. */
   #hasCommittedWithFollowers(): boolean {
     const before = this.#highWatermarkSum;
     let sum = 0;
