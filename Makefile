@@ -249,6 +249,10 @@ conformance-tiering: setup ## Compare tiered storage with a real Kafka, using Ka
 conformance-fetch: setup ## Compare fetch sizes and waiting with Kafka (needs Maven; ARGS="--round-trip-ms 20" measures)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/fetch/main.ts $(ARGS)
 
+.PHONY: conformance-outage
+conformance-outage: setup ## Test librdkafka and Java against brokers without a controller (needs Maven and root)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/outage/main.ts $(ARGS)
+
 .PHONY: conformance-backup
 conformance-backup: setup ## Destroy and restore a cluster under an exactly-once Kafka Streams application (needs Maven)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/backup/main.ts $(ARGS)

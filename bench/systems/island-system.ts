@@ -8,7 +8,7 @@ import { end, type Running, type RunningBroker, start, untilUsable } from "./sys
 
 const BROKERS = [0, 1, 2];
 const KAFKA_PORT = 9092;
-const HTTP_PORT = 8081;
+export const HTTP_PORT = 8081;
 const CONTROLLER_PORT = 8090;
 const CONFIG = {
   "default.replication.factor": "3",

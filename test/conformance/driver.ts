@@ -12,6 +12,8 @@ interface Line {
   readonly key?: string | null;
   /** How many values of `stream` are acknowledged. */
   readonly acked?: number;
+  /** How many values of `pace` have failed. */
+  readonly failed?: number;
   /** The partitions that a member owns from now on. */
   readonly owns?: readonly number[];
   /** What an admin client saw of its topic. */
@@ -43,6 +45,8 @@ export interface Seen {
  *   is one of KIP-848; then `pattern`, in the syntax of RE2, may stand for the topic.
  * - `share`: joins the share group `group`, and reads and accepts records until its input ends.
  * - `stream`: `0`, `1`, `2`, … to partition 0 until its input ends, each once the one before is acknowledged.
+ * - `pace` (Java and confluent-python only): like `stream`, but sends a value every 20 ms without waiting, prints the
+ *   acknowledged values, and counts the failed ones. `timeoutMs` is the delivery timeout. acks=all is idempotent.
  * - `make`: creates the topic with two partitions and `retention.ms` 3600000, makes it four and 7200000, and looks.
  * - `drop`: deletes the topic.
  * - `transact`: `count` records, values `PREFIX-0`, `PREFIX-1`, …, to partition 0 in one transaction, and ends it.
@@ -70,6 +74,7 @@ export interface Verbs {
   };
   readonly share: { readonly group: string };
   readonly stream: { readonly idempotent: boolean };
+  readonly pace: { readonly acks: "1" | "all"; readonly timeoutMs: number };
   readonly make: Readonly<Record<never, never>>;
   readonly drop: Readonly<Record<never, never>>;
   readonly transact: { readonly prefix: string; readonly count: number; readonly isCommitted: boolean };
@@ -107,6 +112,10 @@ export class Driven {
 
   acked(): number {
     return this.#lines().findLast(({ acked }) => acked !== undefined)?.acked ?? 0;
+  }
+
+  failed(): number {
+    return this.#lines().findLast(({ failed }) => failed !== undefined)?.failed ?? 0;
   }
 
   /** Null while it has not been told any. */

@@ -120,11 +120,7 @@ const broker: readonly Layer[] = [
     ],
     hint: "replication returns values, from which broker/handlers builds responses; it uses only record batches",
   },
-  {
-    path: "broker/outage",
-    may: [base, contract, ports, "broker/control", "broker/replication"],
-    hint: "a broker without a controller only marks its replicas; handlers act on the marks",
-  },
+  { path: "broker/outage", may: ["common", "broker/control", "broker/replication"], hint: "it only marks replicas" },
   {
     path: "broker/repair",
     may: [

@@ -55,12 +55,13 @@ const seededParts = (SEED: number): readonly Suite[] => [
   },
   {
     name: "faults",
-    needs: ["gcc", "ip", "strace"],
+    needs: ["gcc", "ip", "iptables", "java", "maven", "strace"],
     steps: [
       { target: "histories", variables: { SEED } },
       { target: "chaos", variables: { SEED } },
       { target: "chaos", label: "object store", variables: { SEED, STORE: 1 } },
       { target: "test", label: "Garage", variables: { T: "test/object-store", TIDEMARK_TEST_STORE: "garage" } },
+      { target: "conformance-outage" },
       { target: "client-state" },
       { target: "bench-counts" },
       { target: "bench-limits" },

@@ -1,5 +1,6 @@
 """confluent-kafka-python (librdkafka), told what to do by test/conformance/driver.ts."""
 
+import itertools
 import os
 import sys
 
@@ -148,6 +149,31 @@ def stream(task):
         say(acked=acked)
 
 
+def pace(task):
+    end = to_end()
+    producer = Producer(
+        {
+            **common(task),
+            "acks": task["acks"],
+            "enable.idempotence": task["acks"] == "all",
+            "message.timeout.ms": task["timeoutMs"],
+            "request.timeout.ms": task["timeoutMs"] // 4,
+        }
+    )
+    values, acked, failed = itertools.count(), itertools.count(1), itertools.count(1)
+
+    def report(error, message):
+        if error is None:
+            say(value=text_of(message.value()), acked=next(acked))
+        else:
+            say(failed=next(failed))
+
+    while not end.wait(0.02):
+        producer.produce(task["topic"], str(next(values)).encode(), partition=0, on_delivery=report)
+        producer.poll(0)
+    producer.flush()
+
+
 def done(futures):
     return [future.result(60) for future in futures.values()]
 
@@ -238,6 +264,7 @@ drive(
         "member": member,
         "share": share,
         "stream": stream,
+        "pace": pace,
         "make": make,
         "drop": drop,
         "transact": transact,

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.TreeSet;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -56,6 +57,7 @@ public class Driver {
             case "member" -> driver.member();
             case "share" -> driver.share();
             case "stream" -> driver.stream();
+            case "pace" -> driver.pace();
             case "make" -> driver.make();
             case "drop" -> driver.drop();
             case "transact" -> driver.transact();
@@ -222,6 +224,29 @@ public class Driver {
             for (int acked = 0; open.isAlive();) {
                 producer.send(new ProducerRecord<>(topic, 0, null, String.valueOf(acked))).get();
                 say(Map.of("acked", ++acked));
+            }
+        }
+    }
+
+    void pace() throws Exception {
+        Thread open = untilEnd();
+        String acks = task.get("acks").asText();
+        int timeoutMs = task.get("timeoutMs").asInt();
+        Map<String, Object> config = config(Map.of(
+            "acks", acks, "enable.idempotence", acks.equals("all"),
+            "delivery.timeout.ms", timeoutMs, "request.timeout.ms", timeoutMs / 4));
+        AtomicInteger acked = new AtomicInteger();
+        AtomicInteger failed = new AtomicInteger();
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            for (int n = 0; open.isAlive(); n++) {
+                String value = String.valueOf(n);
+                producer.send(new ProducerRecord<>(topic, 0, null, value), (metadata, error) -> {
+                    JsonNode line = error == null
+                        ? MAPPER.createObjectNode().put("value", value).put("acked", acked.incrementAndGet())
+                        : MAPPER.createObjectNode().put("failed", failed.incrementAndGet());
+                    System.out.println(line);
+                });
+                open.join(20);
             }
         }
     }
