@@ -6,6 +6,8 @@ export const API_GROUP = "tidemark.dev";
 export const API_VERSION_NAME = "v1alpha1";
 export const API_VERSION = `${API_GROUP}/${API_VERSION_NAME}`;
 
+export const BROKERS_MAX = 100;
+
 /** Marks fields that have an effect on Kubernetes only. `tidemark up` warns about them. */
 export const onKubernetes = { "x-tidemark-kubernetes-only": true } as const;
 
@@ -39,7 +41,6 @@ export const namespaceName = (description: string) =>
 
 /** Its longest Service is NAME-bootstrap-LISTENER (or NAME-broker-99-LISTENER): 63 characters with a listener's 12. */
 export const CLUSTER_NAME_LENGTH_MAX = 40;
-export const BROKERS_MAX = 100;
 export const CLUSTER_NAME_PATTERN = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
 export const clusterName = (description: string) =>
   Type.String({

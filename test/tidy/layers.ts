@@ -393,6 +393,7 @@ const cli: readonly Layer[] = [
       "operator/resources",
       "operator/specs/naming",
       // It applies Topics and Users with the operator's requests.
+      "operator/specs/demotion-requests",
       "operator/specs/topic-requests",
       "operator/reconcilers/user/user-requests",
       "operator/reconcilers/admin-outcome",

@@ -220,7 +220,16 @@ describe("scaling", () => {
     expect(world.condition("Progressing")?.message).toContain("4 partitions remain");
     // Whatever the schema declares is said by somebody.
     const status = world.kubernetes.see("Cluster", "shop")?.["status"] as Record<string, unknown>;
-    const ofOtherFeatures = ["backup", "balancing", "console", "healing", "pendingTopicDeletions", "restore"];
+    const ofOtherFeatures = [
+      "backup",
+      "balancing",
+      "console",
+      "demotedBrokers",
+      "healing",
+      "pendingTopicDeletions",
+      "restore",
+      "suspectBrokers",
+    ];
     expect([...Object.keys(status), ...ofOtherFeatures].sort()).toEqual(
       Object.keys(clusterStatusSchema.properties).sort(),
     );

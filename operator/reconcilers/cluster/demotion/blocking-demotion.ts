@@ -27,7 +27,8 @@ function endingText(id: number, demotion: Demotion): string {
 
 /** @param operation  such as "The rolling restart". */
 export const blockingDemotionText = (operation: string, { id, demotion }: DemotedBroker): string =>
-  `${operation} waits for broker ${id}, which is demoted because ${evidenceText(demotion)}. ${endingText(id, demotion)}`;
+  `${operation} waits for broker ${id}, which is demoted because ${evidenceText(demotion)}. ` +
+  endingText(id, demotion);
 
 /** A drain needs the broker to transfer its leaders and delete its replicas, which a hung disk prevents. */
 export function degradedDrainNote(status: ClusterOverview, draining: readonly number[]): string {
