@@ -41,6 +41,7 @@ const HEALTHY: Values = {
   tidemark_controller_epoch: 1,
   tidemark_controller_topics: 1,
   tidemark_controller_partitions: 6,
+  tidemark_controller_mirror_report_current: 1,
   tidemark_has_controller: 1,
   tidemark_disk_bytes: 100,
   tidemark_disk_free_bytes: 50,
