@@ -1,8 +1,9 @@
+import type { V1Pod } from "@kubernetes/client-node";
 import { importImage } from "./cluster/cluster.ts";
 import { docker, inNode } from "./cluster/docker.ts";
 import { CLUSTER_LABEL, CONTROL_PLANE, imageFile, type NodePlace } from "./cluster/settings.ts";
 import { until } from "./cluster/shell.ts";
-import type { Kube } from "./kube.ts";
+import { type Kube, nodeOf } from "./kube.ts";
 
 /* A node of kind is a container with the Node's name. Everything here works on kind's official node image too. */
 
@@ -30,6 +31,15 @@ export async function runningNodes(): Promise<string[]> {
   return names.split("\n").filter(Boolean);
 }
 
+async function dropPackets(node: string, rules: readonly string[]): Promise<() => Promise<void>> {
+  const change = async (action: string): Promise<void> => {
+    const commands = rules.map((rule) => `iptables --wait --table mangle ${action} ${rule} --jump DROP`);
+    await inNode(node, ["sh", "-ec", commands.join("\n")]);
+  };
+  await change("--insert");
+  return () => change("--delete");
+}
+
 /** The faults of machines, which no client of the Kubernetes API can cause. */
 export class Nodes {
   readonly #kube: Kube;
@@ -39,13 +49,17 @@ export class Nodes {
   }
 
   /** Drops every packet to and from the node. @returns a function that ends the partition. */
-  async partition(node: string): Promise<() => Promise<void>> {
-    const change = async (action: string): Promise<void> => {
-      const commands = DROP_RULES.map((rule) => `iptables --wait --table mangle ${action} ${rule} --jump DROP`);
-      await inNode(node, ["sh", "-ec", commands.join("\n")]);
-    };
-    await change("--insert");
-    return () => change("--delete");
+  partition(node: string): Promise<() => Promise<void>> {
+    return dropPackets(node, DROP_RULES);
+  }
+
+  /** Drops only the packets between the pod and its peers. @returns a function that restores the links. */
+  cutLinks(pod: V1Pod, peers: readonly V1Pod[]): Promise<() => Promise<void>> {
+    const [own, others] = [pod.status?.podIP, peers.map(({ status }) => status?.podIP).join()];
+    return dropPackets(nodeOf(pod), [
+      `PREROUTING --source ${own} --destination ${others}`,
+      `PREROUTING --source ${others} --destination ${own}`,
+    ]);
   }
 
   /** Freezes every process of the node. Its kernel still accepts connections. @returns a function that resumes it. */

@@ -14,6 +14,7 @@ import { killContainer } from "../containers.ts";
 import type { Context } from "../context.ts";
 import { connect, install } from "../installation.ts";
 import { isPodReady, nodeOf } from "../kube.ts";
+import { setProbation } from "../probation.ts";
 import { exitWithCaller } from "../scenario-container.ts";
 
 type Undo = () => Promise<void>;
@@ -74,6 +75,8 @@ async function main([kubeconfigFile = "", tag = "", rounds]: readonly string[]):
   exitWithCaller();
   const { context } = await connect(kubeconfigFile);
   await install(context, [`image.tag=${tag}`]);
+  // A broker that returns from a partition is demoted. The probation only delays the next round.
+  await setProbation(context, 1000);
   const brokers = await brokersOf(context);
   print(`Kubernetes ${KUBERNETES_VERSION} on kind ${KIND_VERSION}, ${describeMachine()}`);
   for (const fault of FAULTS) {

@@ -1,5 +1,6 @@
 import { freezeContainer } from "../containers.ts";
 import { type Context, figuresOf } from "../context.ts";
+import { withShortProbation } from "../probation.ts";
 
 export const name = "freeze a leader, then let it go on";
 
@@ -7,7 +8,7 @@ export const name = "freeze a leader, then let it go on";
 const GAP_MS_MAX = 6000;
 
 /** A stopped process refuses nothing and answers nothing: only its silence tells. It wakes up as nobody's leader. */
-export async function run(context: Context): Promise<string> {
+async function freezeLeader(context: Context): Promise<string> {
   const { kube, cluster } = context;
   const outcome = await context.underLoad(async (topic, load) => {
     const frozen = await kube.brokerPod(cluster, await context.leaderOf(topic));
@@ -23,3 +24,5 @@ export async function run(context: Context): Promise<string> {
   });
   return figuresOf(outcome);
 }
+
+export const run = (context: Context): Promise<string> => withShortProbation(context, () => freezeLeader(context));

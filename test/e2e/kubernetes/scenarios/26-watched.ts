@@ -8,6 +8,7 @@ import { until } from "../cluster/shell.ts";
 import { freezeContainer } from "../containers.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { Prometheus, type TargetGroup } from "../prometheus.ts";
+import { withShortProbation } from "../probation.ts";
 
 export const name = "panels and alerts in a real Prometheus";
 
@@ -27,6 +28,12 @@ const ABSENT = Object.values({
   backup: ["backup_", "cluster_backup_waiting", "cluster_newer_backup_exists"],
   mirror: ["mirror_", "partition_mirror_", "controller_mirror_"],
   lostBroker: ["controller_healing_blocked_partitions", "controller_healing_wait_seconds"],
+  degradedBroker: [
+    "broker_demoted",
+    "controller_broker_demoted",
+    "controller_broker_suspect",
+    "controller_broker_affected_partitions",
+  ],
   controllerThread: ["controller_heap_"],
   consumerGroup: ["group_lag_records"],
 }).flat();
@@ -164,7 +171,7 @@ async function firesAndClears(context: Context, prometheus: Prometheus, fault: F
 }
 
 /** The chart's dashboards and rules, asked of a Prometheus that scrapes these pods. */
-export async function run(context: Context): Promise<string> {
+async function checkMonitoring(context: Context): Promise<string> {
   const rules = hurried(readFileSync(ruleFile, "utf8"));
   const prometheus = await Prometheus.start({ targets: () => targetsOf(context), rules });
   try {
@@ -183,3 +190,5 @@ export async function run(context: Context): Promise<string> {
     await prometheus.stop();
   }
 }
+
+export const run = (context: Context): Promise<string> => withShortProbation(context, () => checkMonitoring(context));

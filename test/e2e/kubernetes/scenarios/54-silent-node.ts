@@ -2,6 +2,7 @@ import { until } from "../cluster/shell.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { nodeOf } from "../kube.ts";
 import type { Load } from "../load.ts";
+import { withShortProbation } from "../probation.ts";
 
 export const name = "partition a leader's node from the network, then pause a leader's node";
 
@@ -49,9 +50,11 @@ async function silence(context: Context, load: Load, fault: "partition" | "pause
   return result;
 }
 
-export async function run(context: Context): Promise<string> {
+async function silenceNodes(context: Context): Promise<string> {
   const outcome = await context.underLoad(
     async (_topic, load) => `${await silence(context, load, "partition")}, ${await silence(context, load, "pause")}`,
   );
   return `${outcome.told}; ${figuresOf(outcome)}`;
 }
+
+export const run = (context: Context): Promise<string> => withShortProbation(context, () => silenceNodes(context));
