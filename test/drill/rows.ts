@@ -247,7 +247,7 @@ export const incidents: readonly Incident[] = [
     staysReady: false,
     conditions: [],
     status: [/the controller is storeUnreachable/],
-    alerts: ["TidemarkStoreUnreachable", "TidemarkOperatorInactive"],
+    alerts: ["TidemarkStoreUnreachable", "TidemarkOperatorInactive", "TidemarkPartitionsStalled"],
     alertsInMinutes: 4,
     remedy(site) {
       site.setApiServer("up");

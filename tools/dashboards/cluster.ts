@@ -1,3 +1,4 @@
+import { degradation, demotedBrokers, stalledPartitions } from "./degradation.ts";
 import { board, clusterVariables, controllerValue, graph, ofCluster, ofController, quantileOf, stat } from "./kit.ts";
 
 const c = ofCluster();
@@ -487,10 +488,11 @@ export const cluster = board(
   },
   clusterVariables,
   [
-    { title: "Health", panels: now },
+    { title: "Health", panels: [...now, demotedBrokers, stalledPartitions] },
     { title: "Traffic", panels: traffic },
     { title: "Consumer lag", panels: lag },
     { title: "Replication", panels: replication },
+    { title: "Degraded brokers", panels: degradation, isCollapsed: true },
     { title: "Healing and balancing", panels: moves, isCollapsed: true },
     { title: "Damage and repair", panels: damage, isCollapsed: true },
     { title: "Tiered storage", panels: tiering, isCollapsed: true },

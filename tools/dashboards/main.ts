@@ -23,7 +23,9 @@ const pause = (delayMs: number): Promise<void> => new Promise((resolve) => setTi
 
 /** Metrics without series in this cluster: it has no operator, TLS, OAuth or ACLs, and no failures. */
 const ABSENT =
-  "authorization|controller|certificate|oauth|operator|watch|stalled|cluster_(?:protection|roll|backup|newer_backup)";
+  "authorization|controller|certificate|oauth|operator|watch|cluster_(?:protection|roll|backup|newer_backup)";
+/** Metrics that have series only during a fault. */
+const FAULTS = /\btidemark_(?:stalled_resources|broker_demoted)\b/;
 const elsewhere = new RegExp(`^(?:tidemark_(?:${ABSENT})_|leader_election_|controller_runtime_|workqueue_)`);
 const beforeOurs = /^[^]*?\b(?=tidemark_(?:authorization|controller|certificate|oauth)_)/;
 
@@ -104,8 +106,10 @@ async function asked(prometheus: string): Promise<readonly Evaluated[]> {
 /** This panel falls back to the brokers' metrics when there is no operator. */
 const BROKERS_ALIVE = "Tidemark: cluster: Brokers alive";
 
+const mayBeEmpty = (query: string): boolean => FAULTS.test(query) || elsewhere.test(query.replace(beforeOurs, ""));
+
 const isEmpty = ({ where, series, query }: Evaluated): boolean =>
-  series === null || (series === 0 && (where === BROKERS_ALIVE || !elsewhere.test(query.replace(beforeOurs, ""))));
+  series === null || (series === 0 && (where === BROKERS_ALIVE || !mayBeEmpty(query)));
 
 async function main(): Promise<boolean> {
   const data = await startCluster();

@@ -1,25 +1,10 @@
-/** How an alert is shown to fire by its fault and to clear without it. Samples are one minute apart. */
-export interface Case {
-  readonly alert: string;
-  /** In promtool's notation: `0x5` is zero and five more of it, `1+1x5` grows. The fault comes first, then its end. */
-  readonly series: Readonly<Record<string, string>>;
-  /** Minute at which it fires, and one at which it does so no more. */
-  readonly firesAtMinute: number;
-  readonly clearAtMinute: number;
-  /** A minute at which the fault is there already and the alert still waits; absent where it fires at once. */
-  readonly waitsAtMinute?: number;
-  /** Labels of the alert besides its severity. */
-  readonly labels: Readonly<Record<string, string>>;
-}
+import { broker, type Case, cluster, controller, managed, other } from "./case.ts";
+import { degradationCases } from "./degradation-cases.ts";
 
-const cluster = { namespace: "shop", tidemark_cluster: "log" };
-const managed = { tidemark_namespace: "shop", tidemark_cluster: "log" };
-const broker = `namespace="shop",tidemark_cluster="log",pod="log-broker-0"`;
-const other = `namespace="shop",tidemark_cluster="log",pod="log-broker-1"`;
-const controller = `tidemark_namespace="shop",tidemark_cluster="log"`;
 const electedUncleanly = "tidemark_controller_partitions_elected_uncleanly";
 
 export const cases: readonly Case[] = [
+  ...degradationCases,
   {
     alert: "TidemarkPartitionsOffline",
     series: { [`tidemark_controller_partitions_offline{${controller}}`]: "3x5 0x10" },

@@ -28,6 +28,17 @@ groups:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} partitions have no leader'
           description: 'Clients cannot produce to or consume from these partitions until a replica with all committed records returns.'
           runbook_url: RUNBOOKS/tidemark-partitions-offline.md
+      - alert: TidemarkPartitionsStalled
+        # Only the brokers' metrics are used, because the operator may be down.
+        expr: |-
+          sum by (namespace, tidemark_cluster) (tidemark_stalled_partitions + tidemark_suspended_partitions) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: partitions are stalled or suspended'
+          description: 'A replica is unreachable, and brokers have no controller that can change leaders or ISRs. Writes with acks=all fail on these brokers.'
+          runbook_url: RUNBOOKS/tidemark-partitions-stalled.md
       - alert: TidemarkPartitionsUnderMinIsr
         expr: |-
           sum by (namespace, tidemark_cluster) (tidemark_partitions_under_min_isr) > 0
@@ -253,6 +264,47 @@ groups:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} brokers have no controller session'
           description: 'These brokers have been fenced for five minutes; other brokers lead their partitions.'
           runbook_url: RUNBOOKS/tidemark-broker-lost.md
+      - alert: TidemarkBrokerDemoted
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster, broker, reason) (tidemark_controller_broker_demoted) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: broker {{ $labels.broker }} is demoted ({{ $labels.reason }})'
+          description: 'The demotion has lasted ten minutes. Partitions have one in-sync replica fewer, and rolls and node drains wait.'
+          runbook_url: RUNBOOKS/tidemark-broker-demoted.md
+      - alert: TidemarkBrokerSlow
+        # The range bridges the moments in which a slow broker is not suspect.
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster, broker) (max_over_time(tidemark_controller_broker_suspect[2m])) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: broker {{ $labels.broker }} delays commits, and is not demoted'
+          description: 'Writes with acks=all are slow. The condition Degraded has the evidence, and says why the broker is not demoted.'
+          runbook_url: RUNBOOKS/tidemark-broker-slow.md
+      - alert: TidemarkUnsyncedDataOld
+        expr: |-
+          max by (namespace, tidemark_cluster, pod) (tidemark_unsynced_age_seconds) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $labels.pod }} has not synced records for {{ $value | humanizeDuration }}'
+          description: 'The disk is slow or hangs. A power loss would remove these records from this broker.'
+          runbook_url: RUNBOOKS/tidemark-unsynced-data-old.md
+      - alert: TidemarkProduceTimeouts
+        expr: |-
+          sum by (namespace, tidemark_cluster) (rate(tidemark_produce_timeouts_total[3m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: produce requests time out'
+          description: 'Leaders cannot commit records within the timeout of the requests. A producer that sends them again may write duplicates.'
+          runbook_url: RUNBOOKS/tidemark-produce-timeouts.md
       - alert: TidemarkDiskFilling
         expr: |-
           min by (namespace, tidemark_cluster, pod) (tidemark_disk_free_bytes / tidemark_disk_bytes) < 0.15
@@ -401,7 +453,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: no broker has a controller session'
-          description: 'Clients can still produce and consume, but there is no failover, and a broker that restarts serves nothing.'
+          description: 'There is no failover. If a broker stops or restarts, all its partitions stall.'
           runbook_url: RUNBOOKS/tidemark-controller-missing.md
       - alert: TidemarkMetadataBlocked
         expr: |-
@@ -435,7 +487,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: the Kubernetes API cannot be reached'
-          description: 'The controller cannot write its metadata, so there is no failover.'
+          description: 'The controller cannot write its metadata. If a broker stops or restarts, all its partitions stall.'
           runbook_url: RUNBOOKS/tidemark-store-unreachable.md
       - alert: TidemarkOperatorInactive
         expr: |-
