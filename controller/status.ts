@@ -43,7 +43,6 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     sessionAgeMs: at.silenceMs(record.id),
     isDraining: record.isDraining,
     ...(replacementOf(record) && { replacement: record.replacement! }),
-    ...(record.node === undefined ? {} : { node: record.node }),
     ...(record.setAside === undefined ? {} : { setAside: record.setAside }),
     ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
     ...mirrorLagField(at.mirrorLag?.(record.id)),

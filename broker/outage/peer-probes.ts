@@ -39,7 +39,7 @@ export class PeerProbes {
     this.#network = network;
     this.#options = options;
     const { me, image } = options;
-    const brokers = image.brokers();
+    const brokers = brokersToProbe(image, me);
     // Each broker starts with a different peer.
     this.#peers = [...brokers.filter(({ id }) => id > me), ...brokers.filter(({ id }) => id < me)];
   }
@@ -59,6 +59,10 @@ export class PeerProbes {
   noteContact(): void {
     this.#contactAtMs = this.#nowMs;
     this.#unreachable.clear();
+  }
+
+  onProbedBy(broker: BrokerId): void {
+    if (this.#peers.some(({ id }) => id === broker)) this.noteContact();
   }
 
   tick(nowMs: number): void {
@@ -87,4 +91,15 @@ export class PeerProbes {
     if (view !== null && isNewer(view.version, this.#view?.version ?? request.version)) this.#view = view;
     this.#options.onResponse();
   }
+}
+
+/**
+ * The brokers of a node are cut off together, so their contact with each other proves nothing. With fewer than three
+ * nodes it still counts, because the failure of one other node must not isolate them.
+ */
+function brokersToProbe(image: MetadataImage, me: BrokerId): BrokerRow[] {
+  const brokers = image.brokers();
+  const ownNode = image.broker(me)?.node;
+  const nodes = new Set(brokers.flatMap(({ node }) => node ?? []));
+  return ownNode === undefined || nodes.size < 3 ? brokers : brokers.filter(({ node }) => node !== ownNode);
 }

@@ -55,7 +55,7 @@ describe("a broker keeps serving", () => {
   });
 
   test.each([
-    ["it is the only broker", { topics: [SINGLE], brokers: [1] }],
+    ["it is the only broker", { topics: [SINGLE], nodes: ["a"] }],
     ["none of its partitions has another replica", { topics: [SINGLE] }],
     ["broker.demotion.enable is false", { config: { "broker.demotion.enable": "false" } }],
   ])("in isolation if %s", async (_, options) => {
@@ -130,6 +130,19 @@ describe("an isolated broker", () => {
     await scene.register();
     expect((await scene.connect().request(heartbeat, 2, member)).errorCode).toBe(kafkaErrors.UNKNOWN_MEMBER_ID);
   });
+});
+
+test.each([
+  ["is isolated in a cluster of three nodes", ["a", "b", "c", "a"], 1],
+  ["keeps serving in a cluster of two nodes", ["a", "b", "b", "a"], 0],
+])("a broker that has contact only within its node %s", async (_, nodes, count) => {
+  const scene = await OutageScene.start({ nodes });
+  const { reply } = scene;
+  scene.reply = (host) => (host === "host-4" ? reply(host) : null);
+  await scene.pass(3 * SESSION_MS);
+  await scene.broker.exchangeServer.onPost(PEER_VIEW_PATH, { clusterId: "c1", broker: 4, version: versionAt(1) });
+  await scene.pass(500);
+  expect(suspended(scene)).toBe(count);
 });
 
 test("a peer sends its view only if it is newer, and only within its cluster", async () => {

@@ -63,7 +63,7 @@ export class Suspension {
     if (!isPeerViewRequest(request)) return { status: 400, body: { error: "the request body is not a peer's probe" } };
     if (session.clusterId !== "" && request.clusterId !== session.clusterId)
       return { status: 409, body: { error: "this broker belongs to another cluster" } };
-    this.#probes?.noteContact();
+    this.#probes?.onProbedBy(request.broker);
     return { status: 200, body: { hasController: session.isRegistered, view: peerViewOf(image, request) } };
   }
 

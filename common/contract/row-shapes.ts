@@ -68,6 +68,7 @@ const brokerRow = object({
   endpoints,
   http: address,
   rack: nullable(text),
+  node: optional(text),
   isFenced: flag,
   isShuttingDown: flag,
   demotion: optional(demotionShape),

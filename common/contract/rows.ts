@@ -174,6 +174,8 @@ export interface BrokerRow extends Able {
   /** The address for the other processes of the cluster. */
   readonly http: ProcessAddress;
   readonly rack: string | null;
+  /** The machine that it runs on. Absent until the controller's host reports it. */
+  readonly node?: string;
   /** A fenced broker has no session. It leads no partition, and soon leaves the metadata for clients. */
   readonly isFenced: boolean;
   readonly isShuttingDown: boolean;

@@ -56,8 +56,6 @@ export interface BrokerRecord extends BrokerRow {
   readonly isDraining: boolean;
   /** Read it with `replacementOf`. */
   readonly replacement?: ReplacementDrain;
-  /** The machine that it runs on. Absent until the controller's host reports it. */
-  readonly node?: string;
   /** Absent: the broker has no set-aside records. */
   readonly setAside?: SetAsideSummary;
   /** See `Registration`. */
@@ -235,6 +233,7 @@ export const brokerRowOf = (record: BrokerRecord): BrokerRow => ({
   endpoints: record.endpoints,
   http: record.http,
   rack: record.rack,
+  ...(record.node === undefined ? {} : { node: record.node }),
   isFenced: record.isFenced,
   isShuttingDown: record.isShuttingDown,
   ...(record.demotion === undefined ? {} : { demotion: record.demotion }),

@@ -40,7 +40,12 @@ export class OutageScene {
   reply: (host: string) => Reply = () => ({ status: 200, body: { hasController: false, view: null } });
   #rows: MetadataRows = EMPTY;
 
-  static async start({ topics = [REPLICATED, SINGLE], brokers = [1, 2, 3], config = {} } = {}): Promise<OutageScene> {
+  /** `nodes` has the node of each broker, starting with broker 1. */
+  static async start({
+    topics = [REPLICATED, SINGLE],
+    nodes = ["a", "b", "c"],
+    config = {},
+  } = {}): Promise<OutageScene> {
     const scene = new OutageScene();
     const { controller } = scene;
     const exchange = controller.exchange.bind(controller);
@@ -54,7 +59,7 @@ export class OutageScene {
     });
     scene.#rows = {
       ...EMPTY,
-      brokers: brokers.map((id) => brokerRow(id)),
+      brokers: nodes.map((node, at) => brokerRow(at + 1, { node })),
       brokerConfigs: [{ broker: "", config }],
       topics: topics.map(({ name, id }) => ({ name, topicId: idOf(id), config: {}, partitionCount: 1 })),
       partitions: topics.map((spec) => ({ ...partitionRow(spec, 0), leaderEpoch: EPOCH })),
