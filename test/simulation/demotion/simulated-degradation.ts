@@ -128,7 +128,10 @@ export class SimulatedDegradation {
     if (!this.#setting.plan.scenario.isFenced) return this.#demoted.length > 0 ? null : "no broker is demoted";
     for (const id of this.#culprits) {
       const replicas = this.#cluster.brokers[id]!.life?.broker.gateway?.broker.replicas;
-      const led = this.#rows.find(({ topicId, partition }) => replicas?.get(topicId, partition)?.role === "leader");
+      const led = this.#rows.find(({ topicId, partition }) => {
+        const replica = replicas?.get(topicId, partition);
+        return replica?.role === "leader" && !replica.isSuspended;
+      });
       if (led !== undefined) return `the fenced broker ${id} still leads partition ${led.partition}`;
     }
     return null;
