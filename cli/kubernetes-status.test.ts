@@ -26,3 +26,18 @@ test("the report warns of a status without a recent heartbeat", () => {
   expect(clusterReport("apps/shop", status, 90_000)).not.toContain("stale");
   expect(clusterReport("apps/shop", status, 180_000)).toContain("stale");
 });
+
+test("demoted and suspect brokers are listed", () => {
+  const conditions = [{ type: "Degraded", status: "True", reason: "BrokerDemoted", message: "" }];
+  const demotedBrokers = [{ id: 1, since: "2027-01-02T08:00:00Z", message: "slow disk" }];
+  const status = { conditions, demotedBrokers, suspectBrokers: [{ id: 2, message: "pauses" }] };
+  expect(clusterReport("apps/shop", status, 0).split("\n").slice(-2)).toEqual([
+    "1       demoted  2027-01-02T08:00:00Z  slow disk",
+    "2       suspect  -                     pauses",
+  ]);
+});
+
+test("an unreachable metadata store is reported with its effect on clients", () => {
+  const conditions = [{ type: "Available", status: "Unknown", reason: "StoreUnreachable", message: "" }];
+  expect(clusterReport("apps/shop", { conditions }, 0)).toContain("acks=all writes fail");
+});

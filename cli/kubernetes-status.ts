@@ -11,6 +11,8 @@ const STALE_AFTER_MS = 120_000;
 interface ClusterStatus {
   readonly lastHeartbeatTime?: string;
   readonly conditions?: readonly { type: string; status: string; reason: string; message: string }[];
+  readonly demotedBrokers?: readonly { id: number; since: string; message: string }[];
+  readonly suspectBrokers?: readonly { id: number; message: string }[];
   readonly pendingTopicDeletions?: {
     readonly count: number;
     readonly topics: readonly { name: string; resource: string; deleteAt: string }[];
@@ -31,6 +33,9 @@ export function clusterReport(name: string, reported: ClusterStatus, nowMs: numb
   if (conditions.length === 0) return `Cluster ${name} has no status; is the operator running?`;
   const rows = conditions.map(({ type, status, reason, message }) => [type, status, reason, message]);
   const isStale = lastHeartbeatTime !== undefined && nowMs - Date.parse(lastHeartbeatTime) > STALE_AFTER_MS;
+  const isStoreUnreachable = conditions.some(
+    ({ type, reason }) => type === "Available" && reason === "StoreUnreachable",
+  );
   const lines = [
     `Cluster ${name}, as the operator last reported it`,
     ...(isStale
@@ -41,9 +46,19 @@ export function clusterReport(name: string, reported: ClusterStatus, nowMs: numb
       : []),
     "",
     ...table([["CONDITION", "STATUS", "REASON", "MESSAGE"], ...rows]),
+    ...(isStoreUnreachable ? ["", CONTROLLER_OUTAGE_EFFECT] : []),
+    ...degradedBrokerLines(reported),
     ...deletionLines(pendingTopicDeletions),
   ];
   return lines.map(printable).join("\n");
+}
+
+function degradedBrokerLines({ demotedBrokers = [], suspectBrokers = [] }: ClusterStatus): string[] {
+  const rows = [
+    ...demotedBrokers.map(({ id, since, message }) => [String(id), "demoted", since, message]),
+    ...suspectBrokers.map(({ id, message }) => [String(id), "suspect", "-", message]),
+  ];
+  return rows.length === 0 ? [] : ["", ...table([["BROKER", "STATE", "SINCE", "MESSAGE"], ...rows])];
 }
 
 function deletionLines(pending: ClusterStatus["pendingTopicDeletions"]): string[] {

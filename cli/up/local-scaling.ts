@@ -46,7 +46,7 @@ export class LocalScaling {
   #had = 0;
   #desired = 0;
   #hasMoved = false;
-  #awaitsReinstatement = false;
+  #awaitedBroker: BrokerId | undefined;
 
   constructor(directory: string, links: ClusterLinks) {
     this.#directory = directory;
@@ -70,24 +70,28 @@ export class LocalScaling {
 
   /** Continues the rebalance after a scale-up. Call it periodically. */
   async rebalance(): Promise<void> {
-    if (readText(this.#markers.up) === null) return;
-    const standing = await controllerStanding(this.#links.controller());
-    const demoted = standing?.brokers.find(({ demotion }) => demotion !== undefined);
-    if (standing === null || (demoted !== undefined && this.#awaitsReinstatement)) return;
+    if (readText(this.#markers.up) === null || (await this.#waitsForDemotion())) return;
     const response = await controllerAdmin(this.#links.controller(), { kind: "rebalance" });
     if (response?.kind !== "rebalance") return;
     const isMoving = response.remaining > 0;
-    // A plan gives a demoted broker no replicas, so another plan must follow the demotion.
-    this.#awaitsReinstatement = !isMoving && demoted !== undefined;
-    if (this.#awaitsReinstatement) {
-      return this.#links.say(`scaling up: the rebalance continues when broker ${demoted?.id} is no longer demoted`);
-    }
     if (!isMoving) removeFile(this.#markers.up);
     if (isMoving === this.#hasMoved) return;
     this.#hasMoved = isMoving;
     this.#links.say(
       isMoving ? "scaling up: moving partitions to the new brokers; see `tidemark status`" : "scaling up: complete",
     );
+  }
+
+  /** A plan gives a demoted broker no replicas, and a move that keeps a replica on that broker cannot complete. */
+  async #waitsForDemotion(): Promise<boolean> {
+    const standing = await controllerStanding(this.#links.controller());
+    if (standing === null) return true;
+    const demoted = standing.brokers.find(({ demotion }) => demotion !== undefined)?.id;
+    if (demoted !== undefined && demoted !== this.#awaitedBroker) {
+      this.#links.say(`scaling up: the rebalance waits until broker ${demoted} is no longer demoted`);
+    }
+    this.#awaitedBroker = demoted;
+    return demoted !== undefined;
   }
 
   /**

@@ -14,7 +14,7 @@ test("each change of a broker is printed once, also across a restart of the cont
     notices.update(standing);
   expect(lines).toEqual([
     expect.stringMatching(/^broker 1 delays commits, because its disk .* broker.demotion.enable is false$/),
-    expect.stringMatching(/^broker 1 is demoted since 1970-01-01T00:00:00Z, because its disk/),
+    expect.stringMatching(/^broker 1 has been demoted since 1970-01-01T00:00:00Z, because its disk/),
     "broker 1 is no longer demoted",
   ]);
 });

@@ -38,8 +38,8 @@ export class StandingNotices {
       if (state === undefined) this.#announced.delete(id);
       else this.#announced.set(id, state);
       if (demotion !== undefined) {
-        const since = sinceText(demotion);
-        this.#say(`broker ${id} is demoted since ${since}, because ${evidenceText(demotion)}; see \`tidemark status\``);
+        const demoted = `broker ${id} has been demoted since ${sinceText(demotion)}`;
+        this.#say(`${demoted}, because ${evidenceText(demotion)}; see \`tidemark status\``);
       } else if (suspect !== undefined) {
         const obstacle = `it is not demoted, because ${obstacleText(suspect.obstacle)}`;
         this.#say(`broker ${id} delays commits, because ${evidenceText(suspect)}; ${obstacle}`);

@@ -23,7 +23,8 @@ function causeText(cause: AffectedCause, { broker, demotion }: DemotedBroker): s
     case "NeededInIsr":
       return (
         `broker ${broker} stays in the ISR, which must keep min ISR and at least two replicas, so acks=all writes ` +
-        "wait for it. Bring the other replicas back in sync, or add a replica."
+        "wait for it. It leaves when enough replicas are in sync on brokers that are not demoted: " +
+        "restore those brokers, or add a replica."
       );
     default:
       return `${cause}.`;
@@ -41,7 +42,7 @@ function affectedLine({ cause, count, partitions }: AffectedPartitions, demoted:
 function endLine({ broker, demotion }: DemotedBroker): string {
   if (isAutomatic(demotion)) {
     const ends = `The demotion ends once the broker has been healthy for ${Math.ceil(demotion.probationMs / 1000)} s.`;
-    return `${ends} If it lasts, repair or replace the broker's ${demotion.reason === "SlowDisk" ? "disk" : "node"}.`;
+    return `${ends} If the fault persists, repair or replace the broker's ${demotion.reason === "SlowDisk" ? "disk" : "node"}.`;
   }
   return demotion.isManaged === true
     ? "To end the demotion, remove the broker from spec.demotedBrokers."
@@ -52,7 +53,7 @@ function endLine({ broker, demotion }: DemotedBroker): string {
 export function demotedLines(demoted: DemotedBroker): string[] {
   const { broker, demotion, isFenced, affected } = demoted;
   return [
-    `Broker ${broker} is demoted since ${sinceText(demotion)}, because ${evidenceText(demotion)}.`,
+    `Broker ${broker} has been demoted since ${sinceText(demotion)}, because ${evidenceText(demotion)}.`,
     isFenced
       ? "The broker is also fenced: it is down, or cannot reach the controller."
       : "Partitions that can spare the broker keep it out of their ISR, and count as under-replicated.",
