@@ -24,7 +24,7 @@ test("the report of a Cluster without a status points to the operator", () => {
 test("the report warns of a status without a recent heartbeat", () => {
   const status = { conditions, lastHeartbeatTime: "1970-01-01T00:00:00Z" };
   expect(clusterReport("apps/shop", status, 90_000)).not.toContain("stale");
-  expect(clusterReport("apps/shop", status, 180_000)).toContain("stale");
+  expect(clusterReport("apps/shop", status, 180_000)).toMatch(/stale.*\n.*acks=all writes fail/);
 });
 
 test("demoted and suspect brokers are listed", () => {
@@ -35,9 +35,4 @@ test("demoted and suspect brokers are listed", () => {
     "1       demoted  2027-01-02T08:00:00Z  slow disk",
     "2       suspect  -                     pauses",
   ]);
-});
-
-test("an unreachable metadata store is reported with its effect on clients", () => {
-  const conditions = [{ type: "Available", status: "Unknown", reason: "StoreUnreachable", message: "" }];
-  expect(clusterReport("apps/shop", { conditions }, 0)).toContain("acks=all writes fail");
 });

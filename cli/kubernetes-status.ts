@@ -33,9 +33,6 @@ export function clusterReport(name: string, reported: ClusterStatus, nowMs: numb
   if (conditions.length === 0) return `Cluster ${name} has no status; is the operator running?`;
   const rows = conditions.map(({ type, status, reason, message }) => [type, status, reason, message]);
   const isStale = lastHeartbeatTime !== undefined && nowMs - Date.parse(lastHeartbeatTime) > STALE_AFTER_MS;
-  const isStoreUnreachable = conditions.some(
-    ({ type, reason }) => type === "Available" && reason === "StoreUnreachable",
-  );
   const lines = [
     `Cluster ${name}, as the operator last reported it`,
     ...(isStale
@@ -46,7 +43,6 @@ export function clusterReport(name: string, reported: ClusterStatus, nowMs: numb
       : []),
     "",
     ...table([["CONDITION", "STATUS", "REASON", "MESSAGE"], ...rows]),
-    ...(isStoreUnreachable ? ["", CONTROLLER_OUTAGE_EFFECT] : []),
     ...degradedBrokerLines(reported),
     ...deletionLines(pendingTopicDeletions),
   ];

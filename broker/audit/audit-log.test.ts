@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from "@jest/globals";
+import { brokerId } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { verifierOf } from "../security/testing/scram-client.ts";
 import { SASL_LISTENER, TestBroker } from "../testing/test-broker.ts";
@@ -9,6 +10,7 @@ import { createAcls } from "#protocol/apis/30-create-acls.ts";
 import { saslAuthenticate } from "#protocol/apis/36-sasl-authenticate.ts";
 import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
 import { alterUserScramCredentials } from "#protocol/apis/51-alter-user-scram-credentials.ts";
+import { demoteBroker } from "#protocol/apis/32032-demote-broker.ts";
 
 const SECRET = "hunter2-and-more";
 
@@ -90,4 +92,13 @@ test("each change is a line with what came of it, and has no value that could be
     ["CreateAcls", "ACL made: User:bob from *: ALLOW READ on TOPIC orders (LITERAL)", "NOT_CONTROLLER"],
   ]);
   expect(JSON.stringify(broker.lines)).not.toContain(SECRET);
+});
+
+test("a demotion is logged with the broker, and with whether it forces elections", async () => {
+  const client = await logIn();
+  turn(true);
+  for (const isDemoted of [true, false]) {
+    await client.request(demoteBroker, 0, { broker: brokerId(2), isDemoted, isForced: isDemoted, timeoutMs: 1000 });
+  }
+  expect(lines()).toMatchObject([{ what: "broker 2 demoted with forced elections" }, { what: "broker 2 reinstated" }]);
 });
