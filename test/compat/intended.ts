@@ -45,6 +45,11 @@ export interface Corrected {
 
 export const corrected: readonly Corrected[] = [
   {
+    title: "The controller demotes a degraded broker, by default",
+    reason: "One slow broker delayed or stopped every partition that it held, for as long as it sent heartbeats.",
+    test: "controller/demotion/degradation-monitor.test.ts",
+  },
+  {
     title: "Metadata omits a stopped broker at once again",
     reason: "librdkafka waits for every listed broker, even if it is frozen or has shut down.",
     test: "broker/handlers/cluster/03-metadata.test.ts",
