@@ -31,7 +31,7 @@ describe("metadata image", () => {
     const image = new MetadataImage();
     const brokers = [3, 1, 2].map((one) => ({ id: one, isFenced: one === 1 })) as unknown as MetadataRows["brokers"];
     image.applySnapshot({ ...none, brokers }, version(1));
-    expect(image.lowestUnfencedBroker).toBe(2);
+    expect(image.coordinatingBroker).toBe(2);
   });
 
   test.each([true, false])("the copy for a recovery has healsByDefault: %s", (healsByDefault) => {

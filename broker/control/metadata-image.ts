@@ -17,6 +17,7 @@ import type {
   PartitionRow,
   TopicRow,
 } from "#contract/rows.ts";
+import { coordinatingBrokerOf } from "#contract/coordinating-broker.ts";
 
 /** What brings an image to another version. `catchUp`: see `Registered.since`. */
 export interface ImageUpdate {
@@ -84,9 +85,8 @@ export class MetadataImage {
     return [...this.#brokers.values()].sort((a, b) => a.id - b.id);
   }
 
-  /** The unfenced broker with the lowest id. It purges objects, and coordinates backup and restore. */
-  get lowestUnfencedBroker(): BrokerId | undefined {
-    return this.brokers().find(({ isFenced }) => !isFenced)?.id;
+  get coordinatingBroker(): BrokerId | undefined {
+    return coordinatingBrokerOf(this.#brokers.values());
   }
 
   broker(id: BrokerId): BrokerRow | undefined {

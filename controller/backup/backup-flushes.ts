@@ -2,6 +2,7 @@ import { type Clock, within } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { type BackupFlushed, FLUSH_MS_MAX, type FlushBackup } from "#contract/backup-control.ts";
+import { coordinatingBrokerOf } from "#contract/coordinating-broker.ts";
 import type { State } from "../machine/state.ts";
 
 interface FlushLinks {
@@ -24,10 +25,10 @@ export class BackupFlushes {
   async run(links: FlushLinks): Promise<void> {
     const { clock, logger } = this.#ports;
     const { brokers } = links.state();
-    const coordinator = Math.min(...brokers.values().flatMap(({ id, isFenced }) => (isFenced ? [] : [id])));
+    const coordinator = coordinatingBrokerOf(brokers.values());
     const call = ++this.#calls;
     const response = new Promise<boolean>((resolve) => this.#waiting.set(call, resolve));
-    const isSent = links.send(coordinator as BrokerId, { type: "flushBackup", call });
+    const isSent = coordinator !== undefined && links.send(coordinator, { type: "flushBackup", call });
     const isCovered = isSent && (await within(clock, FLUSH_MS_MAX, response));
     this.#waiting.delete(call);
     if (isCovered !== true)

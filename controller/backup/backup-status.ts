@@ -2,6 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import type { RestoreProgress } from "#contract/backup-control.ts";
 import type { BackupProgress, BackupStatus, Problem } from "#contract/backup.ts";
 import { isPending, type RestorePhase, type RestoreStatus } from "#contract/restore.ts";
+import { coordinatingBrokerOf } from "#contract/coordinating-broker.ts";
 import { type BackupProblem, backupLocation } from "../machine/backup/backup-row.ts";
 import { importObstacle, type RestoreProblem } from "../machine/backup/pending-restore.ts";
 import { hasLeader, type State } from "../machine/state.ts";
@@ -144,8 +145,10 @@ function pendingProblems(state: State, reported: Reported): Pick<RestoreStatus, 
   return { waiting: failure === null ? RESOLVING : null, failure };
 }
 
-/** The live broker with the lowest id pins and unpins. Another broker's report is from a time when it had that role. */
+/** The coordinating broker pins and unpins. Another broker's report is from a time when it had that role. */
 function coordinatorFailure({ brokers }: State, { stages }: Reported): Problem | null {
-  const lowest = Math.min(...brokers.values().flatMap(({ id, isFenced }) => (isFenced ? [] : [id])));
-  return stages.find(({ broker, report }) => broker === lowest && report.stage === "resolve")?.report.failure ?? null;
+  const coordinator = coordinatingBrokerOf(brokers.values());
+  return (
+    stages.find(({ broker, report }) => broker === coordinator && report.stage === "resolve")?.report.failure ?? null
+  );
 }

@@ -24,6 +24,7 @@ import {
   problemOf,
   STORE_UNAVAILABLE,
 } from "./problems.ts";
+import { requiredBrokers } from "./required-brokers.ts";
 import { RoundPeers } from "./round-peers.ts";
 import { RoundSchedule } from "./round-schedule.ts";
 
@@ -59,7 +60,7 @@ interface Probed {
   readonly hasChanges: boolean;
 }
 
-/** Runs the rounds that write restore points, and expiry, while this broker is the unfenced one with the lowest id. */
+/** Runs the rounds that write restore points, and expiry, while this broker is the coordinating broker. */
 export class BackupCoordinator {
   readonly #host: BackupHost;
   readonly #parts: CoordinatorParts;
@@ -249,17 +250,24 @@ export class BackupCoordinator {
   async #probe(): Promise<Probed> {
     const { age } = this.#parts;
     const unfenced = this.#host.cluster.brokers().flatMap(({ id, isFenced }) => (isFenced ? [] : [id]));
+    const required = requiredBrokers(this.#host);
     const request = { confirmed: this.#confirmed?.attempt ?? null, age: age.shared, damaged: this.#damaged };
     this.#damaged = undefined;
-    const responses = await this.#peers.askAll(unfenced, "probe", request);
+    // A demoted broker needs the age for its metrics, and may have written the newest restore point.
+    for (const broker of unfenced.filter((id) => !required.includes(id))) {
+      void this.#peers
+        .ask(broker, "probe", request)
+        .then((response) => response && this.#chain.onWriter(response.writer));
+    }
+    const responses = await this.#peers.askAll(required, "probe", request);
     for (const response of responses.values()) {
       age.merge(response.age);
       this.#chain.onWriter(response.writer);
     }
-    this.#knowsAllWriters = responses.size === unfenced.length;
+    this.#knowsAllWriters = responses.size === required.length;
     return {
       brokers: [...responses.keys()],
-      silent: unfenced.filter((broker) => !responses.has(broker)),
+      silent: required.filter((broker) => !responses.has(broker)),
       hasChanges: responses.values().some(({ hasChanges }) => hasChanges),
     };
   }

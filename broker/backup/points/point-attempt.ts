@@ -19,6 +19,7 @@ import {
   partitionsOutdated,
 } from "./problems.ts";
 import type { Covered, ResponseOf } from "./round-messages.ts";
+import { requiredBrokers } from "./required-brokers.ts";
 import type { RoundPeers } from "./round-peers.ts";
 
 export interface AttemptContext {
@@ -65,9 +66,9 @@ export async function attemptPoint(context: AttemptContext, plan: AttemptPlan): 
   const { intervalMs } = cluster.backup;
   const rows = metadata.topics.flatMap(({ topicId }) => cluster.partitions(topicId));
   const absent = cluster.brokers().filter(({ id }) => !plan.brokers.includes(id));
-  // An absent broker may be a newer leader, unless the controller has fenced it.
+  // An absent broker may be a newer leader, unless the controller has fenced or demoted it.
   if (absent.length > 0 && !host.session.isRegistered) return failed(NO_CONTROLLER);
-  const silent = absent.filter(({ isFenced }) => !isFenced).map(({ id }) => id);
+  const silent = requiredBrokers(host).filter((id) => !plan.brokers.includes(id));
   if (silent.length > 0 && !(plan.allowsPartial && rows.some(({ leader }) => silent.includes(leader)))) {
     return failed(brokersUnreachable(silent));
   }
@@ -85,7 +86,7 @@ export async function attemptPoint(context: AttemptContext, plan: AttemptPlan): 
   });
   const problem = failures.length === 0 ? null : (coverProblem ?? partitionsOutdated(failures));
   if (problem !== null && !plan.allowsPartial) return failed(problem);
-  assert(silent.length === 0 || problem !== null, "every unfenced broker takes part in a complete restore point");
+  assert(silent.length === 0 || problem !== null, "every required broker takes part in a complete restore point");
   if (host.tasks.isStopped) return failed(METADATA_CHANGED);
   const writers = Object.fromEntries(Array.from(responses.values(), (one) => [one.writer, one.lastSequence]));
   const outdated = failures.map(({ topicId, partition }) => ({ topicId, partition }));

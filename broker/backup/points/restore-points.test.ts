@@ -203,6 +203,18 @@ describe("consistency", () => {
     expect(endsOf(await scene.newest())).toEqual([1, 0, 0]);
   });
 
+  test("restore points stay complete while a demoted broker with the lowest id is cut off", async () => {
+    const scene = await PointsScene.start();
+    scene.setBroker(1, { demotion: { reason: "Requested", sinceMs: 0 } });
+    for (const topic of [OFFSETS_TOPIC, TRANSACTIONS_TOPIC]) scene.setLeader(topic, scene.rowOf(topic).leader, [2, 3]);
+    scene.setLeader(ORDERS, 2, [2, 3]);
+    scene.isolate(1);
+    await scene.run(100);
+    await backUp(scene);
+    expect(await scene.newest()).toMatchObject({ outdated: [] });
+    expect(endsOf(await scene.newest())).toEqual([1, 0, 0]);
+  });
+
   test("brokers reject requests from a broker that is not their coordinator", async () => {
     const scene = await PointsScene.start();
     const ask = (message: string): Promise<unknown> => scene.processes.get(3)!.backup.respond(Buffer.from(message));

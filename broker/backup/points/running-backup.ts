@@ -76,7 +76,7 @@ export class RunningBackup {
     const { cluster, me } = this.#host;
     if (row.intervalMs !== this.#row.intervalMs) void this.#coordinator?.flush();
     this.#row = row;
-    this.#coordinatorId = cluster.lowestUnfencedBroker;
+    this.#coordinatorId = cluster.coordinatingBroker;
     if (this.#coordinatorId === me) this.#coordinator ??= this.#newCoordinator();
     else this.#stopCoordinator();
   }

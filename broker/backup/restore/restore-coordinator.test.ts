@@ -17,7 +17,7 @@ class Scene {
   readonly cluster = {
     restore: { phase: "resolving" } as RestoreRow | null,
     backup: null as BackupRow | null,
-    lowestUnfencedBroker: 1 as BrokerId,
+    coordinatingBroker: 1 as BrokerId,
     ...{ topics: () => [], partitions: () => [] },
   };
   errorCode = 0;

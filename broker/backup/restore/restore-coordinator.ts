@@ -26,7 +26,7 @@ interface ObsoletePin {
 }
 
 /**
- * The first and the last step of a restore, which the live broker with the lowest id takes: it offers the restore point
+ * The first and the last step of a restore, which the coordinating broker takes: it offers the restore point
  * to the controller, and deletes the pin. A step is repeated with a backoff until the rows show its effect.
  */
 export class RestoreCoordinator {
@@ -58,7 +58,7 @@ export class RestoreCoordinator {
   get #hasWork(): boolean {
     const { cluster, session, me } = this.#host;
     const isNeeded = cluster.restore?.phase === "resolving" || this.#obsoletePins().length > 0;
-    return isNeeded && session.isRegistered && me <= (cluster.lowestUnfencedBroker ?? me);
+    return isNeeded && session.isRegistered && me <= (cluster.coordinatingBroker ?? me);
   }
 
   async #step(): Promise<StepResult> {

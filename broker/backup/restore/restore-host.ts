@@ -6,7 +6,7 @@ import { BackupError } from "../catalog/backup-error.ts";
 /** What a restore needs of its broker. */
 export interface RestoreHost
   extends Pick<BackupHost, "me" | "clock" | "tasks" | "logger" | "store" | "restore" | "replica" | "onBug"> {
-  readonly cluster: Pick<MetadataImage, "lowestUnfencedBroker" | "topics" | "partitions" | "backup" | "restore">;
+  readonly cluster: Pick<MetadataImage, "coordinatingBroker" | "topics" | "partitions" | "backup" | "restore">;
   readonly session: Pick<ControlSession, "clusterId" | "isRegistered" | "admin" | "sendBackup">;
 }
 

@@ -35,7 +35,7 @@ export class Purger {
     const { cluster } = this.#context;
     const known = this.#purges;
     this.#purges = new Map();
-    if (cluster.lowestUnfencedBroker !== this.#context.me) return;
+    if (cluster.coordinatingBroker !== this.#context.me) return;
     const add = (topicId: TopicId, generation: string, areWritersStopped: boolean): void => {
       const key = `${topicId}/${generation}`;
       const purge = known.get(key) ?? { topicId, generation, passMs: null, quietSinceMs: null, isDone: false };

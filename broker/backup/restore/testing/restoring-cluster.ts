@@ -140,7 +140,7 @@ export class RestoringCluster {
       replica: (topicId, partition) => cluster.managers.get(id)?.get(topicId, partition),
       onBug: (error) => cluster.failures.push(error),
       cluster: {
-        ...{ lowestUnfencedBroker: undefined, backup: null, restore: null },
+        ...{ coordinatingBroker: undefined, backup: null, restore: null },
         ...{ topics: () => [this.#topic!], partitions: () => [cluster.row] },
       },
       session: {
