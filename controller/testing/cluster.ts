@@ -23,6 +23,7 @@ import type { MetadataVersion, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network, ProbeResult } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import type { LoadReport } from "#contract/load.ts";
+import type { WaitReport } from "#contract/wait-report.ts";
 import { Controller, type ControllerEnd, type ControllerOptions } from "../controller.ts";
 import { registrationOf } from "../machine/testing/registration.ts";
 import { MemoryMetadata, MemoryStore, type StoreFaults } from "./memory-store.ts";
@@ -55,6 +56,8 @@ export class FakeBroker {
   load: (() => LoadReport) | null = null;
   /** Its answer about every log, with records of leader epoch 0. Null: it does not answer. */
   logEnd: number | null = null;
+  /** Sent with every heartbeat. */
+  waits: WaitReport | undefined;
   #isRegistered = false;
   #stream: ByteStream | null = null;
   flushesBackup = true;
@@ -108,7 +111,8 @@ export class FakeBroker {
   heartbeat(): void {
     if (!this.#isRegistered) return;
     const { objectStore } = this.registration;
-    this.say({ type: "heartbeat", brokerEpoch: this.registered?.brokerEpoch ?? -1, applied: null, objectStore });
+    const brokerEpoch = this.registered?.brokerEpoch ?? -1;
+    this.say({ type: "heartbeat", brokerEpoch, applied: null, objectStore, waits: this.waits });
   }
 
   /** The process ends: its sockets close and its port refuses. */

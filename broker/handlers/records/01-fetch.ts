@@ -307,8 +307,11 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
     if (found.kind === "refused") return this.#accept(at, this.#build.refusal(index, found.errorCode));
     const { replica, topic } = found;
     const { role } = replica;
-    const isServed = role === "leader" || (role === "follower" && this.#readRole === "servesAsFollower");
-    if (!isServed) return this.#accept(at, this.#build.refusal(index, kafkaErrors.NOT_LEADER_OR_FOLLOWER));
+    // The broker may have been demoted while this request waited.
+    const servesAsFollower =
+      role === "follower" && readRoleFor(this.#broker, this.#request.rackId) === "servesAsFollower";
+    if (role !== "leader" && !servesAsFollower)
+      return this.#accept(at, this.#build.refusal(index, kafkaErrors.NOT_LEADER_OR_FOLLOWER));
     if (this.#call.header.apiVersion < ZSTD_SINCE && this.#broker.topicConfig(topic).compressionType === "zstd") {
       return this.#accept(at, this.#build.refusal(index, kafkaErrors.UNSUPPORTED_COMPRESSION_TYPE));
     }

@@ -7,6 +7,7 @@ import { fetch } from "#protocol/apis/01-fetch.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 const RACK_AWARE = { "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector" };
+const DEMOTED = { demotion: { reason: "Requested", sinceMs: 0 } } as const;
 
 interface Ask {
   readonly rack?: string;
@@ -80,7 +81,7 @@ describe("a leader", () => {
     expect(await preferred()).toBe(-1);
     replica.followers = [{ broker: 2 as BrokerId, logEnd: 2 as Offset }];
     expect(await preferred()).toBe(2);
-    for (const change of [{ isFenced: true }, { isShuttingDown: true }, { endpoints: [] }, { rack: null }]) {
+    for (const change of [{ isFenced: true }, { isShuttingDown: true }, DEMOTED, { endpoints: [] }, { rack: null }]) {
       broker.apply({ brokers: [brokerRow(2, { rack: "b", ...change })] });
       expect(await preferred()).toBe(-1);
     }
@@ -110,6 +111,14 @@ describe("a leader", () => {
 });
 
 describe("a follower", () => {
+  test("sends its consumers back to the leader when its broker is demoted", async () => {
+    const { broker, client } = setUp({ spec: { leader: 2 } });
+    const first = await ask(client, { rack: "a", offset: 3, session: { id: 0, epoch: 0 } });
+    broker.apply({ brokers: [brokerRow(1, { rack: "a", ...DEMOTED })] });
+    const next = await ask(client, { rack: "a", offset: 3, session: { id: first.sessionId, epoch: 1 } });
+    expect(next).toMatchObject({ errorCode: 6, currentLeader: { leaderId: 2 } });
+  });
+
   test("serves consumers of its rack, and rejects others with the current leader", async () => {
     const { client } = setUp({ spec: { leader: 2 } });
     const near = await ask(client, { rack: "a" });

@@ -1,0 +1,182 @@
+import { describe, expect, test } from "@jest/globals";
+import { brokerId, type Incarnation, type StorageId } from "#base/ids.ts";
+import { FakeBroker } from "../testing/cluster.ts";
+import { DegradedCluster, reportingBroker, waitsFor } from "../testing/degraded-cluster.ts";
+
+const SLOW_DISK = { diskWaitMs: 2000 };
+const SHORT_PROBATION = { "broker.demotion.probation.ms": "10000" };
+const suspectsOf = (cluster: DegradedCluster) =>
+  (cluster.controller.status().suspects ?? []).map(({ broker, obstacle }) => `${broker} ${obstacle}`);
+
+describe("the verdict", () => {
+  test.each([
+    ["a slow disk", { 1: SLOW_DISK, 2: waitsFor([1]), 3: waitsFor([1]) }, "SlowDisk", [2, 3]],
+    ["repeated pauses", { 1: { pausedMs: 1500 } }, "Pauses", []],
+    ["a follower that two leaders await", { 2: waitsFor([1]), 3: waitsFor([1]) }, "SlowReplication", [2, 3]],
+    ["a leader that awaits both followers", { 1: waitsFor([2, 3]) }, "SlowReplication", [2, 3]],
+    ["the awaited end of one link", { 3: waitsFor([1]) }, "SlowReplication", [3]],
+    ["a hung disk, whatever the load", { 1: { diskWaitMs: 9000, cpuMs: 500 } }, "SlowDisk", []],
+  ])("demotes for %s", async (_, waits, reason, peers) => {
+    const cluster = await DegradedCluster.started();
+    await cluster.report(waits, 6000);
+    expect(cluster.demotions).toEqual({ 1: expect.objectContaining({ reason, peers, probationMs: 60_000 }) });
+    expect(suspectsOf(cluster)).toEqual([]);
+  });
+
+  test.each([
+    ["two disks are slow", { 1: SLOW_DISK, 2: SLOW_DISK, 3: waitsFor([1, 2]) }, ["1 NoSingleCause", "2 NoSingleCause"]],
+    [
+      "the others are nearly as slow",
+      { 1: SLOW_DISK, 2: { diskWaitMs: 450 }, 3: { diskWaitMs: 450 } },
+      ["1 NoSingleCause"],
+    ],
+    ["the broker uses far more CPU time", { 1: { pausedMs: 900, cpuMs: 450 } }, ["1 Busy"]],
+    ["the broker serves a backfill", { 1: { ...SLOW_DISK, trafficBytes: 50e6 } }, ["1 Busy"]],
+    ["the waits are short", { 1: { diskWaitMs: 499 } }, []],
+  ])("changes no metadata if %s", async (_, waits, suspects) => {
+    const cluster = await DegradedCluster.started();
+    const { version } = cluster.controller.status();
+    await cluster.report(waits, 10_000);
+    expect([cluster.controller.status().version, suspectsOf(cluster)]).toEqual([version, suspects]);
+    await cluster.report({}, 15_000);
+    expect([cluster.controller.status().version, suspectsOf(cluster)]).toEqual([version, []]);
+  });
+
+  test("demotes the end with fewer leaders if both ends of one link wait", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.createTopic("u", [[1]]);
+    await cluster.report({ 1: waitsFor([2]), 2: waitsFor([1]) }, 6000);
+    expect(cluster.demotedIds).toEqual([2]);
+  });
+
+  test("tolerates one pause of 3 s, but not a second one soon after", async () => {
+    const cluster = await DegradedCluster.started();
+    for (const expected of [[], [1]]) {
+      await cluster.report({}, 6000);
+      await cluster.report({ 1: { pausedMs: 3000 } }, 500);
+      expect(cluster.demotedIds).toEqual(expected);
+    }
+  });
+
+  test.each([
+    [6, [1, 2]],
+    [3, []],
+  ])("with %i brokers, two slow brokers of one node lead to the demotion of %j", async (count, expected) => {
+    const cluster = await DegradedCluster.started(count);
+    await cluster.admin({
+      kind: "setRacks",
+      racks: [1, 2].map((id) => ({ broker: brokerId(id), rack: null, node: "a" })),
+    });
+    await cluster.report({ 1: SLOW_DISK, 2: SLOW_DISK }, 6000);
+    expect(cluster.demotedIds).toEqual(expected);
+  });
+
+  test("does not blame a leader for its silent followers", async () => {
+    const cluster = await DegradedCluster.started(3, { "broker.session.timeout.ms": "30000" });
+    for (const id of [2, 3]) cluster.broker(id).process = "silent";
+    await cluster.report({ 1: waitsFor([2, 3]) }, 10_000);
+    expect(cluster.demotedIds).toEqual([]);
+  });
+
+  test("only names the broker while demotion is off, or a broker is too old", async () => {
+    const off = await DegradedCluster.started(3, { "broker.demotion.enable": "false" });
+    const mixed = await DegradedCluster.started();
+    await mixed.join(new FakeBroker(4));
+    for (const cluster of [off, mixed]) await cluster.report({ 1: SLOW_DISK }, 6000);
+    expect([off, mixed].map(suspectsOf)).toEqual([["1 Disabled"], ["1 UpgradeRequired"]]);
+    expect([...off.demotedIds, ...mixed.demotedIds]).toEqual([]);
+  });
+});
+
+describe("an expired session", () => {
+  test("demotes the process when it returns", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.freeze(1);
+    expect(cluster.demotions).toMatchObject({ 1: { reason: "SessionExpired" } });
+  });
+
+  test("is no evidence if another session expired at the same time", async () => {
+    const cluster = await DegradedCluster.started(5);
+    await cluster.freeze(1, 2);
+    expect(cluster.demotedIds).toEqual([]);
+  });
+
+  test("is no evidence against a new process", async () => {
+    const cluster = await DegradedCluster.started();
+    cluster.broker(1).process = "silent";
+    await cluster.report({ 2: waitsFor([1]), 3: waitsFor([1]) }, 7000);
+    await cluster.join(reportingBroker(1, { incarnation: "1b" as Incarnation }));
+    await cluster.pass(5000);
+    expect(cluster.demotedIds).toEqual([]);
+  });
+});
+
+describe("an automatic demotion", () => {
+  async function withDemotedBroker() {
+    const cluster = await DegradedCluster.started(3, SHORT_PROBATION);
+    await cluster.report({ 1: SLOW_DISK }, 6000);
+    return cluster;
+  }
+
+  test("ends one probation after the fault, and a relapse doubles the probation", async () => {
+    const cluster = await withDemotedBroker();
+    const { version } = cluster.controller.status();
+    await cluster.pass(15_000);
+    await cluster.report({}, 10_000);
+    expect([cluster.demotedIds, cluster.controller.status().version]).toEqual([[1], version]);
+    await cluster.pass(5000);
+    expect(cluster.demotedIds).toEqual([]);
+    await cluster.report({ 1: SLOW_DISK }, 6000);
+    expect(cluster.demotions).toMatchObject({ 1: { probationMs: 20_000 } });
+  });
+
+  test.each([
+    ["survives a restart", "disk-1", [1]],
+    ["ends with a new volume", "disk-new", []],
+  ])("%s", async (_, storageId, expected) => {
+    const cluster = await withDemotedBroker();
+    cluster.broker(1).die();
+    await cluster.pass(15_000);
+    await cluster.join(reportingBroker(1, { incarnation: "1b" as Incarnation, storageId: storageId as StorageId }));
+    await cluster.pass(1000);
+    expect(cluster.demotedIds).toEqual(expected);
+  });
+
+  test("ends when demotion is turned off", async () => {
+    const cluster = await withDemotedBroker();
+    cluster.controller.configure({ "broker.demotion.enable": "false" });
+    await cluster.pass(500);
+    expect(cluster.demotedIds).toEqual([]);
+  });
+
+  test("is reverted if the slowness moves to another broker, and the controller then backs off", async () => {
+    const cluster = await withDemotedBroker();
+    await cluster.report({ 2: SLOW_DISK }, 13_000);
+    expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[], ["2 BackingOff"]]);
+    await cluster.pass(3000);
+    expect(cluster.demotedIds).toEqual([2]);
+  });
+
+  test("is kept for a broker that hangs, although another broker is slow", async () => {
+    const cluster = await withDemotedBroker();
+    await cluster.report({ 1: { diskWaitMs: 60_000 }, 2: SLOW_DISK }, 10_000);
+    expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[1], ["2 OtherBrokerDemoted"]]);
+  });
+
+  test("of the wrong end of a link passes to the other end at once", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.report({ 1: waitsFor([2]) }, 6000);
+    expect(cluster.demotedIds).toEqual([2]);
+    await cluster.report({ 1: waitsFor([2, 3]) }, 6000);
+    expect(cluster.demotedIds).toEqual([1]);
+  });
+
+  test("does not count towards the wait for healing", async () => {
+    const cluster = await DegradedCluster.started(4, { ...SHORT_PROBATION, "replica.reassign.after.ms": "10000" });
+    await cluster.freeze(1);
+    await cluster.pass(17_000);
+    expect([cluster.demotedIds, cluster.row().adding]).toEqual([[], []]);
+    await cluster.pass(10_000);
+    expect(cluster.row().adding).toEqual([4]);
+  });
+});

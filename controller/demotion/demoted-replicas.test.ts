@@ -1,0 +1,120 @@
+import { describe, expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { FakeBroker } from "../testing/cluster.ts";
+import { DegradedCluster, waitsFor } from "../testing/degraded-cluster.ts";
+
+const isrsOf = (cluster: DegradedCluster) =>
+  [0, 1, 2].map((partition) =>
+    cluster
+      .row(partition)
+      .isr.toSorted((a, b) => a - b)
+      .join(),
+  );
+
+describe("a demoted broker", () => {
+  test("hands over its leaders, leaves the ISRs, and may not rejoin until the demotion ends", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.demote(1);
+    await cluster.proposeIsr(0, [1, 2, 3]);
+    expect(isrsOf(cluster)).toEqual(["2,3", "2,3", "2,3"]);
+    expect(cluster.broker(2).events.map(({ cause }) => cause)).not.toContain("demotion-forced");
+    await cluster.demote(1, { isDemoted: false });
+    await cluster.proposeIsr(0, [1, 2, 3]);
+    expect(cluster.row().isr).toEqual([1, 2, 3]);
+  });
+
+  test.each([
+    [[1, 2], "1"],
+    [[1, 2, 3], "3"],
+  ])("stays in the ISR of %j with min ISR %s, also after a forced election", async (replicas, minIsr) => {
+    const cluster = await DegradedCluster.started();
+    await cluster.createTopic("u", [replicas], { "min.insync.replicas": minIsr });
+    cluster.broker(1).isObliging = false;
+    await cluster.demote(1, { isForced: true });
+    await cluster.pass(3000);
+    expect(cluster.row().leader).not.toBe(1);
+    expect(cluster.row().isr).toEqual(replicas);
+  });
+
+  test("rejoins an ISR that has lost another member, and leaves it when that member is back", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.demote(1);
+    await cluster.proposeIsr(1, [2]);
+    await cluster.proposeIsr(1, [2, 1]);
+    expect(cluster.row(1).isr).toEqual([2, 1]);
+    await cluster.proposeIsr(1, [2, 1, 3]);
+    expect(cluster.row(1).isr).toEqual([2, 3]);
+  });
+
+  test("takes over from a leader that shuts down if no other replica can", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.createTopic("u", [[2, 1]]);
+    await cluster.demote(1);
+    cluster.broker(2).say({ type: "shutdownWish" });
+    await cluster.pass(500);
+    expect(cluster.row().leader).toBe(1);
+  });
+
+  test("is replaced by an ELR member if it has removed both followers from the ISR", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.proposeIsr(0, [1]);
+    await cluster.report({ 1: waitsFor([2, 3]) }, 8000);
+    expect(cluster.row()).toMatchObject({ leader: 2, isr: [2], elr: [1, 3] });
+  });
+
+  test("keeps leading if no other replica is known to have every committed record", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.createTopic("u", [[1, 2, 3]], { "min.insync.replicas": "1" });
+    await cluster.proposeIsr(0, [1]);
+    await cluster.report({ 1: waitsFor([2, 3]) }, 10_000);
+    expect([cluster.demotedIds, cluster.row().leader]).toEqual([[1], 1]);
+  });
+
+  test("still gets a replica of a new topic that needs every broker", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.demote(1);
+    const topic = { name: "u", partitionCount: 3, replicationFactor: 3, assignments: null, config: {} };
+    const response = await cluster.admin({ kind: "createTopics", topics: [topic], validateOnly: false });
+    await cluster.pass(500);
+    expect(response).toMatchObject({ topics: [{ errorCode: 0 }] });
+    expect(isrsOf(cluster)).toEqual(["2,3", "2,3", "2,3"]);
+  });
+});
+
+describe("a requested demotion", () => {
+  test("forces elections only on request", async () => {
+    const cluster = await DegradedCluster.started();
+    cluster.broker(1).isObliging = false;
+    await cluster.demote(1);
+    await cluster.pass(10_000);
+    expect(cluster.row().leader).toBe(1);
+    await cluster.demote(1, { isForced: true });
+    expect(cluster.row().isr).toEqual([2, 3]);
+  });
+
+  test("has no probation, and ends when a broker of an older version registers", async () => {
+    const cluster = await DegradedCluster.started(3, { "broker.demotion.probation.ms": "1000" });
+    await cluster.demote(1);
+    await cluster.pass(5000);
+    expect(cluster.demotedIds).toEqual([1]);
+    await cluster.join(new FakeBroker(4));
+    expect(await cluster.demote(2)).toMatchObject({ errorCode: kafkaErrors.UNSUPPORTED_VERSION });
+    expect(cluster.demotedIds).toEqual([]);
+  });
+
+  test("is rejected for an unknown broker, and for the last available broker", async () => {
+    const cluster = await DegradedCluster.started();
+    for (const id of [1, 2]) await cluster.demote(id);
+    expect(await cluster.demote(3)).toMatchObject({ errorCode: kafkaErrors.INVALID_REQUEST });
+    expect(await cluster.demote(9)).toMatchObject({ errorCode: kafkaErrors.BROKER_ID_NOT_REGISTERED });
+  });
+
+  test("of the Cluster resource is ended only by that resource", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.demote(1, { isManaged: true });
+    await cluster.demote(1, { isForced: true });
+    expect(await cluster.demote(1, { isDemoted: false })).toMatchObject({ errorCode: kafkaErrors.POLICY_VIOLATION });
+    await cluster.demote(1, { isDemoted: false, isManaged: true });
+    expect(cluster.demotedIds).toEqual([]);
+  });
+});
