@@ -45,6 +45,22 @@ test.each([
   expect([writes.allows(10_099), writes.allows(10_100)]).toEqual([isAllowed, true]);
 });
 
+test("no write enters the event loop while a write hangs in the pool", async () => {
+  let idleMs = 0;
+  const writes = new SlowWrites(
+    () => 0,
+    () => idleMs,
+  );
+  const hanging = Promise.withResolvers<void>();
+  const watched = writes.watchPoolWrite(hanging.promise);
+  expect(writes.allows(0)).toBe(true);
+  idleMs += 60_000;
+  expect(writes.allows(60_000)).toBe(false);
+  hanging.resolve();
+  await watched;
+  expect(writes.allows(60_000)).toBe(true);
+});
+
 test("after stalls during an fsync, the pool writes during the fsyncs of the next ten minutes", async () => {
   const { writes, write } = disk();
   const first = writes.watchSync(Promise.resolve());

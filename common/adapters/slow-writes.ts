@@ -7,6 +7,8 @@ const SLOW_TIMES = 20;
 const SLOW_PERIOD_MS = 10_000;
 /** A wait of this length is rarely the scheduler's doing. */
 const STALL_MS = 20;
+/** A write that has been in the pool for this long may hang, and so may the next write. */
+const HANG_MS = 100;
 /** After a stall during an fsync, the pool writes during all fsyncs for this long. */
 const SYNC_PERIOD_MS = 600_000;
 /** Asking the system costs as much as a small write. So an answer serves for this long, and may excuse as much. */
@@ -25,6 +27,8 @@ const WATCH_MS = 60_000;
 export class SlowWrites {
   readonly #waitedMs: () => number;
   readonly #idleMs: () => number;
+  /** The unfinished writes in the pool, oldest first. */
+  readonly #poolWrites = new Set<{ readonly idleBeforeMs: number }>();
   #untilMs = 0;
   #syncs = 0;
   #avoidSyncsUntilMs = 0;
@@ -40,6 +44,7 @@ export class SlowWrites {
   /** Whether a write may begin in the calling thread. If so, `note` is to be called after it. */
   allows(nowMs: number): boolean {
     if (nowMs < this.#untilMs || (this.#syncs > 0 && nowMs < this.#avoidSyncsUntilMs)) return false;
+    if (this.#poolWrites.size > 0 && this.#hasHangingWrite()) return false;
     if (nowMs < this.#watchUntilMs && nowMs - this.#askedAtMs > ANSWER_MS) {
       this.#askedAtMs = nowMs;
       this.#waitedBeforeMs = this.#waitedMs();
@@ -63,9 +68,10 @@ export class SlowWrites {
    */
   async watchPoolWrite<T>(write: Promise<T>): Promise<T> {
     const isSlow = performance.now() < this.#untilMs;
-    const idleBeforeMs = this.#idleMs();
-    const result = await write;
-    const tookMs = this.#idleMs() - idleBeforeMs;
+    const entry = { idleBeforeMs: this.#idleMs() };
+    this.#poolWrites.add(entry);
+    const result = await write.finally(() => this.#poolWrites.delete(entry));
+    const tookMs = this.#idleMs() - entry.idleBeforeMs;
     if (isSlow && tookMs > STALL_MS) this.#usePool({ nowMs: performance.now(), tookMs });
     return result;
   }
@@ -78,6 +84,11 @@ export class SlowWrites {
     } finally {
       this.#syncs--;
     }
+  }
+
+  #hasHangingWrite(): boolean {
+    const [oldest] = this.#poolWrites;
+    return oldest !== undefined && this.#idleMs() - oldest.idleBeforeMs > HANG_MS;
   }
 
   #usePool({ nowMs, tookMs }: { nowMs: number; tookMs: number }): void {
