@@ -20,7 +20,7 @@ export const replicationKeys: ConfigKeyDrafts = {
     least: 1000,
     most: 1_800_000,
     update: "clusterWide",
-    doc: "How long a broker must be healthy before its automatic demotion ends. Each relapse doubles it, up to 30 minutes.",
+    doc: "How long a broker must be healthy until its automatic demotion ends. A relapse doubles this time.",
   },
   "broker.session.timeout.ms": {
     type: "int",
