@@ -50,6 +50,16 @@ export const corrected: readonly Corrected[] = [
     test: "controller/demotion/degradation-monitor.test.ts",
   },
   {
+    title: "A replaced or isolated broker sends its clients to other brokers",
+    reason: "It acknowledged acks=1 records for minutes after another leader was elected, and they were lost.",
+    test: "broker/outage/suspension.test.ts",
+  },
+  {
+    title: "A stalled partition rejects new `acks=all` batches while no controller can act",
+    reason: "The leader appended batches that it could not commit, and producers duplicated them after each timeout.",
+    test: "broker/outage/stalled-partitions.test.ts",
+  },
+  {
     title: "Metadata omits a stopped broker at once again",
     reason: "librdkafka waits for every listed broker, even if it is frozen or has shut down.",
     test: "broker/handlers/cluster/03-metadata.test.ts",
