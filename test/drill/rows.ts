@@ -240,9 +240,11 @@ export const incidents: readonly Incident[] = [
   {
     // Conditions cannot be written.
     name: "no API server when a broker dies",
-    cause(site) {
+    cause(site, writer) {
       site.setApiServer("down");
       site.crash(1);
+      // A partition counts as stalled only while it has uncommitted records.
+      writer.write();
     },
     staysReady: false,
     conditions: [],
@@ -325,6 +327,23 @@ export const incidents: readonly Incident[] = [
     alertsInMinutes: 12,
     // The printed command has removed the throttle.
     remedy: () => {},
+  },
+  {
+    name: "an upgrade during a forgotten demotion",
+    cause(site) {
+      site.edit({ demotedBrokers: [1] });
+      site.pass(5000);
+      site.edit({ image: "tidemark:2" });
+    },
+    staysReady: true,
+    conditions: [
+      /Degraded=True DemotionRequested: Broker 1 .* It is in no ISR/,
+      /Progressing=False WaitingForBroker: .* remove 1 from spec.demotedBrokers/,
+    ],
+    status: [/demoted/],
+    alerts: ["TidemarkBrokerDemoted", "TidemarkPartitionsUnderReplicated"],
+    alertsInMinutes: 25,
+    remedy: (site) => site.edit({ demotedBrokers: [] }),
   },
   {
     name: "a renamed Topic",

@@ -392,7 +392,7 @@ const cli: readonly Layer[] = [
       "cli/client/registry-options",
       "operator/resources",
       "operator/specs/naming",
-      // It applies Topics and Users with the operator's requests.
+      // It applies demotions, Topics and Users with the operator's requests.
       "operator/specs/demotion-requests",
       "operator/specs/topic-requests",
       "operator/reconcilers/user/user-requests",
