@@ -1,11 +1,12 @@
 /* The sentences with which status, the commands and the console explain demoted and suspect brokers. */
+import { instantText } from "../base/instant.ts";
 import type { AffectedCause, AffectedPartitions, DegradedBrokers, DemotedBroker } from "./degraded-brokers.ts";
 import { type Demotion, evidenceText, isAutomatic, obstacleText, type Suspect } from "./demotion.ts";
 
 const NAMES_MAX = 10;
 
 /** ISO 8601 in UTC, to the second. */
-export const sinceText = ({ sinceMs }: Demotion): string => new Date(sinceMs).toISOString().replace(/\.\d+/, "");
+export const sinceText = ({ sinceMs }: Demotion): string => instantText(sinceMs).replace(/\.\d+/, "");
 
 function causeText(cause: AffectedCause, { broker, demotion }: DemotedBroker): string {
   switch (cause) {
@@ -42,7 +43,8 @@ function affectedLine({ cause, count, partitions }: AffectedPartitions, demoted:
 function endLine({ broker, demotion }: DemotedBroker): string {
   if (isAutomatic(demotion)) {
     const ends = `The demotion ends once the broker has been healthy for ${Math.ceil(demotion.probationMs / 1000)} s.`;
-    return `${ends} If the fault persists, repair or replace the broker's ${demotion.reason === "SlowDisk" ? "disk" : "node"}.`;
+    const part = demotion.reason === "SlowDisk" ? "disk" : "node";
+    return `${ends} If the fault persists, repair or replace the broker's ${part}.`;
   }
   return demotion.isManaged === true
     ? "To end the demotion, remove the broker from spec.demotedBrokers."
