@@ -258,7 +258,13 @@ export class RunningBroker {
       this.backup,
       this.#tasks,
       this.server,
-      { onRows: ({ brokers }) => brokers.length > 0 && peers.refresh(), stop: () => peers.stop() },
+      {
+        onRows: ({ brokers, partitions }) => {
+          if (brokers.length > 0) peers.refresh();
+          peers.onPartitions(partitions);
+        },
+        stop: () => peers.stop(),
+      },
     ]);
   }
 

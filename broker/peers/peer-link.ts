@@ -54,6 +54,14 @@ export class PeerLink {
     });
   }
 
+  /** Returns a function that closes the connection, unless the requests that are open now have their responses. */
+  abandonLater(): () => void {
+    const newest = this.#sent.at(-1);
+    return () => {
+      if (newest !== undefined && this.#sent.includes(newest)) this.destroy();
+    };
+  }
+
   /** Closes the connection. Its open requests count as lost. */
   destroy(): void {
     this.#stream.destroy();

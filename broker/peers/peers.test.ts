@@ -4,7 +4,7 @@ import { settle } from "#base/testing/fake-clock.ts";
 import { KAFKA_PATH } from "#contract/control.ts";
 import type { ByteStream, ExchangeResult, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
-import { brokerRow, TestBroker } from "../testing/test-broker.ts";
+import { brokerRow, partitionRow, TestBroker } from "../testing/test-broker.ts";
 import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import { Peers } from "./peers.ts";
 
@@ -36,12 +36,12 @@ class World {
     return { kind: "accepted", stream: near };
   }
 
-  ask(broker: BrokerId, lane = "") {
+  ask(broker: BrokerId, lane = "", timeoutMs = 1000) {
     const partitions = [{ partitionIndex: 0 as never, currentLeaderEpoch: -1 as never, timestamp: -2 }];
     return this.peers.ask(broker, {
       api: listOffsets,
       version: 7,
-      timeoutMs: 1000,
+      timeoutMs,
       lane,
       body: { replicaId: -1 as BrokerId, isolationLevel: 0, topics: [{ name: "orders", partitions }], timeoutMs: 0 },
     });
@@ -105,6 +105,22 @@ describe("a broker", () => {
     world.peers.refresh();
     expect(await asked).toEqual({ kind: "lost" });
     expect(offsetIn(await world.ask(OTHER))).toBe(5);
+  });
+
+  test.each([
+    ["fenced is abandoned", { isFenced: true }, "lost"],
+    ["demoted is abandoned", { demotion: { reason: "Requested", sinceMs: 0 } }, "lost"],
+    ["healthy is still awaited", {}, "open"],
+  ] as const)("that is %s after its partition gets another leader", async (_, change, expected) => {
+    world.far = () => {};
+    let outcome = "open";
+    void world.ask(OTHER, "markers", 40_000).then(({ kind }) => (outcome = kind));
+    await settle();
+    world.me.apply({ brokers: [brokerRow(2, change)] });
+    world.peers.onPartitions([{ ...partitionRow({ name: "orders", id: 1 }, 0), leader: ME, replicas: [ME, OTHER] }]);
+    await settle();
+    await world.me.clock.advance(1100);
+    expect(outcome).toBe(expected);
   });
 
   test("that is frozen fails the request after its timeout", async () => {

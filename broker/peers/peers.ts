@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { BrokerId, Incarnation } from "#base/ids.ts";
 import { KAFKA_PATH } from "#contract/control.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import type { Network } from "#ports/network.ts";
 import type { BrokerContext } from "../context/context.ts";
 import { handlers, interBrokerHandlers } from "../handlers/table.ts";
@@ -10,6 +11,8 @@ import { callHere } from "./local-call.ts";
 import { PeerLink } from "./peer-link.ts";
 
 const CONNECT_MS_MAX = 3000;
+/** A former leader that works rejects its open requests within this time. */
+const FORMER_LEADER_MS_MAX = 1000;
 /** A connection to one process of a broker; null when it could not be opened. */
 interface Dialled {
   readonly broker: BrokerId;
@@ -60,6 +63,21 @@ export class Peers {
       if (this.#broker.image.broker(dialled.broker)?.incarnation === dialled.incarnation) continue;
       this.#links.delete(key);
       close(dialled);
+    }
+  }
+
+  /**
+   * Stops waiting for a fenced or demoted broker that may have led these partitions. It may never respond, and callers
+   * repeat a lost request at the new leader.
+   */
+  onPartitions(rows: readonly PartitionRow[]): void {
+    const { image, deadlines } = this.#broker;
+    for (const { broker, link } of this.#links.values()) {
+      if (image.isAlive(broker) && image.broker(broker)?.demotion === undefined) continue;
+      if (!rows.some(({ leader, replicas }) => leader !== broker && replicas.includes(broker))) continue;
+      void link.then((open) => {
+        if (open !== null && open.openCount > 0) deadlines.after(FORMER_LEADER_MS_MAX, open.abandonLater());
+      });
     }
   }
 
