@@ -535,9 +535,10 @@ export class PartitionLog {
   }
 
   /** Raises `syncedEnd` to the current `writtenEnd`. False if the log fails, closes or is truncated first. */
-  sync(): Promise<boolean> {
+  sync({ delaysCommits = false }: { delaysCommits?: boolean } = {}): Promise<boolean> {
     const core = this.#core;
-    return core.folder.shared.diskWaits.measure(core.clock, core.syncTo(this.writtenEnd));
+    const sync = core.syncTo(this.writtenEnd);
+    return delaysCommits ? core.folder.shared.diskWaits.measure(core.clock, sync) : sync;
   }
 
   /** Syncs everything appended so far, and advances the recovery point to it. Rejects when the disk has failed. */

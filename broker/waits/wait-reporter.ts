@@ -39,7 +39,9 @@ export class WaitReporter {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#sources = sources;
-    this.#probes = new Probes(ports, { ...sources, mustSync: () => isAutomatic(this.demotion) });
+    // An fsync on a busy disk can take seconds. It counts only if the disk may have caused the demotion.
+    const mustSync = (): boolean => this.demotion?.reason === "SlowDisk" || this.demotion?.reason === "Pauses";
+    this.#probes = new Probes(ports, { ...sources, mustSync });
   }
 
   /** Must be called every `HEARTBEAT_INTERVAL_MS`: a later call means that the process was paused. */
@@ -55,7 +57,7 @@ export class WaitReporter {
     const links = sources.takeLinkSamples(nowMs);
     this.waits = this.#takeWaits(links, nowMs);
     this.#followDemotion();
-    if (sources.isEnabled()) this.#startProbes();
+    if (sources.isEnabled()) this.#startProbes(links);
     const replicatedBytes = links.reduce((sum, { bytes }) => sum + bytes, 0);
     return {
       peers: slowestPeers(this.waits),
@@ -74,7 +76,9 @@ export class WaitReporter {
       waits.set(target, Math.max(waits.get(target) ?? 0, Math.round(Math.min(waitMs, measuredMs))));
     };
     add("disk", this.#sources.diskWaits.takeWaitMs(nowMs));
-    for (const { peer, waitMs } of links) if (this.#sources.broker(peer)?.isFenced === false) add(peer, waitMs);
+    for (const { peer, waitMs, isCopyingBacklog } of links) {
+      if (this.#sources.broker(peer)?.isFenced === false) add(peer, isCopyingBacklog === true ? 0 : waitMs);
+    }
     for (const [target, waitMs] of this.#probes.takeWaits(nowMs)) add(target, waitMs);
     return waits;
   }
@@ -89,7 +93,11 @@ export class WaitReporter {
   }
 
   /** A healthy broker probes nothing. A broker on probation probes its disk and every peer in turn. */
-  #startProbes(): void {
+  #startProbes(links: readonly LinkSample[]): void {
+    // A probe has its own connection, so it does not queue behind a backlog.
+    for (const { peer, waitMs, isCopyingBacklog } of links) {
+      if (isCopyingBacklog === true && waitMs >= SLOW_WAIT_MS) this.#probes.start(peer);
+    }
     for (const [target, waitMs] of this.waits) if (waitMs >= SLOW_WAIT_MS) this.#probes.start(target);
     if (!isAutomatic(this.demotion)) return;
     const targets = Array.from(this.#sources.brokers(), ({ id }) => (id === this.#sources.me ? "disk" : id));

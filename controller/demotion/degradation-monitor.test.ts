@@ -15,6 +15,7 @@ describe("the verdict", () => {
     ["a follower that two leaders await", { 2: waitsFor([1]), 3: waitsFor([1]) }, "SlowReplication", [2, 3]],
     ["a leader that awaits both followers", { 1: waitsFor([2, 3]) }, "SlowReplication", [2, 3]],
     ["the awaited end of one link", { 3: waitsFor([1]) }, "SlowReplication", [3]],
+    ["a slow disk under moderate load", { 1: { ...SLOW_DISK, trafficBytes: 4e6 } }, "SlowDisk", []],
     ["a hung disk, whatever the load", { 1: { diskWaitMs: 9000, cpuMs: 500 } }, "SlowDisk", []],
   ])("demotes for %s", async (_, waits, reason, peers) => {
     const cluster = await DegradedCluster.started();
@@ -69,6 +70,40 @@ describe("the verdict", () => {
     });
     await cluster.report({ 1: SLOW_DISK, 2: SLOW_DISK }, 6000);
     expect(cluster.demotedIds).toEqual(expected);
+  });
+
+  test.each([
+    ["wait for the same two followers", { 1: waitsFor([3, 5]), 2: waitsFor([3, 5]) }],
+    ["are awaited by one leader", { 3: waitsFor([1, 2]) }],
+  ])("demotes both brokers of a node if they %s", async (_, waits) => {
+    const cluster = await DegradedCluster.started(6);
+    const racks = ["a", "a", "b", "b", "c", "c"].map((node, at) => ({ broker: brokerId(at + 1), rack: null, node }));
+    await cluster.admin({ kind: "setRacks", racks });
+    await cluster.report(waits, 6000);
+    expect(cluster.demotedIds).toEqual([1, 2]);
+  });
+
+  test("demotes a broker that hangs, although another broker is a little slow", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.report({ 1: { diskWaitMs: 9000 }, 3: { diskWaitMs: 600 } }, 10_000);
+    expect(cluster.demotedIds).toEqual([1]);
+  });
+
+  test("beside a requested demotion in a cluster of three, demotes only a broker that hangs", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.demote(1);
+    await cluster.report({ 2: SLOW_DISK }, 6000);
+    expect(suspectsOf(cluster)).toEqual(["2 OtherBrokerDemoted"]);
+    await cluster.report({ 2: { diskWaitMs: 9000 } }, 1000);
+    expect(cluster.demotedIds).toEqual([1, 2]);
+  });
+
+  test("does not count the waits of a backfill after it has ended", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.report({ 1: { ...SLOW_DISK, trafficBytes: 50e6 } }, 10_000);
+    await cluster.report({}, 6000);
+    await cluster.report({ 1: { diskWaitMs: 600 } }, 1000);
+    expect(cluster.demotedIds).toEqual([]);
   });
 
   test("does not blame a leader for its silent followers", async () => {
@@ -140,6 +175,17 @@ describe("an automatic demotion", () => {
     await cluster.join(reportingBroker(1, { incarnation: "1b" as Incarnation, storageId: storageId as StorageId }));
     await cluster.pass(1000);
     expect(cluster.demotedIds).toEqual(expected);
+  });
+
+  test("ends although the broker waits for a demoted peer, and for a peer that reports a pause", async () => {
+    const cluster = await DegradedCluster.started(5, SHORT_PROBATION);
+    await cluster.demote(5);
+    await cluster.freeze(1);
+    await cluster.report({ 1: waitsFor([5]) }, 10_000);
+    await cluster.report({ 1: waitsFor([2, 5]), 2: { pausedMs: 1600 } }, 500);
+    expect(cluster.demotedIds).toEqual([1, 5]);
+    await cluster.report({ 1: waitsFor([5]) }, 6000);
+    expect(cluster.demotedIds).toEqual([5]);
   });
 
   test("ends when demotion is turned off", async () => {

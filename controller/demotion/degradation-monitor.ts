@@ -2,19 +2,12 @@ import { type Clock, every, type Timer } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { addCount } from "#base/maps.ts";
-import {
-  type AutomaticDemotion,
-  type DemotionObstacle,
-  evidenceText,
-  isAutomatic,
-  obstacleText,
-  type Suspect,
-} from "#contract/demotion.ts";
+import { type AutomaticDemotion, evidenceText, isAutomatic, obstacleText, type Suspect } from "#contract/demotion.ts";
 import { OUTLIER_FACTOR, type WaitReport } from "#contract/wait-report.ts";
 import type { Change } from "../machine/changes.ts";
 import { demotionObstacle, isObsolete, rivalDemotions } from "../machine/demotion/demoted-brokers.ts";
-import { longestWaitMs, type SlowWait, slowTimeMs } from "../machine/demotion/slow-waits.ts";
-import { concernsOneLink, degradationVerdict, SUSPECT_MS, type Verdict } from "../machine/demotion/verdict.ts";
+import { longestWaitMs, otherEnd, type SlowWait, slowTimeMs, waitsAgainst } from "../machine/demotion/slow-waits.ts";
+import { degradationVerdict, isHang, SUSPECT_MS, type Verdict } from "../machine/demotion/verdict.ts";
 import type { DemotionEvent } from "../machine/events.ts";
 import { type BrokerRecord, clusterConfigOf, isAlive, isAvailable, type State } from "../machine/state.ts";
 import { ExpiredSessions } from "./expired-sessions.ts";
@@ -30,6 +23,8 @@ const CURRENT_MS = 2500;
 const RELAPSE_MS = 1500;
 /** A demotion that is reverted within this time has not helped. */
 const TRIAL_MS = 30_000;
+/** The cost of a verdict grows with the number of slow waits, so the time between verdicts grows too. */
+const VERDICT_INTERVAL_MS_PER_WAIT = 0.1;
 
 export interface DegradationLinks {
   state(): State;
@@ -51,6 +46,7 @@ export class DegradationMonitor {
   readonly #pastProbations = new Map<BrokerId, Penalty>();
   #backoff: Penalty | undefined;
   #demotedAtMs = Number.NEGATIVE_INFINITY;
+  #verdictDueAtMs = Number.NEGATIVE_INFINITY;
   #tickedAtMs = 0;
   #submittedCount = 0;
   #timer: Timer | null = null;
@@ -75,17 +71,26 @@ export class DegradationMonitor {
   }
 
   onSessionExpired(broker: BrokerId): void {
-    const record = this.#links.state().brokers.get(broker);
+    const { brokers } = this.#links.state();
+    const record = brokers.get(broker);
     const nowMs = this.#clock.monotonic();
     // A broker that never reported to this controller may only have missed the takeover.
     if (record === undefined || this.#history.observedFromMs(broker) > nowMs) return;
     const silentFromMs = nowMs - (this.#links.silenceMs(broker) ?? 0);
-    this.#expiredSessions.onExpired(record, { silentFromMs, expiredAtMs: nowMs });
+    const node = brokers.values().some((other) => other.node !== record.node) ? record.node : undefined;
+    this.#expiredSessions.onExpired({ ...record, node }, { silentFromMs, expiredAtMs: nowMs });
   }
 
   /** Whether the broker has recently delayed commits, or would have as a member of an ISR. */
   isSlow(broker: BrokerId): boolean {
-    return slowTimeMs(this.#history.waitsOf(broker), this.#clock.monotonic() - SUSPECT_MS) >= RELAPSE_MS;
+    const state = this.#links.state();
+    // A peer that pauses can report its pause only afterwards.
+    const isSoundPeer = (id: BrokerId): boolean => isAvailable(state, id) && !this.#isSilent(id, PAUSE_MS);
+    const waits = waitsAgainst(broker, this.#history.waits).filter((wait) => {
+      const other = otherEnd(wait, broker);
+      return other === broker || isSoundPeer(other);
+    });
+    return slowTimeMs(waits, this.#clock.monotonic() - SUSPECT_MS) >= RELAPSE_MS;
   }
 
   onCommitted(changes: readonly Change[], { before, after }: { before: State; after: State }): void {
@@ -139,6 +144,8 @@ export class DegradationMonitor {
     if (this.#history.waits.length === 0) return this.#publish([]);
     // A silent broker may be the cause of all waits. The failure detector decides about it first.
     if (state.brokers.keys().some((id) => isAvailable(state, id) && this.#isSilent(id))) return;
+    if (nowMs < this.#verdictDueAtMs) return;
+    this.#verdictDueAtMs = nowMs + this.#history.waits.length * VERDICT_INTERVAL_MS_PER_WAIT;
     this.#actOn(state, this.#verdict(state));
   }
 
@@ -151,8 +158,8 @@ export class DegradationMonitor {
     return nowMs - healthySinceMs >= probationMs && this.#history.reportsOf(broker).length > 1;
   }
 
-  #isSilent(broker: BrokerId): boolean {
-    return (this.#links.silenceMs(broker) ?? Number.POSITIVE_INFINITY) > CURRENT_MS;
+  #isSilent(broker: BrokerId, forMs: number = CURRENT_MS): boolean {
+    return (this.#links.silenceMs(broker) ?? Number.POSITIVE_INFINITY) > forMs;
   }
 
   #verdict(state: State): Verdict {
@@ -168,17 +175,21 @@ export class DegradationMonitor {
     if (suspects.length === 0) return this.#publish([]);
     const ids = suspects.map(({ broker }) => broker);
     const isBackingOff = this.#backoff !== undefined && this.#clock.monotonic() < this.#backoff.endMs;
-    const obstacle: DemotionObstacle | null =
-      doubt ?? demotionObstacle(state, ids) ?? (isBackingOff ? "BackingOff" : null);
+    const isHanging = suspects.some(isHang);
+    const obstacle = doubt ?? demotionObstacle(state, ids, { isHanging, isBackingOff });
     const stillSlow = suspects.filter(({ broker }) => this.#currentWaitsOf(broker).length > 0);
     if (obstacle === null) {
-      for (const suspect of stillSlow) this.#demote(state, suspect);
+      const wasBusy = this.suspects.some((known) => known.obstacle === "Busy" && ids.includes(known.broker));
+      // Waits stay in the history for longer than the load that has excused them.
+      if (wasBusy && !isHanging) for (const broker of ids) this.#history.forgetWaits(broker);
+      else for (const suspect of stillSlow) this.#demote(state, suspect);
       return this.#publish([]);
     }
-    // A broker that hangs would not relieve the others.
-    const isFarSlower = ({ id }: BrokerRecord): boolean =>
-      longestWaitMs(this.#currentWaitsOf(id)) >= OUTLIER_FACTOR * longestWaitMs(suspects);
-    const reverted = rivalDemotions(state, ids).filter((record) => !isFarSlower(record));
+    const wouldRelieve = ({ id }: BrokerRecord): boolean => {
+      const isFarSlower = longestWaitMs(this.#currentWaitsOf(id)) >= OUTLIER_FACTOR * longestWaitMs(suspects);
+      return doubt === "Busy" ? !this.isSlow(id) : !isFarSlower;
+    };
+    const reverted = rivalDemotions(state, ids).filter(wouldRelieve);
     if (stillSlow.length > 0 && reverted.length > 0) this.#revert(state, reverted);
     else this.#publish(suspects.map((suspect) => ({ ...suspect, obstacle })));
   }
@@ -201,8 +212,10 @@ export class DegradationMonitor {
     for (const { id: broker } of records) this.#submit({ kind: "demotionEnded", broker, cause: "demotion-reverted" });
     const nowMs = this.#clock.monotonic();
     if (nowMs - this.#demotedAtMs > TRIAL_MS) return;
-    // If the wrong end of a link was demoted, the other end is tried at once, but only the first time.
-    const wasGuess = records.every(({ demotion }) => isAutomatic(demotion) && concernsOneLink(demotion));
+    // The wrong end of a link may have been demoted, or a broker that paused once. That is forgiven once.
+    const wasGuess = records.every(
+      ({ demotion }) => demotion?.reason === "SlowReplication" || demotion?.reason === "SessionExpired",
+    );
     const firstMs = clusterConfigOf(state).brokerDemotionProbationMs;
     const durationMs = nextPenaltyMs(this.#backoff, { firstMs, nowMs });
     this.#backoff = { durationMs, endMs: wasGuess && durationMs === firstMs ? nowMs : nowMs + durationMs };

@@ -6,6 +6,7 @@ import { getOrCreate } from "#base/maps.ts";
 import { HEARTBEAT_INTERVAL_MS } from "#contract/control.ts";
 import { type Demotion, isAutomatic } from "#contract/demotion.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import type { Change } from "../machine/changes.ts";
 import { eligibleSuccessor, isSpareFollower } from "../machine/demotion/demoted-rows.ts";
 import type { DemotionEvent } from "../machine/events.ts";
 import { canTakeOver } from "../machine/leader-moves.ts";
@@ -61,7 +62,7 @@ export class DemotedReplicas {
   }
 
   start(): void {
-    this.onCommitted();
+    if (this.#demotedBrokers().size > 0) this.#scheduleReview();
   }
 
   stop(): void {
@@ -70,10 +71,16 @@ export class DemotedReplicas {
     this.#timer = null;
   }
 
-  onCommitted(): void {
+  onCommitted(changes: readonly Change[]): void {
     const demoted = this.#demotedBrokers();
     for (const broker of this.#transfers.keys()) if (!demoted.has(broker)) this.#transfers.delete(broker);
     if (demoted.size === 0) return;
+    const isRelevant = (change: Change): boolean =>
+      change.kind === "broker" || (change.kind === "partition" && change.row.isr.some((id) => demoted.has(id)));
+    if (this.#transfers.size > 0 || changes.some(isRelevant)) this.#scheduleReview();
+  }
+
+  #scheduleReview(): void {
     this.#mustReview = true;
     this.#timer ??= every(this.#clock, TICK_MS, () => this.#tick());
   }

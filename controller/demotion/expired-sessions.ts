@@ -21,7 +21,12 @@ export class ExpiredSessions {
     this.#resumedAtMs = nowMs;
   }
 
-  onExpired({ id, incarnation, node }: BrokerRecord, times: Pick<Expiry, "silentFromMs" | "expiredAtMs">): void {
+  /** `node` is undefined unless the cluster has other nodes. */
+  onExpired(
+    { id, incarnation, node }: { id: BrokerId } & Pick<Expiry, "incarnation" | "node">,
+    times: Pick<Expiry, "silentFromMs" | "expiredAtMs">,
+  ): void {
+    this.#expiries.delete(id);
     const concurrent = [...this.#expiries.values()].filter(
       (other) => other.expiredAtMs >= times.silentFromMs && (node === undefined || other.node !== node),
     );

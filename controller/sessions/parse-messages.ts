@@ -110,8 +110,8 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
     throttleBytesPerSecond: optional(whole(1)),
   }),
   listReassignments: object({ partitions: nullable(list(object(namedPartition))) }),
-  // Only the operator replaces volumes, and it calls the controller directly.
   demoteBroker: object({ broker: whole(0), isDemoted: flag, isForced: optional(flag), isManaged: optional(flag) }),
+  // Only the operator replaces volumes, and it calls the controller directly.
   drainBroker: object({ broker: whole(0), isDraining: flag, replacement: (value) => value === undefined }),
   rebalance: object({}),
   setReplicationFactor: object({ topic: text, replicationFactor: int32 }),

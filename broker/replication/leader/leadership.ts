@@ -33,6 +33,7 @@ import {
   noteQuiet,
 } from "./progress.ts";
 import { type DeletionDone, RecordDeletion } from "./record-deletion.ts";
+import { isSyncForCommit } from "../requested-sync.ts";
 import { SyncWaiters } from "./sync-waiters.ts";
 import { Verification } from "../producers/verification-state.ts";
 
@@ -117,7 +118,7 @@ export class Leadership {
     const { log } = this;
     if (log.syncedEnd < end && log.writtenEnd >= end && !this.#isSyncing) {
       this.#isSyncing = true;
-      void log.sync().then((isSynced) => {
+      void log.sync({ delaysCommits: isSyncForCommit(this.#partition.row, this.#ports.me) }).then((isSynced) => {
         this.#isSyncing = false;
         if (isSynced && !this.#hasEnded) this.onReplicaSynced();
       });

@@ -11,6 +11,7 @@ import { REPLICATION_PATH } from "#contract/control.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import { type CopySpace, PAUSED_COPY_RETRY_MS } from "../follower/copy-space.ts";
 import type { Following } from "../follower/following.ts";
+import { isSyncForCommit } from "../requested-sync.ts";
 import { FrameBuffers } from "./frame-buffers.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
 import {
@@ -492,8 +493,8 @@ export class LinkToLeader {
   async #onSync({ handle, end }: SyncFrame): Promise<void> {
     const channel = this.#channels.get(handle);
     if (channel?.state !== "aligned" || !channel.following.isCopying) return;
-    const { log } = channel.following.partition;
-    if (log.syncedEnd < end && !(await log.sync())) return;
+    const { log, row } = channel.following.partition;
+    if (log.syncedEnd < end && !(await log.sync({ delaysCommits: isSyncForCommit(row, this.#host.me) }))) return;
     if (this.#channels.get(handle) !== channel || channel.state !== "aligned") return;
     this.#write(encodeSync({ kind: "synced", handle, end: log.syncedEnd }));
   }

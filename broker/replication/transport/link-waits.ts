@@ -4,6 +4,8 @@ import type { BrokerId } from "#base/ids.ts";
 export interface LinkSample {
   readonly peer: BrokerId;
   readonly waitMs: number;
+  /** The wait proves nothing, because the pushes may have queued behind a backlog. */
+  readonly isCopyingBacklog?: boolean;
   /** The bytes of the records that the stream has delivered. */
   readonly bytes: number;
 }
@@ -15,7 +17,7 @@ export interface Push {
   readonly awaitedSinceMs: number | null;
 }
 
-/** Pushes queue behind a backlog, so their waits prove nothing if a part of a backlog was acked this recently. */
+/** A stream counts as copying a backlog for this long after a part of it was acked. */
 const BACKLOG_MS = 2000;
 
 /** How long a leader waits for the acks on one stream. */
@@ -34,7 +36,7 @@ export class AckWaits {
     let waitMs = this.#longestMs;
     for (const { awaitedSinceMs } of channels) waitMs = Math.max(waitMs, nowMs - (awaitedSinceMs ?? nowMs));
     const isCopyingBacklog = nowMs - this.#backlogAckedAtMs < BACKLOG_MS;
-    const sample = { waitMs: isCopyingBacklog ? 0 : waitMs, bytes: this.#bytes };
+    const sample = { waitMs, isCopyingBacklog, bytes: this.#bytes };
     this.#longestMs = 0;
     this.#bytes = 0;
     return sample;

@@ -40,9 +40,16 @@ function leavesEnoughBrokers(state: State, suspects: readonly BrokerId[]): boole
 }
 
 /** Why these degraded brokers of one node cannot be demoted; null if they can. */
-export function demotionObstacle(state: State, suspects: readonly BrokerId[]): DemotionObstacle | null {
+export function demotionObstacle(
+  state: State,
+  suspects: readonly BrokerId[],
+  { isHanging, isBackingOff }: { isHanging: boolean; isBackingOff: boolean },
+): DemotionObstacle | null {
   if (!clusterConfigOf(state).brokerDemotionEnable) return "Disabled";
   if (!supportsDemotion(state)) return "UpgradeRequired";
-  const hasRoom = leavesEnoughBrokers(state, suspects) && rivalDemotions(state, suspects).length === 0;
-  return hasRoom ? null : "OtherBrokerDemoted";
+  if (rivalDemotions(state, suspects).length > 0) return "OtherBrokerDemoted";
+  // The remaining obstacles preserve the cluster's capacity, to which a broker that hangs adds nothing.
+  if (isHanging) return null;
+  if (!leavesEnoughBrokers(state, suspects)) return "OtherBrokerDemoted";
+  return isBackingOff ? "BackingOff" : null;
 }

@@ -32,6 +32,18 @@ export function slowTimeMs(waits: readonly SlowWait[], sinceMs: number): number 
   return totalMs;
 }
 
+/** The waits that involve `broker`, except those on a link whose other end was itself slow for half as long. */
+export function waitsAgainst(broker: BrokerId, waits: readonly SlowWait[]): SlowWait[] {
+  const faults = waits.filter(({ reporter, awaited }) => reporter === awaited && reporter !== broker);
+  const faultsByBroker = Map.groupBy(faults, ({ reporter }) => reporter);
+  return waits.filter((wait) => {
+    if (!involves(wait, [broker])) return false;
+    const peerFaults = faultsByBroker.get(otherEnd(wait, broker)) ?? [];
+    const peerFaultMs = slowTimeMs(peerFaults, wait.fromMs);
+    return peerFaultMs < (wait.toMs - wait.fromMs) / 2;
+  });
+}
+
 export const longestWaitMs = (waits: readonly { readonly waitMs: number }[]): number =>
   waits.reduce((longestMs, { waitMs }) => Math.max(longestMs, waitMs), 0);
 

@@ -13,9 +13,9 @@ export const SUSPECT_MS = 5000;
 const SUSPECTS_MAX = 8;
 /** A busy broker has this many times the load of the other brokers, and at least one of these loads in `SUSPECT_MS`. */
 const BUSY_FACTOR = 1.5;
-const BUSY_LOAD_MIN = { cpuMs: SUSPECT_MS / 4, trafficBytes: 25 * 1024 * 1024 };
-/** Load does not explain a longer wait. */
-const BUSY_WAIT_MS_MAX = 8000;
+const BUSY_LOAD_MIN = { cpuMs: SUSPECT_MS / 4, trafficBytes: 150 * 1024 * 1024 };
+/** A wait of this length is a hang, which no load explains. */
+const HANG_MS = 8000;
 
 export interface ObservedBroker {
   readonly id: BrokerId;
@@ -47,17 +47,24 @@ export function degradationVerdict(all: Observations): Verdict {
   const suspects = suspectsOf(observed);
   const [first] = suspects;
   if (first === undefined) return { suspects, doubt: null };
-  const candidates = [[first.broker], brokersOnNodeOf(observed, first.broker)];
-  const culprits = candidates.find((brokers) => explainsAllWaits(observed, brokers));
+  const culprits = candidatesOf(observed, first).find((brokers) => explainsAllWaits(observed, brokers));
   if (culprits === undefined) return { suspects, doubt: "NoSingleCause" };
-  const possiblyBusy = concernsOneLink(first) ? [...culprits, ...first.peers] : culprits;
-  const isExcused = first.waitMs < BUSY_WAIT_MS_MAX && possiblyBusy.some((id) => isBusy(observed, id));
-  return { suspects, doubt: isExcused ? "Busy" : null };
+  const degraded = [...byBroker(observed.waits)]
+    .filter(([broker]) => culprits.includes(broker))
+    .map(([broker, waits]) => ({ broker, ...evidenceOf(broker, waits, observed.nowMs - WINDOW_MS) }));
+  const isExcused = !degraded.some(isHang) && culprits.some((id) => isBusy(observed, id));
+  return { suspects: degraded, doubt: isExcused ? "Busy" : null };
 }
 
-/** The fault may be at either end of that link. */
-export const concernsOneLink = ({ reason, peers }: Evidence): boolean =>
-  reason === "SlowReplication" && peers.length === 1;
+export const isHang = ({ reason, waitMs }: Evidence): boolean => reason !== "SessionExpired" && waitMs >= HANG_MS;
+
+/** The possible causes of the first suspect's waits, the most likely first: itself, its node, or its peers' node. */
+function candidatesOf(observed: Observations, { broker, peers }: Verdict["suspects"][number]): BrokerId[][] {
+  const own = [[broker], brokersOnNodeOf(observed, broker)];
+  const ofPeers = peers.map((peer) => brokersOnNodeOf(observed, peer)).filter((brokers) => brokers.length > 1);
+  const isAwaited = observed.waits.some(({ awaited }) => awaited === broker);
+  return isAwaited ? [...own, ...ofPeers.slice(0, 1)] : [...ofPeers.slice(0, 1), ...own];
+}
 
 /** Each suspect explains the most of the remaining waits, so a broker that only waits for a suspect is not listed. */
 function suspectsOf(observed: Observations): Verdict["suspects"] {
@@ -115,21 +122,19 @@ function brokersOnNodeOf({ brokers }: Observations, broker: BrokerId): BrokerId[
 function explainsAllWaits({ brokers, waits, nowMs }: Observations, culprits: readonly BrokerId[]): boolean {
   const sinceMs = nowMs - WINDOW_MS;
   const others = brokers.filter(({ id }) => !culprits.includes(id));
-  if (others.length < culprits.length) return false;
   const explained = waits.filter((wait) => involves(wait, culprits));
-  const unexplained = waits.filter((wait) => !involves(wait, culprits));
-  const toleratedMs = slowTimeMs(explained, sinceMs) / OUTLIER_FACTOR;
-  if (
-    byBroker(unexplained)
-      .values()
-      .some((own) => slowTimeMs(own, sinceMs) > toleratedMs)
-  )
-    return false;
+  const slowMs = slowTimeMs(explained, sinceMs);
+  if (others.length < culprits.length || slowMs < SUSPECT_MS) return false;
+  const culpritWaitMs = upperMedian(explained.map(({ waitMs }) => waitMs));
+  const isComparable = (waitMs: number): boolean => OUTLIER_FACTOR * waitMs > culpritWaitMs;
+  const unexplained = byBroker(waits.filter((wait) => !involves(wait, culprits) && isComparable(wait.waitMs)));
+  const toleratedMs = slowMs / OUTLIER_FACTOR;
+  if (unexplained.values().some((own) => slowTimeMs(own, sinceMs) > toleratedMs)) return false;
   const otherIds = new Set(others.map(({ id }) => id));
   const waitMsAmongOthers = ({ peers, diskWaitMs, pausedMs }: WaitReport): number =>
     Math.max(diskWaitMs, pausedMs, longestWaitMs(peers.filter(({ broker }) => otherIds.has(broker))));
-  const usualWaitMs = median(others.map(({ reports }) => median(reports.map(waitMsAmongOthers))));
-  return median(explained.map(({ waitMs }) => waitMs)) >= OUTLIER_FACTOR * usualWaitMs;
+  const usualWaitsMs = others.map(({ reports }) => upperMedian(reports.map(waitMsAmongOthers)));
+  return !isComparable(upperMedian(usualWaitsMs));
 }
 
 /** A demotion would only move a busy broker's load to another broker. */
@@ -137,11 +142,13 @@ function isBusy({ brokers }: Observations, broker: BrokerId): boolean {
   return (["cpuMs", "trafficBytes"] as const).some((measure) => {
     const loadOf = ({ reports }: ObservedBroker): number => reports.reduce((sum, report) => sum + report[measure], 0);
     const load = loadOf(brokers.find(({ id }) => id === broker)!);
-    const usualLoad = median(brokers.filter(({ id }) => id !== broker).map(loadOf));
+    const usualLoad = lowerMedian(brokers.filter(({ id }) => id !== broker).map(loadOf));
     return load >= BUSY_LOAD_MIN[measure] && load >= BUSY_FACTOR * usualLoad;
   });
 }
 
-/** The lower median; 0 without values. */
-const median = (values: readonly number[]): number =>
+/** Both medians are 0 without values. */
+const lowerMedian = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? 0;
+const upperMedian = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
