@@ -1,5 +1,8 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
+import { brokerId } from "#base/ids.ts";
+import { isCopying } from "../moves/move-queue.ts";
+import { reassignmentObstacle } from "../moves/stall-causes.ts";
 import { FakeBroker } from "../testing/cluster.ts";
 import { DegradedCluster, waitsFor } from "../testing/degraded-cluster.ts";
 
@@ -70,6 +73,17 @@ describe("a demoted broker", () => {
     expect([cluster.demotedIds, cluster.row().leader]).toEqual([[1], 1]);
   });
 
+  test("stalls a move onto it, which then uses no copy slot", async () => {
+    const cluster = await DegradedCluster.started(4);
+    const partitions = [{ topic: "t", partition: 0, replicas: [1, 2, 4].map(brokerId) }];
+    await cluster.admin({ kind: "alterReassignments", partitions, mayChangeReplicationFactor: false });
+    expect(isCopying(cluster.metadata.state, cluster.row())).toBe(true);
+    await cluster.demote(4);
+    const { state } = cluster.metadata;
+    expect(isCopying(state, cluster.row())).toBe(false);
+    expect(reassignmentObstacle(state, cluster.row(), () => false)).toEqual({ reason: "TargetDemoted", broker: 4 });
+  });
+
   test("still gets a replica of a new topic that needs every broker", async () => {
     const cluster = await DegradedCluster.started();
     await cluster.demote(1);
@@ -90,6 +104,13 @@ describe("a requested demotion", () => {
     expect(cluster.row().leader).toBe(1);
     await cluster.demote(1, { isForced: true });
     expect(cluster.row().isr).toEqual([2, 3]);
+  });
+
+  test("still forces elections if it replaces an automatic demotion", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.report({ 1: waitsFor([2, 3]) }, 6000);
+    await cluster.demote(1);
+    expect(cluster.demotions).toMatchObject({ 1: { reason: "Requested", isForced: true } });
   });
 
   test("has no probation, and ends when a broker of an older version registers", async () => {

@@ -7,7 +7,7 @@ import { isSameList } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { clusterGuard, partitionGuard } from "./healing-guards.ts";
 import { isReassigning, retargeted, targetOf } from "./reassignment.ts";
-import { hasLeader, isAlive, isAvailable, partitionOf, replacementOf, type State } from "./state.ts";
+import { hasLeader, isAlive, isAvailable, isDemoted, partitionOf, replacementOf, type State } from "./state.ts";
 
 /** An automatic move. It was planned outside the decision queue, so the state may have changed since. */
 export interface PlannedMove {
@@ -73,8 +73,8 @@ function mayStart(state: State, row: PartitionRow, move: PlannedMove): boolean {
   if (!hasLeader(row)) return false;
   if (isCorrection) return true;
   if (move.cause === "drain") return departing.some((id) => isDraining(state, id));
-  // A move cannot complete while a broker of its target is down.
-  return !isReassigning(row) && move.target.every((id) => isAlive(state, id));
+  // A move cannot complete while a broker of its target is down or demoted.
+  return !isReassigning(row) && move.target.every((id) => isAlive(state, id) && !isDemoted(state, id));
 }
 
 /** Tracks which replica substitutes for which broker, through any sequence of automatic moves. */

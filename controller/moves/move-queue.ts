@@ -2,7 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type PlannedMove, startedRow } from "../machine/planned-moves.ts";
-import { hasLeader, isAlive, partitionOf, type State } from "../machine/state.ts";
+import { hasLeader, isAlive, isDemoted, partitionOf, type State } from "../machine/state.ts";
 
 /** Maximum number of moves that one `take` examines. It limits the size of a commit of moves that need no slot. */
 const BATCH_MAX = 200;
@@ -14,6 +14,7 @@ export function isCopying(state: State, row: PartitionRow): boolean {
     (broker) =>
       !row.isr.includes(broker) &&
       isAlive(state, broker) &&
+      !isDemoted(state, broker) &&
       !hasFailed(row, broker) &&
       state.brokers.get(broker)?.diskShortage !== "refused",
   );

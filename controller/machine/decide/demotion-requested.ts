@@ -1,8 +1,9 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { RequestedDemotion } from "#contract/demotion.ts";
+import { can, DEMOTION } from "#contract/abilities.ts";
+import { isAutomatic, type RequestedDemotion } from "#contract/demotion.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
-import { demotionChange, supportsDemotion } from "../demotion/demoted-brokers.ts";
+import { demotionChange } from "../demotion/demoted-brokers.ts";
 import type { Event } from "../events.ts";
 import { isAvailable, type State } from "../state.ts";
 
@@ -30,8 +31,9 @@ export function decideDemotionRequested(state: State, event: Extract<Event, { ki
     }
     return record.demotion === undefined ? accepted() : accepted(demotionChange(record, undefined));
   }
-  if (!supportsDemotion(state)) {
-    const message = "A broker is older than version 0.6.0, and does not support demotion. Upgrade all brokers first.";
+  const older = state.brokers.values().find((other) => !can(other, DEMOTION));
+  if (older !== undefined) {
+    const message = `Broker ${older.id} is older than version 0.6.0, and does not support demotion. Upgrade it first.`;
     return rejected(kafkaErrors.UNSUPPORTED_VERSION, message);
   }
   const hasOtherBroker = state.brokers.keys().some((id) => id !== broker && isAvailable(state, id));
@@ -43,7 +45,8 @@ export function decideDemotionRequested(state: State, event: Extract<Event, { ki
     reason: "Requested",
     sinceMs: record.demotion?.sinceMs ?? event.nowMs,
     ...previous,
-    ...(isForced && { isForced }),
+    // A request must not weaken the automatic demotion that it replaces.
+    ...((isForced || isAutomatic(record.demotion)) && { isForced: true }),
     ...(isManaged && { isManaged }),
   };
   const isUnchanged =

@@ -6,7 +6,7 @@ import type { Change } from "../changes.ts";
 import { type BrokerRecord, clusterConfigOf, type State, UNKNOWN_STORAGE } from "../state.ts";
 
 /** A leader of an older version would keep proposing a demoted follower, and waiting for it. */
-export const supportsDemotion = (state: State): boolean => canAll([...state.brokers.values()], DEMOTION);
+const supportsDemotion = (state: State): boolean => canAll([...state.brokers.values()], DEMOTION);
 
 export function demotionChange(record: BrokerRecord, demotion: Demotion | undefined): Change {
   const { demotion: _, ...undemoted } = record;
