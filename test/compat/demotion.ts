@@ -32,7 +32,7 @@ try {
     (await cluster.status())?.brokers.some(({ demotion }) => demotion !== undefined),
     false,
   );
-  await assert.rejects(demote, /A broker is older than version 0\.6\.0/);
+  await assert.rejects(demote, /Broker \d is older than version 0\.6\.0/);
 
   await cluster.replace(2, "today's");
   assert.match(await demote(), /is in no ISR/);
