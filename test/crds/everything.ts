@@ -91,6 +91,7 @@ export const wholeCluster: Value = {
     deletionPolicy: "Retain",
   },
   objectStore: bucket,
+  demotedBrokers: [0],
   balancing: { enabled: true, excludedTopics: ["audit", "logs-*"], minGainPercent: 20, cooldown: "30m" },
   topicDeletionDelay: "1h",
   backup: { window: "7d", interval: "5s", autoRestore: true },
@@ -265,6 +266,10 @@ export const wholeClusterStatus: Value = {
   storage: { volumes: 3, size: "10Gi" },
   healing: { movingPartitions: 2, queuedPartitions: 5, blockedPartitions: 1 },
   balancing: { state: "Moving", remainingPartitions: 4 },
+  demotedBrokers: [
+    { id: 0, node: "a", reason: "SlowDisk", message: "Demoted.", since: "2026-01-01T00:00:00Z", affectedPartitions: 1 },
+  ],
+  suspectBrokers: [{ id: 1, node: "b", reason: "Pauses", message: "Slow.", obstacle: "OtherBrokerDemoted" }],
   pendingTopicDeletions: { count: 1, topics: [{ name: "a", resource: "b/a", deleteAt: TIME }], message: "To keep it" },
   backup: { from: TIME, to: TIME, ageSeconds: 3, updatedAt: TIME, erasureDelays: ["a pin keeps deleted records"] },
   restore: {
