@@ -50,6 +50,15 @@ describe("the verdict", () => {
     expect(cluster.demotedIds).toEqual([2]);
   });
 
+  test("demotes the end of a slow link that shares its node with a demoted broker", async () => {
+    const cluster = await DegradedCluster.started(6);
+    const racks = [1, 2].map((id) => ({ broker: brokerId(id), rack: null, node: "a" }));
+    await cluster.admin({ kind: "setRacks", racks });
+    await cluster.report({ 1: waitsFor([3, 4]) }, 6000);
+    await cluster.report({ 1: waitsFor([3, 4]), 2: waitsFor([5]) }, 6000);
+    expect(cluster.demotedIds).toEqual([1, 2]);
+  });
+
   test("tolerates one pause of 3 s, but not a second one soon after", async () => {
     const cluster = await DegradedCluster.started();
     for (const expected of [[], [1]]) {

@@ -168,7 +168,10 @@ export class DegradationMonitor {
       .map(({ id, node }) => ({ id, node, reports: this.#history.reportsOf(id) }));
     let leaderCounts: ReadonlyMap<BrokerId, number> | undefined;
     const leaderCount = (broker: BrokerId): number => (leaderCounts ??= leaderCountsOf(state)).get(broker) ?? 0;
-    return degradationVerdict({ nowMs: this.#clock.monotonic(), brokers, waits: this.#history.waits, leaderCount });
+    const demoted = [...state.brokers.values()].filter(({ demotion }) => isAutomatic(demotion));
+    const degradedNodes = new Set(demoted.flatMap(({ node }) => node ?? []));
+    const { waits } = this.#history;
+    return degradationVerdict({ nowMs: this.#clock.monotonic(), brokers, waits, degradedNodes, leaderCount });
   }
 
   #actOn(state: State, { suspects, doubt }: Verdict): void {

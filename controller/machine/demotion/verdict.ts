@@ -29,6 +29,8 @@ export interface Observations {
   /** The running brokers that are not demoted. The waits that involve any other broker are ignored. */
   readonly brokers: readonly ObservedBroker[];
   readonly waits: readonly SlowWait[];
+  /** The nodes of the automatically demoted brokers. */
+  readonly degradedNodes: ReadonlySet<string>;
   leaderCount(broker: BrokerId): number;
 }
 
@@ -61,9 +63,17 @@ export const isHang = ({ reason, waitMs }: Evidence): boolean => reason !== "Ses
 /** The possible causes of the first suspect's waits, the most likely first: itself, its node, or its peers' node. */
 function candidatesOf(observed: Observations, { broker, peers }: Verdict["suspects"][number]): BrokerId[][] {
   const own = [[broker], brokersOnNodeOf(observed, broker)];
-  const ofPeers = peers.map((peer) => brokersOnNodeOf(observed, peer)).filter((brokers) => brokers.length > 1);
+  const isOnDegradedNode = (brokers: readonly BrokerId[]): boolean =>
+    observed.brokers.some(
+      ({ id, node }) => id === brokers[0] && node !== undefined && observed.degradedNodes.has(node),
+    );
+  const ofPeers = peers
+    .map((peer) => brokersOnNodeOf(observed, peer))
+    .filter((brokers) => brokers.length > 1 || isOnDegradedNode(brokers));
   const isAwaited = observed.waits.some(({ awaited }) => awaited === broker);
-  return isAwaited ? [...own, ...ofPeers.slice(0, 1)] : [...ofPeers.slice(0, 1), ...own];
+  const candidates = isAwaited ? [...own, ...ofPeers.slice(0, 1)] : [...ofPeers.slice(0, 1), ...own];
+  // A node's fault shows later on its idle brokers. Blaming their peers would revert the node's first demotion.
+  return candidates.sort((a, b) => Number(isOnDegradedNode(b)) - Number(isOnDegradedNode(a)));
 }
 
 /** Each suspect explains the most of the remaining waits, so a broker that only waits for a suspect is not listed. */
