@@ -14,7 +14,7 @@ OUT ?= .cache/tidemark-image$(IMAGE_SUFFIX).tar
 IMAGE_FLAGS = --arch "$(ARCH)" --builder "$(BUILDER)" --base "$(BASE_IMAGE)"
 # These targets and the processes that they start use the compile cache that `make setup` fills. Benchmarks and checks
 # of the package and the image do not, because they must start processes as users do.
-CACHED := test test-changed test-integration test-all test-properties check compat compat-roll e2e histories chaos sim sim-store sim-mirror sim-smoke sim-ci \
+CACHED := test test-changed test-integration test-all test-properties check compat compat-roll e2e histories chaos degraded sim sim-store sim-mirror sim-smoke sim-ci \
 	conformance conformance-ci conformance-mirroring conformance-security dump-check test-crds test-crds-oldest \
 	panels-check drill soak
 $(CACHED): export NODE_COMPILE_CACHE := $(CURDIR)/node_modules/.cache/tidemark
@@ -164,6 +164,10 @@ histories: setup ## Check transactions for anomalies while processes are killed 
 chaos: setup ## Run histories with damage, network partitions and power loss (MINUTES=60, SEED=n, STORE=1; needs Go)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/main.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED) \
 		$(if $(STORE),--store)
+
+.PHONY: degraded
+degraded: setup ## Check that service returns while a broker or node is degraded (S="disk-2s flaps"; ARGS=--kafka)
+	@$(NODE) test/chaos/degraded/main.ts $(ARGS) $(S)
 
 .PHONY: slow-link
 slow-link: setup ## Compare clients behind a slow link with the newest release and Kafka (ARGS="--faults kill")

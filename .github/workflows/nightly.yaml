@@ -31,6 +31,7 @@ jobs:
           - applications-secure
           - kafka
           - slow-link
+          - degraded
           - migration
           - operator
           - packaging
@@ -54,9 +55,9 @@ jobs:
         with:
           platforms: arm64
       # Network namespaces need root.
-      - if: matrix.part == 'faults' || matrix.part == 'slow-link'
+      - if: matrix.part == 'faults' || matrix.part == 'slow-link' || matrix.part == 'degraded'
         run: sudo --preserve-env env "PATH=$PATH" make nightly PARTS=${{ matrix.part }}
-      - if: matrix.part != 'faults' && matrix.part != 'slow-link'
+      - if: matrix.part != 'faults' && matrix.part != 'slow-link' && matrix.part != 'degraded'
         run: make nightly PARTS=${{ matrix.part }}
 
   # This part needs root on Debian 12. It uses the runner's Docker Engine.

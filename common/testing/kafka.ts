@@ -6,7 +6,7 @@ import { freePorts } from "../adapters/free-port.ts";
 import { type Executable, killAtExit, runToSuccess } from "./processes.ts";
 
 export const KAFKA_HOST = "127.0.0.1";
-const CLUSTER_ID = "VGlkZW1hcmtCZW5jaE5vMQ";
+export const CLUSTER_ID = "VGlkZW1hcmtCZW5jaE5vMQ";
 
 export type KafkaSettings = Readonly<Record<string, string | number>>;
 

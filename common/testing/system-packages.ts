@@ -27,6 +27,7 @@ const PROGRAMS = {
   java: { names: ["javac"], packages: ["default-jdk-headless"] },
   kcat: { names: ["kcat"], packages: ["kcat"] },
   maven: { names: ["mvn"], packages: ["maven"] },
+  nft: { names: ["nft"], packages: ["nftables"] },
   postgresql: { names: ["pg_createcluster", "initdb"], packages: ["postgresql"] },
   qemu: { names: ["qemu-aarch64-static"], packages: ["qemu-user-static"] },
   strace: { names: ["strace"], packages: ["strace"] },

@@ -5,10 +5,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Kafka, logLevel } from "kafkajs";
 import { freePorts } from "#adapters/free-port.ts";
 import type { ControllerStatus } from "#contract/controller-status.ts";
+import { isAutomatic } from "#contract/demotion.ts";
 import type { Address } from "#ports/network.ts";
 import { Run, type CommandResult } from "#testing/tidemark.ts";
 import type { Islands } from "../../bench/systems/islands.ts";
-import { controllerStatus } from "../../cli/local/controller-client.ts";
+import { type ControllerAt, controllerAdmin, controllerStatus } from "../../cli/local/controller-client.ts";
 import { BROKERS } from "../conformance/cluster.ts";
 import { root } from "../conformance/program.ts";
 import type { HistoryCluster } from "../histories/workload.ts";
@@ -21,6 +22,7 @@ export const CONTROLLER_ISLAND = BROKERS.length;
 export const ISLANDS = BROKERS.length + 1;
 
 const RECOVERY_MS_MAX = 120_000;
+const PROBATION_MS_MAX = 8000;
 const POLL_MS = 250;
 
 export interface ClusterOptions {
@@ -30,11 +32,15 @@ export interface ClusterOptions {
   readonly config: Readonly<Record<string, string>>;
   /** Null: no topic is tiered. */
   readonly store: S3Server | null;
+  /** Default: three. The controller runs in the namespace after the last broker's. */
+  readonly brokerCount?: number;
+  /** Further environment variables for the broker with this data directory. */
+  readonly envOf?: (directory: string) => Readonly<Record<string, string>>;
 }
 
 type Records = Awaited<ReturnType<HistoryCluster["records"]>>;
 
-/** Three brokers and a controller without a supervisor, so that the run decides how long a process is down. */
+/** Brokers and a controller without a supervisor, so that the run decides how long a process is down. */
 export class ChaosCluster implements HistoryCluster {
   readonly options: ClusterOptions;
   readonly controller: Member;
@@ -47,28 +53,30 @@ export class ChaosCluster implements HistoryCluster {
   readonly #failure = Promise.withResolvers<never>();
 
   static async create(options: ClusterOptions): Promise<ChaosCluster> {
-    return new ChaosCluster(options, await freePorts("127.0.0.1", 2 * ISLANDS));
+    const ids = Array.from({ length: options.brokerCount ?? BROKERS.length }, (_, id) => id);
+    return new ChaosCluster(options, { ids, ports: await freePorts("127.0.0.1", 2 * ids.length + 1) });
   }
 
-  private constructor(options: ClusterOptions, ports: readonly number[]) {
+  private constructor(options: ClusterOptions, { ids, ports }: Record<"ids" | "ports", readonly number[]>) {
     this.options = options;
     const hostOf = (island: number): string => options.islands?.address(island) ?? "127.0.0.1";
     const httpOf = (island: number): Address => ({ host: hostOf(island), port: ports[island]! });
     writeFileSync(path.join(options.directory, "token"), this.#token, { mode: 0o600 });
-    const controller = httpOf(CONTROLLER_ISLAND);
-    this.addresses = BROKERS.map((id) => ({ host: hostOf(id), port: ports[ISLANDS + id]! }));
-    this.machines = BROKERS.map((id) => new Machine(path.join(options.directory, `broker-${id}`)));
-    this.controller = this.#member(CONTROLLER_ISLAND, { http: controller });
+    const controller = httpOf(ids.length);
+    this.addresses = ids.map((id) => ({ host: hostOf(id), port: ports[ids.length + 1 + id]! }));
+    this.machines = ids.map((id) => new Machine(path.join(options.directory, `broker-${id}`)));
+    this.controller = this.#member(ids.length, { http: controller });
     const objectStore = options.store?.settings();
-    this.brokers = BROKERS.map((id) =>
+    this.brokers = ids.map((id) =>
       this.#member(id, { brokerId: id, controller, kafka: this.addresses[id], http: httpOf(id), objectStore }),
     );
   }
 
   #member(island: number, own: { readonly http: Address; readonly [field: string]: unknown }): Member {
-    const { islands, config } = this.options;
-    const program = island === CONTROLLER_ISLAND ? "controller" : "broker";
-    const name = island === CONTROLLER_ISLAND ? program : `broker-${island}`;
+    const { islands, config, envOf } = this.options;
+    const isController = island === this.addresses.length;
+    const program = isController ? "controller" : "broker";
+    const name = isController ? program : `broker-${island}`;
     const directory = path.join(this.options.directory, name);
     const tokenFile = path.join(this.options.directory, "token");
     const optionsFile = `${directory}.json`;
@@ -78,7 +86,7 @@ export class ChaosCluster implements HistoryCluster {
     const [file, args] = islands?.command(island, process.execPath, nodeArgs) ?? [process.execPath, nodeArgs];
     return new Member({
       name,
-      command: { file, args, env: { ...STORE_ENV, ...machine?.env } },
+      command: { file, args, env: { ...STORE_ENV, ...machine?.env, ...(isController ? {} : envOf?.(directory)) } },
       directory,
       logFile: `${directory}.log`,
       http: own.http,
@@ -105,10 +113,14 @@ export class ChaosCluster implements HistoryCluster {
     appendFileSync(path.join(this.options.directory, "faults.log"), `${new Date().toISOString()} ${event}\n`);
   }
 
+  get controllerAt(): ControllerAt {
+    const { host, port } = this.controller.options.http;
+    return { url: `http://${host}:${port}`, token: this.#token };
+  }
+
   /** Null while the controller does not respond. */
   status(): Promise<ControllerStatus | null> {
-    const { host, port } = this.controller.options.http;
-    return controllerStatus({ url: `http://${host}:${port}`, token: this.#token });
+    return controllerStatus(this.controllerAt);
   }
 
   /** Null when every broker's current process is registered, and every replica is in sync and reports no damage. */
@@ -132,7 +144,17 @@ export class ChaosCluster implements HistoryCluster {
     const limitMs = Date.now() + RECOVERY_MS_MAX;
     for (let problem = await this.problem(); problem !== null; problem = await this.problem()) {
       if (Date.now() > limitMs) throw new Error(`no recovery within ${RECOVERY_MS_MAX / 1000} s: ${problem}`);
+      await this.#endLongProbations();
       await sleep(POLL_MS);
+    }
+  }
+
+  /** Each relapse doubles a broker's probation, which would exceed the limit for a recovery in a long run. */
+  async #endLongProbations(): Promise<void> {
+    for (const { id, demotion } of (await this.status())?.brokers ?? []) {
+      if (!isAutomatic(demotion) || demotion.probationMs <= PROBATION_MS_MAX) continue;
+      this.note(`broker-${id} is reinstated`);
+      await controllerAdmin(this.controllerAt, { kind: "demoteBroker", broker: id, isDemoted: false });
     }
   }
 

@@ -4,6 +4,7 @@ import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
 import { createTopics } from "#protocol/apis/19-create-topics.ts";
 import { ask } from "../../bench/protocol/ask.ts";
+import type { Broker } from "../../bench/protocol/requests.ts";
 import { kafkaSystem } from "../../bench/systems/kafka-system.ts";
 import { type RunningBroker, until, withConnection } from "../../bench/systems/system.ts";
 import { tidemarkOf } from "../../bench/systems/tidemark-system.ts";
@@ -55,7 +56,7 @@ export async function createTopic(cluster: Cluster, name: string, leaders: reado
 }
 
 /** A group id or transactional id whose coordinator is `broker`. */
-export function idCoordinatedBy(broker: RunningBroker, type: keyof typeof KEY_TYPES, prefix: string): Promise<string> {
+export function idCoordinatedBy(broker: Broker, type: keyof typeof KEY_TYPES, prefix: string): Promise<string> {
   let attempt = 0;
   return withConnection(broker, (connection) =>
     until(`a ${type} coordinator on broker ${broker.id}`, async () => {

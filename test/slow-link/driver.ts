@@ -1,9 +1,27 @@
+import type { Installed } from "../conformance/install.ts";
+import { franzGo, java, python } from "../conformance/installers.ts";
 import { type Command, Program } from "../conformance/program.ts";
-import type { ClientName } from "./plan.ts";
+import type { ClientName, TrialPlan } from "./plan.ts";
 import type { Task, TaskEvent } from "./tasks.ts";
 
 /** Only a trial that hangs reaches this limit. */
 export const TRIAL_MS_MAX = 900_000;
+
+export const DRIVERS: Record<ClientName, { needs: string; install(): Promise<Installed>; args: readonly string[] }> = {
+  java: { needs: "java", install: () => java("SlowLink"), args: [] },
+  librdkafka: {
+    needs: "python3",
+    install: () => python("confluent-python", "confluent-kafka", "slow_link.py"),
+    args: [],
+  },
+  "franz-go": { needs: "go", install: franzGo, args: ["slow-link", "{}"] },
+};
+
+export async function installDriver(client: ClientName): Promise<TrialPlan["drivers"][number]> {
+  const installed = await DRIVERS[client].install();
+  if (!installed.ok) throw new Error(`${client} cannot be installed: ${installed.reason}`);
+  return { client, command: { ...installed.command, args: [...installed.command.args, ...DRIVERS[client].args] } };
+}
 
 /** The process that runs the tasks of one client library. */
 export class Driver {

@@ -27,9 +27,9 @@ const filtersOf = (port: number): string[] => [
 const slowDownScript = (ports: readonly number[]): string => [...EQUAL_SHARES, ...ports.flatMap(filtersOf)].join("; ");
 
 /** The program also gets a PID namespace, so that the kernel kills all its descendants when it exits. */
-export function inNamespace(program: readonly string[]): Command {
+export function inNamespace(program: readonly string[], setup: readonly string[] = SETUP): Command {
   const user = process.getuid?.() === 0 ? [] : ["--map-root-user"];
-  const script = [...SETUP, 'exec "$@"'].join("; ");
+  const script = [...setup, 'exec "$@"'].join("; ");
   const args = [...user, "--net", "--pid", "--mount-proc", "--kill-child", "sh", "-ec", script, "sh", ...program];
   return { file: "unshare", args, env: { PATH: searchPath } };
 }

@@ -9,27 +9,15 @@ import { releasedCheckout } from "#testing/checkout.ts";
 import { isOnPath, requirePrograms } from "#testing/system-packages.ts";
 import { requiredJars } from "../../bench/systems/jars.ts";
 import { NEWEST_RELEASE } from "../compat/releases.ts";
-import type { Installed } from "../conformance/install.ts";
-import { franzGo, java, python } from "../conformance/installers.ts";
 import { killStarted, Program, root } from "../conformance/program.ts";
-import { TRIAL_MS_MAX } from "./driver.ts";
+import { DRIVERS, installDriver, TRIAL_MS_MAX } from "./driver.ts";
 import { failuresIn, regressionsIn, type Result } from "./evaluation.ts";
 import { inNamespace, requireLink } from "./link.ts";
-import { type ClientName, type Selection, selectionOf, type SystemName, type TrialPlan } from "./plan.ts";
+import { type Selection, selectionOf, type SystemName, type TrialPlan } from "./plan.ts";
 import { tableOf } from "./table.ts";
 
 /** Clients send some requests to a random broker, so one trial with a frozen broker does not prove a regression. */
 const ROUNDS_MAX = 4;
-
-const DRIVERS: Record<ClientName, { needs: string; install(): Promise<Installed>; args: readonly string[] }> = {
-  java: { needs: "java", install: () => java("SlowLink"), args: [] },
-  librdkafka: {
-    needs: "python3",
-    install: () => python("confluent-python", "confluent-kafka", "slow_link.py"),
-    args: [],
-  },
-  "franz-go": { needs: "go", install: franzGo, args: ["slow-link", "{}"] },
-};
 
 const INSTALLATIONS: Record<SystemName, () => string | Promise<string>> = {
   checkout: () => root,
@@ -45,12 +33,6 @@ function requirePrerequisites({ systems, clients }: Selection): void {
   const missing = clients.map((client) => DRIVERS[client].needs).filter((program) => !isOnPath(program));
   if (missing.length > 0) throw new Error(`install ${missing.join(" and ")}, or select other --clients`);
   requireLink();
-}
-
-async function installDriver(client: ClientName): Promise<TrialPlan["drivers"][number]> {
-  const installed = await DRIVERS[client].install();
-  if (!installed.ok) throw new Error(`${client} cannot be installed: ${installed.reason}`);
-  return { client, command: { ...installed.command, args: [...installed.command.args, ...DRIVERS[client].args] } };
 }
 
 async function runTrial(plan: TrialPlan): Promise<Result[]> {

@@ -12,6 +12,8 @@ interface Settings {
   readonly metadataRefreshMs: number;
   /** Default: the client's own. */
   readonly requestTimeoutMs?: number;
+  /** Further configuration keys of the client library. */
+  readonly config?: Readonly<Record<string, number>>;
 }
 
 type Work =

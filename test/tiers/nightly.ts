@@ -96,6 +96,7 @@ const fixedParts: readonly Suite[] = [
     ],
   },
   { name: "slow-link", needs: ["ip", "java", "maven"], steps: [{ target: "slow-link" }] },
+  { name: "degraded", needs: ["gcc", "ip", "java", "maven", "nft"], steps: [{ target: "degraded" }] },
   { name: "migration", needs: ["java", "maven", "postgresql"], steps: [{ target: "conformance-mirroring" }] },
   {
     name: "operator",

@@ -33,6 +33,7 @@ def config(task: dict) -> dict:
         "debug": "broker",
         "logger": logger,
         **({"socket.timeout.ms": task["requestTimeoutMs"]} if "requestTimeoutMs" in task else {}),
+        **task.get("config", {}),
     }
 
 

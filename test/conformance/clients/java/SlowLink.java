@@ -83,6 +83,7 @@ public class SlowLink {
     config.put("bootstrap.servers", task.get("bootstrap").asText());
     config.put("metadata.max.age.ms", task.get("metadataRefreshMs").asInt());
     if (task.has("requestTimeoutMs")) config.put("request.timeout.ms", task.get("requestTimeoutMs").asInt());
+    for (var entry : task.path("config").properties()) config.put(entry.getKey(), entry.getValue().asText());
     return config;
   }
 
