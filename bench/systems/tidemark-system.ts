@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { loggedDemotions } from "#testing/demotions.ts";
 import { Run } from "#testing/tidemark.ts";
 import type { Access } from "../protocol/access.ts";
 import { root } from "./jars.ts";
@@ -88,6 +89,18 @@ function flagsFor(folder: string, options: StartOptions): string[] {
   return [...flags, "--file", file];
 }
 
+/** No benchmark degrades a single broker. The run fails only at its exit, so that its other figures are kept. */
+function reportDemotions(data: string): void {
+  const demotions = existsSync(data) ? loggedDemotions(data) : [];
+  if (demotions.length === 0) return;
+  const report = (): void => console.error(`bench: FAILED: a broker was demoted:\n${demotions.join("\n")}`);
+  report();
+  process.once("exit", () => {
+    report();
+    process.exitCode = 1;
+  });
+}
+
 /** The Tidemark of a checkout as a user starts it: the command, with its own defaults. */
 export const tidemarkOf = (checkout: string): System => ({
   name: "Tidemark",
@@ -149,6 +162,7 @@ export const tidemarkOf = (checkout: string): System => ({
         );
       },
       stop: async (options = {}) => {
+        reportDemotions(data);
         const now = readCluster(data);
         await end([supervisor], 10_000);
         await end([...pids, ...(now === undefined ? [] : [now.controller.pid, ...now.brokers.map((b) => b.pid)])], 0);

@@ -25,8 +25,7 @@ async function main(): Promise<void> {
   const cluster = new Cluster([]);
   process.once("exit", () => cluster.abandon());
   await using _ = { [Symbol.asyncDispose]: () => cluster.dispose() };
-  // A paused broker is demoted, and the next fault waits until it has rejoined the ISRs.
-  await cluster.start({ ...CONFIG, "broker.demotion.probation.ms": "1000" });
+  await cluster.start(CONFIG);
   await cluster.makeTopic(TOPIC, { partitions: PARTITIONS, config: { "min.insync.replicas": "2" } });
   const random = new SeededRandom(seed, "faults");
   const history = await record(cluster, {

@@ -22,6 +22,8 @@ const WORKERS = [
 ] as const;
 /** Time-outs come within seconds, and the coordinators' logs are rewritten during the run. */
 export const CONFIG = {
+  // A long pause demotes a broker, and the next fault waits until all replicas are in sync.
+  "broker.demotion.probation.ms": "1000",
   "group.consumer.min.session.timeout.ms": "6000",
   "group.consumer.session.timeout.ms": "6000",
   "group.consumer.min.heartbeat.interval.ms": "1000",

@@ -40,6 +40,8 @@ export class PlayedCluster {
   readonly image: MetadataImage;
   /** Brokers that the controller has fenced while their process ran. */
   readonly wronglyLost = new Set<BrokerId>();
+  /** No trial degrades a broker, so every demotion is wrong. */
+  readonly #demotions = new Set<string>();
   readonly #plane: Venue;
   readonly #path: string;
   readonly #token: string;
@@ -134,6 +136,7 @@ export class PlayedCluster {
 
   /** @throws Error when a living broker was declared lost, or brokers have other rows than the controller. */
   async check(): Promise<void> {
+    if (this.#demotions.size > 0) throw new Error(`brokers were demoted: ${[...this.#demotions].join(", ")}`);
     if (this.wronglyLost.size > 0)
       throw new Error(`living brokers were declared lost: ${[...this.wronglyLost].join()}`);
     const operator = await this.#plane.active();
@@ -156,7 +159,8 @@ export class PlayedCluster {
   }
 
   #onChange({ brokers, partitions }: MetadataRows): void {
-    for (const { id, isFenced, incarnation } of brokers) {
+    for (const { id, isFenced, incarnation, demotion } of brokers) {
+      if (demotion !== undefined) this.#demotions.add(`${id} (${demotion.reason})`);
       if (isFenced && this.brokers[id]?.incarnation === incarnation) this.wronglyLost.add(id);
     }
     this.leaders.onChange(partitions);

@@ -1,6 +1,8 @@
 import { brokerAccess } from "../../../cli/client/broker-access.ts";
+import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import path from "node:path";
+import { loggedDemotions } from "#testing/demotions.ts";
 import { AdminClient } from "../../../client/admin/admin-client.ts";
 import { filesOf, type Measures, ownedBy, type Sampler, seriesOf } from "../sampler.ts";
 import type { StartSubject } from "../subject.ts";
@@ -19,6 +21,7 @@ const kindOfObject = (key: string): string =>
     .join("/") || "other";
 
 async function measure({ data, bucket, cluster, sampled }: Deployment, sampler: Sampler): Promise<Measures> {
+  assert.deepEqual(loggedDemotions(data), [], "a broker was demoted without a fault");
   const isDeleted = (): boolean => globSync(`broker-*/${CHURN_PREFIX}*`, { cwd: data }).length === 0;
   await eventually("the brokers remove the directories of deleted topics", isDeleted);
   const parts = [ownedBy("bucket", filesOf(bucket, kindOfObject))];
