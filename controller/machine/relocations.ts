@@ -70,6 +70,19 @@ const relocationsOf = (state: State, { moves, blocked }: Plan<RowPartition>): Re
 export const isMovable = (state: State, row: PartitionRow): boolean =>
   hasLeader(row) && !isReassigning(row) && row.replicas.every((broker) => isAlive(state, broker));
 
+/** A broker that a drain brings back takes the position of its substitute, so that the preferred leader is restored. */
+function withOwnersInPlace(row: PartitionRow, target: readonly BrokerId[]): BrokerId[] {
+  const ordered = [...target];
+  for (const { broker, replaces } of row.substitutes ?? []) {
+    const [substituteAt, ownerAt] = [ordered.indexOf(broker), ordered.indexOf(replaces)];
+    const isReturning = ownerAt >= 0 && !targetOf(row).includes(replaces);
+    if (isReturning && substituteAt >= 0 && targetOf(row).includes(broker)) {
+      [ordered[substituteAt], ordered[ownerAt]] = [replaces, broker];
+    }
+  }
+  return ordered;
+}
+
 /** @param onBlocked  Called for each partition that keeps a replica on a draining broker. */
 export function* drainMoves(
   state: State,
@@ -79,7 +92,11 @@ export function* drainMoves(
   const { moves, blocked } = yield* planDrain(yield* modelOf(state, loads));
   yield* mapInSteps(blocked, ({ partition, reason }) => onBlocked?.(partition.row, reason));
   return yield* mapInSteps(moves, ({ partition: { row, replicas }, target }) =>
-    moveOf(row, replicas.some((id) => isReplacing(state, id)) ? inPlace(replicas, target) : target, "drain"),
+    moveOf(
+      row,
+      replicas.some((id) => isReplacing(state, id)) ? withOwnersInPlace(row, inPlace(replicas, target)) : target,
+      "drain",
+    ),
   );
 }
 
