@@ -281,12 +281,15 @@ function possible(actions: readonly Action[], unread: ReadonlySet<Kind>): readon
 function restOf(observed: ClusterObserved, { roll, scale, replacement, newAddresses, routes }: ClusterFacts): number {
   const { unread, status, waitsFor, certificates, statefulSet, hold } = observed;
   if (hold.conditionState !== null && unread.size === 0 && status?.condition === "active") return RESYNC_MS;
+  // A demotion can last for days, and the commit that ends it triggers a reconcile.
+  const isRollIdle = roll.kind === "upToDate" || (roll.kind === "wait" && roll.awaitsDemotion === true);
+  const isReplacing = replacement.conditionState !== null && replacement.awaitsDemotion !== true;
   // A roll is polled only once the StatefulSet has an update revision. Until then, a watch event triggers the
   // reconcile.
-  const isRolling = roll.kind !== "upToDate" && updateRevisionOf(statefulSet) !== null;
+  const isRolling = !isRollIdle && updateRevisionOf(statefulSet) !== null;
   // Unreadable kinds are polled: when such a kind becomes readable but has no objects, its watch reports nothing.
   const isWaiting = unread.size > 0 || isRolling || scale.conditionState !== null || status?.condition !== "active";
-  if (isWaiting || replacement.conditionState !== null) return WAITING_MS;
+  if (isWaiting || isReplacing) return WAITING_MS;
   if (waitsFor !== null || newAddresses.length > 0 || awaitsReports(status)) return TURN_MS;
   // TLSRoutes and their CRD are not watched.
   if (routes.conditionState !== null && routes.conditionState.status !== "True") return TURN_MS;

@@ -16,12 +16,12 @@ export const isRunningDemoted = (pod: BrokerPod, status: ClusterOverview | null)
   );
 
 function endingText(id: number, demotion: Demotion): string {
+  const reinstate = `run \`tidemark brokers reinstate ${id}\``;
   if (isAutomatic(demotion)) {
-    return `The demotion ends when the broker has been healthy for ${demotion.probationMs / 1000} s.`;
+    const probation = `The demotion ends when the broker has been healthy for ${demotion.probationMs / 1000} s.`;
+    return `${probation} To end it earlier, ${reinstate}.`;
   }
-  const step = isManaged(demotion)
-    ? `remove ${id} from spec.demotedBrokers`
-    : `run \`tidemark brokers reinstate ${id}\``;
+  const step = isManaged(demotion) ? `remove ${id} from spec.demotedBrokers` : reinstate;
   return `To end the demotion, ${step}.`;
 }
 

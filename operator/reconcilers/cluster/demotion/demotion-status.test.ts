@@ -86,3 +86,25 @@ test("a suspect is shown with its obstacle, and changing evidence does not rewri
   await world.pass(60_000);
   expect(statusOf(world)).not.toHaveProperty("suspectBrokers");
 });
+
+test("a demoted broker whose pod is not ready counts as serving, and is the last bootstrap endpoint", async () => {
+  const world = await demoted();
+  world.setPod("shop-broker-2", "starting");
+  await world.pass();
+  expect(world.condition("Ready")?.message).toBe("3 of 3 brokers are serving.");
+  for (const id of [0, 1]) world.setPod(`shop-broker-${id}`, "Unschedulable");
+  await world.pass();
+  for (const service of world.kubernetes.all("Service"))
+    expect(service).toHaveProperty("spec.publishNotReadyAddresses");
+});
+
+test("a waiting roll continues as soon as the demotion ends", async () => {
+  const world = await started();
+  world.control.set({ brokers: DEMOTED, topics: [topicWith()], partitions: PARTITIONS.slice(0, 1) });
+  world.edit({ image: "tidemark:2" });
+  await world.pass(10_000);
+  expect(world.condition("Progressing")?.message).toContain("tidemark brokers reinstate 2");
+  world.control.set({ brokers: HEALTHY, partitions: [partitionWith()] });
+  await world.pass();
+  expect(world.kubernetes.writes).toContain("delete Pod shop-broker-1");
+});

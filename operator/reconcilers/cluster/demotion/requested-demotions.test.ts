@@ -76,3 +76,49 @@ describe("a demoted broker", () => {
     expect(world.placement).toBe("d1 b1 c1");
   });
 });
+
+describe("the volume of a demoted broker is replaced", () => {
+  const nodes = ["a1", "b1", "c1", "d1", "e1", "f1"];
+
+  test.each([
+    { during: "the drain of another broker", progress: "Draining broker 0:", deleted: [2] },
+    { during: "the return of another broker's replicas", progress: "Waiting for reassignments", deleted: [0, 2] },
+  ])("although the demotion stalls $during", async ({ progress, deleted }) => {
+    const world = await VolumeWorld.started({ nodes, assignments: [[0, 1, 2]] });
+    world.edit({ storage: NEW_STORAGE });
+    await world.until(progress);
+    world.brokers.isCopying = false;
+    await demote(world, [2]);
+    world.brokers.isCopying = true;
+    await world.until("remove 2 from spec.demotedBrokers");
+    expect(world.deleted).toEqual(deleted);
+    await demote(world, []);
+    await world.finish();
+  });
+
+  test("although the demotion stalls a scale-up", async () => {
+    const world = await VolumeWorld.started({ nodes, assignments: Array(4).fill([0, 1, 2]) });
+    world.brokers.isCopying = false;
+    world.edit({ replicas: 4 });
+    await world.until("Moving partitions to the new brokers");
+    await demote(world, [2]);
+    world.brokers.isCopying = true;
+    await world.until("ScaleUpBlocked");
+    world.edit({ storage: NEW_STORAGE });
+    await world.until("remove 2 from spec.demotedBrokers");
+    expect(world.deleted).toEqual([2]);
+  });
+
+  test("although a roll waits for the demotion", async () => {
+    const world = await VolumeWorld.started({ nodes, assignments: [[0, 1, 2]] });
+    await demote(world, [2]);
+    world.edit({ image: "tidemark:2" });
+    await world.until("The rolling restart waits for broker 2");
+    // The roll continues once the demoted broker is empty.
+    world.stopped.add(0).add(1);
+    world.edit({ storage: NEW_STORAGE });
+    await world.until(() => world.volumes[2] === "new 1Gi");
+    await demote(world, []);
+    await world.finish();
+  });
+});

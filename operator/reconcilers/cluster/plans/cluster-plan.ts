@@ -24,6 +24,7 @@ import {
 import { type AcceptedConfig, acceptConfig, planDynamicConfig } from "../cluster-config.ts";
 import { certificateActions } from "../actions/certificate-actions.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
+import { isRunningDemoted } from "../demotion/blocking-demotion.ts";
 import { demotionActions } from "../demotion/requested-demotions.ts";
 import { appliedImage } from "./default-image.ts";
 import { heldActions } from "./hold-plan.ts";
@@ -192,7 +193,7 @@ function actionsOf(
     ...(budget.mayRestart ? rollActions(observed, roll) : []),
   ];
   const allowed = observed.hold.conditionState === null ? actions : heldActions(actions, observed, context);
-  return [...observed.hold.recordActions, ...withUnreadyEndpoints(allowed, observed.pods)];
+  return [...observed.hold.recordActions, ...withUnreadyEndpoints(allowed, observed.pods, status)];
 }
 
 /** Pods may change their nodes during a roll, so replicas are moved apart only while no broker restarts. */
@@ -320,6 +321,10 @@ function storageOf(
   const holds = retirementHolds(observed);
   const isProven = pods.some((pod) => pod.isReady && !old.includes(pod));
   const isRolled = old.length === 0 || (isProven && old.every(({ broker }) => holds.has(broker)));
+  // The rest of the roll waits for the end of a demotion, which may need a volume from the new claim template.
+  const awaitsDemotion = pods.some(
+    (pod) => isRunningDemoted(pod, activeControllerStatus(observed)) && (!old.includes(pod) || holds.has(pod.broker)),
+  );
   return planStorage({
     isEphemeral: isEphemeral(cluster),
     wanted,
@@ -330,7 +335,8 @@ function storageOf(
     claims,
     outdated: replacement.outdated,
     refusalOf: (claim) => memory.refusals.get(resizeKey(claim, wanted)),
-    isSettled: isRolled && !hasOldTemplate(statefulSet, context) && failureOf(statefulSet, context) === null,
+    isSettled:
+      (isRolled || awaitsDemotion) && !hasOldTemplate(statefulSet, context) && failureOf(statefulSet, context) === null,
   });
 }
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
+import { brokerWith, SLOW_DISK } from "../../testing/fake-controls.ts";
 import { World } from "../../testing/world.ts";
 
 const deleted = (world: World): string[] =>
@@ -38,6 +39,23 @@ describe("a changed default image", () => {
     expect(deleted(world)).toEqual([...ATOLL, ...SHOP]);
     expect(imagesOf(world)).toEqual(["tidemark:2"]);
     expect([progress(world, "atoll")?.reason, progress(world, "shop")?.reason]).toEqual(["UpToDate", "UpToDate"]);
+  });
+
+  test("rolls a Cluster with a demoted broker last, and does not wait for that pod to be ready", async () => {
+    const world = new World();
+    await world.start();
+    await world.start({}, "zoo");
+    world.control.set({ brokers: [brokerWith(0), brokerWith(1), brokerWith(2, { demotion: SLOW_DISK })] });
+    await world.pass();
+    world.podFate = (pod) => (pod === "shop-broker-2" ? "starting" : "ready");
+    world.settings.brokerImage = "tidemark:2";
+    await world.pass(90_000);
+    expect(deleted(world).slice(3)).toEqual(SHOP);
+    world.edit({ image: "tidemark:own" }, {}, "zoo");
+    await world.pass(30_000);
+    world.edit({ image: "" }, {}, "zoo");
+    await world.pass(30_000);
+    expect(imagesOf(world)).toEqual(["tidemark:2"]);
   });
 
   test("with which one Cluster fails is not tried on others, whose own changes go on", async () => {

@@ -2,6 +2,7 @@ import { type KubernetesObject, objectKey, objectNameOf } from "../../../ports/k
 import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
 import { FAILED_TEMPLATE_ANNOTATION, TEMPLATE_HASH_ANNOTATION } from "../../../specs/naming.ts";
 import { conditionOf } from "../../conditions.ts";
+import type { DemotionFields } from "../demotion/demotion-status.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 import {
   imageOf,
@@ -43,6 +44,9 @@ function hasPodWithOldImage({ statefulSet, pods }: Brokers): boolean {
   return pods.some(({ image }) => !current.has(image));
 }
 
+const demotedIdsOf = ({ status }: ClusterResource): number[] =>
+  (status as DemotionFields | undefined)?.demotedBrokers?.map(({ id }) => id) ?? [];
+
 function uptakeOf(cluster: ClusterResource, brokers: Brokers, brokerImage: string): Uptake {
   const { statefulSet, pods } = brokers;
   const image = appliedImage(cluster, brokers);
@@ -54,10 +58,13 @@ function uptakeOf(cluster: ClusterResource, brokers: Brokers, brokerImage: strin
   const revision = updateRevisionOf(statefulSet);
   // After healing, the brokers that are down have no replicas and may never return.
   const isHealed = conditionOf(cluster, "Healing")?.reason === "Healed";
+  // A restarted pod is not ready while its broker is demoted.
+  const demoted = demotedIdsOf(cluster);
+  const isUp = (pod: BrokerPod): boolean => pod.isReady || (pod.isRunning && demoted.includes(pod.broker));
   const isSettled =
     revision !== null &&
     pods.length >= (replicasOf(statefulSet) ?? 0) &&
-    pods.every((pod) => (pod.isReady ? pod.revision === revision : isHealed));
+    pods.every((pod) => (isUp(pod) ? pod.revision === revision : isHealed));
   return isSettled ? "done" : "rolling";
 }
 
@@ -70,7 +77,8 @@ function hasFailed(statefulSet: KubernetesObject | null): boolean {
 /**
  * The Cluster, as namespace/name, that takes the operator's image before this one; null when it is this one's turn. A
  * Cluster that is rolling comes first. Then comes one whose roll has failed, because the others would fail as well. The
- * rest follow by name. Paused Clusters do not count.
+ * rest follow by name, but those with a demoted broker come last, because their rolls would wait.
+ * Paused Clusters do not count.
  */
 export function waitsForTurn(
   cluster: ClusterResource,
@@ -88,8 +96,12 @@ export function waitsForTurn(
   const row = at
     .clusters()
     .filter(inRow)
-    .map((one) => ({ key: objectKey(objectNameOf(one)), uptake: uptake(one) }))
-    .sort((a, b) => (a.key < b.key ? -1 : 1));
+    .map((one) => ({
+      key: objectKey(objectNameOf(one)),
+      uptake: uptake(one),
+      hasDemotion: demotedIdsOf(one).length > 0,
+    }))
+    .sort((a, b) => Number(a.hasDemotion) - Number(b.hasDemotion) || (a.key < b.key ? -1 : 1));
   const firstOf = (kind: Uptake) => row.find((one) => one.uptake === kind);
   const turn = (firstOf("rolling") ?? firstOf("failed") ?? firstOf("behind"))?.key ?? null;
   return turn === objectKey(objectNameOf(cluster)) ? null : turn;

@@ -56,6 +56,7 @@ export type RollPlan =
       readonly kind: "wait";
       readonly reason: WaitReason;
       readonly message: string;
+      readonly awaitsDemotion?: true;
     }
   /** The first broker does not start with this pod template, so the previous template must be restored. */
   | { readonly kind: "rollback"; readonly message: string };
@@ -216,7 +217,8 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   const demoted = eligible.filter((pod) => demotedBrokers(status).some(({ id }) => id === pod.broker));
   const [unavailable] = demotedReplicaHosts(status);
   if (demoted.length === 0 && unavailable !== undefined) {
-    return wait("WaitingForBroker", blockingDemotionText("The rolling restart", unavailable));
+    const message = blockingDemotionText("The rolling restart", unavailable);
+    return { kind: "wait", reason: "WaitingForBroker", message, awaitsDemotion: true };
   }
   return planRestart(input, status, { candidates: demoted.length > 0 ? demoted : eligible, renewed });
 }

@@ -165,10 +165,11 @@ export function planStorage(input: StorageInput): StoragePlan {
   const discard = claims.filter((claim) => claim.isPending && claim.temporaryFor === undefined && isWrong(claim));
   // Without a volume, no broker has started, so there is no roll to remember.
   const isRemade = hasOldTemplate && !kept.some(isSmall) && (input.isSettled || volumes.length === 0);
+  const recreation = isRemade ? "is being recreated" : "is recreated after the rolling restart; see Progressing";
   const conditionState =
     resizeState(input, { kept, resize: resize.filter((claim) => kept.includes(claim)) }) ??
     attributesState(input, kept) ??
-    (hasOldTemplate ? condition("False", "Resizing", "The StatefulSet is being recreated.") : settledState(input));
+    (hasOldTemplate ? condition("False", "Resizing", `The StatefulSet ${recreation}.`) : settledState(input));
   return { resize, modify, discard, isRemade, conditionState };
 }
 

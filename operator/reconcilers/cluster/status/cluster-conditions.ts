@@ -165,8 +165,9 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
       `${registered} of ${wanted} brokers have registered.${podProblem(observed)}`,
     );
   }
+  const isUp = (pod: BrokerPod): boolean => pod.isReady || isRunningDemoted(pod, status);
   // The pod of a fenced broker can stay ready. If pods cannot be read, the controller's sessions alone count.
-  const serving = pods.filter(({ broker, isReady }) => isReady && unfenced.has(broker));
+  const serving = pods.filter((pod) => isUp(pod) && unfenced.has(pod.broker));
   const ready = observed.unread.has("Pod") ? registered : serving.length;
   const isNew = !hasBeenReady(cluster) && STARTING.has(conditionOf(cluster, "Ready")?.reason ?? "Starting");
   if (ready === 0 && !isNew) {
@@ -175,7 +176,6 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
     return condition("False", "NoBrokerReady", `${state}${podProblem(observed)}`);
   }
   const areKnown = !observed.unread.has("Pod") && !observed.unread.has("StatefulSet");
-  const isUp = (pod: BrokerPod): boolean => pod.isReady || isRunningDemoted(pod, status);
   const own = areKnown ? ownPods(observed).filter(isUp).length : ready;
   if (!hasBeenReady(cluster) && own < awaitedCount) {
     return condition("False", "BrokersStarting", `${own} of ${wanted} brokers are ready.${podProblem(observed)}`);

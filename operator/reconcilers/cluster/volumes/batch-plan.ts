@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { isAutomatic } from "#contract/demotion.ts";
 import type { ReplacedVolume, ReplacementDrain } from "#contract/drain.ts";
 import { stallText } from "#contract/stalled-moves.ts";
-import { type BrokerOverview, demotedBrokers } from "../../../ports/cluster-overview.ts";
+import { type BrokerOverview, type ClusterOverview, demotedBrokers } from "../../../ports/cluster-overview.ts";
 import { BROKERS_MAX } from "../../../resources/fields.ts";
 import { RETIRE_ANNOTATION } from "../../../specs/naming.ts";
 import { storageSizeOf } from "../../../specs/stateful-set.ts";
@@ -35,16 +35,19 @@ const listed = (members: readonly Member[]): string => `broker ${members.map(({ 
 const holdsNothing = ({ assigned, unconfirmed, setAside }: BrokerOverview): boolean =>
   assigned + unconfirmed === 0 && setAside === undefined;
 
+export const hasDemoted = (status: ClusterOverview | null, brokers: readonly number[]): boolean =>
+  demotedBrokers(status).some(({ id }) => brokers.includes(id));
+
 /**
  * A reassignment cannot complete while a broker of its target is demoted, and replicas do not move back to a demoted
- * broker. Null if no broker is demoted, or if the volume of a demoted broker is next to be replaced.
+ * broker. Null if no broker is demoted.
  */
-export function awaitDemotions({ cluster, status, outdated }: Situation): Step | null {
-  const demoted = demotedBrokers(status).filter(({ id }) => id < cluster.spec.replicas);
-  const [first] = demoted;
-  if (first === undefined || demoted.some(({ id }) => outdated.includes(id))) return null;
+export function awaitDemotions({ cluster, status }: Situation): Step | null {
+  const first = demotedBrokers(status).find(({ id }) => id < cluster.spec.replicas);
+  if (first === undefined) return null;
   const message = blockingDemotionText("The volume replacement", first);
-  return isAutomatic(first.demotion) ? working(message) : blocked(message);
+  const step = isAutomatic(first.demotion) ? working(message) : blocked(message);
+  return { ...step, awaitsDemotion: true };
 }
 
 /** Starts to drain the first batch that has somewhere to go. Demoted brokers are drained before all others. */
@@ -64,7 +67,7 @@ export function startBatch(situation: Situation): Step {
   const all = [...groups.values()].map(
     (group): Batch => ({ ...group[0]!, brokers: group.map(({ broker }) => broker) }),
   );
-  const demoted = all.filter(({ brokers }) => demotedBrokers(status).some(({ id }) => brokers.includes(id)));
+  const demoted = all.filter(({ brokers }) => hasDemoted(status, brokers));
   const batches = demoted.length > 0 ? demoted : all;
   assert(batches.length > 0, "an outdated broker runs on a node");
   const batch = batches.find((one) => awaitCapacity(situation, one) === null);
@@ -129,7 +132,8 @@ export function continueBatch(situation: Situation, members: readonly Member[]):
   const old = members.filter((member) => oldClaimOf(situation, member) !== undefined);
   if (old.length === 0) return finishBatch(situation, members, batch);
   const intact = old.filter((member) => oldClaimOf(situation, member)!.isTerminating !== true);
-  const mustCancel = hasUnusableBrokers(situation) || isHealingStarved(situation);
+  const mustCancel =
+    hasUnusableBrokers(situation) || isHealingStarved(situation) || blocksDemotedBroker(situation, batch);
   const cancelled = intact.filter(({ id }) => !situation.outdated.includes(id) || mustCancel);
   if (cancelled.length > 0) {
     const drains = drainsOf(members.filter((member) => !cancelled.includes(member)));
@@ -149,6 +153,12 @@ export function continueBatch(situation: Situation, members: readonly Member[]):
       actions: intact.map((one) => claimDeletion(situation, one)),
     })
   );
+}
+
+/** Whether the batch's drain has stalled while a demoted broker, which may be the cause, waits for its new volume. */
+function blocksDemotedBroker({ status, outdated }: Situation, batch: Batch): boolean {
+  const isStalled = status.stalledMoves?.some(({ blocksDrain }) => blocksDrain) === true;
+  return isStalled && hasDemoted(status, outdated) && !hasDemoted(status, batch.brokers);
 }
 
 function oldClaimOf(situation: Situation, { id, replacement }: Member): Claim | undefined {

@@ -8,7 +8,15 @@ import { activeControllerStatus, type ClusterObserved } from "../observation/clu
 import { copyNote, type ReplacementScale } from "../plans/scale-plan.ts";
 import { replicasOf } from "../plans/stateful-set-plan.ts";
 import type { Claim } from "../plans/storage-plan.ts";
-import { awaitBrokers, awaitDemotions, continueBatch, drainsOf, type Member, startBatch } from "./batch-plan.ts";
+import {
+  awaitBrokers,
+  awaitDemotions,
+  continueBatch,
+  drainsOf,
+  hasDemoted,
+  type Member,
+  startBatch,
+} from "./batch-plan.ts";
 import { missingNodesNote, sizeOf } from "./capacity.ts";
 import { brokerOfClaim, isOutdated, retiredNodesOf, temporaryClaims } from "./outdated-volumes.ts";
 import { blocked, type Situation, type Step, working } from "./replacement-step.ts";
@@ -22,6 +30,7 @@ export interface ReplacementPlan {
   /** Both are null unless a replacement is in progress. */
   readonly scale: ReplacementScale | null;
   readonly conditionState: ConditionState | null;
+  readonly awaitsDemotion?: boolean;
   /** Fields of `status.progress`. */
   readonly remaining?: { readonly outdatedVolumes: number; readonly outdatedBytes: number };
 }
@@ -44,7 +53,7 @@ export function planReplacement(
   const idle = { brokers: replicas, outdated, actions: adoptionActions(observed), scale: null, conditionState: null };
   const hasStarted = temporaryCount > 0 || status?.brokers.some(({ replacement }) => replacement) === true;
   const isScaling =
-    wasLevelling ||
+    (wasLevelling && !hasDemoted(status, ids)) ||
     (replicasOf(statefulSet) ?? replicas) !== replicas ||
     status?.brokers.some(({ id }) => id >= replicas) === true;
   if (!hasStarted && (isScaling || (ids.length === 0 && unreadableNodes(observed) === null))) return idle;
@@ -69,6 +78,7 @@ export function planReplacement(
       ...step.conditionState,
       message: ids.length === 0 ? message : `${ids.length} of ${replicas} volumes remain to be replaced. ${message}`,
     },
+    awaitsDemotion: step.awaitsDemotion === true,
     remaining: { outdatedVolumes: ids.length, outdatedBytes: roundedSizeOf(status, ids) },
   };
 }
@@ -81,7 +91,9 @@ function nextStep(situation: Situation, members: readonly Member[]): Step {
   // A removal that has started completes, even if there is new work.
   if (extra.some(({ isDraining }) => isDraining)) return removeTemporaryBrokers(situation);
   if (unreadable !== null) return unreadable;
-  const waiting = awaitBrokers(situation) ?? awaitDemotions(situation) ?? awaitMoves(status);
+  // Moves onto a demoted broker stall until its drain retargets them, so that drain must not wait for moves.
+  const unsettled = hasDemoted(status, outdated) ? null : (awaitDemotions(situation) ?? awaitMoves(status));
+  const waiting = awaitBrokers(situation) ?? unsettled;
   if (outdated.length > 0 && !hasUnusableBrokers(situation)) return waiting ?? startBatch(situation);
   const areNeeded = extra.some(({ assigned }) => assigned > 0);
   return (areNeeded ? waiting : null) ?? removeTemporaryBrokers(situation);

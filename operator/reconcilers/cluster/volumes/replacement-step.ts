@@ -31,6 +31,7 @@ export interface Step {
   readonly brokers?: number;
   readonly drains?: ReadonlyMap<number, ReplacementDrain>;
   readonly actions?: readonly Action[];
+  readonly awaitsDemotion?: true;
 }
 
 export const working = (message: string, changes: Omit<Step, "conditionState"> = {}): Step => ({
