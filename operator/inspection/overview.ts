@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { BrokerId } from "#base/ids.ts";
+import { getOrCreate } from "#base/maps.ts";
 import { runAtOnce } from "#base/time-slices.ts";
 import { type BalancingOptions, DEFAULT_BALANCING, isExcludedTopic } from "#contract/balancing.ts";
 import { fragileFactorOf } from "#contract/fault-tolerance.ts";
@@ -25,6 +26,7 @@ import {
   isMissing,
   isOnlyRepairSource,
   isUnsettled,
+  missingReplicasOf,
   targetFactor,
   problemsOf,
 } from "./partition-health.ts";
@@ -58,15 +60,21 @@ export function* overviewOf(
     crowded: tallyOf(census.crowded, view),
   };
   yield;
-  const hosted = new Map<BrokerId, PartitionRow[]>(standing.brokers.map(({ id }) => [id, []]));
-  for (const row of unsettled) for (const broker of row.replicas) hosted.get(broker)?.push(row);
+  const missing = missingReplicasOf(unsettled, view);
+  yield;
+  const hosted = byReplica(unsettled);
+  const lagging = byReplica(missing.lagging);
   const brokers: BrokerOverview[] = [];
   for (const broker of counted) {
     yield;
-    const health = brokerHealthOf(broker, hosted.get(broker.id) ?? [], { view, tally });
+    const health = brokerHealthOf(
+      broker,
+      { rows: hosted.get(broker.id) ?? [], lagging: lagging.get(broker.id) ?? [] },
+      { view, tally },
+    );
     brokers.push({ ...broker, ...health, affected: affected.get(broker.id) ?? NO_TALLY });
   }
-  const problems = yield* problemsOf(unsettled, { view, tally });
+  const problems = yield* problemsOf(unsettled, { view, tally }, missing);
   yield;
   // The stall of a rebalance without a plan belongs to no partition.
   const unplanned = standing.stalledMoves?.filter(({ partitions }) => partitions === 0) ?? [];
@@ -85,12 +93,25 @@ export function* overviewOf(
       stalls: [...problems.stalls, ...unplanned],
     },
     partitionsOutOfSync: unsettled.filter(({ isr, replicas }) => isr.length < replicas.length).length,
-    urgentlyMissed: brokersIn(unsettled, (row) => [
-      ...(isAtRisk(row) ? row.replicas.filter((id) => isMissing(row, id)) : []),
-      ...(row.isr.some((id) => isOnlyRepairSource(row, id)) ? damagedBrokers(row) : []),
-    ]),
+    urgentlyMissed: urgentlyMissedIn(unsettled),
     ...totals,
   };
+}
+
+function byReplica(rows: readonly PartitionRow[]): Map<BrokerId, PartitionRow[]> {
+  const hosted = new Map<BrokerId, PartitionRow[]>();
+  for (const row of rows) for (const broker of row.replicas) getOrCreate(hosted, broker, () => []).push(row);
+  return hosted;
+}
+
+function urgentlyMissedIn(rows: readonly PartitionRow[]): BrokerId[] {
+  const missed = new Set<BrokerId>();
+  for (const row of rows) {
+    for (const id of row.replicas) if (!missed.has(id) && isMissing(row, id) && isAtRisk(row)) missed.add(id);
+    const hasOneSource = row.damaged !== undefined && row.isr.some((id) => isOnlyRepairSource(row, id));
+    if (hasOneSource) for (const id of damagedBrokers(row)) missed.add(id);
+  }
+  return [...missed].sort((a, b) => a - b);
 }
 
 type BrokerCounts = Pick<BrokerOverview, "leads" | "assigned" | "unconfirmed" | "retained" | "onlyCopies">;
@@ -103,15 +124,15 @@ const countsOf = (census: Census, id: BrokerId): BrokerCounts => ({
   onlyCopies: census.onlyCopies.get(id) ?? 0,
 });
 
-/** @param rows  the broker's unsettled partitions. */
+/** `rows` are the broker's unsettled partitions, and `lagging` are those of them with a lagging replica. */
 function brokerHealthOf(
   broker: RegisteredBroker,
-  rows: readonly PartitionRow[],
+  { rows, lagging }: { rows: readonly PartitionRow[]; lagging: readonly PartitionRow[] },
   { view, tally }: { view: ControllerView; tally: (rows: readonly PartitionRow[]) => Tally },
 ): Omit<BrokerOverview, keyof RegisteredBroker | keyof BrokerCounts | "affected"> {
   const { id } = broker;
   // A partition that waits for the object store or a restore serves no client, and a roll may fix the settings.
-  const serving = rows.filter(({ awaitsStore, awaitsRestore }) => awaitsStore !== true && awaitsRestore !== true);
+  const isServing = (row: PartitionRow): boolean => row.awaitsStore !== true && row.awaitsRestore !== true;
   const awaitsReplica = (row: PartitionRow): boolean =>
     row.replicas.some((other) => isLagging(row, other, view) && (other !== id || broker.demotion === undefined));
   const isLastCopy = ({ isr, elr }: PartitionRow): boolean =>
@@ -121,9 +142,9 @@ function brokerHealthOf(
       ? replicas
       : replicas.filter((other) => !surplus?.includes(other) && !(removing.includes(id) && adding.includes(other)));
   return {
-    underReplicated: tally(serving.filter((row) => awaitsReplica(row) && !hasNoIntactCopy(row))),
+    underReplicated: tally(lagging.filter((row) => isServing(row) && awaitsReplica(row) && !hasNoIntactCopy(row))),
     behind: tally(rows.filter((row) => isMissing(row, id))),
-    dependent: tally(serving.filter((row) => dependsOn(row, id))),
+    dependent: tally(rows.filter((row) => isServing(row) && dependsOn(row, id))),
     lastCopies: broker.isFenced ? tally(rows.filter(isLastCopy)) : NO_TALLY,
     peers: broker.isFenced ? brokersIn(rows, peersIn).filter((other) => other !== id) : [],
     lastIntactCopies: tally(

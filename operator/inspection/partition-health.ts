@@ -20,12 +20,30 @@ export const isMissing = (row: PartitionRow, replica: BrokerId): boolean =>
   !row.adding.includes(replica) &&
   (!row.removing.includes(replica) || row.isr.length < targetFactor(row));
 
-const isExcluded = (row: PartitionRow, replica: BrokerId, view: ControllerView): boolean =>
-  isMissing(row, replica) && isExcludedByDemotion(row, replica, (id) => view.broker(id) ?? undefined);
+export interface MissingReplicas {
+  /** The rows with a replica that `isLagging`. */
+  readonly lagging: readonly PartitionRow[];
+  readonly excludedBrokers: readonly BrokerId[];
+}
+
+/** It allocates nothing for a replica that a demotion excludes, because that can last long and affect every row. */
+export function missingReplicasOf(rows: readonly PartitionRow[], view: ControllerView): MissingReplicas {
+  const brokerOf = (id: BrokerId) => view.broker(id) ?? undefined;
+  const lagging: PartitionRow[] = [];
+  const excluded = new Set<BrokerId>();
+  for (const row of rows) {
+    for (const id of row.replicas) {
+      if (!isMissing(row, id)) continue;
+      if (isExcludedByDemotion(row, id, brokerOf)) excluded.add(id);
+      else if (lagging.at(-1) !== row) lagging.push(row);
+    }
+  }
+  return { lagging, excludedBrokers: [...excluded].sort((a, b) => a - b) };
+}
 
 /** The replica is missing, and joins the ISR once it has caught up. */
 export const isLagging = (row: PartitionRow, replica: BrokerId, view: ControllerView): boolean =>
-  isMissing(row, replica) && !isExcluded(row, replica, view);
+  isMissing(row, replica) && !isExcludedByDemotion(row, replica, (id) => view.broker(id) ?? undefined);
 
 /** How many replicas a partition is to have. */
 export const targetFactor = (row: PartitionRow): number => row.replicas.length - row.removing.length;
@@ -92,20 +110,23 @@ export function brokersIn(
 export function* problemsOf(
   rows: readonly PartitionRow[],
   { view, tally }: { view: ControllerView; tally: (rows: readonly PartitionRow[]) => Tally },
+  { lagging, excludedBrokers }: MissingReplicas = missingReplicasOf(rows, view),
 ): Generator<void, Omit<PartitionHealth, "count" | "factors">> {
   const offline = rows.filter(isOffline);
   const reassigning = rows.filter(isReassigning);
   const damaged = rows.filter((row) => row.damaged !== undefined);
+  const underReplicated = tally(rows.filter(isUnderReplicated));
   const lost = damaged.filter(hasNoIntactCopy);
   return {
     offline: tally(offline),
     ...(yield* electionAdviceOf(offline, view)),
     awaitingStore: tally(rows.filter((row) => row.awaitsStore === true && !isOffline(row))),
     awaitingRestore: tally(rows.filter((row) => row.awaitsRestore === true)),
-    underReplicated: tally(rows.filter(isUnderReplicated)),
-    lagging: tally(rows.filter((row) => row.replicas.some((id) => isLagging(row, id, view)))),
-    excludedBrokers: brokersIn(rows, (row) => row.replicas.filter((id) => isExcluded(row, id, view))),
-    notWhole: tally(rows.filter((row) => isOffline(row) || isUnderReplicated(row))),
+    underReplicated,
+    lagging: tally(lagging),
+    excludedBrokers,
+    notWhole:
+      offline.length === 0 ? underReplicated : tally(rows.filter((row) => isOffline(row) || isUnderReplicated(row))),
     underMinIsr: tally(rows.filter(isUnderMinIsr)),
     damaged: tally(damaged.filter((row) => row.damaged?.some(({ ranges }) => ranges.length > 0))),
     failed: tally(damaged.filter((row) => row.damaged?.some(({ failure }) => failure !== undefined))),
