@@ -1,3 +1,4 @@
+import type { HandOverReady } from "#contract/control.ts";
 import { isAutomatic } from "#contract/demotion.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
@@ -9,12 +10,25 @@ function isHandOver({ leader, removing }: PartitionRow, after: PartitionRow): bo
   return after.isr.includes(leader) || (removing.includes(leader) && !after.replicas.includes(leader));
 }
 
+/** The controller replaces a demoted leader without a ready hand-over. The old leader may stay in the ISR. */
+function isForcedElection(
+  facts: Facts,
+  { before, after }: { before: PartitionRow; after: PartitionRow },
+  ready: HandOverReady | undefined,
+): boolean {
+  const demotion = facts.registry.get(before.leader)?.demotion;
+  const wasReady = ready?.leaderEpoch === before.leaderEpoch && ready.target === after.leader;
+  return !wasReady && (isAutomatic(demotion) || demotion?.isForced === true);
+}
+
 /** A planned change of leader loses no record that a producer has the word for, those with acks=1 included. */
 export function handOversLoseNothing(facts: Facts): Invariant {
   /** By partition: records by offset that were acked with acks=1 in its leader epoch of now. */
   const acked = new Map<PartitionFacts, Map<number, number>>();
   /** By partition: the last leader epoch in which the leader exited, or reported that its replica has failed. */
   const failedIn = new Map<PartitionFacts, number>();
+  /** By partition: the hand-over that its leader has reported as ready, until the leader may resume. */
+  const ready = new Map<PartitionFacts, HandOverReady>();
 
   const check = ({ partition, before, after }: RowChange & { before: PartitionRow }): void => {
     const heir = partition.mirrors.get(after.leader);
@@ -40,7 +54,17 @@ export function handOversLoseNothing(facts: Facts): Invariant {
         if (leader?.idAt(baseOffset + place) === id) known.set(baseOffset + place, id);
       }
     },
+    controllerSaid(_, message) {
+      if (message.type !== "handOver" && message.type !== "handOverVoid") return;
+      ready.delete(facts.partition(message.topicId, message.partition));
+    },
     brokerSaid(broker, message) {
+      if (message.type === "register") {
+        for (const partition of ready.keys()) if (partition.row?.leader === broker) ready.delete(partition);
+      }
+      if (message.type === "handOverReady" && message.isReady) {
+        ready.set(facts.partition(message.topicId, message.partition), message);
+      }
       if (message.type !== "replicaDamage" || message.failure === undefined) return;
       const partition = facts.partition(message.topicId, message.partition);
       // The commit that replaces a failed leader can also complete its removal, so the row looks like a hand-over.
@@ -57,10 +81,8 @@ export function handOversLoseNothing(facts: Facts): Invariant {
       if (before === null || after.leaderEpoch === before.leaderEpoch) return;
       const isSettled = !facts.isUnsettled(partition, after.leader) && !partition.hasRetention;
       const hasFailed = failedIn.get(partition) === before.leaderEpoch;
-      // The controller may replace such a leader as in a failover, and the old leader then stays in the ISR.
-      const demotion = facts.registry.get(before.leader)?.demotion;
-      const mayBeForced = isAutomatic(demotion) || demotion?.isForced === true;
-      if (isSettled && !hasFailed && !mayBeForced && isHandOver(before, after)) check({ ...change, before });
+      const isForced = isForcedElection(facts, { before, after }, ready.get(partition));
+      if (isSettled && !hasFailed && !isForced && isHandOver(before, after)) check({ ...change, before });
       acked.delete(partition);
     },
   };
