@@ -8,7 +8,7 @@ import { withAdmin } from "./client/with-admin.ts";
 import { noSuchTopic } from "../client/admin/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
 import { type TierSizes, tierReport } from "../client/admin/tiered-topics.ts";
-import { topicHealth, withDegradedCount } from "../client/admin/topic-health.ts";
+import { affectedCount, topicHealth, withDegradedCount } from "../client/admin/topic-health.ts";
 import { requestDeletion, requestPartitions, requestTopic } from "../client/admin/topic-requests.ts";
 import { type KnownOffsets, knownOffsets, unknownOffsetLines } from "../client/admin/known-offsets.ts";
 import { topicPartitionKey } from "../client/topic-partition.ts";
@@ -52,17 +52,14 @@ export async function listTopics(options: TopicOptions): Promise<void> {
     const found = await client.cluster(null);
     const damaged = Map.groupBy(await damagedPartitions(client, null), ({ topic }) => topic);
     const tiers = await tierReport(client, { topic: null, brokers: found.brokers.values() });
-    const degraded = degradedIds(await degradedBrokers(client, null));
+    const degraded = degradedIds(await degradedBrokers(client));
     const topics = [...found.topics]
       .map(([name, partitions]) => ({
         name,
         partitions: partitions.length,
         replicationFactor: partitions[0]?.replicas.length ?? 0,
-        state: withDegradedCount(
-          topicHealth(partitions, damaged.get(name) ?? [], tiers?.awaitingStore(name)),
-          partitions,
-          degraded,
-        ),
+        state: topicHealth(partitions, damaged.get(name) ?? [], tiers?.awaitingStore(name)),
+        ...(degraded.length > 0 && { affectedPartitions: affectedCount(partitions, degraded) }),
         ...tiers?.topicSizes(name, partitions.length),
       }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -71,7 +68,7 @@ export async function listTopics(options: TopicOptions): Promise<void> {
       `${one.partitions}`,
       `${one.replicationFactor}`,
       ...sizeCells(one),
-      one.state,
+      withDegradedCount(one.state, found.topics.get(one.name)!, degraded),
     ]);
     const header = ["TOPIC", "PARTITIONS", "REPLICAS", ...(tiers === null ? [] : SIZE_COLUMNS), "STATE"];
     print(options.output, { json: topics, rows: [header, ...rows] });
@@ -101,7 +98,8 @@ export async function showTopics(named: string | undefined, options: TopicOption
     );
     const mirrored = (await mirrorStatus(client, named === undefined ? null : [named]))?.topics ?? [];
     const mirrors = new Map(mirrored.map(({ name, mirror }) => [name, mirror && { mirror: withShownFailure(mirror) }]));
-    const degraded = await degradedBrokers(client, named ?? null);
+    const partitionsMax = sorted.reduce((sum, [, rows]) => sum + rows.length, 0);
+    const degraded = await degradedBrokers(client, { topic: named ?? null, partitionsMax });
     const found = sorted.map(([topic, rows]) => ({
       topic,
       ...mirrors.get(topic),

@@ -8,7 +8,7 @@ import type { BrokerAccess } from "../access.ts";
 import { denialIn, kafkaErrorIn, reasonOf, throwIfError, throwIfPermanent } from "../errors.ts";
 import { type Broker, KafkaClient } from "../kafka-client.ts";
 import type { Connection } from "../network/connection.ts";
-import { demotedBrokerOf } from "./demotion-status.ts";
+import { demotedBrokerOf, SUMMARY } from "./demotion-status.ts";
 
 const CONTROLLER_TIMEOUT_MS = 4000;
 /** Shorter than for other commands, because a bootstrap broker may be the degraded broker. */
@@ -67,7 +67,7 @@ export class DemotionAdmin {
   /** Null if the broker is not demoted. The result can lag behind a change for a moment. */
   describe(): Promise<DemotedBroker | null> {
     return this.#request(async (connection) => {
-      const { demotedBrokers } = await connection.send(describeDemotions, { topic: null, timeoutMs: 0 });
+      const { demotedBrokers } = await connection.send(describeDemotions, { ...SUMMARY, timeoutMs: 0 });
       const found = demotedBrokers.find(({ broker }) => broker === this.#broker);
       return found === undefined ? null : demotedBrokerOf(found);
     });

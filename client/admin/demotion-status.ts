@@ -1,11 +1,20 @@
 import { type DegradedBrokers, type DemotedBroker, NO_DEGRADED_BROKERS } from "#contract/degraded-brokers.ts";
 import type { Suspect } from "#contract/demotion.ts";
-import { type DescribeDemotionsResponse, describeDemotions } from "#protocol/apis/32033-describe-demotions.ts";
+import {
+  type DescribeDemotionsRequest,
+  type DescribeDemotionsResponse,
+  describeDemotions,
+} from "#protocol/apis/32033-describe-demotions.ts";
 import type { Connection } from "../network/connection.ts";
 import type { AdminClient, PartitionView } from "./admin-client.ts";
 
 /** The controller responds from memory, and a listing must not wait long for a controller that is down. */
 const SUSPECTS_TIMEOUT_MS = 500;
+
+type Selection = Pick<DescribeDemotionsRequest, "topic" | "partitionsMax">;
+
+/** Counts the affected partitions of all topics, and names few enough for polling. */
+export const SUMMARY: Selection = { topic: null, partitionsMax: 100 };
 
 export function demotedBrokerOf(fields: DescribeDemotionsResponse["demotedBrokers"][number]): DemotedBroker {
   const { broker, isFenced, affected, reason, sinceMs, waitMs, peers, probationMs, isForced, isManaged } = fields;
@@ -18,19 +27,25 @@ export function demotedBrokerOf(fields: DescribeDemotionsResponse["demotedBroker
 
 /**
  * None if the broker does not support the request.
- * @param topic  Limits the affected partitions.
+ * @param selection  Limits the affected partitions.
  */
-export async function readDegradedBrokers(connection: Connection, topic: string | null): Promise<DegradedBrokers> {
+export async function readDegradedBrokers(
+  connection: Connection,
+  selection: Selection = SUMMARY,
+): Promise<DegradedBrokers> {
   if (!connection.supports(describeDemotions)) return NO_DEGRADED_BROKERS;
-  const response = await connection.send(describeDemotions, { topic, timeoutMs: SUSPECTS_TIMEOUT_MS });
+  const response = await connection.send(describeDemotions, { ...selection, timeoutMs: SUSPECTS_TIMEOUT_MS });
   return { demotedBrokers: response.demotedBrokers.map(demotedBrokerOf), suspects: response.suspects as Suspect[] };
 }
 
 /** The same from any broker, with retries. @throws TidemarkError */
-export const degradedBrokers = (client: AdminClient, topic: string | null): Promise<DegradedBrokers> =>
-  client.call((kafka) => kafka.withRetries(async () => readDegradedBrokers(await kafka.anyConnection(), topic)));
+export const degradedBrokers = (client: AdminClient, selection: Selection = SUMMARY): Promise<DegradedBrokers> =>
+  client.call((kafka) => kafka.withRetries(async () => readDegradedBrokers(await kafka.anyConnection(), selection)));
 
-/** The brokers that have a replica of the topic, with its affected partitions. An empty list is omitted. */
+/**
+ * The brokers that have a replica of the topic, with its affected partitions. An empty list is omitted.
+ * @param all  Must name every affected partition of the topic.
+ */
 export function degradedFieldsOf(
   all: DegradedBrokers,
   topic: string,

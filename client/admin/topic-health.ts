@@ -20,13 +20,19 @@ export function topicHealth(
   return behind > 0 ? `${behind} under-replicated` : "healthy";
 }
 
-/** Adds the partitions that have a demoted or suspect broker in their ISR to the result of `topicHealth`. */
+/** The number of online partitions that have a demoted or suspect broker in their ISR. */
+export const affectedCount = (
+  partitions: readonly Pick<PartitionView, "leader" | "isr">[],
+  degraded: readonly number[],
+): number => partitions.filter(({ leader, isr }) => leader >= 0 && degraded.some((id) => isr.includes(id))).length;
+
+/** Adds `affectedCount` to the result of `topicHealth`. */
 export function withDegradedCount(
   health: string,
   partitions: readonly Pick<PartitionView, "leader" | "isr">[],
   degraded: readonly number[],
 ): string {
-  const count = partitions.filter(({ leader, isr }) => leader >= 0 && degraded.some((id) => isr.includes(id))).length;
+  const count = affectedCount(partitions, degraded);
   if (count === 0) return health;
   const brokers = degraded.filter((id) => partitions.some(({ isr }) => isr.includes(id)));
   const affected = `${count} affected by broker ${brokers.join(",")}`;

@@ -22,7 +22,7 @@ export type AffectedCause =
 export interface AffectedPartitions {
   readonly cause: AffectedCause;
   readonly count: number;
-  /** Without the partitions of topics that the reader may not describe. */
+  /** Up to the requested number, and without the partitions of topics that the reader may not describe. */
   readonly partitions: readonly { readonly topic: string; readonly partition: number }[];
 }
 
@@ -43,6 +43,8 @@ export const NO_DEGRADED_BROKERS: DegradedBrokers = { demotedBrokers: [], suspec
 type Broker = Pick<BrokerRow, "id" | "isFenced" | "isShuttingDown" | "demotion">;
 
 interface PartitionSource {
+  /** How many partitions to name for each broker and cause; all by default. */
+  readonly partitionsMax?: number;
   /** Called only if a broker is demoted. */
   rows(): readonly PartitionRow[];
   /** Undefined if the reader may not describe the topic. */
@@ -76,7 +78,11 @@ export function demotedBrokersOf(brokers: readonly Broker[], source: PartitionSo
     const affected = [...byCause].map(([cause, rows]) => ({
       cause,
       count: rows.length,
-      partitions: rows.flatMap(nameOf),
+      partitions: rows
+        .values()
+        .flatMap(nameOf)
+        .take(source.partitionsMax ?? rows.length)
+        .toArray(),
     }));
     return { broker, demotion, isFenced, affected };
   });

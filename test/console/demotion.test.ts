@@ -32,6 +32,8 @@ test("the commands, status and the console name a demoted broker and the partiti
   expect(status).toMatch(/^Broker 0 has been demoted since \S+, because an administrator requested it/m);
   expect(status).toMatch(/^pair +3 +2 +2 affected by broker 0$/m);
   expect(status).not.toMatch(/healthy|Healing is due/i);
+  const listed = { name: "pair", state: "healthy", affectedPartitions: 2 };
+  expect(await site.json("topics", "list")).toContainEqual(expect.objectContaining(listed));
   const affected = [{ cause: "NeededInIsr", count: 2 }];
   expect(await site.json("topics", "show", "pair")).toMatchObject({ demotedBrokers: [{ broker: 0, affected }] });
 

@@ -28,7 +28,7 @@ async function suspectsOf(context: BrokerContext, timeoutMs: number): Promise<Su
 }
 
 async function describe(
-  { topic, timeoutMs }: DescribeDemotionsRequest,
+  { topic, partitionsMax, timeoutMs }: DescribeDemotionsRequest,
   call: Call<DescribeDemotionsResponse>,
   context: BrokerContext,
 ): Promise<void> {
@@ -39,6 +39,7 @@ async function describe(
   const isSelected = (name: string): boolean =>
     topic === null ? mayDescribeCluster || isVisible(name) : name === topic && isVisible(name);
   const demoted = demotedBrokersOf(image.brokers(), {
+    partitionsMax: Math.max(partitionsMax, 0),
     rows: () => image.topics().flatMap(({ name, topicId }) => (isSelected(name) ? image.partitions(topicId) : [])),
     topicOf: ({ topicId }) => {
       const { name } = image.topic(topicId)!;

@@ -111,8 +111,9 @@ describe("DescribeTopicDetails", () => {
 });
 
 describe("DescribeDemotions", () => {
-  const affected = async (topic: string | null) =>
-    (await broker.connect().request(describeDemotions, 0, { topic, timeoutMs: 0 })).demotedBrokers[0]?.affected;
+  const affected = async (topic: string | null, partitionsMax = 10) =>
+    (await broker.connect().request(describeDemotions, 0, { topic, partitionsMax, timeoutMs: 0 })).demotedBrokers[0]
+      ?.affected;
 
   beforeEach(() => {
     broker.addTopic({ name: "open", id: 1 });
@@ -125,6 +126,10 @@ describe("DescribeDemotions", () => {
   test("omits the topics that the client may not describe", async () => {
     expect(await affected(null)).toMatchObject([{ count: 1, partitions: [{ topic: "open" }] }]);
     expect(await affected("secret")).toEqual([]);
+  });
+
+  test.each([0, -1])("only counts the partitions if partitionsMax is %d", async (partitionsMax) => {
+    expect(await affected(null, partitionsMax)).toMatchObject([{ count: 1, partitions: [] }]);
   });
 
   test("counts their partitions for a client that may describe the cluster, but does not name them", async () => {

@@ -10,6 +10,8 @@ import { array, boolean, brokerId, int32, int64, string } from "../schema.ts";
 const request = {
   /** Limits the affected partitions to one topic. */
   topic: string.nullable(),
+  /** How many affected partitions to name for each broker and cause. `count` includes the others. */
+  partitionsMax: int32,
   /** How long to wait for the controller, which knows the suspects. 0 omits the suspects. */
   timeoutMs: int32,
 };

@@ -255,9 +255,7 @@ export class ClusterPoller {
   }
 
   async #findDegraded(ask: Ask): Promise<void> {
-    const found = await ask(this.#selector.current, "controller", (connection) =>
-      readDegradedBrokers(connection, null),
-    );
+    const found = await ask(this.#selector.current, "controller", (connection) => readDegradedBrokers(connection));
     this.#degraded = found ?? this.#degraded;
   }
 
