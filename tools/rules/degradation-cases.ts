@@ -1,4 +1,4 @@
-import { broker, type Case, cluster, controller, managed } from "./case.ts";
+import { broker, type Case, cluster, controller, managed, other } from "./case.ts";
 
 /** Brokers that run but delay commits, and partitions that cannot commit. */
 export const degradationCases: readonly Case[] = [
@@ -16,8 +16,11 @@ export const degradationCases: readonly Case[] = [
   {
     alert: "TidemarkPartitionsStalled",
     series: {
-      [`tidemark_stalled_partitions{${broker}}`]: "0x16",
-      [`tidemark_suspended_partitions{${broker}}`]: "3x5 0x10",
+      [`tidemark_stalled_partitions{${broker}}`]: "1x16",
+      [`tidemark_suspended_partitions{${broker}}`]: "3x16",
+      // The broker stays isolated, but the controller returns and replaces it.
+      [`tidemark_has_controller{${broker}}`]: "0x16",
+      [`tidemark_has_controller{${other}}`]: "0x5 1x10",
     },
     waitsAtMinute: 0,
     firesAtMinute: 2,
@@ -26,11 +29,14 @@ export const degradationCases: readonly Case[] = [
   },
   {
     alert: "TidemarkBrokerDemoted",
-    series: { [`tidemark_controller_broker_demoted{${controller},broker="2",reason="SlowDisk"}`]: "1x15 stale" },
+    series: {
+      [`tidemark_controller_broker_demoted{${controller},broker="2",reason="SlowDisk"}`]: "1x5 stale",
+      [`tidemark_controller_broker_demoted{${controller},broker="2",reason="Pauses"}`]: "_x7 1x8 stale",
+    },
     waitsAtMinute: 9,
     firesAtMinute: 11,
-    clearAtMinute: 17,
-    labels: { ...managed, broker: "2", reason: "SlowDisk" },
+    clearAtMinute: 19,
+    labels: { ...managed, broker: "2" },
   },
   {
     alert: "TidemarkBrokerSlow",

@@ -30,8 +30,13 @@ groups:
           runbook_url: RUNBOOKS/tidemark-partitions-offline.md
       - alert: TidemarkPartitionsStalled
         # Only the brokers' metrics are used, because the operator may be down.
+        # An isolated broker does not count while other brokers have a controller, which replaces it.
         expr: |-
-          sum by (namespace, tidemark_cluster) (tidemark_stalled_partitions + tidemark_suspended_partitions) > 0
+          sum by (namespace, tidemark_cluster) (tidemark_stalled_partitions unless tidemark_suspended_partitions > 0) > 0
+          or (
+            sum by (namespace, tidemark_cluster) (tidemark_suspended_partitions) > 0
+            unless max by (namespace, tidemark_cluster) (tidemark_has_controller) > 0
+          )
         for: 1m
         labels:
           severity: critical
@@ -265,14 +270,15 @@ groups:
           description: 'These brokers have been fenced for five minutes; other brokers lead their partitions.'
           runbook_url: RUNBOOKS/tidemark-broker-lost.md
       - alert: TidemarkBrokerDemoted
+        # The range bridges the short returns of a broker whose fault recurs.
         expr: |-
-          max by (tidemark_namespace, tidemark_cluster, broker, reason) (tidemark_controller_broker_demoted) > 0
+          max by (tidemark_namespace, tidemark_cluster, broker) (max_over_time(tidemark_controller_broker_demoted[2m])) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: broker {{ $labels.broker }} is demoted ({{ $labels.reason }})'
-          description: 'The demotion has lasted ten minutes. Partitions have one in-sync replica fewer, and rolls and node drains wait.'
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: broker {{ $labels.broker }} is demoted'
+          description: 'The demotion has lasted or recurred for about ten minutes; the condition Degraded says why. Partitions have one in-sync replica fewer, and rolls and node drains wait.'
           runbook_url: RUNBOOKS/tidemark-broker-demoted.md
       - alert: TidemarkBrokerSlow
         # The range bridges the moments in which a slow broker is not suspect.
