@@ -1,17 +1,10 @@
 import type { RunPlan } from "../plan.ts";
 import type { TopicPlan } from "../workload.ts";
 import type { SeededRandom } from "../world/random.ts";
-import { SCENARIOS, type Scenario } from "./scenarios.ts";
+import { SCENARIOS } from "./scenarios.ts";
 
 /** Shorter than a fault, so that a reinstatement during the fault would show. */
 export const PROBATION_MS = 10_000;
-
-export interface DegradationPlan {
-  readonly scenario: Scenario;
-  /** The fault affects all brokers of the victim's node. */
-  readonly affectsNode: boolean;
-  readonly hasSecondFailure: boolean;
-}
 
 /** By broker: its node. */
 const LAYOUTS = [

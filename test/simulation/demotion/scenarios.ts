@@ -17,6 +17,13 @@ export interface Scenario {
   inject(faults: Injector): void;
 }
 
+export interface DegradationPlan {
+  readonly scenario: Scenario;
+  /** The fault affects all brokers of the victim's node. */
+  readonly affectsNode: boolean;
+  readonly hasSecondFailure: boolean;
+}
+
 /** Faults of one broker or node that last. */
 const DEGRADED: readonly Scenario[] = [
   { name: "slow disk", reasons: ["SlowDisk"], replicates: true, inject: (faults) => faults.slowDisks(faults.victims) },

@@ -5,8 +5,9 @@ import type { Facts } from "../oracle/facts.ts";
 import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import type { SeededRandom } from "../world/random.ts";
-import { type DegradationPlan, PROBATION_MS } from "./degradation-plan.ts";
+import { PROBATION_MS } from "./degradation-plan.ts";
 import { Injector } from "./injector.ts";
+import type { DegradationPlan } from "./scenarios.ts";
 
 /** The promise of docs/guarantees.md. */
 const RECOVERED_WITHIN_MS = 15_000;
