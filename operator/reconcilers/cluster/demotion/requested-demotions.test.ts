@@ -117,7 +117,8 @@ describe("the volume of a demoted broker is replaced", () => {
     // The roll continues once the demoted broker is empty.
     world.stopped.add(0).add(1);
     world.edit({ storage: NEW_STORAGE });
-    await world.until(() => world.volumes[2] === "new 1Gi");
+    await world.until(() => world.deleted.length > 0);
+    expect(world.deleted).toEqual([2]);
     await demote(world, []);
     await world.finish();
   });
