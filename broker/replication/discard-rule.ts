@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import {
   FIRST_OFFSET,
   higherOffset,
@@ -51,24 +52,40 @@ function firstToKeep(
   const committedEnd = precedesLoss ? to : lowerOffset(to, highWatermark);
   // New records reuse the offsets of lost ones, so the leader's log start says nothing about a lost record.
   const keptEnd = epoch <= loss.keptEpoch ? loss.keptEnd : FIRST_OFFSET;
-  const first = [from, commonEnd, precedesLoss ? lowerOffset(deletedEnd, keptEnd) : deletedEnd].reduce(higherOffset);
+  const provenDeletedEnd = precedesLoss ? lowerOffset(deletedEnd, keptEnd) : deletedEnd;
+  const discardableEnd = higherOffset(commonEnd, provenDeletedEnd);
+  const first = higherOffset(from, discardableEnd);
   return first < committedEnd ? first : null;
 }
 
 /** The offset from which a replica must set its log aside; null if it may discard all of it. */
 export function keptFrom(replica: DiscardedLog, row: PartitionRow, comparison: Comparison): Offset | null {
   const { log, highWatermark, alignedEpoch } = replica;
-  const { lossyEpoch } = lossOf(row);
-  const isIssued = (epoch: LeaderEpoch): boolean => epoch <= row.leaderEpoch;
-  const lastIssued = [log.lastEpoch, ...epochRangesOf(log).map(({ epoch }) => epoch)].find(isIssued) ?? NO_EPOCH;
-  // The records of a log that has matched a leader's log since the election have all survived the election.
-  const loss = Math.max(alignedEpoch, lastIssued) < lossyEpoch ? lossOf(row) : { ...NO_LOSS, lossyEpoch };
-  // A removed replica may have a damaged epoch. Its records precede the election, unless earlier records rule that out.
-  const assumed = Math.max(lastIssued, lossyEpoch - 1) as LeaderEpoch;
-  const firsts = epochRangesOf(log, comparison.commonEnd).map((range) =>
-    firstToKeep(isIssued(range.epoch) ? range : { ...range, epoch: assumed }, comparison, { highWatermark, loss }),
-  );
-  return firsts.findLast((first) => first !== null) ?? null;
+  const partitionLoss = lossOf(row);
+  const { lossyEpoch } = partitionLoss;
+  const lastIssuedEpoch = lastIssuedEpochOf(log, row);
+  // The records of a log that has matched a leader's log since the lossy election have all survived that election.
+  const hasMatchedSinceLoss = alignedEpoch >= lossyEpoch || lastIssuedEpoch >= lossyEpoch;
+  const loss = hasMatchedSinceLoss ? { ...NO_LOSS, lossyEpoch } : partitionLoss;
+  // Records with a damaged epoch count as older than the lossy election, unless earlier records rule that out.
+  const assumedEpoch = Math.max(lastIssuedEpoch, lossyEpoch - 1) as LeaderEpoch;
+  const oldestFirst = epochRangesOf(log, comparison.commonEnd).toReversed();
+  for (const range of oldestFirst) {
+    const epoch = isIssued(range.epoch, row) ? range.epoch : assumedEpoch;
+    const first = firstToKeep({ ...range, epoch }, comparison, { highWatermark, loss });
+    if (first === null) continue;
+    assert(first >= log.localStart && first < log.logEnd, "the first record to keep is in the local log");
+    return first;
+  }
+  return null;
+}
+
+/** A leader epoch that the controller has not issued is damaged. The log of a removed replica may have one. */
+const isIssued = (epoch: LeaderEpoch, row: PartitionRow): boolean => epoch <= row.leaderEpoch;
+
+function lastIssuedEpochOf(log: DiscardedLog["log"], row: PartitionRow): LeaderEpoch {
+  const latestFirst = [log.lastEpoch, ...epochRangesOf(log).map(({ epoch }) => epoch)];
+  return latestFirst.find((epoch) => isIssued(epoch, row)) ?? NO_EPOCH;
 }
 
 /** The first record that a lossy election may have taken from the partition; null if the log has none. */

@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset, offset } from "#base/ids.ts";
 import { CUT_NAME } from "../../files/file-names.ts";
 import { droppedEnd, hasFailed, type StoredLog, unissuedTail, wasClosed } from "./stored-log.ts";
@@ -19,31 +20,54 @@ export interface StartPlan {
 export type PlannedLog = StoredLog & StartPlan;
 
 export function planStart(log: StoredLog): StartPlan {
-  const { checkpoint, cut, firstBase, snapshots } = log;
   const lostFrom = lostStart(log);
-  const checkpointed = checkpoint?.recoveryPoint ?? FIRST_OFFSET;
-  const recoveryPoint = lowerOffset(checkpointed, unissuedTail(log)?.from ?? checkpointed);
-  // The checkpoint may be older than the last move of the local log start, which has flushed the log up to there.
-  let trusted = higherOffset(lowerOffset(recoveryPoint, cut?.cutAt ?? recoveryPoint), droppedEnd(log.tiers));
-  // Without `remote-state`, this snapshot shows that the log was flushed before its first segments were dropped.
-  if (lostFrom !== null && log.isTiered && snapshots.includes(firstBase)) trusted = higherOffset(trusted, firstBase);
-  // A snapshot is written after the records below it are synced. An interrupted truncation leaves old snapshots.
-  const snapshot = log.names.has(CUT_NAME) ? 0 : (snapshots.at(-1) ?? 0);
-  const syncedEnd = offset(Math.max(trusted, snapshot, checkpoint?.syncedEnd ?? 0));
+  const trusted = trustedEndOf(log, { hasLostSegments: lostFrom !== null });
+  const syncedEnd = higherOffset(trusted, recordedSyncedEndOf(log));
   const isClean = wasClosed(log, log.lastBase);
+  assert(lostFrom === null || lostFrom < log.firstBase, "the missing segments precede the first segment");
   return { lostFrom, trusted, syncedEnd, isClean, mustRewrite: hasFailed(log) && !isClean };
 }
 
-/** The log start is never inferred from missing files. */
+/** Each of three sources proves that the log was flushed up to an offset, so the highest offset counts. */
+function trustedEndOf(log: StoredLog, { hasLostSegments }: { hasLostSegments: boolean }): Offset {
+  const byCheckpoint = validRecoveryPointOf(log);
+  // The checkpoint may be older than the last move of the local log start, which has flushed the log up to there.
+  const byRemoteState = droppedEnd(log.tiers);
+  // Without `remote-state`, this snapshot shows that the log was flushed before its first segments were dropped.
+  const hasSnapshotOfDrop = hasLostSegments && log.isTiered && log.snapshots.includes(log.firstBase);
+  const bySnapshot = hasSnapshotOfDrop ? log.firstBase : FIRST_OFFSET;
+  return higherOffset(byCheckpoint, higherOffset(byRemoteState, bySnapshot));
+}
+
+/** The checkpointed recovery point covers neither batches of an unissued epoch nor offsets that were truncated. */
+function validRecoveryPointOf(log: StoredLog): Offset {
+  const checkpointed = log.checkpoint?.recoveryPoint ?? FIRST_OFFSET;
+  const unissuedFrom = unissuedTail(log)?.from ?? checkpointed;
+  const truncatedFrom = log.cut?.cutAt ?? checkpointed;
+  return lowerOffset(checkpointed, lowerOffset(unissuedFrom, truncatedFrom));
+}
+
+/** The offset up to which the records were synced, though perhaps not their indexes. */
+function recordedSyncedEndOf({ checkpoint, names, snapshots }: StoredLog): Offset {
+  // A snapshot is written after the records below it are synced. An interrupted truncation leaves old snapshots.
+  const mayHaveStaleSnapshots = names.has(CUT_NAME);
+  const bySnapshot = mayHaveStaleSnapshots ? FIRST_OFFSET : (snapshots.at(-1) ?? FIRST_OFFSET);
+  return offset(Math.max(bySnapshot, checkpoint?.syncedEnd ?? FIRST_OFFSET));
+}
+
+/** See `StartPlan.lostFrom`. The log start is never inferred from missing files. */
 function lostStart(log: StoredLog): Offset | null {
   const { firstBase, tiers } = log;
-  const start = log.isTiered ? expectedLocalStart(log) : expectedStart(log);
-  if (start === null || start >= firstBase) return null;
+  const expected = log.isTiered ? expectedLocalStart(log) : expectedStart(log);
+  if (expected === null || expected >= firstBase) return null;
   // A follower that restarts its log at its leader's log start first empties its epochs, and checkpoints later.
   // That also removes `remote-state`.
-  const epochs = tiers === null ? (log.epochs.checkpoint ?? log.epochs.copy) : null;
-  const origin = epochs === null ? start : (epochs.entries()[0]?.[1] ?? firstBase);
-  return origin < firstBase ? higherOffset(start, origin) : null;
+  const mayHaveRestarted = tiers === null;
+  const epochs = log.epochs.checkpoint ?? log.epochs.copy;
+  if (!mayHaveRestarted || epochs === null) return expected;
+  const firstEpochStart = epochs.entries()[0]?.[1] ?? firstBase;
+  const hadEarlierRecords = firstEpochStart < firstBase;
+  return hadEarlierRecords ? higherOffset(expected, firstEpochStart) : null;
 }
 
 /** No record from this offset on was deleted, unless the leader epochs start later. Null if that is unknown. */
@@ -51,14 +75,17 @@ function expectedStart(log: StoredLog): Offset | null {
   const { isNewerThanCheckpoint = false, isOfThisVersion = false } = log;
   // A log start is checkpointed before records are deleted, so a log that is newer than the checkpoint has none.
   // Older versions do not keep that order, and write no copy of the epochs.
-  if (isNewerThanCheckpoint) return isOfThisVersion || log.epochs.copy !== null ? FIRST_OFFSET : null;
+  const checkpointsBeforeDeleting = isOfThisVersion || log.epochs.copy !== null;
+  if (isNewerThanCheckpoint) return checkpointsBeforeDeleting ? FIRST_OFFSET : null;
   return hasVerifiedStart(log) ? storedStart(log, log.firstBase) : null;
 }
 
 /** A log start that is inferred from the first segment would hide everything that is only in the object store. */
 function expectedLocalStart(log: StoredLog): Offset {
-  const logStart = expectedStart(log) ?? storedStart(log, log.firstBase) ?? FIRST_OFFSET;
-  return higherOffset(higherOffset(logStart, log.tiers?.logStart ?? FIRST_OFFSET), droppedEnd(log.tiers));
+  const byCheckpoint = expectedStart(log) ?? storedStart(log, log.firstBase) ?? FIRST_OFFSET;
+  const byRemoteState = log.tiers?.logStart ?? FIRST_OFFSET;
+  const logStart = higherOffset(byCheckpoint, byRemoteState);
+  return higherOffset(logStart, droppedEnd(log.tiers));
 }
 
 const hasVerifiedStart = ({ checkpoint }: StoredLog): boolean =>
@@ -70,7 +97,10 @@ export function storedStart(log: StoredLog, firstBase: Offset): Offset | null {
   if (checkpoint === null) return null;
   const { logStart, isStartConfirmed = true } = checkpoint;
   // A version without tiered storage may have taken the first local segment for the log start, and checkpointed it.
-  const isInferred = logStart === firstBase && !(hasVerifiedStart(log) && isStartConfirmed);
-  if (isInferred && tiers !== null && firstBase <= tiers.localStart) return null;
-  return cut !== null && cut.cutAt < logStart && logStart <= cut.logStart ? null : logStart;
+  const isProven = hasVerifiedStart(log) && isStartConfirmed;
+  const mayBeInferred = logStart === firstBase && !isProven;
+  const tieringExplainsFirstBase = tiers !== null && firstBase <= tiers.localStart;
+  if (mayBeInferred && tieringExplainsFirstBase) return null;
+  const wasRestartedBelow = cut !== null && cut.cutAt < logStart && logStart <= cut.logStart;
+  return wasRestartedBelow ? null : logStart;
 }
