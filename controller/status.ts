@@ -6,6 +6,7 @@ import type { BackupStatuses, ControllerStanding, ControllerStatus } from "#cont
 import type { HealingStatus } from "#contract/healing.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { withShownFailure } from "#contract/mirror.ts";
+import { removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ThrottleStatus } from "#contract/throttles.ts";
 import { waitsOf } from "./machine/offline-partitions.ts";
@@ -82,7 +83,7 @@ export function statusOf(state: State, at: Runtime): ControllerStatus {
   const partitions = [...allPartitions(state)].map(({ row }) => {
     addCount(leads, row.leader, 1);
     for (const broker of row.replicas) addCount(assigned, broker, 1);
-    for (const broker of row.removed) addCount(unconfirmed, broker, 1);
+    for (const broker of removedBrokersOf(row)) addCount(unconfirmed, broker, 1);
     if (hasLeader(row)) return row;
     const { brokers, reason } = waitOf(row);
     return { ...row, waitingFor: brokers, waitReason: reason };

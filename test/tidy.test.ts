@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, test } from "@jest/globals";
+import { brokerListBreaks } from "./tidy/broker-lists.ts";
 import * as checks from "./tidy/checks.ts";
 import { circleBreaks } from "./tidy/circles.ts";
 import * as references from "./tidy/references.ts";
@@ -46,6 +47,7 @@ describe("the repository", () => {
   test("ships no Kafka client library", () => expect(checks.kafkaLibraryBreaks(sources)).toEqual([]));
   test("compares no secret byte by byte", () => expect(checks.secretBreaks(sources)).toEqual([]));
   test("derives a replica's state in one place", () => expect(checks.rowFlagBreaks(sources)).toEqual([]));
+  test("derives a replica's standing in one place", () => expect(brokerListBreaks(sources)).toEqual([]));
   test("has nothing unfinished in it", () => expect(checks.unfinishedBreaks(files)).toEqual([]));
   test("has files of one idea and lines that fit", () => expect(checks.sizeBreaks(sources)).toEqual([]));
   test("has no circles of imports", () => expect(circleBreaks(sources)).toEqual([]));
@@ -80,6 +82,19 @@ describe("the checks find injected violations", () => {
   test("a row flag that the broker reads in place of the replica's state", () => {
     const found = (name: string) => checks.rowFlagBreaks(file(name, "// awaitsStore\nx = row.awaitsRestore;\n")).length;
     expect(["broker/x.ts", "broker/replication/replica-state.ts", "controller/x.ts"].map(found)).toEqual([1, 0, 0]);
+  });
+
+  test.each([
+    "row?.surplus?.includes(id);",
+    "[...row.lost];",
+    'row["incomplete"];',
+    "const { isr, uncompared: listed = [] } = row;",
+    "rows.filter(({ removed }) => removed.length > 0);",
+    "for (const { declaredLost, isr } of rows);",
+    "function f({ lost }: PartitionRow) {}",
+  ])("a list of brokers that is read in place of a standing: %s", (code) => {
+    const found = (name: string) => brokerListBreaks(file(name, `${code} // row.lost\nf({ lost }, row.elr);`)).length;
+    expect(["cli/x.ts", "controller/machine/standing/x.ts", "cli/x.test.ts"].map(found)).toEqual([1, 0, 0]);
   });
 
   test("real time or a socket in the client or the mirror", () => {

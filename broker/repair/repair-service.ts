@@ -7,8 +7,8 @@ import { commonRanges, covers, describeRanges, type OffsetRanges, withRange } fr
 import { Semaphore } from "#base/semaphore.ts";
 import { EXTENSION_MS_MAX, type QueryLogEnds } from "#contract/control.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
-import { isDeclaredLost } from "#contract/declared-lost.ts";
 import { replicaShortageOf } from "#contract/removed-copies.ts";
+import { isDeclaredLost, removedBrokersOf } from "#contract/replica-standing.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
@@ -242,7 +242,7 @@ export class RepairService implements Service {
     const { cluster, replicas } = this.#host;
     const row = cluster.partition(replica.topicId, replica.partition);
     if (row === undefined || replicaShortageOf(row) === null) return [];
-    const keepers = row.removed.filter(
+    const keepers = removedBrokersOf(row).filter(
       (id) => id !== replicas.me && !isDeclaredLost(row, id) && cluster.broker(id)?.isFenced === false,
     );
     // A broker that has deleted its copy does not respond, and must not be awaited like a replica that is down.

@@ -1,7 +1,7 @@
 import { type BrokerId, FIRST_OFFSET, NO_BROKER, NO_EPOCH, type TopicId } from "#base/ids.ts";
 import type { LogEnds, QueryLogEnds } from "#contract/control.ts";
-import { awaitedReplicas } from "#contract/election-wait.ts";
 import { COMPARISON_FEATURE } from "#contract/features.ts";
+import { awaitedReplicas } from "#contract/replica-standing.ts";
 import type { ClusterView, ControllerLink } from "./cluster-view.ts";
 import type { RecordKeeper } from "./follower/record-keeper.ts";
 import { logTailOf } from "./log-tail.ts";

@@ -4,6 +4,7 @@ import type { Logger } from "#base/logging.ts";
 import type { PartitionName } from "#contract/control.ts";
 import { COMPARISON_FEATURE } from "#contract/features.ts";
 import { KEEP_REASONS, type KeepReason, keepReasonOf } from "#contract/removed-copies.ts";
+import { isRemoved } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Scheduler } from "../tasks/scheduler.ts";
 import type { Task } from "../tasks/task.ts";
@@ -94,7 +95,7 @@ export class RemovedReplicas {
 
   #rowOf({ name }: KeptCopy): PartitionRow | undefined {
     const row = this.#host.cluster.partition(name.topicId, name.partition);
-    return row?.removed.includes(this.#host.me) === true ? row : undefined;
+    return isRemoved(row, this.#host.me) ? row : undefined;
   }
 
   #reasonOf(row: PartitionRow): KeepReason {

@@ -1,4 +1,5 @@
 import { Backoff } from "#base/backoff.ts";
+import { isRemoved } from "#contract/replica-standing.ts";
 import { DamageReports } from "./damage/damage-reports.ts";
 import { FailedReplicas } from "./damage/failed-replicas.ts";
 import { hasLostCopy, setLostCopyAside } from "./damage/lost-copy.ts";
@@ -374,7 +375,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   #onPartition(row: PartitionRow): void {
     const { topicId, partition } = row;
     const replica = this.#table.get(topicId, partition);
-    if (row.removed.includes(this.me) || hasLostCopy(this, row)) return this.#onRemoved(row);
+    if (isRemoved(row, this.me) || hasLostCopy(this, row)) return this.#onRemoved(row);
     this.#removed.delete(partitionKey(row));
     this.#kept.forget(row);
     if (!row.replicas.includes(this.me)) {
@@ -535,7 +536,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   /** A copy that was declared lost leaves the broker like a removed one, even if the broker stays a replica. */
   #wasRemoved({ topicId, partition }: PartitionName): boolean {
     const row = this.cluster.partition(topicId, partition);
-    return row?.removed.includes(this.me) === true || hasLostCopy(this, row);
+    return isRemoved(row, this.me) || hasLostCopy(this, row);
   }
 
   /** Reports the progress of the replicas that are catching up with this broker's leaders. */

@@ -24,7 +24,7 @@ const NAME = { topic: "orders", topicId: TOPIC_ID, partition: partitionIndex(0) 
 const SEGMENT = `${FOLDER}/${logName(offset(0))}`;
 const BATCH_BYTES = batchOf(["a"]).length;
 const [ME, EPOCH] = [brokerId(1), leaderEpoch(2)];
-const IN_SYNC = { ...NAME, leaderEpoch: EPOCH, replicas: [ME], isr: [ME], removed: [] };
+const IN_SYNC = { ...NAME, leaderEpoch: EPOCH, replicas: [ME], isr: [ME], adding: [], removing: [], removed: [] };
 
 /** Starts a broker's storage after a power loss. */
 async function start(disk: MemoryDisk, leaderLog?: PartitionLog) {

@@ -16,6 +16,7 @@ import { type OffsetRange, overlaps } from "#base/offset-ranges.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { PartitionName } from "#contract/control.ts";
 import { type KnownLoss, NO_LOSS } from "#contract/known-loss.ts";
+import { mayHaveCopy } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
@@ -227,7 +228,7 @@ export class PendingCopies {
   async #judge(copy: PendingCopy): Promise<Verdict> {
     const { me, cluster } = this.#host;
     const row = cluster.partition(copy.topicId, copy.partition);
-    if (row === undefined || ![...row.replicas, ...row.removed].includes(me)) return "report";
+    if (row === undefined || !mayHaveCopy(row, me)) return "report";
     this.noteRow(row);
     const replica = this.#host.replicaOf(copy.topicId, copy.partition);
     if (replica === undefined) return "wait";

@@ -2,7 +2,7 @@ import { crc32c } from "#base/crc32c.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, NO_EPOCH, NO_OFFSET, type Offset, type TopicId } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
-import { isDeclaredLost } from "#contract/declared-lost.ts";
+import { isDeclaredLost } from "#contract/replica-standing.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";

@@ -2,6 +2,7 @@ import type { BalancingStatus, BrokerLoad } from "#contract/balancing.ts";
 import type { ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
 import { KEEP_REASONS, keepReasonOf } from "#contract/removed-copies.ts";
+import { isRemoved } from "#contract/replica-standing.ts";
 import type { StalledMoves } from "#contract/stalled-moves.ts";
 import { table } from "../terminal/table.ts";
 import { bytesText, counted, spanText } from "../terminal/units.ts";
@@ -41,7 +42,7 @@ export function stallLines(stalls: readonly StalledMoves[] = []): string[] {
 export function keptCopyLines(status: Pick<ControllerStatus, "brokers" | "topics" | "partitions">): string[] {
   const names = new Map(status.topics.map(({ topicId, name }) => [topicId, name]));
   const lines = status.brokers.flatMap(({ id, isFenced }) => {
-    const rows = isFenced ? [] : status.partitions.filter(({ removed }) => removed.includes(id));
+    const rows = isFenced ? [] : status.partitions.filter((row) => isRemoved(row, id));
     return Array.from(Map.groupBy(rows, keepReasonOf), ([reason, kept]) => {
       const { topicId, partition } = kept[0]!;
       const which = `${names.get(topicId) ?? topicId}-${partition}${kept.length > 1 ? ", …" : ""}`;

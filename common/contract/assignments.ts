@@ -1,11 +1,10 @@
 import type { BrokerId } from "../base/ids.ts";
+import { isSurplus } from "./replica-standing.ts";
 import type { PartitionRow } from "./rows.ts";
 
 /* The assignments before and after a reassignment (docs/adr/0011). */
 
 export type Assigned = Pick<PartitionRow, "replicas" | "adding" | "removing" | "surplus">;
-
-export const isSurplus = (row: Assigned, broker: BrokerId): boolean => row.surplus?.includes(broker) === true;
 
 /** The replicas of the original assignment that the target lacks. */
 export const replacedOf = (row: Assigned): BrokerId[] => row.removing.filter((broker) => !isSurplus(row, broker));

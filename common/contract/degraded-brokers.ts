@@ -2,8 +2,7 @@
 import type { BrokerId } from "../base/ids.ts";
 import { needsDemotedReplicas } from "./demoted-replicas.ts";
 import type { Demotion, Suspect } from "./demotion.ts";
-import { isUncompared } from "./election-wait.ts";
-import { isDamaged } from "./partition-damage.ts";
+import { isIntactHolder } from "./replica-standing.ts";
 import type { BrokerRow, PartitionRow } from "./rows.ts";
 
 /** Why a partition still depends on a demoted broker. A reader must accept unknown causes. */
@@ -57,7 +56,7 @@ function causeOf(row: PartitionRow, demoted: BrokerId, brokerOf: (id: BrokerId) 
   const canLead = (id: BrokerId): boolean => {
     const broker = brokerOf(id);
     const isAvailable = broker?.isFenced === false && !broker.isShuttingDown && broker.demotion === undefined;
-    return isAvailable && !isUncompared(row, id) && !isDamaged(row, id);
+    return isAvailable && isIntactHolder(row, id);
   };
   // A forced election replaces the only ISR member with an ELR member.
   const candidates = row.isr.length === 1 ? row.elr : row.isr;

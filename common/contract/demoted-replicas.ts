@@ -1,6 +1,5 @@
 import type { BrokerId } from "../base/ids.ts";
-import { isUncompared } from "./election-wait.ts";
-import { isDamaged } from "./partition-damage.ts";
+import { isIntactHolder } from "./replica-standing.ts";
 import type { BrokerRow, PartitionRow } from "./rows.ts";
 
 type BrokerLookup = (id: BrokerId) => Pick<BrokerRow, "isFenced" | "isShuttingDown" | "demotion"> | undefined;
@@ -17,7 +16,7 @@ export function needsDemotedReplicas(row: PartitionRow, brokerOf: BrokerLookup):
   for (const id of row.isr) {
     const broker = brokerOf(id);
     const isStaying = broker?.isFenced === false && !broker.isShuttingDown && broker.demotion === undefined;
-    if (isStaying && !isUncompared(row, id) && !isDamaged(row, id)) healthyCount++;
+    if (isStaying && isIntactHolder(row, id)) healthyCount++;
   }
   return healthyCount < Math.max(row.minIsr, HEALTHY_MEMBERS_MIN);
 }

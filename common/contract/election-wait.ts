@@ -1,5 +1,5 @@
 import type { BrokerId } from "../base/ids.ts";
-import { isDeclaredLost } from "./declared-lost.ts";
+import { awaitedReplicas, comparedReplicas, isDeclaredLost } from "./replica-standing.ts";
 import type { PartitionRow } from "./rows.ts";
 
 /* Which replicas an offline partition waits for, and why (docs/adr/0043). */
@@ -28,25 +28,6 @@ export interface Attendance {
   isPresent(broker: BrokerId): boolean;
   /** Every broker has the ability `COMPARES_LOGS`. */
   readonly comparesLogs: boolean;
-}
-
-/** A controller without `COMPARISON_FEATURE` may have elected a replica that is still listed. */
-export const isUncompared = (row: PartitionRow, broker: BrokerId): boolean =>
-  broker !== row.leader && row.uncompared?.includes(broker) === true;
-
-/**
- * The replicas that a partition without ISR and ELR cannot do without: the last members. If each of them has an empty
- * or damaged disk, it needs all replicas: one that left the ISR earlier may have the only copy of older records.
- */
-export const awaitedReplicas = ({ replicas, lost, incomplete = [] }: PartitionRow): readonly BrokerId[] =>
-  lost.every((broker) => incomplete.includes(broker)) ? replicas : lost;
-
-/** The replicas whose logs a clean election compares. @param row  has an ISR or ELR. */
-export function comparedReplicas(row: PartitionRow): readonly BrokerId[] {
-  const { replicas, isr, elr, lost, minIsr } = row;
-  const eligible = [...isr, ...elr];
-  // A member that may have lost records, or its whole disk, cannot confirm the candidate's log end.
-  return lost.length > 0 || eligible.length < minIsr ? replicas.filter((id) => !isDeclaredLost(row, id)) : eligible;
 }
 
 /** @param row  has no leader. */

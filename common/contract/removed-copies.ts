@@ -1,6 +1,5 @@
 import type { BrokerId } from "../base/ids.ts";
-import { isUncompared } from "./election-wait.ts";
-import { isDamaged } from "./partition-damage.ts";
+import { isIntactHolder } from "./replica-standing.ts";
 import type { PartitionRow } from "./rows.ts";
 
 /* When a partition can spare the copies of its `removed` brokers (docs/adr/0011). */
@@ -8,9 +7,6 @@ import type { PartitionRow } from "./rows.ts";
 /** The in-sync replicas that sync their logs on the leader's request. Departing followers do not. */
 export const syncingReplicas = ({ isr, leader, removing }: PartitionRow): BrokerId[] =>
   isr.filter((id) => id === leader || !removing.includes(id));
-
-export const isIntactHolder = (row: PartitionRow, id: BrokerId): boolean =>
-  !isDamaged(row, id) && !isUncompared(row, id);
 
 export const intactHolders = (row: PartitionRow): BrokerId[] =>
   syncingReplicas(row).filter((id) => isIntactHolder(row, id));

@@ -19,6 +19,7 @@ import { groupConfigRowShape } from "./group-settings.ts";
 import { acceptedIds } from "./mirror-report-requests.ts";
 import { MIRROR_STATES } from "./mirror.ts";
 import { quotaRowShape } from "./quotas.ts";
+import type { PartitionRow, RequiredRowField } from "./rows.ts";
 import { scramMechanismNames } from "./users.ts";
 
 /* The shapes of the rows in rows.ts, for rows that come from another process, a file or an object of Kubernetes. */
@@ -186,7 +187,7 @@ export const partitionFaults = {
   awaitsSync: mark,
   awaitsStore: mark,
   awaitsRestore: mark,
-};
+} satisfies Record<Exclude<keyof PartitionRow, RequiredRowField>, Check>;
 
 const partitionFields = {
   ...partitionName,
@@ -203,7 +204,7 @@ const partitionFields = {
   synced: flag,
   ...partitionFaults,
 };
-const partitionRow = object({ ...partitionFields, removed: brokerIds });
+const partitionRow = object({ ...partitionFields, removed: brokerIds } satisfies Record<keyof PartitionRow, Check>);
 
 export const logConflict = {
   ...partitionName,

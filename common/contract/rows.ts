@@ -27,7 +27,7 @@ import type { BrokerStore, TopicTiering } from "./tiering.ts";
 
 /**
  * Everything that the controller has decided about a partition. Only the controller changes rows. Each change adds 1 to
- * `partitionEpoch`.
+ * `partitionEpoch`. Read the lists of brokers that Kafka does not have through common/contract/replica-standing.ts.
  */
 export interface PartitionRow {
   readonly topicId: TopicId;
@@ -108,6 +108,11 @@ export interface PartitionRow {
   /** No leader serves until it has loaded the restore point of the topic's `restore`. Nothing overrides that. */
   readonly awaitsRestore?: true | undefined;
 }
+
+/** The fields that every row has. A codec that lists fields proves with this type that it has forgotten none. */
+export type RequiredRowField = keyof {
+  [Field in keyof PartitionRow as undefined extends PartitionRow[Field] ? never : Field]: unknown;
+};
 
 /** The Topic resource that manages a topic. */
 export type TopicOwner = ResourceOwner;

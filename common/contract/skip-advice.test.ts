@@ -4,7 +4,17 @@ import { skipAdviceOf } from "./skip-advice.ts";
 
 const ranges = [{ from: 10, to: 20 }];
 const damage = { broker: 0, ranges, unavailable: ranges };
-const base = { leader: 0, replicas: [0, 1], isr: [0], elr: [], lost: [], removed: [], damaged: [damage] };
+const base = {
+  leader: 0,
+  replicas: [0, 1],
+  adding: [],
+  removing: [],
+  isr: [0],
+  elr: [],
+  lost: [],
+  removed: [],
+  damaged: [damage],
+};
 
 test.each([
   ["names a replica that is down", {}, ranges, [1]],

@@ -1,7 +1,7 @@
 import type { BrokerId } from "../base/ids.ts";
 import { describeRanges, type OffsetRanges } from "../base/offset-ranges.ts";
-import { copyHolders } from "./declared-lost.ts";
 import { hasFailed, unreadableRanges } from "./partition-damage.ts";
+import { copyHolders } from "./replica-standing.ts";
 import type { PartitionRow } from "./rows.ts";
 
 /* The `skip-damaged` command that status and conditions print. The controller must accept it in the same state. */

@@ -1,7 +1,7 @@
 import type { BrokerId } from "../base/ids.ts";
-import { isDeclaredLost } from "./declared-lost.ts";
 import type { ElectionWait, WaitReason } from "./election-wait.ts";
 import { hasFailed } from "./partition-damage.ts";
+import { isDeclaredLost } from "./replica-standing.ts";
 import type { BrokerRow, PartitionRow } from "./rows.ts";
 
 /* How status, conditions and the console explain an offline partition. */

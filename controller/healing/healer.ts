@@ -4,6 +4,7 @@ import type { Logger } from "#base/logging.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
 import type { PartitionName } from "#contract/control.ts";
 import type { HealingStatus } from "#contract/healing.ts";
+import { isRemoved } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
 import { reassignAfterMs } from "../machine/healing-guards.ts";
@@ -163,7 +164,7 @@ export class Healer {
     for (const one of returns) {
       if (!isMovable(state, one.row)) continue;
       // The broker first deletes its stale copy, or sets it aside (docs/adr/0053).
-      const receivers = one.receivers.filter((broker) => stable.includes(broker) && !one.row.removed.includes(broker));
+      const receivers = one.receivers.filter((broker) => stable.includes(broker) && !isRemoved(one.row, broker));
       this.#awaitsReturns ||= !one.receivers.some((broker) => stable.includes(broker));
       if (receivers.length === 0) continue;
       const key = receivers.join();

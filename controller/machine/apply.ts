@@ -11,7 +11,8 @@ import type { Change } from "./changes.ts";
 import type { History } from "./history.ts";
 import { HoldingsDraft } from "./holdings.ts";
 import { LayeredMap } from "./layered-map.ts";
-import { type BrokerRecord, brokerRowOf, collisionKey, type State, wholeRecord, wholeRow } from "./state.ts";
+import { wholeRow } from "./standing/revision.ts";
+import { type BrokerRecord, brokerRowOf, collisionKey, type State, wholeRecord } from "./state.ts";
 
 /** A changeable copy of the state. It shares with the state what it does not change. */
 export interface Draft extends State {

@@ -1,6 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import { addCount } from "#base/maps.ts";
 import type { PartitionLoad } from "#contract/load.ts";
+import { hasRemovedCopies, mayHaveCopy, removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { isReassigning } from "./reassignment.ts";
 import { partitionsWhere, type State } from "./state.ts";
@@ -33,7 +34,7 @@ export class CopyLedger {
   constructor(state: State, sizes: KnownSizes | undefined) {
     this.#sizes = sizes;
     if (sizes === undefined) return;
-    const isChanging = (row: PartitionRow): boolean => isReassigning(row) || row.removed.length > 0;
+    const isChanging = (row: PartitionRow): boolean => isReassigning(row) || hasRemovedCopies(row);
     for (const { row } of partitionsWhere(state, isChanging)) this.#count(row, row, 1);
   }
 
@@ -48,7 +49,7 @@ export class CopyLedger {
 
   /** Records the change of a row, unless a new replica does not fit. A cancellation adds no replica, so it fits. */
   admit(before: PartitionRow, after: PartitionRow): SpaceShortage | null {
-    for (const broker of after.adding.filter((id) => isNewOn(before, id))) {
+    for (const broker of after.adding.filter((id) => !mayHaveCopy(before, id))) {
       const neededBytes = this.#sizes?.partition(before)?.copyBytes ?? 0;
       const availableBytes = this.#sizes?.availableBytes(broker) ?? Number.POSITIVE_INFINITY;
       const growthBytes = this.#growthBytes.get(broker) ?? 0;
@@ -67,13 +68,10 @@ export class CopyLedger {
   #count(before: PartitionRow, row: PartitionRow, sign: 1 | -1): void {
     const { sizeBytes = 0, copyBytes = 0 } = this.#sizes?.partition(before) ?? {};
     for (const broker of row.adding.filter((id) => !row.isr.includes(id))) {
-      const bytes = isNewOn(before, broker) ? copyBytes : (this.#sizes?.missingBytes(before, broker) ?? 0);
+      const bytes = mayHaveCopy(before, broker) ? (this.#sizes?.missingBytes(before, broker) ?? 0) : copyBytes;
       addCount(this.#growthBytes, broker, sign * bytes);
     }
-    for (const broker of [...row.removing, ...row.removed]) addCount(this.#growthBytes, broker, -sign * sizeBytes);
+    for (const broker of [...row.removing, ...removedBrokersOf(row)])
+      addCount(this.#growthBytes, broker, -sign * sizeBytes);
   }
 }
-
-/** A removed broker may still have its copy. */
-const isNewOn = ({ replicas, removed }: PartitionRow, broker: BrokerId): boolean =>
-  !replicas.includes(broker) && !removed.includes(broker);

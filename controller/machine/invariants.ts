@@ -2,9 +2,11 @@ import { assert } from "#base/assert.ts";
 import { type BrokerId, NO_BROKER, type TopicId } from "#base/ids.ts";
 import { REPORTED_RANGES_MAX } from "#contract/damage.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
+import { isEligible, isRemoved, lastKnownElrOf, removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { type Change, SINGLE_KINDS } from "./changes.ts";
 import { originalOf } from "./reassignment.ts";
+import { checkStandings } from "./standing/checks.ts";
 import { partitionsWhere, type BrokerRecord, partitionOf, type State } from "./state.ts";
 
 /** Asserts the invariants between the state and the changes about to be committed. A violation stops the process. */
@@ -55,11 +57,12 @@ function checkRow(row: PartitionRow, name: string): void {
   assert(row.replicas.length > 0 && isSet(row.replicas), `${name} has replicas, without duplicates`);
   assert(row.isr.every(isReplica) && isSet(row.isr), `${name}: the ISR is part of the replicas`);
   assert(row.elr.every(isReplica) && isSet(row.elr), `${name}: the ELR is part of the replicas`);
-  assert(row.lost.every(isReplica) && isSet(row.lost), `${name}: lost replicas are part of the replicas`);
+  const lost = lastKnownElrOf(row);
+  const removed = removedBrokersOf(row);
+  assert(lost.every(isReplica) && isSet(lost), `${name}: lost replicas are part of the replicas`);
   assert(row.leader === NO_BROKER || row.isr.includes(row.leader), `${name}: the leader is in the ISR`);
   assert(!row.elr.some((broker) => row.isr.includes(broker)), `${name}: no replica is in both the ISR and the ELR`);
-  const isEligible = (broker: BrokerId): boolean => row.isr.includes(broker) || row.elr.includes(broker);
-  assert(!row.lost.some(isEligible), `${name}: no replica is both eligible and lost`);
+  assert(!lost.some((broker) => isEligible(row, broker)), `${name}: no replica is both eligible and lost`);
   assert(row.adding.every(isReplica) && isSet(row.adding), `${name}: replicas being added are part of the replicas`);
   assert(
     row.removing.every(isReplica) && isSet(row.removing),
@@ -68,7 +71,7 @@ function checkRow(row: PartitionRow, name: string): void {
   const leaves = (broker: BrokerId): boolean => row.removing.includes(broker);
   assert(!row.adding.some(leaves), `${name}: no replica is being both added and removed`);
   assert(!row.replicas.every(leaves), `${name}: at least one replica remains`);
-  assert(!row.removed.some(isReplica) && isSet(row.removed), `${name}: a removed broker is not a replica`);
+  assert(!removed.some(isReplica) && isSet(removed), `${name}: a removed broker is not a replica`);
   assert(row.minIsr >= 1 && row.minIsr <= row.replicas.length, `${name}: minIsr is between 1 and the replicas`);
   assert((row.lossyEpoch ?? 0) <= Math.max(row.leaderEpoch, 0), `${name}: the lossy epoch has begun`);
   assert(
@@ -88,7 +91,7 @@ function checkStep(before: PartitionRow | null, after: PartitionRow, name: strin
   assert(after.awaitsRestore !== true || before.awaitsRestore === true, `${name}: a partition is loaded only once`);
   const gone = before.replicas.filter((broker) => !after.replicas.includes(broker));
   assert(
-    gone.every((broker) => after.removed.includes(broker)),
+    gone.every((broker) => isRemoved(after, broker)),
     `${name}: every removed replica is listed in removed`,
   );
   assert(gone.length === 0 || after.leaderEpoch > before.leaderEpoch, `${name}: a removal bumps the leader epoch`);
@@ -98,20 +101,20 @@ function checkStep(before: PartitionRow | null, after: PartitionRow, name: strin
   assert(gone.length === 0 || !isLastGone, `${name}: the last complete replica is not removed`);
   assert(gone.length === 0 || after.leader !== NO_BROKER, `${name}: an offline partition keeps its replicas`);
   if (after.damaged !== undefined) checkDamageStep(before, after, name);
+  checkStandings({ before, after, name });
   if (after.leader === before.leader) return;
   assert(after.leaderEpoch > before.leaderEpoch, `${name}: a leader change bumps the leader epoch`);
 }
 
 /** Only transitions are checked: an older controller ignores `damaged`, and may have left a row in any state. */
 function checkDamageStep(before: PartitionRow, after: PartitionRow, name: string): void {
-  const isEligible = (broker: BrokerId): boolean => after.isr.includes(broker) || after.elr.includes(broker);
   for (const broker of after.replicas.filter((replica) => hasFailed(after, replica))) {
     assert(
       before.isr.includes(broker) || !after.isr.includes(broker),
       `${name}: a failed replica does not join the ISR`,
     );
     if (hasFailed(before, broker)) continue;
-    assert(!isEligible(broker), `${name}: a replica that fails leaves the ISR and the ELR`);
+    assert(!isEligible(after, broker), `${name}: a replica that fails leaves the ISR and the ELR`);
     assert(after.leaderEpoch > before.leaderEpoch, `${name}: a failure bumps the leader epoch`);
   }
   const isRemoving = originalOf(before).some((broker) => !after.replicas.includes(broker));

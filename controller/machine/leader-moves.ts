@@ -1,6 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
-import { isUncompared } from "#contract/election-wait.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
+import { mayLead } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Move } from "./decision.ts";
 import { partitionsWhere, hasLeader, isAlive, isAvailable, isShuttingDown, type State } from "./state.ts";
@@ -14,16 +14,13 @@ export const moveOf = (row: PartitionRow, target: BrokerId): Move => ({
 });
 
 export const canTakeOver = (state: State, row: PartitionRow, broker: BrokerId): boolean =>
-  broker !== row.leader &&
-  row.isr.includes(broker) &&
-  !isUncompared(row, broker) &&
-  acceptsLeadership(state, row, broker);
+  broker !== row.leader && row.isr.includes(broker) && mayLead(row, broker) && acceptsLeadership(state, row, broker);
 
 /** A demoted broker takes over only from a leader that is shutting down, and only if no other replica can. */
 function acceptsLeadership(state: State, row: PartitionRow, broker: BrokerId): boolean {
   if (isAvailable(state, broker)) return true;
   if (!isAlive(state, broker) || isShuttingDown(state, broker) || !isShuttingDown(state, row.leader)) return false;
-  return !row.isr.some((member) => isAvailable(state, member) && !isUncompared(row, member));
+  return !row.isr.some((member) => isAvailable(state, member) && mayLead(row, member));
 }
 
 /** The in-sync replicas that can take over from the leader, in assignment order. */

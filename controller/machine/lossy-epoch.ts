@@ -1,3 +1,4 @@
+import { hasRemovedCopies } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 
 /**
@@ -5,6 +6,6 @@ import type { PartitionRow } from "#contract/rows.ts";
  * removed broker has set its records aside (docs/adr/0053).
  */
 export function settledLoss(row: PartitionRow): Pick<PartitionRow, "lossyEpoch"> {
-  if (row.lossyEpoch === undefined || row.removed.length > 0 || row.awaitsStore === true) return {};
+  if (row.lossyEpoch === undefined || hasRemovedCopies(row) || row.awaitsStore === true) return {};
   return row.replicas.every((replica) => row.isr.includes(replica)) ? { lossyEpoch: undefined } : {};
 }

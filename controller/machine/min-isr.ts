@@ -3,6 +3,7 @@ import { topicValue } from "#contract/config-values.ts";
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { DEFAULT_FACTOR_KEY, defaultMinIsrFor, FULL_FACTOR, MIN_ISR_KEY } from "#contract/size-defaults.ts";
+import { withoutLastMembers } from "./standing/transitions.ts";
 import { type State, topicLayers } from "./state.ts";
 
 /** `min.insync.replicas` of a topic. */
@@ -54,4 +55,4 @@ function defaultFor({ value, isInternal }: MinIsrSetting, row: Sized, factor: nu
  * While the ISR is below the new minIsr too, nothing can be committed, so `elr` and `lost` stay.
  */
 export const withMinIsr = (row: PartitionRow, minIsr: number): PartitionRow =>
-  row.isr.length < minIsr ? { ...row, minIsr } : { ...row, minIsr, elr: [], lost: [] };
+  row.isr.length < minIsr ? { ...row, minIsr } : { ...withoutLastMembers(row), minIsr };

@@ -1,7 +1,7 @@
 import type { AdminRequest } from "#contract/control.ts";
 import { LEADER_RATE_KEY } from "#contract/throttles.ts";
 import type { Change } from "./changes.ts";
-import { revised } from "./partition-election.ts";
+import { revised } from "./standing/revision.ts";
 import { partitionsWhere, type State } from "./state.ts";
 
 type Resource = Extract<AdminRequest, { kind: "alterConfigs" }>["resources"][number];

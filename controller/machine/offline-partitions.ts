@@ -1,8 +1,8 @@
 import type { BrokerId } from "#base/ids.ts";
 import { can, COMPARES_LOGS } from "#contract/abilities.ts";
-import { isDeclaredLost } from "#contract/declared-lost.ts";
 import { type ElectionWait, electionWaitOf } from "#contract/election-wait.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
+import { isDeclaredLost } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { hasLeader, isAlive, type State } from "./state.ts";
 

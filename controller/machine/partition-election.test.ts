@@ -1,7 +1,8 @@
 import { describe, expect, test } from "@jest/globals";
 import { NO_BROKER } from "#base/ids.ts";
-import { type Circumstances, elect, revised } from "./partition-election.ts";
+import { type Circumstances, elect } from "./partition-election.ts";
 import { leaderEpochAfterRestart } from "./restart.ts";
+import { revised } from "./standing/revision.ts";
 import { ids, rowWith } from "./testing/rows.ts";
 
 const alive = (...numbers: number[]): Circumstances => ({

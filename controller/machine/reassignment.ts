@@ -1,45 +1,27 @@
 import type { BrokerId } from "#base/ids.ts";
 import { can, SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
-import { isSurplus } from "#contract/assignments.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import { replicaShortageOf } from "#contract/removed-copies.ts";
+import { hasRemovedCopies, placementOf, PLACEMENTS } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { moveThrottleOf } from "#contract/throttles.ts";
-import { settleMembership } from "./elr.ts";
 import { minIsrOf, minIsrSettingOf, withMinIsr } from "./min-isr.ts";
-import { nextLeaderEpoch, revised } from "./partition-election.ts";
+import { nextLeaderEpoch } from "./partition-election.ts";
+import { settleMembership } from "./standing/elr.ts";
+import { revised } from "./standing/revision.ts";
+import { withoutReplicas, withTarget } from "./standing/transitions.ts";
 import { hasLeader, type State } from "./state.ts";
 import { hasSpareLeader, spareReplicasOf } from "./surplus-copies.ts";
 
 export const isReassigning = ({ adding, removing }: PartitionRow): boolean => adding.length + removing.length > 0;
 
 /** The assignment that a partition has, or is being reassigned to. The preferred leader comes first. */
-export const targetOf = ({ replicas, removing }: PartitionRow): BrokerId[] =>
-  replicas.filter((broker) => !removing.includes(broker));
+export const targetOf = (row: PartitionRow): BrokerId[] =>
+  row.replicas.filter((id) => PLACEMENTS[placementOf(row, id)].isTarget);
 
 /** The assignment that a partition has, or reverts to when its reassignment is cancelled. */
 export const originalOf = (row: PartitionRow): BrokerId[] =>
-  row.replicas.filter((id) => !row.adding.includes(id) && !(row.removing.includes(id) && isSurplus(row, id)));
-
-/**
- * Removes replicas from the assignment. The partition gets a new leader epoch even when its leader stays: if a replica
- * is added again while it is still deleting its data, its earlier reports must be ignored.
- */
-function withoutReplicas(row: PartitionRow, out: readonly BrokerId[]): PartitionRow {
-  if (out.length === 0) return row;
-  const stays = (broker: BrokerId): boolean => !out.includes(broker);
-  return {
-    ...row,
-    replicas: row.replicas.filter(stays),
-    adding: row.adding.filter(stays),
-    removing: row.removing.filter(stays),
-    isr: row.isr.filter(stays),
-    elr: row.elr.filter(stays),
-    lost: row.lost.filter(stays),
-    removed: [...row.removed, ...out.filter((broker) => !row.removed.includes(broker))].sort((a, b) => a - b),
-    surplus: [...(row.surplus ?? []), ...out],
-  };
-}
+  row.replicas.filter((id) => PLACEMENTS[placementOf(row, id)].isOriginal);
 
 /**
  * The row with a new target. Missing replicas are added, and the others are removed once the target is in sync.
@@ -55,13 +37,8 @@ export function retargeted(
   state: State,
   move: Pick<PartitionRow, "moveCause" | "moveThrottle" | "substitutes"> = {},
 ): PartitionRow {
-  const original = originalOf(row);
-  const adding = target.filter((broker) => !original.includes(broker));
-  const removing = row.replicas.filter((broker) => !target.includes(broker));
-  const removed = row.removed.filter((broker) => !target.includes(broker));
-  const surplus = [...(row.surplus ?? []), ...removing].filter((broker) => !original.includes(broker));
   const fields = { moveCause: undefined, substitutes: undefined, moveThrottle: moveThrottleOf(row), ...move };
-  const aimed = { ...row, replicas: [...target, ...removing], adding, removing, removed, surplus, ...fields };
+  const aimed = { ...withTarget(row, { original: originalOf(row), target }), ...fields };
   const next = sized(inOrder(row, aimed), state);
   return revised(row, completed(row, next, { state }));
 }
@@ -125,7 +102,7 @@ export function completed(
   const left = isDone ? withoutReplicas(row, row.removing) : row;
   const next = isDone ? sized({ ...left, adding: [], removing: [] }, state) : left;
   const isSmaller = before.replicas.some((broker) => !next.replicas.includes(broker));
-  const isShort = next.removed.length > 0 && replicaShortageOf(next) !== null;
+  const isShort = hasRemovedCopies(next) && replicaShortageOf(next) !== null;
   if (!isSmaller && !isShort && next.awaitsSync === undefined) return next;
   // Records are committed up to the moment of a removal, and no sync precedes a cancellation.
   const awaitsSync = (isSmaller || isShort || !isTargetSynced) && canSync(state, next.replicas) ? true : undefined;

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { brokerId, controllerEpoch, type TopicId } from "#base/ids.ts";
-import { isDeclaredLost } from "#contract/declared-lost.ts";
+import { isDeclaredLost } from "#contract/replica-standing.ts";
 import type { MetadataRows, PartitionRow } from "#contract/rows.ts";
 import { apply } from "./apply.ts";
 import { recoveredChanges } from "./recovered-metadata.ts";

@@ -1,7 +1,6 @@
 import { brokerEpoch, type ControllerEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
 import { RECOVERY_EPOCHS_AHEAD } from "#contract/damage.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
-import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import { isPending } from "#contract/restore.ts";
@@ -9,6 +8,7 @@ import type { BrokerRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { SecurityRows } from "#contract/security.ts";
 import type { Change } from "./changes.ts";
 import type { History } from "./history.ts";
+import { withUnknownStandings } from "./standing/transitions.ts";
 import { allPartitions, type BrokerRecord, type State, UNKNOWN_STORAGE } from "./state.ts";
 
 const PRODUCER_IDS_AHEAD = 1_000_000_000;
@@ -94,19 +94,11 @@ function recoveredUsers(state: State, kept: SecurityRows | undefined): Change[] 
 }
 
 const recoveredRow = (row: PartitionRow): PartitionRow => ({
-  ...row,
+  ...withUnknownStandings(row),
   leader: NO_BROKER,
   leaderEpoch: leaderEpoch(row.leaderEpoch + RECOVERY_EPOCHS_AHEAD),
   partitionEpoch: partitionEpoch(row.partitionEpoch + RECOVERY_EPOCHS_AHEAD),
-  isr: NO_BROKERS,
-  elr: NO_BROKERS,
-  // This ends `declaredLost`: the broker may have rejoined since, and may have the only copy of newer records.
-  lost: row.replicas,
-  // The last ISR is unknown, so any replica may lack any record.
-  incomplete: row.replicas,
   synced: false,
-  // What was removed once may have been given back since: nothing is deleted on the word of an old store.
-  removed: NO_BROKERS,
 });
 
 /** Removes what the store has and the newest metadata lacks. No broker is told, so no data is deleted. */

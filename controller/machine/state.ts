@@ -33,7 +33,6 @@ import {
   withGroupConfigRows,
 } from "#contract/group-settings.ts";
 import { NO_PROMOTIONS, type PromotionRow, type Promotions, withPromotionRows } from "#contract/mirror.ts";
-import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import { NO_QUOTAS, type QuotaRow, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import type { RestoreRow } from "#contract/restore.ts";
 import { NO_SECURITY, type Security, type SecurityRows, securityRowsOf, withSecurityRows } from "#contract/security.ts";
@@ -42,6 +41,7 @@ import { withDefaultMinIsr } from "#contract/size-defaults.ts";
 import type { ReplacementDrain } from "#contract/drain.ts";
 import type { History } from "./history.ts";
 import { type Holdings, HoldingsDraft } from "./holdings.ts";
+import { wholeRow, withoutStaleSurplus } from "./standing/revision.ts";
 
 /** Of a broker whose entry was rebuilt from what other brokers knew of it. */
 export const UNKNOWN_STORAGE = "" as StorageId;
@@ -175,17 +175,6 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
     backup: stored.backup ?? null,
     restore: stored.restore ?? null,
   };
-}
-
-/** Adds an empty `removed` to a row that a version without reassignment has stored. */
-export const wholeRow = (row: Omit<PartitionRow, "removed"> & Partial<PartitionRow>): PartitionRow =>
-  row.removed === undefined ? { ...row, removed: NO_BROKERS } : (row as PartitionRow);
-
-/** An older controller may have assigned the partition to a broker that `surplus` still lists. */
-function withoutStaleSurplus(row: PartitionRow): PartitionRow {
-  if (row.surplus === undefined || row.surplusEpoch === row.partitionEpoch) return row;
-  const { surplus: _surplus, surplusEpoch: _epoch, ...rest } = row;
-  return rest;
 }
 
 export const wholeRecord = (record: Omit<BrokerRecord, "isDraining"> & Partial<BrokerRecord>): BrokerRecord => ({

@@ -1,35 +1,53 @@
+import { assert } from "#base/assert.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { withoutRange } from "#base/offset-ranges.ts";
-import { isSurplus } from "#contract/assignments.ts";
-import { isDeclaredLost } from "#contract/declared-lost.ts";
 import { damagedOnAll, damageOf } from "#contract/partition-damage.ts";
-import { isIntactHolder } from "#contract/removed-copies.ts";
+import {
+  canSpare,
+  hasAckedAllCommits,
+  isDeclaredLost,
+  mayBeAwaited,
+  placementOf,
+  removedBrokersOf,
+} from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { revised } from "./partition-election.ts";
+import { revised } from "./standing/revision.ts";
+import { withRecalledCopies } from "./standing/transitions.ts";
 import { hasLeader, isAlive, type State } from "./state.ts";
 
 /*
  * A copy that the partition cannot spare takes part in elections, even if no assignment lists it. Such a copy is a
- * replica in `removing` and `surplus`, so elections, waits and repair treat it like any other (docs/adr/0011).
+ * `surplus` replica, so elections, waits and repair treat it like any other replica (docs/adr/0011).
  */
 
-const canSpare = (row: PartitionRow, brokers: readonly BrokerId[]): boolean =>
-  row.isr.filter((id) => !brokers.includes(id) && isIntactHolder(row, id)).length >= row.minIsr;
+const surplusReplicasOf = (row: PartitionRow): BrokerId[] =>
+  row.removing.filter((id) => placementOf(row, id) === "surplus");
 
 /** Whether the leader is a surplus replica that could be removed after a leadership transfer. */
-export const hasSpareLeader = (row: PartitionRow): boolean => isSurplus(row, row.leader) && canSpare(row, row.surplus!);
+export function hasSpareLeader(row: PartitionRow): boolean {
+  const surplus = surplusReplicasOf(row);
+  return surplus.includes(row.leader) && canSpare(row, surplus);
+}
 
 /** The surplus replicas that may be removed now. They keep their copies until the other replicas have synced. */
 export function spareReplicasOf(row: PartitionRow): BrokerId[] {
-  const surplus = row.removing.filter((id) => isSurplus(row, id) && id !== row.leader);
-  if (surplus.length === 0 || !hasLeader(row)) return [];
-  if (canSpare(row, surplus)) return surplus;
-  const staying = row.isr.filter((id) => !surplus.includes(id));
-  // Repair may need any replica, until it has requested the damaged offsets from all of them in vain.
-  const requested = staying.flatMap((id) => damageOf(row, id).unavailable ?? []);
-  if (requested.reduce(withoutRange, damagedOnAll(row, staying)).length > 0) return [];
-  // The last in-sync replicas have every committed record, so only they must stay eligible.
-  return surplus.filter((id) => ![...row.isr, ...row.elr, ...row.lost].includes(id));
+  // The next election may need any copy.
+  if (!hasLeader(row)) return [];
+  const candidates = surplusReplicasOf(row).filter((id) => id !== row.leader);
+  if (candidates.length === 0 || canSpare(row, candidates)) return candidates;
+  const remainingIsr = row.isr.filter((id) => !candidates.includes(id));
+  if (mayRepairNeedOthers(row, remainingIsr)) return [];
+  // The partition is short of replicas, so it keeps those that can prove its committed records in an election.
+  return candidates.filter((id) => !hasAckedAllCommits(row, id));
+}
+
+/** Repair may need any other replica, until it has requested the damaged offsets from all of them in vain. */
+function mayRepairNeedOthers(row: PartitionRow, remainingIsr: readonly BrokerId[]): boolean {
+  assert(remainingIsr.length > 0, "the leader remains in the ISR");
+  const unreadable = damagedOnAll(row, remainingIsr);
+  const requestedInVain = remainingIsr.flatMap((id) => damageOf(row, id).unavailable ?? []);
+  const stillToRequest = requestedInVain.reduce(withoutRange, unreadable);
+  return stillToRequest.length > 0;
 }
 
 /**
@@ -37,12 +55,7 @@ export function spareReplicasOf(row: PartitionRow): BrokerId[] {
  * to delete their copies. A broker that healing has replaced must not delay every later election.
  */
 export function withRemovedCopies(state: State, row: PartitionRow): PartitionRow {
-  const needed = row.removed.filter((id) => (isAlive(state, id) || isSurplus(row, id)) && !isDeclaredLost(row, id));
-  if (needed.length === 0) return row;
-  return revised(row, {
-    replicas: [...row.replicas, ...needed],
-    removing: [...row.removing, ...needed],
-    removed: row.removed.filter((id) => !needed.includes(id)),
-    surplus: [...(row.surplus ?? []), ...needed],
-  });
+  const usable = removedBrokersOf(row).filter((id) => !isDeclaredLost(row, id));
+  const recalled = usable.filter((id) => isAlive(state, id) || mayBeAwaited(row, id));
+  return recalled.length === 0 ? row : revised(row, withRecalledCopies(row, recalled));
 }

@@ -1,4 +1,5 @@
 import { intactHolders, replicaShortageOf } from "#contract/removed-copies.ts";
+import { hasRemovedCopies } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "./changes.ts";
 import type { Decision } from "./decision.ts";
@@ -11,7 +12,7 @@ import { partitionOf, type State } from "./state.ts";
  */
 export function withSyncWaits(state: State, decision: Decision): Decision {
   const mustWait = (row: PartitionRow): boolean => {
-    if (row.removed.length === 0 || row.awaitsSync === true || !canSync(state, row.replicas)) return false;
+    if (!hasRemovedCopies(row) || row.awaitsSync === true || !canSync(state, row.replicas)) return false;
     const synced = intactHolders(partitionOf(state, row) ?? row);
     return replicaShortageOf(row) !== null || intactHolders(row).some((broker) => !synced.includes(broker));
   };

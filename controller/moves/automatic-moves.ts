@@ -4,6 +4,7 @@ import type { Logger } from "#base/logging.ts";
 import type { MoveCause } from "#contract/balancing.ts";
 import type { PartitionName } from "#contract/control.ts";
 import type { HealingStatus } from "#contract/healing.ts";
+import { hasRemovedCopies } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { cancellationOf } from "../healing/due-replicas.ts";
 import { Healer, type HealerLinks } from "../healing/healer.ts";
@@ -105,8 +106,8 @@ export class AutomaticMoves {
     let hasMoved = false;
     for (const change of changes) {
       if (change.kind === "partition") {
-        const { moveCause, removed } = change.row;
-        hasMoved ||= moveCause !== undefined || removed.length > 0;
+        const { moveCause } = change.row;
+        hasMoved ||= moveCause !== undefined || hasRemovedCopies(change.row);
         if (isReassigning(change.row) && moveCause !== "rebalance") this.#rebalance.outdate();
       } else if (change.kind === "topic") this.#rebalance.outdate();
       else if (change.kind === "brokerConfig") this.#healer.invalidate();

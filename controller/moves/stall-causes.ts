@@ -2,6 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import { changesAssignment } from "#contract/assignments.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import { replicaShortageOf } from "#contract/removed-copies.ts";
+import { removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { StallReason } from "#contract/stalled-moves.ts";
 import { canReportEnd } from "../machine/offline-partitions.ts";
@@ -38,7 +39,7 @@ export function reassignmentObstacle(
 /** Why a draining broker must keep its copy of a partition that has moved; null if no draining broker must. */
 export function keptCopyObstacle(state: State, row: PartitionRow): StallCause | null {
   const mayBeNeeded = row.lossyEpoch !== undefined || row.awaitsSync !== undefined || replicaShortageOf(row) !== null;
-  const broker = row.removed.find((id) => isDraining(state, id) && (mayBeNeeded || isAlive(state, id)));
+  const broker = removedBrokersOf(row).find((id) => isDraining(state, id) && (mayBeNeeded || isAlive(state, id)));
   return broker === undefined ? null : { reason: "CopiesKept", broker };
 }
 

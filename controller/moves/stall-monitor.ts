@@ -1,6 +1,7 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { StalledMoves, StallReason } from "#contract/stalled-moves.ts";
 import type { ThrottleStatus } from "#contract/throttles.ts";
@@ -144,8 +145,8 @@ export class StallMonitor {
   }
 }
 
-const isDrained = (state: State, { replicas, removed }: PartitionRow): boolean =>
-  replicas.some((id) => isDraining(state, id)) || removed.some((id) => isDraining(state, id));
+const isDrained = (state: State, row: PartitionRow): boolean =>
+  row.replicas.some((id) => isDraining(state, id)) || removedBrokersOf(row).some((id) => isDraining(state, id));
 
 const hasQueuedDrain = (state: State): boolean =>
   partitionsWhere(state, (row) => !isReassigning(row) && row.replicas.some((id) => isDraining(state, id))).length > 0;

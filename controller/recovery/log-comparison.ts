@@ -5,6 +5,7 @@ import { addCount } from "#base/maps.ts";
 import type { WaitLimits } from "#contract/config-values.ts";
 import { EXTENSION_MS_MAX, type LogEnds, type PartitionName, type QueryLogEnds } from "#contract/control.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
+import { hasRemovedCopies } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
 import { mayElect } from "../machine/decide/log-ends-reported.ts";
@@ -371,7 +372,7 @@ export class LogComparison {
   }
 
   #submitIfDue(comparison: Comparison, row: PartitionRow, { limits, compares }: Rules): void {
-    if (comparison.isSubmitted || comparison.ends.length + row.removed.length === 0) return;
+    if (comparison.isSubmitted || (comparison.ends.length === 0 && !hasRemovedCopies(row))) return;
     const state = this.#links.state();
     const findings = findingsOf(state, row, comparison.ends, compares);
     const ageMs = (sinceMs: number | null): number => (sinceMs === null ? -1 : this.#clock.monotonic() - sinceMs);

@@ -1,9 +1,9 @@
 import { type BrokerId, type LeaderEpoch, NO_EPOCH } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { CheckConflict, ConflictChecked, LogConflict, TruncateLog } from "#contract/log-conflict.ts";
+import { hasAckedAllCommits, isEligible, isIncomplete } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { EventResult } from "../machine/decision.ts";
-import { isIncomplete } from "../machine/elr.ts";
 import type { Event } from "../machine/events.ts";
 import { partitionOf, type State } from "../machine/state.ts";
 import type { SessionHolder } from "../sessions/session.ts";
@@ -31,12 +31,11 @@ export function onConflictReported(
 /** The leader epoch from which the follower has every committed record at the offsets in conflict; −1 if unknown. */
 export function completeFromEpochOf(row: PartitionRow, follower: BrokerId, conflict: LogConflict): LeaderEpoch {
   // The follower may not know yet that records are committed without it.
-  const isEligible = row.isr.includes(follower) || row.elr.includes(follower);
-  const reported = isEligible ? conflict.completeFromEpoch : NO_EPOCH;
+  const reported = isEligible(row, follower) ? conflict.completeFromEpoch : NO_EPOCH;
   const isDiscarded = (row.lossyEpoch ?? -1) > conflict.lastEpoch;
   // An older copy of a directory may have uncommitted records that the follower has truncated since.
   const mayBeStale = !conflict.isCommitted && isIncomplete(row, follower);
-  if (!(isEligible || row.lost.includes(follower)) || mayBeStale || isDiscarded) return reported;
+  if (!hasAckedAllCommits(row, follower) || mayBeStale || isDiscarded) return reported;
   // Nothing was committed without this follower, and it would have truncated its records to acknowledge later ones.
   const next = (conflict.firstEpoch + 1) as LeaderEpoch;
   return reported >= 0 && reported < next ? reported : next;

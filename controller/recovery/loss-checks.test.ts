@@ -6,7 +6,7 @@ import { lossResultOf, pendingCheckOf, possibleLoss } from "#contract/loss-check
 import { packedPartitions, packPartitions, unpackPartitions } from "#contract/packed-partitions.ts";
 import { electionCountsOf } from "../machine/election-counts.ts";
 import { checkAfterReport, checkAfterTakeover } from "../machine/log-comparison/loss-check.ts";
-import { revised } from "../machine/partition-election.ts";
+import { revised } from "../machine/standing/revision.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 
 const ELECTED = { lastEpoch: 0, logEnd: 10, highWatermark: 8 };

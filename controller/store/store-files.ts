@@ -5,14 +5,8 @@ import { compactRow } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Disk } from "#ports/disk.ts";
 import { apply } from "../machine/apply.ts";
-import {
-  EMPTY_STORED_STATE,
-  FIRST_VERSION,
-  type State,
-  type StoredState,
-  stateOf,
-  wholeRow,
-} from "../machine/state.ts";
+import { wholeRow } from "../machine/standing/revision.ts";
+import { EMPTY_STORED_STATE, FIRST_VERSION, type State, type StoredState, stateOf } from "../machine/state.ts";
 import { isKnownFormat } from "../machine/stored-format.ts";
 import type { Commit, Written } from "./metadata-store.ts";
 

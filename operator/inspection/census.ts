@@ -3,6 +3,7 @@ import { addCount } from "#base/maps.ts";
 import type { RegisteredBroker } from "#contract/controller-status.ts";
 import { misplacedReplica, shareNode } from "#contract/failure-domains.ts";
 import { type LossResult, lossResultOf } from "#contract/loss-check.ts";
+import { removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { StopLimit } from "../ports/cluster-overview.ts";
 import { mark, type Step } from "./counts.ts";
@@ -88,9 +89,9 @@ export class Census {
     this.partitionCount += step;
     addCount(this.leads, row.leader, step);
     for (const broker of row.replicas) addCount(this.assigned, broker, step);
-    for (const broker of row.removed) addCount(this.unconfirmed, broker, step);
+    for (const broker of removedBrokersOf(row)) addCount(this.unconfirmed, broker, step);
     if (row.lossyEpoch !== undefined || row.awaitsSync !== undefined) {
-      for (const broker of row.removed) addCount(this.retained, broker, step);
+      for (const broker of removedBrokersOf(row)) addCount(this.retained, broker, step);
     }
     // A new replica may have its records only in the page cache until its reassignment is complete.
     const holders = row.adding.length === 0 ? row.isr : row.isr.filter((id) => !row.adding.includes(id));

@@ -6,6 +6,7 @@ import { type BalancingOptions, DEFAULT_BALANCING, isExcludedTopic } from "#cont
 import { fragileFactorOf } from "#contract/fault-tolerance.ts";
 import type { RegisteredBroker } from "#contract/controller-status.ts";
 import { rangesOnlyOn } from "#contract/partition-damage.ts";
+import { isSurplus } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ControllerView } from "../../controller/view.ts";
 import {
@@ -137,10 +138,12 @@ function brokerHealthOf(
     row.replicas.some((other) => isLagging(row, other, view) && (other !== id || broker.demotion === undefined));
   const isLastCopy = ({ isr, elr }: PartitionRow): boolean =>
     isr.every((member) => member === id) && elr.every((member) => member === id);
-  const peersIn = ({ replicas, adding, removing, surplus }: PartitionRow): readonly BrokerId[] =>
-    surplus === undefined && adding.length === 0
-      ? replicas
-      : replicas.filter((other) => !surplus?.includes(other) && !(removing.includes(id) && adding.includes(other)));
+  const isPeer = (row: PartitionRow, other: BrokerId): boolean =>
+    !isSurplus(row, other) && !(row.removing.includes(id) && row.adding.includes(other));
+  const peersIn = (row: PartitionRow): readonly BrokerId[] =>
+    row.replicas.every((other) => isPeer(row, other))
+      ? row.replicas
+      : row.replicas.filter((other) => isPeer(row, other));
   return {
     underReplicated: tally(lagging.filter((row) => isServing(row) && awaitsReplica(row) && !hasNoIntactCopy(row))),
     behind: tally(rows.filter((row) => isMissing(row, id))),

@@ -3,8 +3,9 @@ import { getOrCreate } from "#base/maps.ts";
 import { withoutRange } from "#base/offset-ranges.ts";
 import { mapInSteps } from "#base/time-slices.ts";
 import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
-import { isUncompared, type WaitReason } from "#contract/election-wait.ts";
+import { type WaitReason } from "#contract/election-wait.ts";
 import { rangesOnlyOn, unreadableRanges } from "#contract/partition-damage.ts";
+import { awaitsComparison, isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { skipAdviceOf } from "#contract/skip-advice.ts";
 import { electionScopeOf, isElectionAdvised, mergedWaits } from "#contract/wait-advice.ts";
@@ -62,7 +63,7 @@ export const isUnsettled = (row: PartitionRow): boolean =>
   row.isr.length < row.replicas.length ||
   isUnderMinIsr(row) ||
   isReassigning(row) ||
-  row.uncompared !== undefined ||
+  awaitsComparison(row) ||
   row.damaged !== undefined ||
   row.awaitsStore === true ||
   row.awaitsRestore === true;

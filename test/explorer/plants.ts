@@ -13,13 +13,13 @@ export interface Plant {
 export const PLANTS: Readonly<Record<string, Plant>> = {
   "removed-copy-ignored": {
     file: "controller/machine/surplus-copies.ts",
-    edit: ["isAlive(state, id) || isSurplus(row, id)", "false"],
+    edit: ["isAlive(state, id) || mayBeAwaited(row, id)", "false"],
     search: "removals",
     violates: "kept",
   },
   "removed-copy-not-awaited": {
     file: "controller/machine/surplus-copies.ts",
-    edit: ["|| isSurplus(row, id)", ""],
+    edit: ["|| mayBeAwaited(row, id)", ""],
     search: "removals",
     violates: "kept",
   },

@@ -1,6 +1,6 @@
 import type { Offset } from "#base/ids.ts";
-import { isUncompared } from "#contract/election-wait.ts";
 import { keepReasonOf } from "#contract/removed-copies.ts";
+import { isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Event } from "../../controller/machine/events.ts";
 import { waitsOf } from "../../controller/machine/offline-partitions.ts";

@@ -57,7 +57,7 @@ export const importBreaks = (files: readonly SourceFile[]): Breaks =>
   );
 
 const KAFKA_LIBRARY = /^(?:@platformatic\/kafka|kafkajs|@confluentinc\/kafka-javascript|node-rdkafka)(?:\/|$)/;
-const SHIPPED = /^(?!(?:test|bench|examples)\/)(?!.*(?:\.test\.ts$|\/testing\/))/;
+export const SHIPPED = /^(?!(?:test|bench|examples)\/)(?!.*(?:\.test\.ts$|\/testing\/))/;
 
 /** Shipped code has one Kafka client (docs/adr/0044). Tests, benchmarks and examples use the libraries of users. */
 export const kafkaLibraryBreaks = (files: readonly SourceFile[]): Breaks =>

@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { NO_TOPIC_ID, type PartitionIndex } from "#base/ids.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
+import { lastKnownElrOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import {
@@ -94,7 +95,7 @@ function describeWithCandidates(row: PartitionRow, broker: BrokerContext, listen
   return {
     ...describePartition(row, broker, listener),
     eligibleLeaderReplicas: row.elr,
-    lastKnownElr: row.lost,
+    lastKnownElr: lastKnownElrOf(row),
   };
 }
 

@@ -1,7 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
 import type { BrokerId, Offset, TopicId } from "#base/ids.ts";
-import { isDeclaredLost } from "#contract/declared-lost.ts";
 import { DECLARED_LOST_FEATURE } from "#contract/features.ts";
+import { isDeclaredLost } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ControllerLink } from "../cluster-view.ts";
 import type { ComparedReplica, StoredName } from "../log-store.ts";

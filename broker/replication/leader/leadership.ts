@@ -9,8 +9,8 @@ import {
 } from "#base/ids.ts";
 import { NO_ITEMS } from "#base/empty.ts";
 import type { IsrRefused } from "#contract/control.ts";
-import { isUncompared } from "#contract/election-wait.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { hasLastMembers, isUncompared, lastMembersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import { type Alignment, alignmentOf, logViewOf } from "./alignment.ts";
@@ -255,8 +255,7 @@ export class Leadership {
 
   /** An in-sync follower, or an absent replica that was in sync last, may have committed records beyond the end. */
   get mayBeShort(): boolean {
-    const { elr, lost } = this.#partition.row;
-    return !this.isEndConfirmed || (!this.isEndKnown && elr.length + lost.length > 0);
+    return !this.isEndConfirmed || (!this.isEndKnown && hasLastMembers(this.#partition.row));
   }
 
   /** An in-sync follower may still report a longer log. False below minIsr, where no request could commit. */
@@ -525,7 +524,6 @@ export class Leadership {
 
   /** Replicas that may lead next. */
   electableReplicas(): readonly BrokerId[] {
-    const { elr, lost } = this.#partition.row;
-    return [...maximalIsr(this.#proposals.state), ...elr, ...lost];
+    return [...maximalIsr(this.#proposals.state), ...lastMembersOf(this.#partition.row)];
   }
 }

@@ -8,7 +8,8 @@ import { emptyStart, importObstacle } from "../backup/pending-restore.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { revised } from "../partition-election.ts";
+import { revised } from "../standing/revision.ts";
+import { withOutdatedElr } from "../standing/transitions.ts";
 import { partitionOf, type State } from "../state.ts";
 
 /** Brokers repeat their reports, so a report that is outdated or already applied changes nothing. */
@@ -44,10 +45,9 @@ function afterLoad(state: State, broker: BrokerId, { partitions }: RestoreLoaded
     const row = partitionOf(state, loaded);
     if (row?.awaitsRestore !== true || row.leader !== broker || row.leaderEpoch !== loaded.leaderEpoch) continue;
     // Only the ISR is known to have the loaded records, so no other replica stays eligible.
-    const lost = row.replicas.filter((replica) => row.lost.includes(replica) || row.elr.includes(replica));
     changes.set(partitionKey(row), {
       kind: "partition",
-      row: revised(row, { awaitsRestore: undefined, elr: [], lost }),
+      row: revised(row, { ...withOutdatedElr(row), awaitsRestore: undefined }),
     });
   }
   return [...changes.values()];

@@ -2,6 +2,7 @@ import { type BrokerEpoch, type BrokerId, brokerEpoch, NO_BROKER } from "#base/i
 import { can, COMPARES_LOGS } from "#contract/abilities.ts";
 import { CONTRACT_VERSION, type Registration } from "#contract/control.ts";
 import { damageOf, INTACT } from "#contract/partition-damage.ts";
+import { brokersWithCopies, hasAckedAllCommits, isIncomplete } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { backupMismatch } from "../backup/broker-support.ts";
 import type { Change } from "../changes.ts";
@@ -9,12 +10,11 @@ import { circumstancesOf } from "../circumstances.ts";
 import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { demotionAfterRestart } from "../demotion/demoted-brokers.ts";
-import { isIncomplete, settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { internalTopicsAfterGrowth } from "../internal-topic-growth.ts";
 import { checkAfterReturn } from "../log-comparison/loss-check.ts";
 import { comparesLogs } from "../offline-partitions.ts";
-import { type Circumstances, elect, revised } from "../partition-election.ts";
+import { type Circumstances, elect } from "../partition-election.ts";
 import {
   hasDiskDamage,
   hasStoppedCleanly,
@@ -22,6 +22,9 @@ import {
   registrationCommits,
   remainderOf,
 } from "../restart.ts";
+import { settleMembership } from "../standing/elr.ts";
+import { revised } from "../standing/revision.ts";
+import { withIncomplete, withUncompared } from "../standing/transitions.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
 import { mirroringMismatch } from "../mirror/support.ts";
 import { successorsOf } from "../successors.ts";
@@ -175,25 +178,24 @@ function rowAfterRestart(
   circumstances: Circumstances,
 ): PartitionRow {
   const broker = known.id;
-  const isConcerned = row.isr.includes(broker) || row.elr.includes(broker) || row.lost.includes(broker);
-  if (!isConcerned) return row;
+  if (!hasAckedAllCommits(row, broker)) return row;
   const remainder = remainderOf(known, registration, row);
   if (remainder === "whole") {
-    if (mustCompare && row.replicas.length + row.removed.length > 1) return rowAfterCrash(row, broker, circumstances);
+    if (mustCompare && brokersWithCopies(row).length > 1) return rowAfterCrash(row, broker, circumstances);
     if (row.leader !== broker) return row;
     return revised(row, { leaderEpoch: leaderEpochAfterRestart(row) });
   }
   const out = remainder === "gone" ? { gone: [broker] } : { notWhole: [broker] };
   const next = elect(row, settleMembership(row, { isr: row.isr, ...out }), circumstances);
   if (!hasDiskDamage(known, registration, row) || isIncomplete(row, broker)) return next;
-  return { ...next, incomplete: withIncomplete(row, [broker]) };
+  return withIncomplete(next, [broker], row);
 }
 
 /** The replica stays in the ISR or ELR, but leads only after its log was compared. */
 function rowAfterCrash(row: PartitionRow, broker: BrokerId, circumstances: Circumstances): PartitionRow {
-  const uncompared = [...(row.uncompared ?? []), broker];
-  if (row.leader !== broker) return revised(row, { uncompared });
-  const deposed = { ...row, uncompared, leader: NO_BROKER };
+  const crashed = withUncompared(row, broker);
+  if (row.leader !== broker) return revised(row, crashed);
+  const deposed = { ...crashed, leader: NO_BROKER };
   const next = elect(deposed, settleMembership(deposed, { isr: row.isr }), circumstances);
   return { ...next, leaderEpoch: leaderEpochAfterRestart(row) };
 }

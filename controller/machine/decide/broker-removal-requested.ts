@@ -1,9 +1,11 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import { isRemoved } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { revised } from "../partition-election.ts";
+import { revised } from "../standing/revision.ts";
+import { withoutRemovedCopies } from "../standing/transitions.ts";
 import { partitionsWhere, type State } from "../state.ts";
 
 /**
@@ -18,12 +20,11 @@ export function decideBrokerRemovalRequested(
   const problem = problemOf(state, event.request);
   if (problem !== null) return decided([], { kind: "admin", response: { kind: "removeBroker", ...problem } });
   const changes: Change[] = [];
-  const listsBroker = ({ removed, substitutes }: PartitionRow): boolean =>
-    removed.includes(broker) || substitutes?.some(({ replaces }) => replaces === broker) === true;
+  const listsBroker = (row: PartitionRow): boolean =>
+    isRemoved(row, broker) || row.substitutes?.some(({ replaces }) => replaces === broker) === true;
   for (const { row } of partitionsWhere(state, listsBroker)) {
     const substitutes = row.substitutes?.filter(({ replaces }) => replaces !== broker);
-    const removed = row.removed.filter((one) => one !== broker);
-    changes.push({ kind: "partition", row: revised(row, { removed, substitutes }) });
+    changes.push({ kind: "partition", row: revised(row, { ...withoutRemovedCopies(row, [broker]), substitutes }) });
   }
   for (const row of state.deletions.values()) {
     if (!row.waitingFor.includes(broker)) continue;

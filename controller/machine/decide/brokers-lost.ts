@@ -2,9 +2,9 @@ import type { BrokerId } from "#base/ids.ts";
 import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { elect } from "../partition-election.ts";
+import { settleMembership } from "../standing/elr.ts";
 import { partitionsWhere, type State } from "../state.ts";
 import { successorsOf } from "../successors.ts";
 

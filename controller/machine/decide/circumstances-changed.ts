@@ -1,16 +1,19 @@
 import { can, COMPARES_LOGS } from "#contract/abilities.ts";
 import { isCoordinatorTopic, isUserTopic, withFixedConfig } from "#contract/internal-topics.ts";
+import { awaitsComparison, hasRemovedCopies, removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { listsFormerReplicas } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership } from "../elr.ts";
 import { minIsrOf, minIsrSettingOf, withMinIsr } from "../min-isr.ts";
 import { withoutMirror } from "../mirror/mirror-states.ts";
 import { needsComparison } from "../offline-partitions.ts";
-import { type Circumstances, elect, revised } from "../partition-election.ts";
+import { type Circumstances, elect } from "../partition-election.ts";
 import { completed, isReassigning } from "../reassignment.ts";
+import { settleMembership } from "../standing/elr.ts";
+import { revised } from "../standing/revision.ts";
+import { withComparisonWaived, withoutRemovedCopies } from "../standing/transitions.ts";
 import { isAlive, type State, topicConfigOf } from "../state.ts";
 
 /**
@@ -62,7 +65,7 @@ function repairedTopic(topic: TopicRow): TopicRow {
 
 /** True for nearly every row, and much cheaper than finding out that `fitted` changes nothing. */
 function isSteady(state: State, row: PartitionRow, circumstances: Circumstances): boolean {
-  if (isReassigning(row) || row.removed.length > 0 || listsFormerReplicas(row)) return false;
+  if (isReassigning(row) || hasRemovedCopies(row) || listsFormerReplicas(row)) return false;
   // A controller of version 0.2.0 keeps these fields when it changes the assignment.
   if (row.moveCause !== undefined || row.substitutes !== undefined) return false;
   if (needsComparison(row)) return true;
@@ -72,8 +75,8 @@ function isSteady(state: State, row: PartitionRow, circumstances: Circumstances)
 }
 
 /** A broker of an older version may lead, and would never report a comparison. */
-const mayStayUncompared = (state: State, { uncompared, replicas }: PartitionRow): boolean =>
-  uncompared !== undefined && !replicas.every((id) => can(state.brokers.get(id) ?? {}, COMPARES_LOGS));
+const mayStayUncompared = (state: State, row: PartitionRow): boolean =>
+  awaitsComparison(row) && !row.replicas.every((id) => can(state.brokers.get(id) ?? {}, COMPARES_LOGS));
 
 function fitted(
   state: State,
@@ -83,12 +86,13 @@ function fitted(
   const { circumstances, minIsr, synced } = settings;
   const sized = minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
   // A broker that has left the cluster can no longer confirm a deletion.
-  const removed = row.removed.filter((broker) => state.brokers.has(broker));
-  const compared = mayStayUncompared(state, row) ? { uncompared: undefined } : {};
-  const base = { ...sized, synced, removed, ...compared };
+  const departed = removedBrokersOf(row).filter((broker) => !state.brokers.has(broker));
+  const waived = (draft: PartitionRow): PartitionRow =>
+    mayStayUncompared(state, row) ? withComparisonWaived(draft) : draft;
+  const base = waived({ ...withoutRemovedCopies(sized, departed), synced });
   const isr = base.isr.filter((broker) => isAlive(state, broker));
   const isSettled = isr.length === base.isr.length && isr.includes(base.leader);
   const next = isSettled ? base : elect(base, settleMembership(base, { isr }), circumstances);
   // The partition epoch is bumped once, however many changes the step has.
-  return revised(row, { ...completed(row, next, { state }), ...compared });
+  return revised(row, waived(completed(row, next, { state })));
 }

@@ -2,10 +2,12 @@ import { possibleLoss } from "#contract/loss-check.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { canReportEnd } from "../offline-partitions.ts";
-import { elect, nextLeaderEpoch, revised } from "../partition-election.ts";
+import { elect, nextLeaderEpoch } from "../partition-election.ts";
+import { settleMembership } from "../standing/elr.ts";
+import { revised } from "../standing/revision.ts";
+import { withIncomplete } from "../standing/transitions.ts";
 import { isAlive, partitionOf, type State } from "../state.ts";
 
 type Checked = Extract<Event, { kind: "conflictChecked" }>;
@@ -49,15 +51,15 @@ function afterResignation(state: State, row: PartitionRow, { broker, conflict, f
     ? []
     : eligible.filter((id) => id !== broker && !followers.includes(id));
   const notWhole = row.replicas.filter((id) => id !== follower && !uncompared.includes(id));
-  const lacking = isCommitted ? { incomplete: withIncomplete(row, [broker, ...followers]) } : {};
+  const marked = isCommitted ? withIncomplete(row, [broker, ...followers]) : row;
   if (isCommitted && uncompared.length > 0) {
     // The leader has lost committed records, so it is treated as if its recovery had noticed that.
     const circumstances = circumstancesOf(state);
-    return elect({ ...row, ...lacking }, settleMembership(row, { isr: row.isr, notWhole }), circumstances);
+    return elect(marked, settleMembership(row, { isr: row.isr, notWhole }), circumstances);
   }
   // This also happens without damage, so the partition waits for no broker that is down. The follower cannot commit
   // before the others in its ISR have compared their logs.
   const isr = [follower, ...uncompared.filter((id) => isAlive(state, id))];
   const membership = settleMembership({ ...row, leader: follower }, { isr, notWhole });
-  return revised(row, { leader: follower, leaderEpoch, synced: false, ...membership, ...lacking });
+  return revised(row, { ...marked, leader: follower, leaderEpoch, synced: false, ...membership });
 }

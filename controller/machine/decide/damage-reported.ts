@@ -4,10 +4,12 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
-import { type Circumstances, elect, nextLeaderEpoch, revised } from "../partition-election.ts";
+import { type Circumstances, elect, nextLeaderEpoch } from "../partition-election.ts";
 import { completed } from "../reassignment.ts";
+import { settleMembership } from "../standing/elr.ts";
+import { revised } from "../standing/revision.ts";
+import { withIncomplete } from "../standing/transitions.ts";
 import { hasLeader, partitionOf, type State } from "../state.ts";
 
 /**
@@ -37,5 +39,5 @@ export function decideDamageReported(state: State, event: Extract<Event, { kind:
  */
 function afterFailure(row: PartitionRow, broker: BrokerId, circumstances: Circumstances): PartitionRow {
   const elected = elect(row, settleMembership(row, { isr: row.isr, notWhole: [broker] }), circumstances);
-  return { ...elected, leaderEpoch: nextLeaderEpoch(row), incomplete: withIncomplete(row, [broker]) };
+  return { ...withIncomplete(elected, [broker], row), leaderEpoch: nextLeaderEpoch(row) };
 }

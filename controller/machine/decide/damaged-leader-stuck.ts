@@ -1,10 +1,10 @@
 import type { BrokerId } from "#base/ids.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { movesFromDamaged } from "../leader-moves.ts";
 import { elect } from "../partition-election.ts";
+import { settleMembership } from "../standing/elr.ts";
 import { partitionOf, type State } from "../state.ts";
 
 /**

@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { AdminResponse } from "#contract/control.ts";
 import { isSameReplacement } from "#contract/drain.ts";
+import { isRemoved } from "#contract/replica-standing.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { drainProblem } from "../relocations.ts";
@@ -35,7 +36,7 @@ function leftOn(state: State, broker: BrokerId): { assigned: number; unconfirmed
   let unconfirmed = 0;
   for (const { row } of allPartitions(state)) {
     if (row.replicas.includes(broker)) assigned++;
-    if (row.removed.includes(broker)) unconfirmed++;
+    if (isRemoved(row, broker)) unconfirmed++;
   }
   return { assigned, unconfirmed };
 }

@@ -1,8 +1,9 @@
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { canTakeOver } from "../leader-moves.ts";
-import { nextLeaderEpoch, revised } from "../partition-election.ts";
+import { nextLeaderEpoch } from "../partition-election.ts";
 import { completed } from "../reassignment.ts";
+import { revised } from "../standing/revision.ts";
 import { partitionOf, type State } from "../state.ts";
 
 /**

@@ -1,16 +1,17 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { IsrProposal } from "#contract/control.ts";
-import { isDeclaredLost } from "#contract/declared-lost.ts";
 import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
+import { awaitsComparison, isDeclaredLost } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { settledLoss } from "../lossy-epoch.ts";
-import { revised } from "../partition-election.ts";
 import { completed } from "../reassignment.ts";
 import { isSameProcess } from "../restart.ts";
+import { settleMembership } from "../standing/elr.ts";
+import { revised } from "../standing/revision.ts";
+import { withCompared, withIncomplete } from "../standing/transitions.ts";
 import { partitionOf, type State } from "../state.ts";
 
 /**
@@ -31,14 +32,12 @@ export function decideIsrProposed(state: State, event: Extract<Event, { kind: "i
   const isr = proposal.isr.map((member) => member.broker);
   const notWhole = (proposal.incomplete ?? []).filter((member) => !isr.includes(member));
   // The leader has also compared the log of each replica that it adds.
-  const uncompared = row.uncompared?.filter((id) =>
-    row.isr.includes(id) ? proposal.compared?.includes(id) !== true : !isr.includes(id),
-  );
+  const added = isr.filter((id) => !row.isr.includes(id));
+  const confirmed = row.isr.filter((id) => proposal.compared?.includes(id) === true);
+  const compared = awaitsComparison(row) ? withCompared(row, [...added, ...confirmed]) : row;
   const settled = {
-    ...row,
+    ...(notWhole.length > 0 ? withIncomplete(compared, notWhole) : compared),
     ...settleMembership(row, { isr, notWhole }),
-    ...(uncompared === undefined ? {} : { uncompared }),
-    ...(notWhole.length > 0 ? { incomplete: withIncomplete(row, notWhole) } : {}),
     ...settledLoss({ ...row, isr }),
   };
   const next = revised(row, completed(row, settled, { state }));

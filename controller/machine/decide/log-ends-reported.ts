@@ -1,4 +1,4 @@
-import { isUncompared } from "#contract/election-wait.ts";
+import { mayLead } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { allowsUncleanElection } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -7,8 +7,8 @@ import { electBestLog } from "../log-comparison/election.ts";
 import { type Findings, findingsOf } from "../log-comparison/findings.ts";
 import { rebootedMembers } from "../log-comparison/wait-limits.ts";
 import { canReportEnd, comparesLogs } from "../offline-partitions.ts";
-import { revised } from "../partition-election.ts";
 import { completed, originalOf } from "../reassignment.ts";
+import { revised } from "../standing/revision.ts";
 import { hasLeader, partitionOf, type State } from "../state.ts";
 
 /** The replicas of an offline partition have reported their logs. The best log leads once the wait is over. */
@@ -30,7 +30,7 @@ export const rowAfterElection = (state: State, row: PartitionRow, findings: Find
 export function mayElect(state: State, findings: Findings, { isExpired }: { isExpired: boolean }): boolean {
   const { row, ends, wait, unanswered } = findings;
   // A replica that needs no comparison is about to be elected.
-  const hasEligible = row.elr.some((broker) => !isUncompared(row, broker) && canReportEnd(state, row, broker));
+  const hasEligible = row.elr.some((broker) => mayLead(row, broker) && canReportEnd(state, row, broker));
   if (ends.length === 0 || row.isr.length > 0 || hasEligible) return false;
   // An older broker does not respond for a log that it cannot open.
   if (unanswered.length > 0) return isExpired && !comparesLogs(state);

@@ -4,7 +4,7 @@ import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { checkAfterReport, checkAfterTakeover } from "../log-comparison/loss-check.ts";
-import { revised } from "../partition-election.ts";
+import { revised } from "../standing/revision.ts";
 import { hasLeader, partitionOf, partitionsWhere, type State } from "../state.ts";
 
 type LossCheckEvent = Extract<Event, { kind: `lossChecks${string}` }>;

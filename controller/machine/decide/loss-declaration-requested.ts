@@ -1,20 +1,21 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Outcome } from "#contract/control.ts";
-import { isDeclaredLost } from "#contract/declared-lost.ts";
 import { INTACT } from "#contract/partition-damage.ts";
+import { isDeclaredLost, mayHaveCopy } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
-import { nextLeaderEpoch, revised } from "../partition-election.ts";
+import { nextLeaderEpoch } from "../partition-election.ts";
+import { revised } from "../standing/revision.ts";
+import { withCopySetAside, withDeclaredLoss } from "../standing/transitions.ts";
 import { hasLeader, isAlive, partitionOf, type State } from "../state.ts";
 
 /** Why the copies of these brokers cannot be declared lost; null if they can. */
 export function declarationProblem(state: State, row: PartitionRow, brokers: readonly BrokerId[]): string | null {
   for (const broker of brokers) {
-    if (![...row.replicas, ...row.removed].includes(broker)) return `Broker ${broker} has no copy of the partition.`;
+    if (!mayHaveCopy(row, broker)) return `Broker ${broker} has no copy of the partition.`;
     if (isAlive(state, broker)) return `Broker ${broker} is running, so its copy cannot be declared lost.`;
     // Only a leader proves that the partition has every other committed record without this copy.
     if (!hasLeader(row) || row.isr.includes(broker)) return "The partition has no leader. Elect one first.";
@@ -35,8 +36,7 @@ export function decideLossDeclarationRequested(
     return decided([], answer({ errorCode: kafkaErrors.INVALID_REQUEST, errorMessage }));
   }
   const next = revised(row, {
-    ...settleMembership(row, { isr: row.isr, gone: brokers }),
-    declaredLost: [...row.replicas, ...row.removed].filter((id) => brokers.includes(id) || isDeclaredLost(row, id)),
+    ...withDeclaredLoss(row, brokers),
     damaged: brokers.reduce((damaged, id) => withDamage({ ...row, damaged }, id, INTACT), row.damaged),
     // A broker that is only partitioned from the controller must stop following.
     leaderEpoch: nextLeaderEpoch(row),
@@ -47,6 +47,6 @@ export function decideLossDeclarationRequested(
 /** The replica starts again with an empty log. A new leader epoch invalidates what its old copy has acknowledged. */
 export function decideLostCopySetAside(row: PartitionRow, broker: BrokerId): Decision {
   if (!isDeclaredLost(row, broker)) return decided([]);
-  const declaredLost = row.declaredLost?.filter((id) => id !== broker);
-  return decided([{ kind: "partition", row: revised(row, { declaredLost, leaderEpoch: nextLeaderEpoch(row) }) }]);
+  const next = revised(row, { ...withCopySetAside(row, broker), leaderEpoch: nextLeaderEpoch(row) });
+  return decided([{ kind: "partition", row: next }]);
 }

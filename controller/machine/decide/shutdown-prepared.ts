@@ -1,8 +1,8 @@
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
-import { revised } from "../partition-election.ts";
+import { settleMembership } from "../standing/elr.ts";
+import { revised } from "../standing/revision.ts";
 import { partitionsWhere, type State } from "../state.ts";
 
 /**

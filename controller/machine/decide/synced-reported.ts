@@ -1,6 +1,6 @@
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { revised } from "../partition-election.ts";
+import { revised } from "../standing/revision.ts";
 import { partitionOf, type State, topicConfigOf } from "../state.ts";
 
 /**

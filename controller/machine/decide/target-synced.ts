@@ -1,7 +1,7 @@
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { revised } from "../partition-election.ts";
 import { completed } from "../reassignment.ts";
+import { revised } from "../standing/revision.ts";
 import { partitionOf, type State } from "../state.ts";
 
 /**

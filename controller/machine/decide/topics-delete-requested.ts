@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import type { AdminResponse } from "#contract/control.ts";
 import { isCoordinatorTopic, isUserTopic, keptTopicProblem } from "#contract/internal-topics.ts";
+import { brokersWithCopies } from "#contract/replica-standing.ts";
 import type { DeletionRow, TopicRow } from "#contract/rows.ts";
 import { releasedPins } from "../backup/restore-end.ts";
 import type { Change } from "../changes.ts";
@@ -61,8 +62,8 @@ function topicOf(state: State, { name, topicId }: Asked): TopicRow | number {
 /** The deletion ends once every broker that may hold data of the topic has deleted it, and its objects are gone. */
 function deletionOf(state: State, topic: TopicRow): DeletionRow {
   const holders = new Set<BrokerId>();
-  for (const { replicas, removed } of state.partitions.get(topic.topicId) ?? []) {
-    for (const holder of [...replicas, ...removed]) holders.add(holder);
+  for (const row of state.partitions.get(topic.topicId) ?? []) {
+    for (const holder of brokersWithCopies(row)) holders.add(holder);
   }
   const waitingFor = [...holders].filter((broker) => state.brokers.has(broker)).sort((a, b) => a - b);
   const purges = purgesOf(topic);

@@ -1,13 +1,13 @@
 import { assert } from "#base/assert.ts";
 import { type BrokerId, NO_BROKER } from "#base/ids.ts";
 import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
-import { isUncompared } from "#contract/election-wait.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
-import { isDamaged } from "#contract/partition-damage.ts";
+import { isIntactHolder } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { circumstancesOf } from "../circumstances.ts";
-import { settleMembership } from "../elr.ts";
-import { elect, revised } from "../partition-election.ts";
+import { elect } from "../partition-election.ts";
+import { settleMembership } from "../standing/elr.ts";
+import { revised } from "../standing/revision.ts";
 import { isAvailable, type State } from "../state.ts";
 
 /** Whether the broker is a demoted follower in the ISR, and the partition can spare it. */
@@ -32,7 +32,7 @@ export function withSuccessor(state: State, row: PartitionRow, successor: Broker
 /** The ELR member that can replace a leader that is alone in the ISR, such as a leader that reaches no follower. */
 export function eligibleSuccessor(state: State, row: PartitionRow): BrokerId | undefined {
   if (row.isr.length !== 1) return undefined;
-  return row.elr.find((id) => isAvailable(state, id) && !isUncompared(row, id) && !isDamaged(row, id));
+  return row.elr.find((id) => isAvailable(state, id) && isIntactHolder(row, id));
 }
 
 /** Nothing was committed since `successor` entered the ELR. The old leader takes its place there. */

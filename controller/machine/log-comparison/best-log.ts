@@ -1,16 +1,11 @@
-import type { BrokerId } from "#base/ids.ts";
 import { lossOf } from "#contract/known-loss.ts";
 import type { LogTail } from "#contract/log-tail.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
+import { eligibilityOf, isIncomplete, isLastMember } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { isIncomplete } from "../elr.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { originalOf } from "../reassignment.ts";
 import { committedEpochOf, compareCommits, compareEnds, compareMembers, continues } from "./log-order.ts";
-
-/** No record was committed without this replica. */
-export const isLastMember = (row: PartitionRow, broker: BrokerId): boolean =>
-  row.elr.includes(broker) || row.lost.includes(broker);
 
 /** False if a lossy election may have discarded the records below this log's high watermark. */
 export const isCurrent = (row: PartitionRow, end: LogTail): boolean => committedEpochOf(end) >= (row.lossyEpoch ?? -1);
@@ -24,7 +19,8 @@ export const isLastIsrKnown = (row: PartitionRow): boolean =>
  * epoch to compare, so offsets decide, unless the log may have records that a lossy election has replaced.
  */
 export function continuesEmptied(row: PartitionRow, end: LogTail, member: ReplicaEnd): boolean {
-  if (member.lastEpoch >= 0 || !row.lost.includes(member.broker) || end.logEnd <= member.logEnd) return false;
+  const isEmptied = member.lastEpoch < 0 && eligibilityOf(row, member.broker) === "lost";
+  if (!isEmptied || end.logEnd <= member.logEnd) return false;
   const { lossyEpoch, keptEpoch, keptEnd } = lossOf(row);
   return end.lastEpoch >= lossyEpoch || (end.lastEpoch <= keptEpoch && member.logEnd <= keptEnd);
 }

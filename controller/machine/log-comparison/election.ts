@@ -1,12 +1,14 @@
 import { assert } from "#base/assert.ts";
 import { type BrokerId, FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
 import { anyLossBefore, bothLosses, type KnownLoss, lossOf } from "#contract/known-loss.ts";
+import { isLastMember, lastKnownElrOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { settleMembership } from "../elr.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { nextLeaderEpoch } from "../partition-election.ts";
+import { settleMembership } from "../standing/elr.ts";
+import { withCompared, withComparedMembers, withoutLastMembers } from "../standing/transitions.ts";
 import { isShuttingDown, type State } from "../state.ts";
-import { continuesEmptied, greatestEnd, isCurrent, isLastIsrKnown, isLastMember } from "./best-log.ts";
+import { continuesEmptied, greatestEnd, isCurrent, isLastIsrKnown } from "./best-log.ts";
 import type { Findings } from "./findings.ts";
 import { compareEnds, epochsOf } from "./log-order.ts";
 import { checkOfElection } from "./loss-check.ts";
@@ -71,8 +73,7 @@ function afterCrash(state: State, { row, wait }: Findings, { leader, equal, shor
   // A leader that has yet to consult the object store may extend its log.
   const isFinal = isClean && row.awaitsStore !== true && row.awaitsRestore !== true;
   const inSync = isFinal ? equal.filter((broker) => row.elr.includes(broker) && !isShuttingDown(state, broker)) : [];
-  const uncompared = (row.uncompared ?? []).filter((broker) => !equal.includes(broker));
-  const led = { ...row, leader, leaderEpoch, uncompared, synced: row.synced && row.elr.includes(leader) };
+  const led = { ...withCompared(row, equal), leader, leaderEpoch, synced: row.synced && row.elr.includes(leader) };
   const membership = settleMembership(led, { isr: [leader, ...inSync], notWhole: short });
   return { ...led, ...membership, ...(isClean ? {} : { lossyEpoch: leaderEpoch }) };
 }
@@ -83,12 +84,14 @@ function afterCrash(state: State, { row, wait }: Findings, { leader, equal, shor
  */
 function afterLoss({ row, ends }: Findings, { leader, equal }: Winner): PartitionRow {
   const leaderEpoch = nextLeaderEpoch(row);
-  const led = { ...row, leader, leaderEpoch, lossyEpoch: leaderEpoch, isr: [leader], elr: [], lost: [], synced: false };
+  const cleared = withoutLastMembers(row);
+  const led = { ...cleared, leader, leaderEpoch, lossyEpoch: leaderEpoch, isr: [leader], synced: false };
   if (row.minIsr === 1) return led;
-  const others = row.lost.filter((id) => id !== leader && ends.some(({ broker }) => broker === id));
-  const elr = others.filter((broker) => equal.includes(broker));
-  const lost = isLastIsrKnown(row) ? others.filter((broker) => !elr.includes(broker)) : [];
-  return { ...led, elr, lost, uncompared: undefined };
+  const others = lastKnownElrOf(row).filter((id) => id !== leader && ends.some(({ broker }) => broker === id));
+  return withComparedMembers(led, {
+    equal: others.filter((broker) => equal.includes(broker)),
+    different: isLastIsrKnown(row) ? others.filter((broker) => !equal.includes(broker)) : [],
+  });
 }
 
 /** Another replica's log start may date from before a lossy election, which has reused the offsets. */

@@ -1,13 +1,15 @@
 import { type BrokerId, FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
-import { type ElectionWait, electionWaitOf, isUncompared } from "#contract/election-wait.ts";
+import { type ElectionWait, electionWaitOf } from "#contract/election-wait.ts";
+import { canMembersConfirmEnd, isLastMember, isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { settleMembership, withIncomplete } from "../elr.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { canReportEnd, comparesLogs } from "../offline-partitions.ts";
-import { revised } from "../partition-election.ts";
+import { settleMembership } from "../standing/elr.ts";
+import { revised } from "../standing/revision.ts";
+import { withIncomplete } from "../standing/transitions.ts";
 import type { State } from "../state.ts";
 import { withRemovedCopies } from "../surplus-copies.ts";
-import { greatestEnd, isCurrent, isLastMember } from "./best-log.ts";
+import { greatestEnd, isCurrent } from "./best-log.ts";
 
 /** What the responses to a log comparison show so far. */
 export interface Findings {
@@ -55,7 +57,7 @@ function withProvenLosses(row: PartitionRow, ends: readonly ReplicaEnd[]): Parti
   const hasCandidates = row.elr.length === 0 || notWhole.length > 0 || row.missingEnd !== undefined;
   const best = greatestEnd(row, ends)!;
   const missingEnd = hasCandidates && best.logEnd < committedEnd ? committedEnd : undefined;
-  return revised(row, { ...membership, incomplete: withIncomplete(row, notWhole), missingEnd });
+  return revised(row, { ...withIncomplete(row, notWhole), ...membership, missingEnd });
 }
 
 /** The offset below which this replica knows that records were committed, and have not been discarded since. */
@@ -69,7 +71,7 @@ function committedEndOf(row: PartitionRow, end: ReplicaEnd): Offset {
 /** Before an election, the best log appends the batches that replicas have after a gap (docs/adr/0053). */
 export function extensionOf({ row, ends, wait }: Findings): { broker: BrokerId; extendFrom: BrokerId[] } | null {
   // A crashed candidate may have lost its end unnoticed. Only the other last members can confirm that it has not.
-  const isConfirmed = wait.reason === "UncleanShutdown" && wait.brokers.length === 0 && row.lost.length === 0;
+  const isConfirmed = wait.reason === "UncleanShutdown" && wait.brokers.length === 0 && canMembersConfirmEnd(row);
   if (isConfirmed || row.awaitsRestore === true) return null;
   const best = greatestEnd(row, ends)!;
   const extendFrom = ends.filter(({ strandedEnd = 0 }) => strandedEnd > best.logEnd).map(({ broker }) => broker);

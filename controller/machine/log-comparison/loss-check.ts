@@ -1,10 +1,9 @@
 import type { BrokerEpoch, BrokerId, ControllerEpoch, LeaderEpoch } from "#base/ids.ts";
-import { comparedReplicas } from "#contract/election-wait.ts";
 import type { LogTail } from "#contract/log-tail.ts";
 import { type LossCheck, lossResultOf, pendingCheckOf, possibleLoss } from "#contract/loss-check.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
+import { comparedReplicas, suspectedLossOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { isIncomplete } from "../elr.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { isAlive, type State } from "../state.ts";
 import type { Findings } from "./findings.ts";
@@ -20,8 +19,7 @@ export function checkOfElection(
 ): LossCheck {
   const absent = comparedReplicas(row).filter((id) => !ends.some(({ broker }) => broker === id));
   // A broker with a session learns of the election at once, although it has not reported its log.
-  const isWitness = (id: BrokerId): boolean =>
-    !isAlive(state, id) && !row.lost.includes(id) && !isIncomplete(row, id) && !isDamaged(row, id);
+  const isWitness = (id: BrokerId): boolean => !isAlive(state, id) && suspectedLossOf(row, id) === "none";
   const hasEarlierLoss = row.lossyEpoch !== undefined || (lossResultOf(row) ?? "none") !== "none";
   const { broker, lastEpoch, logEnd, highWatermark, earlierEpochs } = best;
   const isProvable =

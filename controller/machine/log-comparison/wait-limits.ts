@@ -1,7 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { WaitLimits } from "#contract/config-values.ts";
-import { isDamaged } from "#contract/partition-damage.ts";
-import { isIncomplete } from "../elr.ts";
+import { lastKnownElrOf, suspectedLossOf } from "#contract/replica-standing.ts";
 import type { Findings } from "./findings.ts";
 
 /** A running replica that has not responded for this long counts as absent, like one that cannot open its log. */
@@ -24,7 +23,7 @@ export function rebootedMembers({ row, ends }: Findings): BrokerId[] {
   return ends
     .filter(({ logEnd, missingEnd }) => logEnd > 0 || missingEnd === undefined)
     .map(({ broker }) => broker)
-    .filter((broker) => row.lost.includes(broker) && !isIncomplete(row, broker) && !isDamaged(row, broker));
+    .filter((broker) => suspectedLossOf(row, broker) === "pageCache");
 }
 
 /** Whether a setting ends the wait for the absent replicas. */
@@ -40,7 +39,7 @@ export function hasWaitExpired(findings: Findings, ages: WaitAges, limits: WaitL
       return isOver({ ageMs: oldestMs(row.elr), limitMs: limits.logComparisonTimeoutMs });
     case "OutOfSyncReplicaDown": {
       // A replica that may have lost records is a candidate only once the ELR is empty.
-      const ageMs = Math.min(oldestMs(row.lost), ages.lossMs);
+      const ageMs = Math.min(oldestMs(lastKnownElrOf(row)), ages.lossMs);
       return isRecoveryOver || isOver({ ageMs, limitMs: limits.logComparisonLossTimeoutMs });
     }
     case "PossibleLoss":

@@ -2,7 +2,8 @@ import type { TopicId } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import type { Decision } from "../decision.ts";
-import { revised } from "../partition-election.ts";
+import { revised } from "../standing/revision.ts";
+import { withOutdatedElr } from "../standing/transitions.ts";
 import { hasLeader, partitionOf, type State } from "../state.ts";
 import { hasObjectStore, usesStore } from "./store-location.ts";
 
@@ -34,8 +35,7 @@ function isElectedFromOutside(state: State, row: PartitionRow): boolean {
  * but none of them may lead without a check of its own.
  */
 export function withStoreChecked(row: PartitionRow): Change {
-  const lost = row.replicas.filter((broker) => row.lost.includes(broker) || row.elr.includes(broker));
-  return { kind: "partition", row: revised(row, { awaitsStore: undefined, elr: [], lost }) };
+  return { kind: "partition", row: revised(row, { ...withOutdatedElr(row), awaitsStore: undefined }) };
 }
 
 export const withoutStoreCheck = (row: PartitionRow): Change => ({

@@ -3,7 +3,7 @@ import type { GroupConfigRow } from "#contract/group-settings.ts";
 import type { PromotionRow } from "#contract/mirror.ts";
 import { compactRow, NO_BROKERS } from "#contract/packed-partitions.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
-import type { DeletionRow, PartitionRow, TopicRow } from "#contract/rows.ts";
+import type { DeletionRow, PartitionRow, RequiredRowField, TopicRow } from "#contract/rows.ts";
 import type { UserRow } from "#contract/users.ts";
 import type { State, StoredState } from "../../../controller/machine/state.ts";
 import { formatWith } from "../../../controller/machine/stored-format.ts";
@@ -96,7 +96,7 @@ function partitionIn(short: object, topicId: string, partition: number): Partiti
     lost: NO_BROKERS,
     minIsr: 1,
     synced: false,
-  };
+  } satisfies Record<RequiredRowField, unknown>;
   for (const name in short) row[NAMES.get(name) ?? name] = (short as Record<string, unknown>)[name];
   return compactRow(row as unknown as PartitionRow);
 }

@@ -1,8 +1,8 @@
 import { type BrokerId, higherOffset, type Offset, partitionEpoch } from "#base/ids.ts";
 import type { IsrProposal } from "#contract/control.ts";
 import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
-import { isUncompared } from "#contract/election-wait.ts";
 import { syncingReplicas } from "#contract/removed-copies.ts";
+import { isUncompared } from "#contract/replica-standing.ts";
 import { highWatermarkMembers, nextHighWatermark } from "../../../broker/replication/leader/high-watermark.ts";
 import { committedIsr, mayJoinIsr } from "../../../broker/replication/leader/isr-state.ts";
 import { hasFollowed } from "../../../broker/replication/leader/progress.ts";

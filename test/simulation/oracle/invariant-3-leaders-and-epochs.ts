@@ -1,4 +1,5 @@
-import { isSurplus, replacedOf } from "#contract/assignments.ts";
+import { replacedOf } from "#contract/assignments.ts";
+import { isSurplus } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Facts } from "./facts.ts";
 import type { Invariant } from "./invariant.ts";

@@ -1,9 +1,19 @@
 import { expect, test } from "@jest/globals";
-import { withCurrentDeclarations } from "./declared-lost.ts";
-import { comparedReplicas, electionWaitOf } from "./election-wait.ts";
-import type { PartitionRow } from "./rows.ts";
+import { electionWaitOf } from "#contract/election-wait.ts";
+import { comparedReplicas } from "#contract/replica-standing.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { withCurrentDeclarations } from "./revision.ts";
 
-const fields = { replicas: [0, 1], isr: [0], elr: [], lost: [], removed: [], declaredLost: [1] };
+const fields = {
+  replicas: [0, 1],
+  adding: [],
+  removing: [],
+  isr: [0],
+  elr: [],
+  lost: [],
+  removed: [],
+  declaredLost: [1],
+};
 
 test.each([
   ["stays when healing removes the replica", {}, { replicas: [0], removed: [1] }, [1]],

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
+import { withMinIsr } from "../min-isr.ts";
+import { ids, rowWith } from "../testing/rows.ts";
 import { settleMembership } from "./elr.ts";
-import { withMinIsr } from "./min-isr.ts";
-import { ids, rowWith } from "./testing/rows.ts";
 
 describe("eligible leader replicas", () => {
   test("the ELR is empty while enough replicas are in sync", () => {

@@ -1,6 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
-import { isUncompared } from "#contract/election-wait.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
+import { isEligible, isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 
 /** The replicas that may lead a partition, now or when their broker returns. */
@@ -9,6 +9,9 @@ export interface Membership {
   readonly elr: readonly BrokerId[];
   readonly lost: readonly BrokerId[];
 }
+
+/** Only the membership, because the argument may be a whole row. */
+export const membershipOf = ({ isr, elr, lost }: Membership): Membership => ({ isr, elr, lost });
 
 export interface IsrChange {
   /** The new in-sync replicas, before the brokers of the two lists below are removed. */
@@ -35,7 +38,7 @@ export function settleMembership(row: PartitionRow, change: IsrChange): Membersh
   // An ISR needs a member that can lead. Otherwise its members wait in the ELR for log comparison.
   const isr = members.every((broker) => isUncompared(row, broker)) ? NO_BROKERS : members;
   if (isr.length >= row.minIsr) return { isr, elr: NO_BROKERS, lost: NO_BROKERS };
-  const wasEligible = (broker: BrokerId): boolean => row.isr.includes(broker) || row.elr.includes(broker);
+  const wasEligible = (broker: BrokerId): boolean => isEligible(row, broker);
   const elr = row.replicas.filter((broker) => wasEligible(broker) && !isr.includes(broker) && !isOut(broker));
   const lost = row.replicas.filter(
     (broker) =>
@@ -45,9 +48,3 @@ export function settleMembership(row: PartitionRow, change: IsrChange): Membersh
   );
   return { isr, elr, lost };
 }
-
-/** `row.incomplete` plus these brokers. While there is a leader, `revised` drops those that are not in `lost`. */
-export const withIncomplete = (row: PartitionRow, brokers: readonly BrokerId[]): readonly BrokerId[] =>
-  row.replicas.filter((broker) => brokers.includes(broker) || isIncomplete(row, broker));
-
-export const isIncomplete = (row: PartitionRow, broker: BrokerId): boolean => row.incomplete?.includes(broker) === true;

@@ -1,0 +1,96 @@
+import { type BrokerId, NO_BROKER, partitionEpoch } from "#base/ids.ts";
+import { compactRow, NO_BROKERS } from "#contract/packed-partitions.ts";
+import { isDeclaredLost, isEligible, isSurplus, isUncompared } from "#contract/replica-standing.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { moveThrottleOf } from "#contract/throttles.ts";
+import { damageOfReplicas } from "../damage.ts";
+import { withCurrentLossCheck } from "../log-comparison/current-loss-check.ts";
+import { isSameRow } from "./row-comparison.ts";
+
+/* Turns a draft into the next row, and ends the standings that no longer apply. */
+
+/** The changed row with its next partition epoch, or the same object when nothing differs. */
+export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "partitionEpoch">>): PartitionRow {
+  const merged = withCurrentDeclarations(row, { ...row, ...changed });
+  const next = tidied(withCurrentLossCheck(row, withCurrentMove(withCurrentComparison(merged))));
+  if (isSameRow(next, row)) return row;
+  const epoch = partitionEpoch(row.partitionEpoch + 1);
+  return compactRow({ ...next, partitionEpoch: epoch, ...(next.surplus === undefined ? {} : { surplusEpoch: epoch }) });
+}
+
+/** Omits the fields of moves that do not apply to the row's assignment. */
+function withCurrentMove(row: PartitionRow): PartitionRow {
+  if (!("moveCause" in row || "moveThrottle" in row || "substitutes" in row || "surplus" in row)) return row;
+  const {
+    moveCause,
+    moveThrottle: _,
+    substitutes: listed = [],
+    surplus: _surplus,
+    surplusEpoch: _epoch,
+    ...rest
+  } = row;
+  const surplus = [...row.removing, ...(row.awaitsSync === true ? row.removed : [])].filter((id) => isSurplus(row, id));
+  const moveThrottle = moveThrottleOf(row);
+  const isTarget = (broker: BrokerId): boolean => row.replicas.includes(broker) && !row.removing.includes(broker);
+  const substitutes = listed.filter(({ broker, replaces }) => isTarget(broker) && !isTarget(replaces));
+  return {
+    ...rest,
+    ...(moveCause === undefined || row.adding.length + row.removing.length === 0 ? {} : { moveCause }),
+    ...(moveThrottle === undefined ? {} : { moveThrottle }),
+    ...(substitutes.length === 0 ? {} : { substitutes }),
+    ...(surplus.length === 0 ? {} : { surplus }),
+  };
+}
+
+/** Omits the fields of log comparison that do not apply to the row's leader and members. */
+function withCurrentComparison(row: PartitionRow): PartitionRow {
+  if (!("uncompared" in row || "missingEnd" in row || "missedDeletion" in row || "knownLoss" in row)) return row;
+  const { uncompared: _, missingEnd, missedDeletion, knownLoss, ...rest } = row;
+  const uncompared = row.replicas.filter((broker) => isEligible(row, broker) && isUncompared(row, broker));
+  return {
+    ...rest,
+    ...(uncompared.length === 0 ? {} : { uncompared }),
+    ...(missingEnd === undefined || row.leader !== NO_BROKER ? {} : { missingEnd }),
+    ...(missedDeletion?.leaderEpoch === row.leaderEpoch ? { missedDeletion } : {}),
+    ...(knownLoss !== undefined && knownLoss.lossyEpoch === row.lossyEpoch ? { knownLoss } : {}),
+  };
+}
+
+/** Omits the empty optional fields, so that the rows of healthy partitions share one shape. */
+function tidied(row: PartitionRow): PartitionRow {
+  const mayWait = "awaitsStore" in row || "awaitsRestore" in row || "awaitsSync" in row;
+  if (!("damaged" in row || "lossyEpoch" in row || "incomplete" in row || mayWait)) return row;
+  const { damaged: _, lossyEpoch, incomplete: listed, awaitsStore, awaitsRestore, awaitsSync, ...rest } = row;
+  const damaged = damageOfReplicas(row);
+  // An offline row keeps every entry, so that a recovered row stays recognizable when a disk is replaced.
+  const incomplete = (row.leader === NO_BROKER ? row.replicas : row.lost).filter((broker) => listed?.includes(broker));
+  return {
+    ...rest,
+    ...(damaged === undefined ? {} : { damaged }),
+    ...(lossyEpoch === undefined ? {} : { lossyEpoch }),
+    ...(incomplete.length === 0 ? {} : { incomplete }),
+    ...(awaitsStore === undefined ? {} : { awaitsStore }),
+    ...(awaitsRestore === undefined ? {} : { awaitsRestore }),
+    ...(awaitsSync === undefined || row.removed.length === 0 ? {} : { awaitsSync }),
+  };
+}
+
+/** `next` without the declarations that have ended, so that a later change of the ISR cannot revive one. */
+export function withCurrentDeclarations(before: PartitionRow, next: PartitionRow): PartitionRow {
+  if (!("declaredLost" in next)) return next;
+  const { declaredLost: listed = [], ...rest } = next;
+  const source = listed === before.declaredLost ? before : next;
+  const declaredLost = listed.filter((broker) => isDeclaredLost(source, broker) && isDeclaredLost(next, broker));
+  return declaredLost.length === 0 ? rest : { ...rest, declaredLost };
+}
+
+/** Adds an empty `removed` to a row that a version without reassignment has stored. */
+export const wholeRow = (row: Omit<PartitionRow, "removed"> & Partial<PartitionRow>): PartitionRow =>
+  row.removed === undefined ? { ...row, removed: NO_BROKERS } : (row as PartitionRow);
+
+/** An older controller may have assigned the partition to a broker that `surplus` still lists. */
+export function withoutStaleSurplus(row: PartitionRow): PartitionRow {
+  if (row.surplus === undefined || row.surplusEpoch === row.partitionEpoch) return row;
+  const { surplus: _surplus, surplusEpoch: _epoch, ...rest } = row;
+  return rest;
+}
