@@ -1,4 +1,4 @@
-import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, type LeaderEpoch, type Offset } from "#base/ids.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import { historyStart, type LogHistory } from "../log-history.ts";
 
@@ -35,20 +35,37 @@ export function logViewOf(log: LogHistory, leaderEpoch: LeaderEpoch): LeaderLogV
 }
 
 /**
+ * The highest offset at which a follower's empty log may continue, although the leader still has earlier records. Each
+ * replica applies retention at its own time, and a new leader may have missed a deletion.
+ *
+ * Nothing is committed without an electable follower, so that follower has had the leader's committed records, and has
+ * deleted those very records. The same holds for the records that the leader has inherited, unless they may have
+ * replaced lost records. Any other follower may have missed a lossy election, which has reused the offsets.
+ */
+export function emptyEndMaxOf(
+  { epochStart, isEndKnown }: { readonly epochStart: Offset; readonly isEndKnown: boolean },
+  { highWatermark, isElectable }: { readonly highWatermark: Offset; readonly isElectable: boolean },
+): Offset {
+  if (!isElectable) return FIRST_OFFSET;
+  return isEndKnown ? higherOffset(highWatermark, epochStart) : highWatermark;
+}
+
+/**
  * Compares an opening follower's log with the leader's (KIP-101, KIP-279).
- * @param follower  `mayStartOver`: no election depends on its log end.
+ * @param follower  `emptyEndMax`: see `emptyEndMaxOf`.
  */
 export function alignmentOf(
   leader: LeaderLogView,
-  follower: { readonly lastEpoch: LeaderEpoch; readonly logEnd: Offset; readonly mayStartOver?: boolean },
+  follower: { readonly lastEpoch: LeaderEpoch; readonly logEnd: Offset; readonly emptyEndMax?: Offset },
 ): Alignment {
   const { copyStart, logEnd } = leader;
   const restart: Alignment = { kind: "restart", copyStart };
   if (follower.logEnd < copyStart) return restart;
-  // An empty log that starts above the leader's would never get the records in between, and as a leader hide them.
-  if (follower.lastEpoch < 0 && follower.logEnd > leader.logStart && follower.mayStartOver === true) return restart;
-  // An empty log holds nothing that could differ.
-  if (follower.lastEpoch < 0) return follower.logEnd <= logEnd ? { kind: "aligned" } : restart;
+  if (follower.lastEpoch < 0) {
+    // The follower never gets the records below its log end, and would hide them as a leader.
+    const deletedEnd = higherOffset(leader.logStart, follower.emptyEndMax ?? FIRST_OFFSET);
+    return follower.logEnd <= deletedEnd ? { kind: "aligned" } : restart;
+  }
   // All that the leader had of the follower's epochs is deleted: nobody can tell whether the follower's end was right.
   if (follower.lastEpoch < leader.firstEpoch) return restart;
   const end = leader.endOffsetFor(follower.lastEpoch);

@@ -13,7 +13,7 @@ import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { hasLastMembers, isUncompared, lastMembersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
-import { type Alignment, alignmentOf, logViewOf } from "./alignment.ts";
+import { type Alignment, alignmentOf, emptyEndMaxOf, logViewOf } from "./alignment.ts";
 import { brokerEpochOf } from "../cluster-view.ts";
 import { highWatermarkMembers, nextHighWatermark } from "./high-watermark.ts";
 import { IsrProposals } from "./isr-proposals.ts";
@@ -273,11 +273,11 @@ export class Leadership {
     const follower = this.#follower(broker);
     if (follower === undefined) return null;
     this.#partition.scheduleTick();
-    const mayStartOver = !this.electableReplicas().includes(broker);
-    const alignment = alignmentOf(logViewOf(this.log, this.epoch), { ...open, mayStartOver });
+    const { row, highWatermark, isRestoring } = this.#partition;
+    const emptyEndMax = emptyEndMaxOf(this, { highWatermark, isElectable: this.electableReplicas().includes(broker) });
+    const alignment = alignmentOf(logViewOf(this.log, this.epoch), { ...open, emptyEndMax });
     const isAligned = alignment.kind === "aligned";
     const { brokerEpoch, logEnd } = open;
-    const { row, highWatermark, isRestoring } = this.#partition;
     // The followers of a partition that is being restored start in the ISR, with empty logs.
     const lacksCommitted = logEnd < highWatermark && row.isr.includes(broker) && !isRestoring;
     const outcome = noteOpen(follower.progress, { brokerEpoch, logEnd, isAligned, lacksCommitted });
@@ -486,7 +486,6 @@ export class Leadership {
       brokerEpoch,
       isAligned: progress.isAligned,
       copyStart: historyStart(log),
-      logStart: log.logStart,
       logEnd: log.logEnd,
       epochBefore: epochBefore(log, logEnd),
     });

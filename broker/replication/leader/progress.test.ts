@@ -72,7 +72,6 @@ describe("an acked log end", () => {
     brokerEpoch: 40 as BrokerEpoch,
     isAligned: true,
     copyStart: at(10),
-    logStart: at(20),
     logEnd: at(100),
     epochBefore: 7 as LeaderEpoch,
   };
@@ -85,9 +84,9 @@ describe("an acked log end", () => {
     ["of an older leader epoch", ack(100, { leaderEpoch: 6 as LeaderEpoch }), {}],
     ["of another process than the metadata knows", ack(100, { brokerEpoch: 39 as BrokerEpoch }), {}],
     ["on a channel whose logs diverged", ack(100), { isAligned: false }],
+    ["of an empty log that must start over", ack(90, { lastEpoch: -1 as LeaderEpoch }), { isAligned: false }],
     ["beyond the leader's own log", ack(101), {}],
     ["whose last record is another one than the leader's", ack(90, { lastEpoch: 6 as LeaderEpoch }), {}],
-    ["above the log start without any record", ack(90, { lastEpoch: -1 as LeaderEpoch }), {}],
   ])("does not count %s", (_, received, different) => {
     expect(countsLogEnd(received, { ...context, ...different })).toBe(false);
   });
@@ -95,7 +94,9 @@ describe("an acked log end", () => {
   test("at or below the log start has nothing to compare, and counts for what it is", () => {
     expect(countsLogEnd(ack(10, { lastEpoch: -1 as LeaderEpoch }), context)).toBe(true);
     expect(countsLogEnd(ack(5, { lastEpoch: 1 as LeaderEpoch }), context)).toBe(true);
-    // Its own retention was faster: it lacks only what nobody can read any more.
+  });
+
+  test("counts if retention has emptied an aligned log", () => {
     expect(countsLogEnd(ack(20, { lastEpoch: -1 as LeaderEpoch }), context)).toBe(true);
   });
 });

@@ -81,9 +81,8 @@ export interface CountingContext {
   readonly brokerEpoch: BrokerEpoch;
   /** See `FollowerProgress.isAligned`. */
   readonly isAligned: boolean;
-  /** Offset of the leader's first record that is still there, and of the first one that can be read. */
+  /** Offset of the leader's first record that is still there. */
   readonly copyStart: Offset;
-  readonly logStart: Offset;
   readonly logEnd: Offset;
   /** Leader epoch of the leader's record before the acked log end; −1 when the leader has none. */
   readonly epochBefore: LeaderEpoch;
@@ -98,8 +97,8 @@ export function countsLogEnd(ack: FollowerAck, context: CountingContext): boolea
   if (ack.leaderEpoch !== context.leaderEpoch) return false;
   if (!context.isAligned || ack.brokerEpoch !== context.brokerEpoch) return false;
   if (ack.logEnd > context.logEnd) return false;
-  // An empty log counts only if every record below its end is deleted.
-  if (ack.lastEpoch === -1) return ack.logEnd <= context.logStart;
+  // `alignmentOf` has accepted the empty log, or retention has emptied the log since.
+  if (ack.lastEpoch === -1) return true;
   // The leader has no record below its first one to compare with.
   if (ack.logEnd <= context.copyStart) return true;
   return ack.lastEpoch === context.epochBefore;

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { settle } from "#base/testing/fake-clock.ts";
-import type { BrokerId, Offset } from "#base/ids.ts";
+import { type BrokerId, leaderEpoch, type Offset } from "#base/ids.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
 
 let cluster: TestCluster;
@@ -27,6 +27,34 @@ describe("a follower that is slower than retention", () => {
     await cluster.clock.advance(1000);
     expect(cluster.log(2).content).toEqual(cluster.log(1).content);
     expect(cluster.log(2).logStart).toBe(logEnd + 5);
+  });
+});
+
+describe("a follower whose log retention has emptied before the next leader's", () => {
+  beforeEach(async () => {
+    await started([1, 2, 3], 2);
+    cluster.produce(1, "a");
+    await cluster.clock.advance(1000);
+    cluster.log(3).removeBelow(1);
+    await cluster.kill(1);
+  });
+
+  test("stays in the ISR, and does not copy the deleted records again", async () => {
+    await cluster.elect(2, [2, 3]);
+    await cluster.clock.advance(40_000);
+    expect(cluster.proposals()).toEqual([]);
+    expect([cluster.log(2).logStart, cluster.log(3).logStart]).toEqual([0, 1]);
+  });
+
+  test("returns from the ELR to the ISR", async () => {
+    await cluster.commit({
+      isr: [2] as BrokerId[],
+      elr: [3] as BrokerId[],
+      leader: 2 as BrokerId,
+      leaderEpoch: leaderEpoch(2),
+    });
+    await cluster.clock.advance(1000);
+    expect(cluster.proposals().at(-1)?.isr).toMatchObject([{ broker: 2 }, { broker: 3 }]);
   });
 });
 

@@ -2,7 +2,7 @@ import { higherOffset, lowerOffset, NO_EPOCH } from "#base/ids.ts";
 import type { LogConflict } from "#contract/log-conflict.ts";
 import { conflictVerdict } from "../../../broker/replication/damage/conflict-verdict.ts";
 import { conflictOf, type Mismatch, truncationOf } from "../../../broker/replication/follower/mismatch.ts";
-import { alignmentOf, logViewOf } from "../../../broker/replication/leader/alignment.ts";
+import { alignmentOf, emptyEndMaxOf, logViewOf } from "../../../broker/replication/leader/alignment.ts";
 import { countsLogEnd, hasFollowed, newProgress, noteOpen } from "../../../broker/replication/leader/progress.ts";
 import { completeFromEpochOf } from "../../../controller/recovery/log-conflicts.ts";
 import {
@@ -50,8 +50,9 @@ function open(world: World, channel: Channel): void {
   const { leaderEpoch, isr, elr, lost } = world.rowOf(leader);
   const logEnd = endOf(follower.log);
   const view = logViewOf(viewOf(leader.log, leaderEpoch), leaderEpoch);
-  const mayStartOver = ![...isr, ...elr, ...lost].includes(id);
-  const alignment = alignmentOf(view, { lastEpoch: lastEpochOf(follower.log), logEnd, mayStartOver });
+  const isElectable = [...isr, ...elr, ...lost].includes(id);
+  const emptyEndMax = emptyEndMaxOf(leader.leadership!, { highWatermark: leader.highWatermark, isElectable });
+  const alignment = alignmentOf(view, { lastEpoch: lastEpochOf(follower.log), logEnd, emptyEndMax });
   const isInIsr = isr.includes(id);
   const progress = { ...newProgress(id, { nowMs: 0, logEnd, isInIsr }), ...leader.leadership!.followers[id] };
   const outcome = noteOpen(progress, {
@@ -98,7 +99,6 @@ function acknowledge(world: World, { leader, follower }: Channel): void {
     brokerEpoch,
     isAligned: true,
     copyStart: copyStartOf(leader.log),
-    logStart: leader.log.logStart,
     logEnd: endOf(leader.log),
     epochBefore: leader.log.epochs[logEnd - 1] ?? NO_EPOCH,
   });
