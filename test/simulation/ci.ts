@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { inParallel } from "./pool.ts";
 import { findInjectedBug, type SearchResult } from "./plants.ts";
 import { injectedBugs } from "./plants/plants.ts";
-import { seeds, tieredSeeds } from "./seeds.ts";
+import { type KnownSeed, seeds, tieredSeeds } from "./seeds.ts";
 import { jobsOf, Tally } from "./tally.ts";
 
 /*
@@ -20,6 +20,7 @@ const SHARES = [
   ["healing", 0.1],
   ["backup", 0.1],
   ["degradation", 0.36],
+  ["small-thresholds", 0.05],
   ["healing+outages", 0.03],
   ["healing+damage", 0.03],
   ["tiering+outages", 0.03],
@@ -33,6 +34,16 @@ const SHARES = [
   ["mirror+backup", 0.01],
 ] as const;
 
+const KNOWN_SEEDS: Readonly<Record<string, readonly KnownSeed[]>> = {
+  tiering: tieredSeeds,
+  // A few fresh seeds may lack the workloads that some thresholds need.
+  "small-thresholds": [
+    { seed: 4, story: "transactions and groups" },
+    { seed: 5, story: "deleted topics" },
+    { seed: 8, story: "compaction" },
+  ],
+};
+
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({ options: { "no-plants": { type: "boolean" } }, allowPositionals: true });
   const [wanted = 2000, first = 1] = positionals.map(Number);
@@ -45,7 +56,7 @@ async function main(): Promise<void> {
     ...jobsOf(tally, { known: ordinary, first, count: wanted, args: [] }),
     ...forms.flatMap(({ form, own, count }) => {
       const args = form.split("+").flatMap((mode) => ["--with", mode]);
-      return jobsOf(own, { known: form === "tiering" ? tieredSeeds : [], first, count, args, minChildren });
+      return jobsOf(own, { known: KNOWN_SEEDS[form] ?? [], first, count, args, minChildren });
     }),
   ];
   const dense = seeds.filter(({ isDense }) => isDense === true).map(({ seed }) => seed);

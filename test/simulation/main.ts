@@ -5,6 +5,7 @@ import { describeLostRecords, lossCauses, noLostRecords } from "./oracle/ledger.
 import type { RunForm } from "./plan.ts";
 import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
+import { describeThresholds, lowerThresholds, takeThresholdCounts } from "./thresholds/lowering.ts";
 
 /*
  * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--plant NAME] [--trace]
@@ -15,6 +16,7 @@ import type { RunResult } from "./run.ts";
  * brokers down repeatedly, and `--with healing` loses some for good. `--with schemas` adds the schema registry,
  * and `--with mirror` a mirrored topic. Repeat the option to combine modes.
  * `--with degradation` has one lasting fault instead of random faults, and cannot be combined.
+ * `--with small-thresholds` lowers the sizes at which the product changes its behaviour.
  * `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
 
@@ -86,6 +88,8 @@ async function main(): Promise<void> {
   replaceModule("broker/transactions/transaction-state.ts", new URL("./world/worn-ids.ts", import.meta.url));
   const injected = values.plant === undefined ? null : (await import("./plants/hook.ts")).injectBug(values.plant);
   const needs = values.with ?? [injected?.needs ?? []].flat();
+  const hasSmallThresholds = needs.includes("small-thresholds");
+  if (hasSmallThresholds) lowerThresholds();
   if (needs.includes("mirror")) {
     replaceModule(
       "broker/replication/producers/producer-limit.ts",
@@ -119,8 +123,10 @@ async function main(): Promise<void> {
     count++;
     for (const name of counterNames) total[name] += result.counters[name];
     for (const cause of lossCauses) lost[cause] += result.lost[cause];
-    if (values.json) print(JSON.stringify({ ...result, bugs: result.bugs.map(({ error }) => String(error)) }));
-    else if (!values.quiet) print(describe(result));
+    const thresholds = takeThresholdCounts();
+    const bugs = result.bugs.map(({ error }) => String(error));
+    if (values.json) print(JSON.stringify({ ...result, bugs, thresholds }));
+    else if (!values.quiet) print(describe(result) + (hasSmallThresholds ? `; ${describeThresholds(thresholds)}` : ""));
     const problem = verdict(result);
     if (problem === null) continue;
     failed.push(seed);

@@ -3,6 +3,8 @@ import { type Counters, counterNames, noCounts } from "./oracle/facts.ts";
 import { describeLostRecords, type LostRecords, lossCauses, noLostRecords } from "./oracle/ledger.ts";
 import { runChild } from "./pool.ts";
 import type { KnownSeed } from "./seeds.ts";
+import { describeThresholds, type ThresholdCounts } from "./thresholds/lowering.ts";
+import { THRESHOLDS } from "./thresholds/thresholds.ts";
 
 /** What must have happened at least, over 2,000 seeds. */
 const LEAST_OF_2000: Partial<Counters> = {
@@ -88,6 +90,8 @@ const leastOfForms = {
   tiering: LEAST_OF_2000_TIERED,
   backup: LEAST_OF_2000_BACKED_UP,
   degradation: { demotions: 800, demotedFollowers: 1500, secondFailures: 100 },
+  // `checkTotals` requires that every threshold was reached.
+  "small-thresholds": {},
   // CI runs few seeds of a combination, so these only show that both modes were active.
   "healing+outages": { healingMoves: 300, outages: 2000 },
   "healing+damage": { healingMoves: 300, diskFaults: 5000 },
@@ -118,6 +122,7 @@ type Form = keyof typeof leastOfForms;
 const LEAST_A_SEED = { virtualMs: 60_000, ackedRecords: 2000, faults: 10 } as const;
 /** Each child pays for optimizing the product's code again, which takes as long as about ten seeds. */
 const SEEDS_A_CHILD = 100;
+const RARE_THRESHOLD_SEEDS_MIN = 100;
 
 interface SeedLine {
   readonly seed: number;
@@ -125,6 +130,7 @@ interface SeedLine {
   readonly events: number;
   readonly counters: Counters;
   readonly lost: LostRecords;
+  readonly thresholds: ThresholdCounts;
 }
 
 /** Sums up what the seeds of one form have done, and checks that it was enough for silence to mean something. */
@@ -134,6 +140,7 @@ export class Tally {
   seeds = 0;
   events = 0;
   readonly #lost = noLostRecords();
+  readonly #thresholds: ThresholdCounts = {};
   readonly #startMs = performance.now();
   readonly #form: Form;
 
@@ -159,11 +166,14 @@ export class Tally {
       if (seed !== undefined) this.#fail(`${line}\n  to repeat: make sim SEED=${seed}${variables}`);
       return;
     }
-    const { seed, virtualMs, counters, events, lost } = JSON.parse(line) as SeedLine;
+    const { seed, virtualMs, counters, events, lost, thresholds } = JSON.parse(line) as SeedLine;
     this.seeds++;
     this.events += events;
     for (const name of counterNames) this.total[name] += counters[name];
     for (const cause of lossCauses) this.#lost[cause] += lost[cause];
+    for (const [name, count] of Object.entries(thresholds)) {
+      this.#thresholds[name] = (this.#thresholds[name] ?? 0) + count;
+    }
     if (this.#form !== "ordinary") return;
     if (virtualMs < LEAST_A_SEED.virtualMs) this.#fail(`seed ${seed} ran ${virtualMs} ms only`);
     if (counters.ackedRecords < LEAST_A_SEED.ackedRecords) this.#fail(`seed ${seed}: ${counters.ackedRecords} acked`);
@@ -181,6 +191,7 @@ export class Tally {
     const counts = counterNames.map((name) => `${name} ${this.total[name]}`).join(", ");
     process.stdout.write(`${this.seeds} seeds, ${seconds} s, ${this.events} events: ${counts}\n`);
     process.stdout.write(`${describeLostRecords(this.#lost)}\n`);
+    if (this.#form === "small-thresholds") process.stdout.write(`${describeThresholds(this.#thresholds)}\n`);
   }
 
   checkTotals(wanted: number): void {
@@ -189,6 +200,11 @@ export class Tally {
       const needed = Math.ceil((least * wanted) / 2000);
       const seen = this.total[name as keyof Counters];
       if (seen < needed) this.problems.push(`${name}: ${seen}, at least ${needed} must be seen`);
+    }
+    if (this.#form !== "small-thresholds") return;
+    for (const [name, { isRare }] of Object.entries(THRESHOLDS)) {
+      const isRequired = isRare !== true || wanted >= RARE_THRESHOLD_SEEDS_MIN;
+      if (isRequired && !(name in this.#thresholds)) this.problems.push(`no seed has reached the threshold ${name}`);
     }
   }
 }
