@@ -188,7 +188,7 @@ client-state: setup ## Compare the broker's memory estimates for groups, ids and
 ##@ Simulation
 
 .PHONY: explore
-explore: setup ## Check every interleaving of one partition's writes, faults and elections (ARGS=--large, or a search's name)
+explore: setup ## Check one partition's writes, faults and elections in bounded searches and random walks (ARGS=--large, or a search's name)
 	@$(NODE) test/explorer/main.ts $(ARGS)
 
 .PHONY: sim-store

@@ -9,7 +9,9 @@ export type Outage = "stop" | "crash" | "powerLoss" | "diskLoss";
  * - `lag`: a follower leaves the ISR.
  * - `delay`: a broker's rows and ISR proposals arrive late, and the controller may fence it meanwhile.
  */
-export type Fault = Outage | "gap" | "lostEnd" | "damage" | "lag" | "delay";
+export const FAULTS = ["stop", "crash", "powerLoss", "diskLoss", "gap", "lostEnd", "damage", "lag", "delay"] as const;
+
+export type Fault = (typeof FAULTS)[number];
 
 /** How often each kind of step may occur in one history. Omitted: never. */
 export interface Budget {
@@ -18,6 +20,8 @@ export interface Budget {
   /** Reassignments, cancellations and healing. */
   readonly moves?: number;
   readonly deletions?: number;
+  /** One replica, leader or follower, deletes expired records. */
+  readonly retentions?: number;
   readonly demotions?: number;
   /** The hand-over from a demoted leader times out, and the controller elects another leader. */
   readonly stuckHandOvers?: number;
@@ -69,6 +73,7 @@ export const SMALL = {
     budget: { writes: 1, faults: 2, moves: 1 },
   },
   deletions: { ...PAIR, minIsr: 1, faults: ["stop"], budget: { writes: 2, faults: 2, deletions: 1, endedWaits: 1 } },
+  retention: { ...PAIR, minIsr: 2, faults: ["stop", "lostEnd"], budget: { writes: 2, faults: 1, retentions: 1 } },
   gaps: { ...PAIR, minIsr: 2, faults: ["powerLoss", "gap"], budget: { writes: 2, faults: 2, endedWaits: 1 } },
   flushed: { ...PAIR, minIsr: 2, isFlushed: true, faults: ["powerLoss", "diskLoss"], budget: { writes: 2, faults: 2 } },
   damage: {
@@ -162,6 +167,14 @@ export const LARGE = {
     targets: [[0]],
     budget: { writes: 2, faults: 2, moves: 1, deletions: 1, endedWaits: 1 },
   },
+  // A third fault violates `kept`. Once both replicas have lost their log ends, the last ISR counts as unknown. If the
+  // next leader then loses every record above its log start, its empty log wins over a longer log outside the ISR.
+  "long-retention": {
+    ...PAIR,
+    minIsr: 2,
+    faults: ["stop", "lostEnd"],
+    budget: { writes: 2, faults: 2, retentions: 1, endedWaits: 1 },
+  },
   "long-gaps": {
     ...PAIR,
     minIsr: 1,
@@ -175,3 +188,29 @@ export const LARGE = {
     budget: { writes: 2, faults: 3, endedWaits: 1 },
   },
 } as const satisfies Record<string, Bounds>;
+
+/** The default configuration with a spare broker. Each random walk gets some of these faults and budgets. */
+export const WALKED = {
+  ...THREE,
+  brokers: 4,
+  faults: FAULTS,
+  targets: [
+    [3, 1, 2],
+    [0, 1, 3],
+    [0, 1, 2],
+  ],
+  heals: true,
+  budget: {
+    writes: 4,
+    faults: 5,
+    moves: 3,
+    deletions: 1,
+    retentions: 3,
+    demotions: 2,
+    stuckHandOvers: 2,
+    endedWaits: 2,
+  },
+} as const satisfies Bounds & { budget: Required<Budget> };
+
+/** The number of walks in `make ci` and in `make nightly`. */
+export const WALK_COUNTS = { small: 2000, large: 100_000 } as const;

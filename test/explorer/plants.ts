@@ -6,7 +6,7 @@ import type { Property } from "./properties.ts";
 export interface Plant {
   readonly file: string;
   readonly edit: readonly [original: string, replacement: string];
-  readonly search: keyof typeof SMALL;
+  readonly search: keyof typeof SMALL | "walks";
   readonly violates: Property;
 }
 
@@ -70,6 +70,12 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     edit: ["= maximalIsr(state)", "= state.isr"],
     search: "delays",
     violates: "kept",
+  },
+  "emptied-follower-not-counted": {
+    file: "broker/replication/leader/progress.ts",
+    edit: ["(ack.lastEpoch === -1) return true", "(ack.lastEpoch === -1) return ack.logEnd <= context.copyStart"],
+    search: "walks",
+    violates: "available",
   },
   "demotion-leaves-one-copy": {
     file: "common/contract/demoted-replicas.ts",

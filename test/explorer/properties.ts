@@ -169,21 +169,19 @@ export function checkAtRest(world: World): void {
     running.every(({ log }) => log.damagedOffset === null),
     "a replica stays damaged",
   );
-  // Limit 9: a last in-sync replica has deleted its whole log, and the leader has missed that deletion.
-  const isAhead = ({ id, log }: Broker): boolean =>
-    [...row.isr, ...row.elr, ...row.lost].includes(id) && lastEpochOf(log) < 0 && log.logStart > leader.log.logStart;
   const undemoted = row.isr.filter((id) => !isDemoted(state, id));
   const isSpare = ({ id }: Pick<Broker, "id">): boolean => isDemoted(state, id) && undemoted.length >= isrFloorOf(row);
   expect(!row.isr.some((id) => isSpare({ id })), "a demoted replica stays in an ISR that can spare it");
   expect(
-    running.every((one) => row.isr.includes(one.id) || isAhead(one) || isSpare(one)),
+    running.every((one) => row.isr.includes(one.id) || isSpare(one)),
     "a running replica stays out of sync",
   );
-  if (running.some(isAhead)) return;
   if (row.isr.length >= row.minIsr) expect(leader.highWatermark === endOf(leader.log), "a record stays uncommitted");
   if (!brokers.every(isConnected)) return;
   // A move to a demoted broker waits for the end of the demotion, and names that cause.
   const isTargetDemoted = targetOf(row).some((id) => isDemoted(state, id));
   expect(isTargetDemoted || (!isReassigning(row) && row.removed.length === 0), "a move stays incomplete");
-  expect(row.uncompared === undefined && brokers.every(({ pending }) => pending === null), "a copy stays uncompared");
+  // A replica compares its pending copy once it is in the ISR, so a demoted replica keeps the copy until then.
+  const hasComparedPending = brokers.every((one) => one.pending === null || isSpare(one));
+  expect(row.uncompared === undefined && hasComparedPending, "a copy stays uncompared");
 }

@@ -1,6 +1,8 @@
 import type { PartitionRow } from "#contract/rows.ts";
+import { symptomOf } from "./history.ts";
 import { PROPERTIES, Violation } from "./properties.ts";
-import type { Counterexample } from "./search.ts";
+import type { Counterexample } from "./transitions.ts";
+import type { WalksResult } from "./walk.ts";
 import type { Broker } from "./world.ts";
 
 const LISTS = [
@@ -50,4 +52,18 @@ export function describe({ error, trace }: Counterexample): string {
       ? `violates "${error.property}" (${PROPERTIES[error.property]}): ${error.message}`
       : (error.stack ?? error.message);
   return [LEGEND, ...steps, verdict].join("\n");
+}
+
+const LISTED_SEEDS_MAX = 20;
+
+/** For each symptom, the failed seeds and the shrunk walk of the first seed. */
+export function describeWalks(failures: WalksResult["failures"]): string[] {
+  return [...Map.groupBy(failures, ({ error }) => symptomOf(error)).values()].map((group) => {
+    const seeds = group.slice(0, LISTED_SEEDS_MAX).map(({ seed }) => seed);
+    return [
+      describe(group[0]!.shrink()),
+      `walks with this symptom: ${group.length} (seeds ${seeds.join(", ")})`,
+      `to repeat: make explore ARGS="walks --seed ${seeds[0]} --walks 1"`,
+    ].join("\n");
+  });
 }

@@ -99,7 +99,7 @@ export class World {
   /** In `Controller.states`. */
   stateIndex: number;
   budget: Budget;
-  /** The committed records that no client has deleted, and that a disk has intact. */
+  /** The committed records that neither a client nor retention has deleted, and that a disk has intact. */
   ledger: readonly CommittedRecord[];
   /** A leader that has missed the deletion may commit these records again. */
   deleted: readonly RecordId[];

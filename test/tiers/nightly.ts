@@ -1,4 +1,5 @@
 import { NEWEST_RELEASE, RELEASES } from "../compat/releases.ts";
+import { WALK_COUNTS } from "../explorer/bounds.ts";
 import type { Step, Suite } from "./step.ts";
 
 /** No step runs more consecutive seeds than this, so no two dates share a seed. */
@@ -24,6 +25,9 @@ const kubernetes = (name: string, scenarios: string): Suite => ({
 });
 
 const rollFrom = (release: string): Step => ({ target: "compat-roll", label: release, variables: { FROM: release } });
+
+/** A date has more walks than other seeds. */
+const firstWalkOf = (firstSeed: number): number => (firstSeed / SEEDS_PER_DATE) * WALK_COUNTS.large;
 
 const seededParts = (SEED: number): readonly Suite[] => [
   {
@@ -67,10 +71,14 @@ const seededParts = (SEED: number): readonly Suite[] => [
       { target: "bench-limits" },
     ],
   },
+  {
+    name: "explorer",
+    needs: [],
+    steps: [{ target: "explore", variables: { ARGS: `--large --seed ${firstWalkOf(SEED)}` } }],
+  },
 ];
 
 const fixedParts: readonly Suite[] = [
-  { name: "explorer", needs: [], steps: [{ target: "explore", variables: { ARGS: "--large" } }] },
   { name: "soak", needs: ["etcd"], steps: [{ target: "soak", variables: { MINUTES: 45 } }] },
   {
     name: "releases",

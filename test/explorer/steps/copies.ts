@@ -9,8 +9,19 @@ import {
   mustKeepBatch,
 } from "../../../broker/replication/discard-rule.ts";
 import { PARTITION } from "../controller.ts";
-import { copyStartOf, endOf, hasIntact, intactRecordsOf, synced, viewOf, withoutDeletedSegments } from "../log.ts";
+import {
+  copyStartOf,
+  deletedBelow,
+  endOf,
+  hasIntact,
+  intactRecordsOf,
+  recordsOf,
+  synced,
+  viewOf,
+  withoutDeletedSegments,
+} from "../log.ts";
 import { submit } from "../metadata.ts";
+import { noteDeletion } from "../properties.ts";
 import { type Broker, emptyBroker, isConnected, type Step, type World } from "../world.ts";
 
 /** The background work of a running broker on its files: retention, repair, pending copies and removed replicas. */
@@ -18,6 +29,7 @@ export function* copySteps(world: World, broker: Broker): Generator<Step> {
   const { id, log, pending } = broker;
   const row = world.rowOf(broker);
   const leader = world.leaderOf(row);
+  if ((world.budget.retentions ?? 0) > 0 && row.replicas.includes(id)) yield* retentionSteps(broker);
   if (copyStartOf(log) < log.logStart) {
     const label = (): string => `broker ${id} removes the segments below its log start`;
     yield { label, run: (next) => void (next.broker(id).log = withoutDeletedSegments(log)) };
@@ -41,6 +53,22 @@ export function* copySteps(world: World, broker: Broker): Generator<Step> {
   if (isEmpty || (leader !== null && keepReasonOf(row) === "uncompared")) {
     const label = (): string => `broker ${id} deletes its removed replica`;
     yield { label, isAutomatic: true, run: (next) => deleteRemoved(next, next.broker(id)) };
+  }
+}
+
+/** Each replica checks retention at its own time, and has its own segment boundaries. */
+function* retentionSteps({ id, log, highWatermark }: Broker): Generator<Step> {
+  const committed = recordsOf(log).filter(({ offset }) => offset < highWatermark);
+  for (const [at, { offset }] of committed.entries()) {
+    const logStart = plusRecords(offset, 1);
+    yield {
+      label: () => `retention deletes the records below offset ${logStart} on broker ${id}`,
+      uses: "retentions",
+      run(next) {
+        noteDeletion(next, committed.slice(0, at + 1));
+        next.broker(id).log = deletedBelow(log, logStart);
+      },
+    };
   }
 }
 
