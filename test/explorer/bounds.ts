@@ -167,13 +167,19 @@ export const LARGE = {
     targets: [[0]],
     budget: { writes: 2, faults: 2, moves: 1, deletions: 1, endedWaits: 1 },
   },
-  // A third fault violates `kept`. Once both replicas have lost their log ends, the last ISR counts as unknown. If the
-  // next leader then loses every record above its log start, its empty log wins over a longer log outside the ISR.
   "long-retention": {
     ...PAIR,
     minIsr: 2,
     faults: ["stop", "lostEnd"],
     budget: { writes: 2, faults: 2, retentions: 1, endedWaits: 1 },
+  },
+  // This search violates `kept`. Once both replicas have lost their log ends, the last ISR counts as unknown. If the
+  // next leader then loses every record above its log start, its empty log wins over a longer log outside the ISR.
+  "repeated-losses": {
+    ...PAIR,
+    minIsr: 2,
+    faults: ["stop", "lostEnd"],
+    budget: { writes: 2, faults: 3, retentions: 1, endedWaits: 1 },
   },
   "long-gaps": {
     ...PAIR,
