@@ -51,8 +51,8 @@ function firstToKeep(
   // A replica's high watermark lags, and only a leader that has lost nothing proves a record to be uncommitted.
   const committedEnd = precedesLoss ? to : lowerOffset(to, highWatermark);
   // New records reuse the offsets of lost ones, so the leader's log start says nothing about a lost record.
-  const keptEnd = epoch <= loss.keptEpoch ? loss.keptEnd : FIRST_OFFSET;
-  const provenDeletedEnd = precedesLoss ? lowerOffset(deletedEnd, keptEnd) : deletedEnd;
+  const survivedEnd = epoch <= loss.keptEpoch ? loss.keptEnd : FIRST_OFFSET;
+  const provenDeletedEnd = precedesLoss ? lowerOffset(deletedEnd, survivedEnd) : deletedEnd;
   const discardableEnd = higherOffset(commonEnd, provenDeletedEnd);
   const first = higherOffset(from, discardableEnd);
   return first < committedEnd ? first : null;
@@ -66,7 +66,9 @@ export function keptFrom(replica: DiscardedLog, row: PartitionRow, comparison: C
   const lastIssuedEpoch = lastIssuedEpochOf(log, row);
   // The records of a log that has matched a leader's log since the lossy election have all survived that election.
   const hasMatchedSinceLoss = alignedEpoch >= lossyEpoch || lastIssuedEpoch >= lossyEpoch;
-  const loss = hasMatchedSinceLoss ? { ...NO_LOSS, lossyEpoch } : partitionLoss;
+  // `lossyEpoch` stays, because the log's older records may be committed even above its high watermark.
+  const lossThatSparedThisLog: KnownLoss = { ...NO_LOSS, lossyEpoch };
+  const loss = hasMatchedSinceLoss ? lossThatSparedThisLog : partitionLoss;
   // Records with a damaged epoch count as older than the lossy election, unless earlier records rule that out.
   const assumedEpoch = Math.max(lastIssuedEpoch, lossyEpoch - 1) as LeaderEpoch;
   const oldestFirst = epochRangesOf(log, comparison.commonEnd).toReversed();

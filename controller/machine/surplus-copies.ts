@@ -34,10 +34,11 @@ export function spareReplicasOf(row: PartitionRow): BrokerId[] {
   // The next election may need any copy.
   if (!hasLeader(row)) return [];
   const candidates = surplusReplicasOf(row).filter((id) => id !== row.leader);
-  if (candidates.length === 0 || canSpare(row, candidates)) return candidates;
+  if (candidates.length === 0) return [];
+  if (canSpare(row, candidates)) return candidates;
   const remainingIsr = row.isr.filter((id) => !candidates.includes(id));
   if (mayRepairNeedOthers(row, remainingIsr)) return [];
-  // The partition is short of replicas, so it keeps those that can prove its committed records in an election.
+  // The partition is short of replicas, so it spares only those that an election would not need.
   return candidates.filter((id) => !hasAckedAllCommits(row, id));
 }
 

@@ -25,7 +25,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   "deleted-by-offset": {
     file: "broker/replication/discard-rule.ts",
-    edit: ["lowerOffset(deletedEnd, keptEnd)", "deletedEnd"],
+    edit: ["lowerOffset(deletedEnd, survivedEnd)", "deletedEnd"],
     search: "deletions",
     violates: "exportable",
   },

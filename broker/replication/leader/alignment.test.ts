@@ -13,11 +13,10 @@ const leader: LeaderLogView = {
 };
 
 test.each([
-  ["the log start if it is not electable", logStart, { isElectable: false, isEndKnown: true }],
-  ["the high watermark if the leader may have lost records", highWatermark, { isElectable: true, isEndKnown: false }],
-  ["the start of the leader epoch otherwise", epochStart, { isElectable: true, isEndKnown: true }],
-])("an empty follower starts over above %s", (_, limit, { isElectable, isEndKnown }) => {
-  const emptyEndMax = emptyEndMaxOf({ epochStart, isEndKnown }, { highWatermark, isElectable });
+  ["the log start if it is not electable", logStart, false],
+  ["the start of the leader epoch if it is electable", epochStart, true],
+])("an empty follower starts over above %s", (_, limit, isElectable) => {
+  const emptyEndMax = emptyEndMaxOf({ epochStart }, { highWatermark, isElectable });
   const kindAt = (end: number) => alignmentOf(leader, { lastEpoch: NO_EPOCH, logEnd: offset(end), emptyEndMax }).kind;
   expect([kindAt(limit), kindAt(limit + 1)]).toEqual(["aligned", "restart"]);
 });

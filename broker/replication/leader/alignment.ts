@@ -38,16 +38,15 @@ export function logViewOf(log: LogHistory, leaderEpoch: LeaderEpoch): LeaderLogV
  * The highest offset at which a follower's empty log may continue, although the leader still has earlier records. Each
  * replica applies retention at its own time, and a new leader may have missed a deletion.
  *
- * Nothing is committed without an electable follower, so that follower has had the leader's committed records, and has
- * deleted those very records. The same holds for the records that the leader has inherited, unless they may have
- * replaced lost records. Any other follower may have missed a lossy election, which has reused the offsets.
+ * Nothing is committed without an electable follower, so that follower has had the records that the leader has
+ * committed or inherited, and has deleted them. It must not start over: if it were elected meanwhile, it would reuse
+ * their offsets. Any other follower may have missed a lossy election.
  */
 export function emptyEndMaxOf(
-  { epochStart, isEndKnown }: { readonly epochStart: Offset; readonly isEndKnown: boolean },
+  { epochStart }: { readonly epochStart: Offset },
   { highWatermark, isElectable }: { readonly highWatermark: Offset; readonly isElectable: boolean },
 ): Offset {
-  if (!isElectable) return FIRST_OFFSET;
-  return isEndKnown ? higherOffset(highWatermark, epochStart) : highWatermark;
+  return isElectable ? higherOffset(highWatermark, epochStart) : FIRST_OFFSET;
 }
 
 /**

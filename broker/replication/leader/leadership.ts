@@ -10,7 +10,7 @@ import {
 import { NO_ITEMS } from "#base/empty.ts";
 import type { IsrRefused } from "#contract/control.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
-import { hasLastMembers, isUncompared, lastMembersOf } from "#contract/replica-standing.ts";
+import { canSpare, hasLastMembers, isUncompared, lastMembersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import { type Alignment, alignmentOf, emptyEndMaxOf, logViewOf } from "./alignment.ts";
@@ -273,6 +273,11 @@ export class Leadership {
     const follower = this.#follower(broker);
     if (follower === undefined) return null;
     this.#partition.scheduleTick();
+    if (this.#mustCopyAgain(broker, open)) {
+      noteOpen(follower.progress, { ...open, isAligned: false, lacksCommitted: true });
+      this.#proposals.propose();
+      return null;
+    }
     const { row, highWatermark, isRestoring } = this.#partition;
     const emptyEndMax = emptyEndMaxOf(this, { highWatermark, isElectable: this.electableReplicas().includes(broker) });
     const alignment = alignmentOf(logViewOf(this.log, this.epoch), { ...open, emptyEndMax });
@@ -287,6 +292,16 @@ export class Leadership {
     if (outcome === "lostWrites") this.#reportLostWrites(broker, logEnd);
     this.deletion.reopened(broker);
     return alignment;
+  }
+
+  /**
+   * After tiering is disabled, a follower may be empty because it never had the records locally. As a leader it would
+   * delete them on all replicas, so it leaves the ISR and starts over, if the partition can spare it.
+   */
+  #mustCopyAgain(broker: BrokerId, { lastEpoch, logEnd }: { lastEpoch: LeaderEpoch; logEnd: Offset }): boolean {
+    const { row, log, tiering } = this.#partition;
+    const lacksRecords = tiering?.isEnabled === false && lastEpoch < 0 && logEnd > log.logStart;
+    return lacksRecords && row.isr.includes(broker) && canSpare(row, [broker]);
   }
 
   /** A follower acks its log end; `target` is the channel on which the ack arrived. */

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { settle } from "#base/testing/fake-clock.ts";
 import { type BrokerId, leaderEpoch, type Offset } from "#base/ids.ts";
+import type { MemoryStore } from "../testing/memory-store.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
 
 let cluster: TestCluster;
@@ -44,6 +45,15 @@ describe("a follower whose log retention has emptied before the next leader's", 
     await cluster.clock.advance(40_000);
     expect(cluster.proposals()).toEqual([]);
     expect([cluster.log(2).logStart, cluster.log(3).logStart]).toEqual([0, 1]);
+  });
+
+  test("keeps its log end under a restarted leader with an older high watermark", async () => {
+    await cluster.kill(2);
+    (cluster.stores.get(2) as MemoryStore).highWatermarks.clear();
+    await cluster.startBroker(2);
+    await cluster.elect(2, [2, 3]);
+    await cluster.clock.advance(1000);
+    expect([cluster.log(3).logStart, cluster.replica(2).highWatermark]).toEqual([1, 1]);
   });
 
   test("returns from the ELR to the ISR", async () => {

@@ -215,7 +215,7 @@ describe("when tiering is disabled", () => {
     expect(world.allBounds()).toEqual(thrice([5, 5, -1, 12]));
   });
 
-  test("a replica without local records keeps its log start, and stays in sync after an election", async () => {
+  test("a replica without local records copies the leader's, and is in sync after an election", async () => {
     await started();
     await world.produce(12);
     await world.upload();
@@ -223,9 +223,9 @@ describe("when tiering is disabled", () => {
     await world.restart(3, { isEmpty: true });
     await world.setTiering(DISABLED, [1, 2, 3]);
     await world.cluster.elect(2, [1, 2, 3]);
-    await world.wait(31_000);
+    for (const ms of [31_000, 1000, 1000]) await world.wait(ms);
     expect([world.bounds(3), world.cluster.row.isr]).toEqual([
-      [12, 12, -1, 12],
+      [0, 0, -1, 12],
       [1, 2, 3],
     ]);
   });

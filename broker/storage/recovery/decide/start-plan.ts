@@ -33,7 +33,7 @@ function trustedEndOf(log: StoredLog, { hasLostSegments }: { hasLostSegments: bo
   const byCheckpoint = validRecoveryPointOf(log);
   // The checkpoint may be older than the last move of the local log start, which has flushed the log up to there.
   const byRemoteState = droppedEnd(log.tiers);
-  // Without `remote-state`, this snapshot shows that the log was flushed before its first segments were dropped.
+  // A tiered log is flushed before its first segments are dropped. This snapshot is written at that time.
   const hasSnapshotOfDrop = hasLostSegments && log.isTiered && log.snapshots.includes(log.firstBase);
   const bySnapshot = hasSnapshotOfDrop ? log.firstBase : FIRST_OFFSET;
   return higherOffset(byCheckpoint, higherOffset(byRemoteState, bySnapshot));
@@ -55,16 +55,16 @@ function recordedSyncedEndOf({ checkpoint, names, snapshots }: StoredLog): Offse
   return offset(Math.max(bySnapshot, checkpoint?.syncedEnd ?? FIRST_OFFSET));
 }
 
-/** See `StartPlan.lostFrom`. The log start is never inferred from missing files. */
+/** See `StartPlan.lostFrom`. Missing files alone do not prove that their records were deleted. */
 function lostStart(log: StoredLog): Offset | null {
   const { firstBase, tiers } = log;
   const expected = log.isTiered ? expectedLocalStart(log) : expectedStart(log);
   if (expected === null || expected >= firstBase) return null;
-  // A follower that restarts its log at its leader's log start first empties its epochs, and checkpoints later.
+  // A follower that resets its log to its leader's log start first empties its epochs, and checkpoints later.
   // That also removes `remote-state`.
-  const mayHaveRestarted = tiers === null;
+  const mayHaveBeenReset = tiers === null;
   const epochs = log.epochs.checkpoint ?? log.epochs.copy;
-  if (!mayHaveRestarted || epochs === null) return expected;
+  if (!mayHaveBeenReset || epochs === null) return expected;
   const firstEpochStart = epochs.entries()[0]?.[1] ?? firstBase;
   const hadEarlierRecords = firstEpochStart < firstBase;
   return hadEarlierRecords ? higherOffset(expected, firstEpochStart) : null;
@@ -91,7 +91,7 @@ function expectedLocalStart(log: StoredLog): Offset {
 const hasVerifiedStart = ({ checkpoint }: StoredLog): boolean =>
   checkpoint?.isVerified === true || checkpoint?.isStartVerified === true;
 
-/** The checkpointed log start; null if the log was restarted below it, or there is none. */
+/** The checkpointed log start; null if the log was reset below it, or there is none. */
 export function storedStart(log: StoredLog, firstBase: Offset): Offset | null {
   const { checkpoint, cut, tiers } = log;
   if (checkpoint === null) return null;
@@ -101,6 +101,7 @@ export function storedStart(log: StoredLog, firstBase: Offset): Offset | null {
   const mayBeInferred = logStart === firstBase && !isProven;
   const tieringExplainsFirstBase = tiers !== null && firstBase <= tiers.localStart;
   if (mayBeInferred && tieringExplainsFirstBase) return null;
-  const wasRestartedBelow = cut !== null && cut.cutAt < logStart && logStart <= cut.logStart;
-  return wasRestartedBelow ? null : logStart;
+  // `cut.logStart` was in effect before the cut. A checkpoint that has no higher log start may precede the cut.
+  const wasResetBelow = cut !== null && cut.cutAt < logStart && logStart <= cut.logStart;
+  return wasResetBelow ? null : logStart;
 }
