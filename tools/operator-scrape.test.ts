@@ -8,6 +8,7 @@ import { OperatorMetrics } from "../operator/metrics.ts";
 import { OperatorPages } from "../operator/pages.ts";
 import { protectionStates } from "../operator/reconcilers/cluster/security/protection-states.ts";
 import { CONTROLLERS } from "../operator/reconcilers/start.ts";
+import { brokerWith, SLOW_DISK } from "../operator/reconcilers/testing/fake-controls.ts";
 import { topicObject, World } from "../operator/reconcilers/testing/world.ts";
 import { dashboards, queriesOf } from "./dashboards/all.ts";
 import { knownMetrics, seriesOf } from "./generate/registry.ts";
@@ -51,9 +52,11 @@ test("a scrape of the operator has every metric of its own that an alert or a pa
   await world.start({ objectStore: { bucket: "history", credentials: { secretName: "s3" } }, backup: {} });
   const waiting = { reason: "WaitingForBrokers", message: "broker 1 does not support backup" };
   world.control.set({ backup: { settings: DEFAULT_BACKUP_SETTINGS, conflict: null, progress: null, waiting } });
-  // The same holds for a broker that is down, for reported load, and for a mirror.
+  // The same holds for a broker that is down, demoted or suspect, for reported load, and for a mirror.
   const broker = brokerId(1);
   world.control.set({
+    brokers: [brokerWith(0), brokerWith(1), brokerWith(2, { demotion: SLOW_DISK })],
+    suspects: [{ broker, reason: "Pauses", waitMs: 900, peers: [], obstacle: "OtherBrokerDemoted" }],
     mirrorReport: { isCurrent: true, issueCounts: {} },
     startedMoves: { healing: 0, drain: 0, rebalance: 0, load: 0, diskUsage: 0 },
     healing: {
