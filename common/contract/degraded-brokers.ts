@@ -1,6 +1,6 @@
 /* What status, the commands and the console report about demoted and suspect brokers. */
 import type { BrokerId } from "../base/ids.ts";
-import { needsDemotedReplicas } from "./demoted-replicas.ts";
+import { isAvailableBroker, needsDemotedReplicas } from "./demoted-replicas.ts";
 import type { Demotion, Suspect } from "./demotion.ts";
 import { isIntactHolder } from "./replica-standing.ts";
 import type { BrokerRow, PartitionRow } from "./rows.ts";
@@ -53,11 +53,7 @@ interface PartitionSource {
 function causeOf(row: PartitionRow, demoted: BrokerId, brokerOf: (id: BrokerId) => Broker | undefined): AffectedCause {
   if (row.leader !== demoted) return needsDemotedReplicas(row, brokerOf) ? "NeededInIsr" : "RemovalPending";
   if (row.replicas.length === 1) return "OnlyReplica";
-  const canLead = (id: BrokerId): boolean => {
-    const broker = brokerOf(id);
-    const isAvailable = broker?.isFenced === false && !broker.isShuttingDown && broker.demotion === undefined;
-    return isAvailable && isIntactHolder(row, id);
-  };
+  const canLead = (id: BrokerId): boolean => isAvailableBroker(brokerOf(id)) && isIntactHolder(row, id);
   // A forced election replaces the only ISR member with an ELR member.
   const candidates = row.isr.length === 1 ? row.elr : row.isr;
   return candidates.some(canLead) ? "TransferPending" : "NoSuccessor";

@@ -4,6 +4,10 @@ import type { BrokerRow, PartitionRow } from "./rows.ts";
 
 type BrokerLookup = (id: BrokerId) => Pick<BrokerRow, "isFenced" | "isShuttingDown" | "demotion"> | undefined;
 
+/** Whether the broker has a session, and is neither shutting down nor demoted. */
+export const isAvailableBroker = (broker: ReturnType<BrokerLookup>): boolean =>
+  broker?.isFenced === false && !broker.isShuttingDown && broker.demotion === undefined;
+
 /** Even with min ISR 1, a demotion never leaves committed records on a single disk. */
 const HEALTHY_MEMBERS_MIN = 2;
 
@@ -14,9 +18,7 @@ const HEALTHY_MEMBERS_MIN = 2;
 export function needsDemotedReplicas(row: PartitionRow, brokerOf: BrokerLookup): boolean {
   let healthyCount = 0;
   for (const id of row.isr) {
-    const broker = brokerOf(id);
-    const isStaying = broker?.isFenced === false && !broker.isShuttingDown && broker.demotion === undefined;
-    if (isStaying && isIntactHolder(row, id)) healthyCount++;
+    if (isAvailableBroker(brokerOf(id)) && isIntactHolder(row, id)) healthyCount++;
   }
   return healthyCount < Math.max(row.minIsr, HEALTHY_MEMBERS_MIN);
 }

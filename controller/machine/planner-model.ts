@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { isAvailableBroker } from "#contract/demoted-replicas.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type {
   ClusterModel,
@@ -71,13 +72,12 @@ const rowPartition = (topic: TopicRow, row: PartitionRow, options: ModelOptions)
 });
 
 function plannerBroker(state: State, record: BrokerRecord, growth?: Growth): PlannerBroker {
-  const { id, rack, node, isDraining, isFenced, isShuttingDown, demotion, diskShortage } = record;
-  const isUnavailable = isFenced || isShuttingDown || demotion !== undefined;
+  const { id, rack, node, isDraining, diskShortage } = record;
   return {
     id,
     rack,
     node,
-    state: isDraining ? "draining" : isUnavailable ? "unavailable" : "available",
+    state: isDraining ? "draining" : isAvailableBroker(record) ? "available" : "unavailable",
     nodesMin: replacementOf(record)?.nodesMin,
     replicasMax: replicasMaxOf(state, record, growth),
     isDiskShort: diskShortage !== undefined,

@@ -38,6 +38,7 @@ import type { RestoreRow } from "#contract/restore.ts";
 import { NO_SECURITY, type Security, type SecurityRows, securityRowsOf, withSecurityRows } from "#contract/security.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import { withDefaultMinIsr } from "#contract/size-defaults.ts";
+import { isAvailableBroker } from "#contract/demoted-replicas.ts";
 import type { ReplacementDrain } from "#contract/drain.ts";
 import type { History } from "./history.ts";
 import { type Holdings, HoldingsDraft } from "./holdings.ts";
@@ -298,8 +299,7 @@ export const isLeaving = (state: State, broker: BrokerId): boolean =>
   isShuttingDown(state, broker) || isDemoted(state, broker);
 
 /** May get a leadership that it does not have yet. */
-export const isAvailable = (state: State, broker: BrokerId): boolean =>
-  isAlive(state, broker) && !isLeaving(state, broker);
+export const isAvailable = (state: State, broker: BrokerId): boolean => isAvailableBroker(state.brokers.get(broker));
 
 export const hasLeader = (row: PartitionRow): boolean => row.leader !== NO_BROKER;
 
