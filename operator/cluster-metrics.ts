@@ -17,8 +17,8 @@ const labelsOf = ({ cluster: { namespace, name } }: MeasuredCluster): Labels => 
 });
 
 /**
- * What the controllers here know of their clusters, read when somebody asks. `namespace` and `cluster` are names that
- * Prometheus and its users give to other things: hence the longer labels.
+ * The metrics of this operator's controllers, read at each scrape. The labels have long names, because Prometheus
+ * setups already use `namespace` and `cluster`.
  */
 export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<MeasuredCluster>): void {
   const each = (measure: (status: ClusterOverview) => number) =>

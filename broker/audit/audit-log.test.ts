@@ -53,7 +53,7 @@ beforeEach(() => {
 
 const DONE = { errorCode: 0, errorMessage: null, kind: "broker", name: "" } as const;
 
-test("each login is a line with user, address and mechanism, and who is nobody is not named", async () => {
+test("each login is logged with its user, address and mechanism, but an unknown user's name is omitted", async () => {
   await logIn();
   expect(lines()).toEqual([]);
   turn(true);

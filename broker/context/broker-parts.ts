@@ -45,9 +45,9 @@ export interface BrokerParts {
   readonly setAside?: SetAsideRecords | undefined;
   /** Other brokers, and this one, as a client of theirs. */
   readonly ask: AskBroker;
-  /** What clients may do; null or left out: everything. */
+  /** Authorizes clients' requests. If omitted or null, every request is allowed. */
   readonly access?: AccessControl | null;
-  /** Space on the disk with the broker's data; null, or left out: nobody can tell. */
+  /** The capacity of the data directory's disk. If omitted or null, the capacity is unknown. */
   readonly lookAtDisk?: () => Promise<Space | null>;
   /** See Disk.limitReservations. */
   readonly limitReservations?: ((spareBytes: number) => Promise<void>) | undefined;

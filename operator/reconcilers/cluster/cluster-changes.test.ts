@@ -218,7 +218,7 @@ describe("scaling", () => {
     await world.pass(3000);
     expect(kinds(world)).toContain("rebalance");
     expect(world.condition("Progressing")?.message).toContain("4 partitions remain");
-    // Whatever the schema declares is said by somebody.
+    // The operator sets every status field that the schema declares.
     const status = world.kubernetes.see("Cluster", "shop")?.["status"] as Record<string, unknown>;
     const ofOtherFeatures = [
       "backup",

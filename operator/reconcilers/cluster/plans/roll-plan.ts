@@ -19,7 +19,7 @@ export interface RollInput {
   readonly brokers: readonly number[];
   /** Of the StatefulSet, once it has seen its newest template; null before. */
   readonly updateRevision: string | null;
-  /** Null while the controller does not decide: then nothing is known, and nobody is touched. */
+  /** Null while the controller is not active. The state of the partitions is then unknown, so the roll waits. */
   readonly status: ClusterOverview | null;
   /** Brokers that have a session. */
   readonly alive: ReadonlySet<number>;

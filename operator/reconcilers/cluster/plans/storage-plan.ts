@@ -24,7 +24,7 @@ export interface Claim {
   readonly owner: string | null;
   /** It has the label by which Argo CD would take it for a part of an application. */
   readonly hasInstanceLabel: boolean;
-  /** Id of the cluster whose data it holds; null when nobody has noted it. */
+  /** The id of the cluster whose data the volume holds; null if none is recorded. */
   readonly clusterId: string | null;
   /** The `restoreHashOf` the restore that created its data; absent if none is recorded. */
   readonly restoredFrom?: string | undefined;

@@ -7,7 +7,7 @@ export const name = "freeze a leader, then let it go on";
 /** The session's timeout, a second for the rest, and one in which this client waits before it asks another. */
 const GAP_MS_MAX = 6000;
 
-/** A stopped process refuses nothing and answers nothing: only its silence tells. It wakes up as nobody's leader. */
+/** A frozen broker refuses no connections, so only its session timeout detects it. It resumes as a follower. */
 async function freezeLeader(context: Context): Promise<string> {
   const { kube, cluster } = context;
   const outcome = await context.underLoad(async (topic, load) => {
