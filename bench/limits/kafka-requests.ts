@@ -245,5 +245,8 @@ function requestsOf(handler: Handler, topicId: string): Generated[] {
  * elements, with distinct elements, with the longest names, and as wide as it can be at every level of nesting.
  * @param topicId  of TOPIC.
  */
-export const kafkaRequests = (topicId: string): Generated[] =>
-  handlers.flatMap((handler) => requestsOf(handler, topicId));
+export function kafkaRequests(topicId: string): Generated[] {
+  // Without TOPIC, later requests would fail their first checks.
+  const rankOf = ({ api }: Handler): number => (api.name === "DeleteTopics" ? 1 : 0);
+  return handlers.toSorted((a, b) => rankOf(a) - rankOf(b)).flatMap((handler) => requestsOf(handler, topicId));
+}
