@@ -30,8 +30,8 @@ export class RackTraffic {
     return rack === ownRack ? this.same : this.other;
   }
 
-  addForBroker(peer: BrokerId, bytes: number): void {
-    this.ofRack(this.#rackOf(peer)).bytes += bytes;
+  ofBroker(peer: BrokerId): ByteCounter {
+    return this.ofRack(this.#rackOf(peer));
   }
 
   #rackOf(broker: BrokerId): string | null {
