@@ -49,6 +49,18 @@ test("small batches take no slab", async () => {
   expect(slabs.sizeBytes).toBe(0);
 });
 
+test("batches of 5 KB stay in their request's slab", async () => {
+  const { slabs, alone, log } = await setUp();
+  const value = VALUE.slice(0, 5000);
+  const partition = { index: PARTITION, records: buildBatch([{ value, timestamp: 1_000_000 }]) };
+  const topicData = [{ name: "t", partitionData: Array.from({ length: 6 }, () => partition) }];
+  await alone.client.request(produce, 11, { ...produceOf("t", -1), topicData });
+  expect(slabs.usedBytes).toBeGreaterThan(30_000);
+  expect((await alone.fetch(5)).text).toContain(value);
+  log.setTailBytesMax(0);
+  expect(slabs.usedBytes).toBe(0);
+});
+
 test("with a full pool, batches are stored and served all the same", async () => {
   const { slabs, alone, log, isStored } = await setUp();
   const taken = Array.from({ length: 8 }, () => slabs.take(1024 * 1024));

@@ -268,7 +268,8 @@ export class PartitionLog {
 
   /**
    * Appends one validated batch: stamps offset and epoch in place and queues the write. The caller may reuse the memory
-   * of a batch under 16 KiB; the log may keep a larger batch. The caller has checked leadership and producer sequence.
+   * of a batch under 16 KiB, unless it is in a slab, which the log may lease. The log may keep a larger batch. The
+   * caller has checked leadership and producer sequence.
    */
   appendAsLeader(batch: Uint8Array, stamp: { leaderEpoch: LeaderEpoch; nowMs: number }): AppendedBatch {
     this.#beforeAppend();

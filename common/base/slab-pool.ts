@@ -40,6 +40,8 @@ class Arena {
   readonly pool: SlabPool;
   readonly #memory: Uint8Array;
   readonly #slabOfPage = new Array<Slab | null>(ARENA_PAGES).fill(null);
+  /** At the first page of each slab, its `endPage`; otherwise 0. A search would miss the CPU's cache at every Slab. */
+  readonly #endPages = new Uint16Array(ARENA_PAGES);
   /** No run of free pages is longer. */
   #runPagesMax = ARENA_PAGES;
 
@@ -57,6 +59,7 @@ class Arena {
     const endPage = firstPage + pages;
     const slab = { arena: this, firstPage, endPage, byteLength: pages * pageBytes, leaseCount: 0, waitingCount: 0 };
     for (let page = firstPage; page < endPage; page++) this.#slabOfPage[page] = slab;
+    this.#endPages[firstPage] = endPage;
     this.pool.usedBytes += slab.byteLength;
     const start = this.#startOf(firstPage);
     return new Lease(slab, this.#memory.subarray(start, start + sizeBytes));
@@ -64,6 +67,7 @@ class Arena {
 
   free({ firstPage, endPage, byteLength }: Slab): void {
     for (let page = firstPage; page < endPage; page++) this.#slabOfPage[page] = null;
+    this.#endPages[firstPage] = 0;
     this.#runPagesMax = ARENA_PAGES;
     this.pool.usedBytes -= byteLength;
     if (this.pool.poisons) this.#memory.fill(POISON, this.#startOf(firstPage), this.#startOf(endPage));
@@ -82,8 +86,8 @@ class Arena {
   #firstFit(pages: number): number {
     let start = 0;
     for (let page = 0; page < ARENA_PAGES; ) {
-      const slab = this.#slabOfPage[page]!;
-      if (slab !== null) start = page = slab.endPage;
+      const endPage = this.#endPages[page]!;
+      if (endPage > 0) start = page = endPage;
       else if (++page - start === pages) return start;
     }
     this.#runPagesMax = pages - 1;
@@ -175,8 +179,8 @@ export class SlabPool {
 const slabOf = (view: Uint8Array): Slab | undefined =>
   view.byteOffset < SCRATCH_BYTES || view.length === 0 ? undefined : arenas.get(view.buffer)?.slabOf(view);
 
-/** `slabBytesMin` of the pool that holds `view`; undefined for ordinary memory. */
-export const slabBytesMinOf = (view: Uint8Array): number | undefined => slabOf(view)?.arena.pool.slabBytesMin;
+/** `pageBytes` of the pool that holds `view`; undefined for ordinary memory. */
+export const pageBytesOf = (view: Uint8Array): number | undefined => slabOf(view)?.arena.pool.pageBytes;
 
 /** A new lease on the slab that holds `view`; null for ordinary memory. */
 export function leaseOf(view: Uint8Array): Lease | null {

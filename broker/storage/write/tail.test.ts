@@ -40,3 +40,12 @@ test("only written batches leave memory, oldest first", async () => {
   await fixture.written();
   expect([0, 1, 2, 3].map(isInMemory)).toEqual([false, false, true, true]);
 });
+
+test("small batches between large ones do not evict the tail with empty chunks", async () => {
+  const fixture = new LogFixture();
+  const log = await fixture.open();
+  for (let count = 0; count < 30; count++) fixture.append(["x".repeat(10_000)]);
+  for (let count = 0; count < 50; count++) for (const bytes of [20_000, 10]) fixture.append(["x".repeat(bytes)]);
+  await fixture.written();
+  expect(log.readTail(offset(0), { endOffset: log.logEnd, maxBytes: 0 })).not.toBeNull();
+});

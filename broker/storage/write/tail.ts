@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { type Offset, plusRecords } from "#base/ids.ts";
 import { NO_BYTES } from "#base/empty.ts";
-import { Lease, leaseOf, type Slab, slabBytesMinOf } from "#base/slab-pool.ts";
+import { Lease, leaseOf, pageBytesOf, type Slab } from "#base/slab-pool.ts";
 import { lastOffsetOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import type { Segment } from "../segment.ts";
 import type { Droppable, TailBudget } from "./tail-budget.ts";
@@ -11,7 +11,7 @@ export const TAIL_BYTES_MAX = 4 * 1024 * 1024;
 
 const CHUNK_BYTES_FIRST = 256;
 const CHUNK_BYTES_MAX = 128 * 1024;
-/** A leader's batch from here on stays in the memory that it came in. */
+/** From this size on, a leader's batch outside a slab is not copied. */
 const ADOPT_BYTES_MIN = 16 * 1024;
 /** The same of what a follower was sent, which always stands in memory of its own. */
 const ADOPT_RUN_BYTES_MIN = 4 * 1024;
@@ -181,9 +181,9 @@ export class Tail {
     this.#trim();
   }
 
-  /** Adds a leader's batch at the end of `segment`. The tail may keep its memory from 16 KiB on. */
+  /** Adds a leader's batch at the end of `segment`. The tail keeps its memory from 16 KiB, or a page of a slab. */
   addOne(batch: Uint8Array, segment: Segment): void {
-    this.#add(batch, segment, slabBytesMinOf(batch) ?? ADOPT_BYTES_MIN);
+    this.#add(batch, segment, pageBytesOf(batch) ?? ADOPT_BYTES_MIN);
   }
 
   /** Adds whole batches at the end of `segment`. The tail may keep their memory. */
@@ -195,7 +195,9 @@ export class Tail {
   #add(bytes: Uint8Array, segment: Segment, adoptBytesMin: number): void {
     const isAdopted = bytes.length >= adoptBytesMin;
     const chunk = isAdopted ? this.#push(bytes, segment, { isOpen: false }) : this.#chunkFor(bytes.length, segment);
-    if (!isAdopted) chunk.bytes.set(bytes, chunk.length);
+    // An adopted batch closes the open chunk. Between such batches, large chunks would stay almost empty.
+    if (isAdopted) this.#nextChunkBytes = CHUNK_BYTES_FIRST;
+    else chunk.bytes.set(bytes, chunk.length);
     chunk.extendTo(chunk.length + bytes.length);
     this.#unwritten ??= chunk;
     this.#unwrittenBytes += bytes.length;
