@@ -37,6 +37,8 @@ export interface BrokerPorts {
   readonly eventLoopBusyMs?: () => number;
   /** The total CPU time of the event loop's thread. If omitted, the broker reports none. */
   readonly eventLoopCpuMs?: () => number;
+  /** The total time for which that thread has run or waited for a CPU. If omitted, fetches are never moderated. */
+  readonly eventLoopDemandMs?: () => number;
   /** Loads the keys that verify tokens. If omitted, only keys that are inline in the settings are used. */
   readonly readKeys?: ReadKeys;
   /** If omitted, the broker has no tiered storage. The broker closes the store when it stops. */

@@ -298,6 +298,7 @@ export class RunningBroker {
       keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
       heapLimitBytes: setup.heapLimitBytes,
       relieveMemory: ports.relieveMemory,
+      eventLoopDemandMs: ports.eventLoopDemandMs,
       slabs: ports.slabs,
     };
   }

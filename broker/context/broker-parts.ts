@@ -62,5 +62,7 @@ export interface BrokerParts {
   /** The memory budget follows from it. Default: the heap of a pod with the default resources. */
   readonly heapLimitBytes?: number | undefined;
   readonly relieveMemory?: (() => void) | undefined;
+  /** See `BrokerPorts.eventLoopDemandMs`. */
+  readonly eventLoopDemandMs?: (() => number) | undefined;
   readonly slabs?: SlabPool | undefined;
 }

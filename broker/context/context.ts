@@ -30,6 +30,7 @@ import { composeTransactions } from "./compose-transactions.ts";
 import { ConsumerRacks } from "./consumer-racks.ts";
 import type { ControllerCalls } from "./controller-calls.ts";
 import type { EffectiveConfig } from "./effective-config.ts";
+import { FetchModerator } from "../fetch-sessions/fetch-moderator.ts";
 import { FetchSessions } from "../fetch-sessions/fetch-sessions.ts";
 import { MetadataLimit } from "./metadata-limit.ts";
 import { ProducerIds } from "./producer-ids.ts";
@@ -69,6 +70,7 @@ export class BrokerContext {
   readonly deadlines: Deadlines;
   readonly autoCreator: AutoCreator;
   readonly fetchSessions: FetchSessions;
+  readonly fetchModerator: FetchModerator;
   readonly consumerRacks: ConsumerRacks;
   readonly groups: GroupCoordinator;
   readonly transactions: TransactionCoordinator;
@@ -141,6 +143,7 @@ export class BrokerContext {
       memory: parts.stateMemory.pools.fetch_sessions,
       slots: () => this.config().fetchSessionSlots,
     });
+    this.fetchModerator = new FetchModerator(parts.clock, parts.eventLoopDemandMs);
     this.consumerRacks = new ConsumerRacks(parts);
     this.registry = newRegistry?.(this);
   }

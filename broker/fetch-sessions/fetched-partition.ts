@@ -1,5 +1,6 @@
 import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
-import type { Chunk } from "#base/file-range.ts";
+import { type Chunk, isInMemory } from "#base/file-range.ts";
+import { offsetAfter } from "../replication/batch-walk.ts";
 import type { ReplicaListener } from "../replication/replica.ts";
 import type { AbortedTransaction } from "../replication/replica-answers.ts";
 import type { FetchRequest } from "#protocol/apis/01-fetch.ts";
@@ -134,10 +135,17 @@ export class FetchedPartition implements ReplicaListener {
 
   /** Whether the client is up to date after this response, until the replica changes. */
   isQuietAfter(answer: PartitionAnswer): boolean {
+    return !this.hasChanged && answer.records.length === 0 && this.isCaughtUpAfter(answer);
+  }
+
+  /** Whether the response has all records that the client could read. False for a file range, whose end is unknown. */
+  isCaughtUpAfter(answer: PartitionAnswer): boolean {
     if (isObstacle(answer)) return false;
     const { abortedTransactions, highWatermark, lastStableOffset, records } = answer;
     const end = abortedTransactions === null ? highWatermark : lastStableOffset;
-    return !this.hasChanged && records.length === 0 && this.fetchOffset >= end;
+    const last = records.at(-1);
+    if (last === undefined) return this.fetchOffset >= end;
+    return isInMemory(last) && offsetAfter(last) >= end;
   }
 }
 

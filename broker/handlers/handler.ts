@@ -65,6 +65,8 @@ export interface Call<Response> {
   readonly acceptsSlabs?: true;
   /** The client waits for the response to each Produce request, and then promptly sends the next one. */
   readonly isSynchronous?: boolean;
+  /** The connection has sent a Produce request, so delaying this response could delay a producer. */
+  readonly sharesWithProducer?: boolean;
   /** Adds the encoded size of the request to `counter` now, and that of the response when it is ready. */
   countBytes?(counter: ByteCounter): void;
   /** Whether the client is still waiting for a response. */

@@ -37,7 +37,7 @@ import { METADATA_FILES } from "../control/metadata-file.ts";
 import type { HttpApi } from "../http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
-import { eventLoopBusyMs, eventLoopCpuMs } from "#adapters/event-loop.ts";
+import { eventLoopBusyMs, eventLoopCpuMs, eventLoopDemandMs } from "#adapters/event-loop.ts";
 import { slabPoolFor } from "../quotas/request-memory.ts";
 import type { CommonOptions } from "./options.ts";
 
@@ -89,7 +89,14 @@ const backgroundPorts = async (
 ): Promise<
   Pick<
     BrokerPorts,
-    "newCompactor" | "schemaWorker" | "relieveMemory" | "eventLoopBusyMs" | "eventLoopCpuMs" | "objectStore" | "restore"
+    | "newCompactor"
+    | "schemaWorker"
+    | "relieveMemory"
+    | "eventLoopBusyMs"
+    | "eventLoopCpuMs"
+    | "eventLoopDemandMs"
+    | "objectStore"
+    | "restore"
   >
 > => ({
   ...(options.objectStore === null ? {} : { objectStore: await openObjectStore(options.objectStore) }),
@@ -101,6 +108,7 @@ const backgroundPorts = async (
   relieveMemory: collectUnderPressure(),
   eventLoopBusyMs,
   eventLoopCpuMs,
+  eventLoopDemandMs,
 });
 
 function openDataDirectory({ dataFolder, config }: ServeOptions, { onShortage }: ProcessFiles): Promise<OwnedFolder> {

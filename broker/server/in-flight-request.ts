@@ -76,6 +76,7 @@ export class InFlightRequest implements Call<unknown> {
   readonly #owner: RequestOwner;
   state: State = "waiting";
   isSynchronous = false;
+  sharesWithProducer = false;
   chunks: readonly Chunk[] = NO_ITEMS;
   /** The leases on the slabs of `chunks`. */
   #leases: Lease[] | undefined;

@@ -17,6 +17,7 @@ export class ResponseQueue {
   /** The number of Produce requests since one arrived before the response to another. */
   #requestsSinceOverlap = PIPELINING_MEMORY_REQUESTS;
   #lastProduceAtMs = 0;
+  #hasProducer = false;
 
   get length(): number {
     return this.#answers.size;
@@ -34,11 +35,13 @@ export class ResponseQueue {
 
   add(answer: InFlightRequest): void {
     if (answer.header.apiKey === PRODUCE_KEY) this.#classifyProducer(answer);
+    answer.sharesWithProducer = this.#hasProducer;
     this.#answers.push(answer);
     this.requestBytes += answer.requestBytes;
   }
 
   #classifyProducer(request: InFlightRequest): void {
+    this.#hasProducer = true;
     const overlaps = this.next?.header.apiKey === PRODUCE_KEY;
     this.#requestsSinceOverlap = overlaps ? 0 : this.#requestsSinceOverlap + 1;
     const isPrompt = request.startedAtMs - this.#lastProduceAtMs <= SYNCHRONOUS_INTERVAL_MS_MAX;

@@ -91,6 +91,7 @@ interface TestBrokerOptions extends Abilities {
   limits?: Partial<ConnectionLimits>;
   heapLimitBytes?: number;
   slabs?: SlabPool;
+  eventLoopDemandMs?: () => number;
   /** Whose rights count; left out: nobody's. */
   authorization?: AuthorizationRules;
   /** How clients of listener SASL log in. */
@@ -168,6 +169,7 @@ export class TestBroker {
       keepsFirstUser: true,
       heapLimitBytes: options.heapLimitBytes,
       slabs: options.slabs,
+      eventLoopDemandMs: options.eventLoopDemandMs,
       ...(options.shareStore === undefined ? {} : { shareStore: options.shareStore }),
       config: new EffectiveConfig(1 as BrokerId, image, options.config ?? {}),
       access:

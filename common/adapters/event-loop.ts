@@ -1,4 +1,5 @@
 import { performance } from "node:perf_hooks";
+import { cpuWaitMs } from "./cpu-waits.ts";
 
 /** The total time that this thread's event loop has spent outside its wait for events. */
 export const eventLoopBusyMs = (): number => performance.eventLoopUtilization().active;
@@ -8,3 +9,6 @@ export function eventLoopCpuMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
 }
+
+/** The total time for which this thread has run or waited for a CPU. It also shows saturation on a shared core. */
+export const eventLoopDemandMs = (): number => eventLoopCpuMs() + cpuWaitMs();

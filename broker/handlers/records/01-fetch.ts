@@ -1,3 +1,4 @@
+import { sleep } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { type Lease, releaseAll } from "#base/slab-pool.ts";
@@ -17,16 +18,8 @@ import {
 } from "../../fetch-sessions/fetched-partition.ts";
 import type { FullFetch, LastFetch } from "../../fetch-sessions/last-fetch.ts";
 import { type Call, handler, NO_LISTENER, REREAD_MS } from "../handler.ts";
-import {
-  findReplica,
-  isLeaderChange,
-  LeaderHints,
-  type TargetTopic,
-  topicById,
-  topicByIdFor,
-  topicByName,
-  topicByNameFor,
-} from "../shared/leaders.ts";
+import { findReplica, type TargetTopic, topicByIdFor, topicByNameFor } from "../shared/leaders.ts";
+import { addLeaderHints, logReadError, TOPIC_IDS_SINCE } from "./fetch-errors.ts";
 import { preferredReplica, type ReadRole, readRoleFor } from "./read-replica.ts";
 import type { HostedReplica } from "../../replication/hosted-replica.ts";
 import { nextFirstPartition, positionOf } from "./fetch-rotation.ts";
@@ -45,6 +38,8 @@ import { type PartitionResponses, partitionResponsesFor, type ReadRecords } from
  * limit, because Kafka fills that limit with a partial batch. These rules hold for memory and disk, on every replica.
  * The broker responds immediately when a partition has an error, when a client's log has diverged, when the memory
  * budget allows no further disk read, and, as in Kafka, when the client is at least one segment behind.
+ *
+ * A saturated broker may delay the first poll of a consumer that has caught up (docs/adr/0086).
  *
  * Responses are smaller for a slow client, and while memory is short. If even the first batch does not fit, the request
  * waits for memory, also beyond max.wait (docs/adr/0038).
@@ -79,8 +74,6 @@ const SESSIONS_SINCE = 7;
 const ZSTD_SINCE = 10;
 /** Earlier versions get no adjacent empty batches. The mirror and `set-aside export` use their headers. */
 const EMPTY_RUNS_SINCE = 12;
-const TOPIC_IDS_SINCE = 13;
-const HINTS_SINCE = 16;
 /** Session epochs of full fetch requests. 0 opens a session with their partitions; −1 closes the session. */
 const OPENING_EPOCH = 0;
 const CLOSING_EPOCH = -1;
@@ -88,6 +81,10 @@ const NO_SESSION = 0;
 const NO_ENDPOINTS: readonly never[] = [];
 /** Isolation level of clients that want no record of an open or aborted transaction. */
 const READ_COMMITTED = 1;
+
+/** A request quota would miss the time of a delayed poll, and brokers fetch for many HTTP clients on one connection. */
+const mayModerate = ({ sharesWithProducer, quotaCharge, listener }: Call<FetchResponse>): boolean =>
+  sharesWithProducer !== true && quotaCharge === null && listener !== NO_LISTENER;
 
 /** One fetch request in flight. It polls its partitions, and again those that change while it waits. */
 class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudget {
@@ -395,11 +392,6 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
     return hasIds ? topicByIdFor(purpose, topicId) : topicByNameFor(purpose, topic);
   }
 
-  #topicOf({ topic, topicId }: FetchedPartition): TargetTopic {
-    const hasIds = this.#call.header.apiVersion >= TOPIC_IDS_SINCE;
-    return hasIds ? topicById(this.#broker, topicId) : topicByName(this.#broker, topic);
-  }
-
   #accept(at: number, answer: PartitionAnswer): null {
     this.#answers[at] = answer;
     if (!isWithoutRecord(answer.records)) this.#bytes += sizeOf(answer.records);
@@ -409,10 +401,8 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
   }
 
   #unreadable(partition: FetchedPartition, error: unknown): PartitionAnswer {
-    const { index } = partition;
-    const fields = { topic: this.#topicOf(partition).topic?.name, partition: index, error: String(error) };
-    this.#broker.logger.error("fetch failed to read records", fields);
-    return this.#build.refusal(index, kafkaErrors.KAFKA_STORAGE_ERROR);
+    logReadError({ broker: this.#broker, call: this.#call }, partition, error);
+    return this.#build.refusal(partition.index, kafkaErrors.KAFKA_STORAGE_ERROR);
   }
 
   /** Redirects the client to a follower in its rack. Null when there is none, so that the leader serves it. */
@@ -475,12 +465,18 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
     if (connection !== undefined && this.#session === null && this.#bytes > 0) {
       connection.firstPartition = this.#isLimited ? nextFirstPartition(this.#wanted, this.#answers, this.#start) : null;
     }
+    if (connection !== undefined && this.#bytes > 0 && mayModerate(this.#call)) {
+      const sent = { partitions: this.#wanted, answers: this.#answers, sizeBytes: this.#bytes };
+      this.#broker.fetchModerator.onResponse(connection, sent);
+    }
     const isIncremental = this.#session !== null;
     const sessionId = this.#sessionId();
     const responses =
       this.#lastFetch?.responsesFor(this.#request) ??
       responsesOf(this.#wanted, this.#answers, { hasSession: this.#session !== null, isIncremental });
-    const nodeEndpoints = this.#hasErrors ? this.#hints() : NO_ENDPOINTS;
+    const nodeEndpoints = this.#hasErrors
+      ? addLeaderHints({ broker: this.#broker, call: this.#call }, this.#wanted, this.#answers)
+      : NO_ENDPOINTS;
     this.#call.quotaCharge?.fetched(this.#bytes);
     this.#call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId, responses, nodeEndpoints }, !this.#hasErrors);
     releaseAll(this.#leases);
@@ -498,18 +494,6 @@ class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudg
     this.#session = this.#broker.fetchSessions.open(this.#wanted, { hasTopicIds });
     this.#session?.readAt(this.#request.isolationLevel);
     return this.#session?.id ?? NO_SESSION;
-  }
-
-  /** Adds the new leaders to the partitions that have errors. Returns the endpoints of those brokers. */
-  #hints(): ReturnType<LeaderHints["endpoints"]> {
-    if (this.#call.header.apiVersion < HINTS_SINCE) return [];
-    const hints = new LeaderHints(this.#broker, this.#call.listener);
-    for (const [at, answer] of this.#answers.entries()) {
-      if (!isLeaderChange(answer.errorCode)) continue;
-      const partition = this.#wanted[at]!;
-      answer.currentLeader = hints.leaderFor(answer.errorCode, this.#topicOf(partition).topic, partition.index);
-    }
-    return hints.endpoints();
   }
 
   /** The client has disconnected. A poll in progress releases the leases when it ends. */
@@ -572,7 +556,7 @@ function fetchIncrementally(
   fetching.start();
 }
 
-export const fetchHandler = handler(fetch, { served: { min: 4, max: 18 } }, (request, call, broker) => {
+function startFetch(request: FetchRequest, call: Call<FetchResponse>, broker: BrokerContext): void {
   const { sessionId, sessionEpoch } = request;
   const { fetchSessions } = broker;
   call.countBytes?.(broker.consumerRacks.counterFor(request.rackId, call.header.clientId));
@@ -591,4 +575,10 @@ export const fetchHandler = handler(fetch, { served: { min: 4, max: 18 } }, (req
   session.whenFree(() => {
     if (call.isOpen) fetchIncrementally(session, request, { call, broker });
   });
+}
+
+export const fetchHandler = handler(fetch, { served: { min: 4, max: 18 } }, (request, call, broker) => {
+  const delayMs = call.connection === undefined ? 0 : broker.fetchModerator.delayMsOf(call.connection, request);
+  if (delayMs === 0) return startFetch(request, call, broker);
+  return sleep(broker.clock, delayMs).then(() => (call.isOpen ? startFetch(request, call, broker) : undefined));
 });
