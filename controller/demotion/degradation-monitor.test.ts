@@ -43,6 +43,15 @@ describe("the verdict", () => {
     expect([cluster.controller.status().version, suspectsOf(cluster)]).toEqual([version, []]);
   });
 
+  test("does not demote the broker that recovers last from a general overload", async () => {
+    const cluster = await DegradedCluster.started();
+    const slowest = { 1: waitsFor([2, 3], 1200) };
+    await cluster.report({ ...slowest, 2: waitsFor([3], 400), 3: waitsFor([2], 400) }, 8000);
+    await cluster.report(slowest, 1500);
+    await cluster.report({}, 15_000);
+    expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[], []]);
+  });
+
   test("demotes the end with fewer leaders if both ends of one link wait", async () => {
     const cluster = await DegradedCluster.started();
     await cluster.createTopic("u", [[1]]);

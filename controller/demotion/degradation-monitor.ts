@@ -155,7 +155,7 @@ export class DegradationMonitor {
     const isHealthy = isObserved && !this.#isSilent(broker) && !this.isSlow(broker);
     const healthySinceMs = isHealthy ? (this.#healthySinceMs.get(broker) ?? nowMs) : nowMs;
     this.#healthySinceMs.set(broker, healthySinceMs);
-    return nowMs - healthySinceMs >= probationMs && this.#history.reportsOf(broker).length > 1;
+    return nowMs - healthySinceMs >= probationMs && this.#history.reportsOf(broker, nowMs).length > 1;
   }
 
   #isSilent(broker: BrokerId, forMs: number = CURRENT_MS): boolean {
@@ -163,15 +163,18 @@ export class DegradationMonitor {
   }
 
   #verdict(state: State): Verdict {
+    const nowMs = this.#clock.monotonic();
+    const { waits } = this.#history;
+    // Reports from after an overload would make the other brokers look much faster than the suspect was.
+    const comparedAtMs = Math.max(waits.at(-1)?.toMs ?? nowMs, nowMs - CURRENT_MS);
     const brokers = [...state.brokers.values()]
       .filter(({ id }) => isAvailable(state, id))
-      .map(({ id, node }) => ({ id, node, reports: this.#history.reportsOf(id) }));
+      .map(({ id, node }) => ({ id, node, reports: this.#history.reportsOf(id, comparedAtMs) }));
     let leaderCounts: ReadonlyMap<BrokerId, number> | undefined;
     const leaderCount = (broker: BrokerId): number => (leaderCounts ??= leaderCountsOf(state)).get(broker) ?? 0;
     const demoted = [...state.brokers.values()].filter(({ demotion }) => isAutomatic(demotion));
     const degradedNodes = new Set(demoted.flatMap(({ node }) => node ?? []));
-    const { waits } = this.#history;
-    return degradationVerdict({ nowMs: this.#clock.monotonic(), brokers, waits, degradedNodes, leaderCount });
+    return degradationVerdict({ nowMs, brokers, waits, degradedNodes, leaderCount });
   }
 
   #actOn(state: State, { suspects, doubt }: Verdict): void {

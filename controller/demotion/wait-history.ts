@@ -25,8 +25,10 @@ export class WaitHistory {
     return this.#waits.filter((wait) => involves(wait, [broker]));
   }
 
-  reportsOf(broker: BrokerId): WaitReport[] {
-    return this.#reporters.get(broker)?.reports.map(({ report }) => report) ?? [];
+  /** The reports of the `SUSPECT_MS` up to `untilMs`, which is at most `SUSPECT_MS` ago. */
+  reportsOf(broker: BrokerId, untilMs: number): WaitReport[] {
+    const reports = this.#reporters.get(broker)?.reports ?? [];
+    return reports.filter(({ atMs }) => atMs > untilMs - SUSPECT_MS && atMs <= untilMs).map(({ report }) => report);
   }
 
   /** From when the broker's waits count; ∞ before its first report. */
@@ -76,7 +78,7 @@ export class WaitHistory {
   dropOld(nowMs: number): void {
     this.#waits = this.#waits.filter(({ toMs }) => toMs > nowMs - WINDOW_MS);
     for (const reporter of this.#reporters.values()) {
-      reporter.reports = reporter.reports.filter(({ atMs }) => atMs > nowMs - SUSPECT_MS);
+      reporter.reports = reporter.reports.filter(({ atMs }) => atMs > nowMs - 2 * SUSPECT_MS);
     }
   }
 }

@@ -20,7 +20,7 @@ const HANG_MS = 8000;
 export interface ObservedBroker {
   readonly id: BrokerId;
   readonly node: string | undefined;
-  /** The reports of the last `SUSPECT_MS`. */
+  /** The reports of the `SUSPECT_MS` up to the latest slow wait, if that is recent. */
   readonly reports: readonly WaitReport[];
 }
 
