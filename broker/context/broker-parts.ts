@@ -55,9 +55,9 @@ export interface BrokerParts {
   readonly onDiskShortage?: () => void;
   /** See DiskSpaceOptions.onChecked. */
   readonly onSpaceChecked?: (result: SpaceCheck) => void;
-  /** Where share groups keep their state; left out: at the coordinators of the cluster. */
+  /** Stores the state of share groups. Default: the cluster's share coordinators. */
   readonly shareStore?: ShareStateStore;
-  /** Left out: the first user is a user like any. */
+  /** Whether requests to change the admin user's credentials are rejected. Default: false. */
   readonly keepsFirstUser?: boolean;
   /** The memory budget follows from it. Default: the heap of a pod with the default resources. */
   readonly heapLimitBytes?: number | undefined;

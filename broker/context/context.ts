@@ -58,7 +58,7 @@ export class BrokerContext {
   readonly setAside: SetAsideRecords | null;
   /** What clients may do; null: everything. */
   readonly access: AccessControl | null;
-  /** Clients log in here: then the cluster itself keeps its first user. */
+  /** See `BrokerParts.keepsFirstUser`. */
   readonly keepsFirstUser: boolean;
   readonly quotas: ClientQuotas;
   readonly space: DiskSpace;
@@ -205,7 +205,7 @@ export class BrokerContext {
     return this.#config.ofTopic(topic);
   }
 
-  /** The configuration in force for a consumer group of KIP-848 or a share group. */
+  /** The effective configuration of a consumer group (KIP-848) or a share group. */
   groupConfig(groupId: string): GroupConfig {
     return this.#config.ofGroup(groupId);
   }

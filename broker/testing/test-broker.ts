@@ -92,7 +92,7 @@ interface TestBrokerOptions extends Abilities {
   heapLimitBytes?: number;
   slabs?: SlabPool;
   eventLoopDemandMs?: () => number;
-  /** Whose rights count; left out: nobody's. */
+  /** If omitted, the broker checks no ACLs. */
   authorization?: AuthorizationRules;
   /** How clients of listener SASL log in. */
   logins?: Partial<ListenerLogins>;

@@ -181,7 +181,7 @@ export class Tail {
     this.#trim();
   }
 
-  /** Adds a leader's batch at the end of `segment`. The tail keeps its memory from 16 KiB, or a page of a slab. */
+  /** Adds a leader's batch at the end of `segment`. It is copied if under 16 KiB or, in a slab, under one page. */
   addOne(batch: Uint8Array, segment: Segment): void {
     this.#add(batch, segment, pageBytesOf(batch) ?? ADOPT_BYTES_MIN);
   }
