@@ -30,8 +30,8 @@ export class RackTraffic {
     return rack === ownRack ? this.same : this.other;
   }
 
-  ofBroker(peer: BrokerId): ByteCounter {
-    return this.ofRack(this.#rackOf(peer));
+  addForBroker(peer: BrokerId, bytes: number): void {
+    this.ofRack(this.#rackOf(peer)).bytes += bytes;
   }
 
   #rackOf(broker: BrokerId): string | null {

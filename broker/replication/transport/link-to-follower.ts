@@ -38,7 +38,7 @@ import { KeepAlive } from "./keep-alive.ts";
 import { AckWaits, type LinkSample } from "./link-waits.ts";
 import { PendingMarks } from "./pending-marks.ts";
 import { leaderEpochStanding } from "../leader-epochs.ts";
-import type { ByteCounter, RackTraffic } from "../rack-traffic.ts";
+import type { RackTraffic } from "../rack-traffic.ts";
 import type { Replica } from "../replica.ts";
 import { RestartPoints, type RestartPointsHost, skipsRemoteRecords } from "../tiered/restart-points.ts";
 import { encodeRemote, encodeRestartPoint } from "./remote-frames.ts";
@@ -94,8 +94,6 @@ export class LinkToFollower {
   #budgetTimer: Timer | null = null;
   #restartPoints: RestartPoints | null = null;
   #follower: BrokerId | null = null;
-  /** Looked up again after each read, because racks can change. */
-  #traffic: ByteCounter;
   #unackedBytes = 0;
   #diskReads = 0;
   #isFlushQueued = false;
@@ -107,7 +105,6 @@ export class LinkToFollower {
     this.#host = host;
     this.#stream = stream;
     this.#onClosed = onClosed;
-    this.#traffic = host.rackTraffic.unknown;
     this.#keepAlive = new KeepAlive(host.clock);
     this.#marks = new PendingMarks(host, (channels) => this.#sendMarks(channels));
     this.#decoder = new FrameDecoder({ allocate: null }, (frame) => this.#onFrame(frame));
@@ -191,8 +188,7 @@ export class LinkToFollower {
     this.#keepAlive.onRead();
     try {
       this.#decoder.push(chunk);
-      this.#traffic = this.#host.rackTraffic.ofBroker(this.follower);
-      this.#traffic.bytes += chunk.length;
+      this.#host.rackTraffic.addForBroker(this.follower, chunk.length);
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
       this.#refuse(error.message);
@@ -232,7 +228,6 @@ export class LinkToFollower {
     if (frame.leader !== me)
       return this.#refuse(`the follower expects broker ${frame.leader}, but this is broker ${me}`);
     this.#follower = frame.follower;
-    this.#traffic = this.#host.rackTraffic.ofBroker(frame.follower);
   }
 
   #onOpen(frame: OpenFrame): void {
@@ -483,7 +478,7 @@ export class LinkToFollower {
     const { handle } = channel.frame;
     this.#write(encodeDataHeader({ handle, highWatermark, logStart: start.propagated }, bytes));
     for (const chunk of chunks) writeAndRelease(this.#stream, chunk);
-    this.#traffic.bytes += bytes;
+    this.#host.rackTraffic.addForBroker(this.follower, bytes);
     const end = offsetAfter(last);
     const isBacklog = isCatchingUp || (end < log.logEnd && !row.isr.includes(this.follower));
     channel.notePush({ end, bytes, awaitedSinceMs: isBacklog ? null : nowMs });
@@ -512,7 +507,7 @@ export class LinkToFollower {
 
   #write(bytes: Uint8Array): void {
     this.#keepAlive.onWrite();
-    this.#traffic.bytes += bytes.length;
+    this.#host.rackTraffic.addForBroker(this.follower, bytes.length);
     this.#stream.write(bytes);
   }
 
