@@ -1,6 +1,12 @@
+import { type BrokerId, NO_BROKER } from "#base/ids.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { Facts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
+
+interface PendingChange extends RowChange {
+  /** The broker that the commit's next broker record fences. The same commit may unfence that broker again. */
+  fenced?: BrokerId;
+}
 
 /** A demotion shrinks no ISR below min ISR or below two. A demoted follower may still leave for another cause. */
 export function demotionKeepsIsrFloor(facts: Facts): Invariant {
@@ -11,15 +17,15 @@ export function demotionKeepsIsrFloor(facts: Facts): Invariant {
     isr: readonly number[],
   ): string => `${base.topicId}/${base.partition}/${base.partitionEpoch}/${isr.toSorted((a, b) => a - b).join()}`;
   /** Checked at the end of their commit, which may also fence the follower. */
-  const changes: RowChange[] = [];
+  const changes: PendingChange[] = [];
 
-  const check = ({ partition, before, after }: RowChange): void => {
+  const check = ({ partition, before, after, fenced }: PendingChange): void => {
     if (before?.leaderEpoch !== after.leaderEpoch || proposed.has(keyOf(before, after.isr))) return;
     for (const id of before.isr) {
       const broker = facts.registry.get(id);
       if (broker?.demotion === undefined || after.isr.includes(id)) continue;
       const isRunning = facts.registered.has(id) && !broker.isFenced && !broker.isShuttingDown;
-      if (!isRunning || !after.replicas.includes(id) || isDamaged(after, id)) continue;
+      if (!isRunning || fenced === id || !after.replicas.includes(id) || isDamaged(after, id)) continue;
       facts.counters.demotedFollowers++;
       if (after.isr.length >= Math.max(after.minIsr, 2)) continue;
       facts.fail(41, `${partition.name}: the demotion of broker ${id} shrinks the ISR to [${after.isr.join()}]`);
@@ -31,10 +37,12 @@ export function demotionKeepsIsrFloor(facts: Facts): Invariant {
       const isr = message.isr.map(({ broker }) => broker);
       proposed.add(keyOf(message, isr));
     },
-    brokerCommitted({ demotion }, before) {
+    brokerCommitted({ id, demotion, isFenced }, before) {
       if (demotion !== undefined && before?.demotion === undefined) facts.counters.demotions++;
+      const fenced = isFenced && before?.isFenced === false ? id : NO_BROKER;
+      for (const change of changes) change.fenced ??= fenced;
     },
-    rowCommitted: (change) => void changes.push(change),
+    rowCommitted: (change) => void changes.push({ ...change }),
     commitLanded() {
       for (const change of changes.splice(0)) check(change);
     },
