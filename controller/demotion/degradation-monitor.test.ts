@@ -43,13 +43,34 @@ describe("the verdict", () => {
     expect([cluster.controller.status().version, suspectsOf(cluster)]).toEqual([version, []]);
   });
 
-  test("does not demote the broker that recovers last from a general overload", async () => {
-    const cluster = await DegradedCluster.started();
+  describe("after a general overload", () => {
     const slowest = { 1: waitsFor([2, 3], 1200) };
-    await cluster.report({ ...slowest, 2: waitsFor([3], 400), 3: waitsFor([2], 400) }, 8000);
-    await cluster.report(slowest, 1500);
-    await cluster.report({}, 15_000);
-    expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[], []]);
+    async function overloadedCluster() {
+      const cluster = await DegradedCluster.started();
+      await cluster.report({ ...slowest, 2: waitsFor([3], 400), 3: waitsFor([2], 400) }, 20_000);
+      return cluster;
+    }
+
+    test.each([1500, 6000])("does not demote a broker that recovers %i ms after the others", async (delayMs) => {
+      const cluster = await overloadedCluster();
+      await cluster.report(slowest, delayMs);
+      await cluster.report({}, 15_000);
+      expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[], []]);
+    });
+
+    test.each([3000, 6000, 9000])("does not demote a broker for one more slow wait after %i ms", async (delayMs) => {
+      const cluster = await overloadedCluster();
+      await cluster.report({}, delayMs);
+      await cluster.report(slowest, 500);
+      await cluster.report({}, 15_000);
+      expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[], []]);
+    });
+
+    test("demotes a broker that stays slow", async () => {
+      const cluster = await overloadedCluster();
+      await cluster.report(slowest, 9000);
+      expect(cluster.demotedIds).toEqual([1]);
+    });
   });
 
   test("demotes the end with fewer leaders if both ends of one link wait", async () => {

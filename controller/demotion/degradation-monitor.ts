@@ -155,7 +155,8 @@ export class DegradationMonitor {
     const isHealthy = isObserved && !this.#isSilent(broker) && !this.isSlow(broker);
     const healthySinceMs = isHealthy ? (this.#healthySinceMs.get(broker) ?? nowMs) : nowMs;
     this.#healthySinceMs.set(broker, healthySinceMs);
-    return nowMs - healthySinceMs >= probationMs && this.#history.reportsOf(broker, nowMs).length > 1;
+    const recentReports = this.#history.reportsOf(broker).filter(({ atMs }) => atMs > nowMs - SUSPECT_MS);
+    return nowMs - healthySinceMs >= probationMs && recentReports.length > 1;
   }
 
   #isSilent(broker: BrokerId, forMs: number = CURRENT_MS): boolean {
@@ -165,11 +166,9 @@ export class DegradationMonitor {
   #verdict(state: State): Verdict {
     const nowMs = this.#clock.monotonic();
     const { waits } = this.#history;
-    // Reports from after an overload would make the other brokers look much faster than the suspect was.
-    const comparedAtMs = Math.max(waits.at(-1)?.toMs ?? nowMs, nowMs - CURRENT_MS);
     const brokers = [...state.brokers.values()]
       .filter(({ id }) => isAvailable(state, id))
-      .map(({ id, node }) => ({ id, node, reports: this.#history.reportsOf(id, comparedAtMs) }));
+      .map(({ id, node }) => ({ id, node, reports: this.#history.reportsOf(id) }));
     let leaderCounts: ReadonlyMap<BrokerId, number> | undefined;
     const leaderCount = (broker: BrokerId): number => (leaderCounts ??= leaderCountsOf(state)).get(broker) ?? 0;
     const demoted = [...state.brokers.values()].filter(({ demotion }) => isAutomatic(demotion));

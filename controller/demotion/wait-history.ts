@@ -2,14 +2,14 @@ import type { BrokerId } from "#base/ids.ts";
 import type { DegradationReason } from "#contract/demotion.ts";
 import { SLOW_WAIT_MS, type WaitReport } from "#contract/wait-report.ts";
 import { involves, type SlowWait } from "../machine/demotion/slow-waits.ts";
-import { SUSPECT_MS, WINDOW_MS } from "../machine/demotion/verdict.ts";
+import { type ReceivedReport, SUSPECT_MS, WINDOW_MS } from "../machine/demotion/verdict.ts";
 
 /** A broker that has just registered opens its logs and streams, so waits for it are no evidence yet. */
 const STARTUP_MS = 5000;
 
 interface Reporter {
   readonly observedFromMs: number;
-  reports: { readonly atMs: number; readonly report: WaitReport }[];
+  reports: ReceivedReport[];
 }
 
 /** The recent reports of the brokers. Nothing is stored: a new controller collects its own evidence. */
@@ -25,10 +25,8 @@ export class WaitHistory {
     return this.#waits.filter((wait) => involves(wait, [broker]));
   }
 
-  /** The reports of the `SUSPECT_MS` up to `untilMs`, which is at most `SUSPECT_MS` ago. */
-  reportsOf(broker: BrokerId, untilMs: number): WaitReport[] {
-    const reports = this.#reporters.get(broker)?.reports ?? [];
-    return reports.filter(({ atMs }) => atMs > untilMs - SUSPECT_MS && atMs <= untilMs).map(({ report }) => report);
+  reportsOf(broker: BrokerId): readonly ReceivedReport[] {
+    return this.#reporters.get(broker)?.reports ?? [];
   }
 
   /** From when the broker's waits count; ∞ before its first report. */
@@ -39,7 +37,7 @@ export class WaitHistory {
   add(reporter: BrokerId, report: WaitReport, nowMs: number): void {
     if (!this.#reporters.has(reporter))
       this.#reporters.set(reporter, { observedFromMs: nowMs + STARTUP_MS, reports: [] });
-    this.#reporters.get(reporter)!.reports.push({ atMs: nowMs, report });
+    this.#reporters.get(reporter)!.reports.push({ ...report, atMs: nowMs });
     const addIfSlow = (reason: DegradationReason, awaited: BrokerId, waitMs: number): void => {
       const fromMs = Math.max(nowMs - waitMs, this.observedFromMs(reporter), this.observedFromMs(awaited));
       if (waitMs >= SLOW_WAIT_MS && fromMs < nowMs)
@@ -78,7 +76,7 @@ export class WaitHistory {
   dropOld(nowMs: number): void {
     this.#waits = this.#waits.filter(({ toMs }) => toMs > nowMs - WINDOW_MS);
     for (const reporter of this.#reporters.values()) {
-      reporter.reports = reporter.reports.filter(({ atMs }) => atMs > nowMs - 2 * SUSPECT_MS);
+      reporter.reports = reporter.reports.filter(({ atMs }) => atMs > nowMs - WINDOW_MS);
     }
   }
 }

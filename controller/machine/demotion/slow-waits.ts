@@ -21,16 +21,24 @@ export const involves = (wait: SlowWait, brokers: readonly BrokerId[]): boolean 
 export const otherEnd = (wait: SlowWait, broker: BrokerId): BrokerId =>
   wait.reporter === broker ? wait.awaited : wait.reporter;
 
-/** For how long at least one of the waits was in progress since `sinceMs`. */
-export function slowTimeMs(waits: readonly SlowWait[], sinceMs: number): number {
-  let totalMs = 0;
-  let countedToMs = sinceMs;
-  for (const { fromMs, toMs } of waits.toSorted((a, b) => a.fromMs - b.fromMs)) {
-    totalMs += Math.max(0, toMs - Math.max(fromMs, countedToMs));
-    countedToMs = Math.max(countedToMs, toMs);
-  }
-  return totalMs;
+export interface Period {
+  fromMs: number;
+  toMs: number;
 }
+
+/** The disjoint periods since `sinceMs` in which at least one of the waits was in progress. */
+export function slowPeriods(waits: readonly SlowWait[], sinceMs: number): Period[] {
+  const periods: Period[] = [];
+  for (const { fromMs, toMs } of waits.toSorted((a, b) => a.fromMs - b.fromMs)) {
+    const last = periods.at(-1);
+    if (last !== undefined && fromMs <= last.toMs) last.toMs = Math.max(last.toMs, toMs);
+    else if (toMs > sinceMs) periods.push({ fromMs: Math.max(fromMs, sinceMs), toMs });
+  }
+  return periods;
+}
+
+export const slowTimeMs = (waits: readonly SlowWait[], sinceMs: number): number =>
+  slowPeriods(waits, sinceMs).reduce((sumMs, { fromMs, toMs }) => sumMs + (toMs - fromMs), 0);
 
 /** The waits that involve `broker`, except those on a link whose other end was itself slow for half as long. */
 export function waitsAgainst(broker: BrokerId, waits: readonly SlowWait[]): SlowWait[] {

@@ -1,9 +1,10 @@
 /* Decides from the brokers' waits which broker is degraded (docs/concepts/demotion.md). */
 import type { BrokerId } from "#base/ids.ts";
 import { getOrCreate } from "#base/maps.ts";
+import { HEARTBEAT_INTERVAL_MS } from "#contract/control.ts";
 import type { DemotionObstacle, Evidence } from "#contract/demotion.ts";
 import { OUTLIER_FACTOR, type WaitReport } from "#contract/wait-report.ts";
-import { evidenceOf, involves, longestWaitMs, otherEnd, type SlowWait, slowTimeMs } from "./slow-waits.ts";
+import { evidenceOf, involves, longestWaitMs, otherEnd, type SlowWait, slowPeriods, slowTimeMs } from "./slow-waits.ts";
 
 /** A broker is suspect if it was slow for `SUSPECT_MS` of the last `WINDOW_MS`, continuously or not. */
 export const WINDOW_MS = 15_000;
@@ -17,11 +18,15 @@ const BUSY_LOAD_MIN = { cpuMs: SUSPECT_MS / 4, trafficBytes: 150 * 1024 * 1024 }
 /** A wait of this length is a hang, which no load explains. */
 const HANG_MS = 8000;
 
+export interface ReceivedReport extends WaitReport {
+  readonly atMs: number;
+}
+
 export interface ObservedBroker {
   readonly id: BrokerId;
   readonly node: string | undefined;
-  /** The reports of the `SUSPECT_MS` up to the latest slow wait, if that is recent. */
-  readonly reports: readonly WaitReport[];
+  /** The reports of the last `WINDOW_MS`. */
+  readonly reports: readonly ReceivedReport[];
 }
 
 export interface Observations {
@@ -143,14 +148,20 @@ function explainsAllWaits({ brokers, waits, nowMs }: Observations, culprits: rea
   const otherIds = new Set(others.map(({ id }) => id));
   const waitMsAmongOthers = ({ peers, diskWaitMs, pausedMs }: WaitReport): number =>
     Math.max(diskWaitMs, pausedMs, longestWaitMs(peers.filter(({ broker }) => otherIds.has(broker))));
-  const usualWaitsMs = others.map(({ reports }) => upperMedian(reports.map(waitMsAmongOthers)));
+  // After a general overload, the latest reports would make the other brokers look much faster than the culprits were.
+  const periods = slowPeriods(explained, sinceMs);
+  const isConcurrent = ({ atMs }: ReceivedReport): boolean =>
+    periods.some(({ fromMs, toMs }) => atMs > fromMs && atMs - HEARTBEAT_INTERVAL_MS < toMs);
+  const usualWaitsMs = others.map(({ reports }) => upperMedian(reports.filter(isConcurrent).map(waitMsAmongOthers)));
   return !isComparable(upperMedian(usualWaitsMs));
 }
 
 /** A demotion would only move a busy broker's load to another broker. */
-function isBusy({ brokers }: Observations, broker: BrokerId): boolean {
+function isBusy({ brokers, nowMs }: Observations, broker: BrokerId): boolean {
+  const isRecent = ({ atMs }: ReceivedReport): boolean => atMs > nowMs - SUSPECT_MS;
   return (["cpuMs", "trafficBytes"] as const).some((measure) => {
-    const loadOf = ({ reports }: ObservedBroker): number => reports.reduce((sum, report) => sum + report[measure], 0);
+    const loadOf = ({ reports }: ObservedBroker): number =>
+      reports.filter(isRecent).reduce((sum, report) => sum + report[measure], 0);
     const load = loadOf(brokers.find(({ id }) => id === broker)!);
     const usualLoad = lowerMedian(brokers.filter(({ id }) => id !== broker).map(loadOf));
     return load >= BUSY_LOAD_MIN[measure] && load >= BUSY_FACTOR * usualLoad;
