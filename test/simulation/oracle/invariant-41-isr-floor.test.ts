@@ -11,6 +11,7 @@ const row = (isr: number[]) => ({ isr, replicas: [1, 2], leaderEpoch: 0, minIsr:
 test.each([
   [["shrink"], [41]],
   [["shrink", "fence 2", "unfence 2"], []],
+  [["shrink", "fence 3", "fence 2", "unfence 2"], []],
   [["fence 2", "unfence 2", "shrink"], [41]],
   [["shrink", "fence 3", "unfence 3"], [41]],
 ])("a commit of %j, which removes demoted broker 2 from an ISR of two, breaks the invariants %j", (steps, expected) => {

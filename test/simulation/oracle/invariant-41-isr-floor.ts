@@ -1,11 +1,11 @@
-import { type BrokerId, NO_BROKER } from "#base/ids.ts";
+import type { BrokerId } from "#base/ids.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { Facts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
 
 interface PendingChange extends RowChange {
-  /** The broker that the commit's next broker record fences. The same commit may unfence that broker again. */
-  fenced?: BrokerId;
+  /** The brokers that the rest of the commit fences. The same commit may unfence them again. */
+  readonly fenced: BrokerId[];
 }
 
 /** A demotion shrinks no ISR below min ISR or below two. A demoted follower may still leave for another cause. */
@@ -25,7 +25,7 @@ export function demotionKeepsIsrFloor(facts: Facts): Invariant {
       const broker = facts.registry.get(id);
       if (broker?.demotion === undefined || after.isr.includes(id)) continue;
       const isRunning = facts.registered.has(id) && !broker.isFenced && !broker.isShuttingDown;
-      if (!isRunning || fenced === id || !after.replicas.includes(id) || isDamaged(after, id)) continue;
+      if (!isRunning || fenced.includes(id) || !after.replicas.includes(id) || isDamaged(after, id)) continue;
       facts.counters.demotedFollowers++;
       if (after.isr.length >= Math.max(after.minIsr, 2)) continue;
       facts.fail(41, `${partition.name}: the demotion of broker ${id} shrinks the ISR to [${after.isr.join()}]`);
@@ -39,10 +39,9 @@ export function demotionKeepsIsrFloor(facts: Facts): Invariant {
     },
     brokerCommitted({ id, demotion, isFenced }, before) {
       if (demotion !== undefined && before?.demotion === undefined) facts.counters.demotions++;
-      const fenced = isFenced && before?.isFenced === false ? id : NO_BROKER;
-      for (const change of changes) change.fenced ??= fenced;
+      if (isFenced) for (const { fenced } of changes) fenced.push(id);
     },
-    rowCommitted: (change) => void changes.push({ ...change }),
+    rowCommitted: (change) => void changes.push({ ...change, fenced: [] }),
     commitLanded() {
       for (const change of changes.splice(0)) check(change);
     },
