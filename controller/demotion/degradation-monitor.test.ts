@@ -43,11 +43,12 @@ describe("the verdict", () => {
     expect([cluster.controller.status().version, suspectsOf(cluster)]).toEqual([version, []]);
   });
 
-  describe("after a general overload", () => {
+  describe("around a general overload", () => {
     const slowest = { 1: waitsFor([2, 3], 1200) };
+    const overload = { ...slowest, 2: waitsFor([3], 400), 3: waitsFor([2], 400) };
     async function overloadedCluster() {
       const cluster = await DegradedCluster.started();
-      await cluster.report({ ...slowest, 2: waitsFor([3], 400), 3: waitsFor([2], 400) }, 20_000);
+      await cluster.report(overload, 20_000);
       return cluster;
     }
 
@@ -64,6 +65,24 @@ describe("the verdict", () => {
       await cluster.report(slowest, 500);
       await cluster.report({}, 15_000);
       expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[], []]);
+    });
+
+    test("does not demote a broker that then serves a backlog", async () => {
+      const cluster = await overloadedCluster();
+      await cluster.report({ 1: { ...slowest[1], trafficBytes: 50e6 } }, 4000);
+      await cluster.report({}, 8000);
+      await cluster.report({ 1: { diskWaitMs: 600 } }, 1000);
+      expect(cluster.demotedIds).toEqual([]);
+    });
+
+    test("does not demote a broker that had a few slow waits before", async () => {
+      const cluster = await DegradedCluster.started();
+      for (let count = 0; count < 3; count++) {
+        await cluster.report({ 1: { diskWaitMs: 500 } }, 500);
+        await cluster.report({}, 2000);
+      }
+      await cluster.report(overload, 10_000);
+      expect(cluster.demotedIds).toEqual([]);
     });
 
     test("demotes a broker that stays slow", async () => {

@@ -44,6 +44,8 @@ export class DegradationMonitor {
   /** Of the brokers on probation. */
   readonly #healthySinceMs = new Map<BrokerId, number>();
   readonly #pastProbations = new Map<BrokerId, Penalty>();
+  /** The suspects that have had the obstacle `Busy`, even if another obstacle has followed. */
+  #busySuspects: readonly BrokerId[] = [];
   #backoff: Penalty | undefined;
   #demotedAtMs = Number.NEGATIVE_INFINITY;
   #verdictDueAtMs = Number.NEGATIVE_INFINITY;
@@ -184,7 +186,7 @@ export class DegradationMonitor {
     const obstacle = doubt ?? demotionObstacle(state, ids, { isHanging, isBackingOff });
     const stillSlow = suspects.filter(({ broker }) => this.#currentWaitsOf(broker).length > 0);
     if (obstacle === null) {
-      const wasBusy = this.suspects.some((known) => known.obstacle === "Busy" && ids.includes(known.broker));
+      const wasBusy = ids.some((broker) => this.#busySuspects.includes(broker));
       // Waits stay in the history for longer than the load that has excused them.
       if (wasBusy && !isHanging) for (const broker of ids) this.#history.forgetWaits(broker);
       else for (const suspect of stillSlow) this.#demote(state, suspect);
@@ -233,6 +235,9 @@ export class DegradationMonitor {
 
   /** A suspect keeps its first evidence, so that the status does not change with every report. */
   #publish(suspects: readonly Suspect[]): void {
+    this.#busySuspects = suspects
+      .filter(({ broker, obstacle }) => obstacle === "Busy" || this.#busySuspects.includes(broker))
+      .map(({ broker }) => broker);
     const known = this.suspects;
     const isSame = (a: Suspect, b: Suspect): boolean => a.broker === b.broker && a.obstacle === b.obstacle;
     const added = suspects.filter((suspect) => !known.some((old) => isSame(old, suspect)));

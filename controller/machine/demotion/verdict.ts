@@ -54,13 +54,31 @@ export function degradationVerdict(all: Observations): Verdict {
   const suspects = suspectsOf(observed);
   const [first] = suspects;
   if (first === undefined) return { suspects, doubt: null };
-  const culprits = candidatesOf(observed, first).find((brokers) => explainsAllWaits(observed, brokers));
+  const recent = withReports(observed, ({ atMs }) => atMs > observed.nowMs - SUSPECT_MS);
+  const culprits = candidatesOf(observed, first).find((brokers) => explainsAllWaits(recent, brokers));
   if (culprits === undefined) return { suspects, doubt: "NoSingleCause" };
   const degraded = [...byBroker(observed.waits)]
     .filter(([broker]) => culprits.includes(broker))
     .map(([broker, waits]) => ({ broker, ...evidenceOf(broker, waits, observed.nowMs - WINDOW_MS) }));
-  const isExcused = !degraded.some(isHang) && culprits.some((id) => isBusy(observed, id));
-  return { suspects: degraded, doubt: isExcused ? "Busy" : null };
+  if (degraded.some(isHang)) return { suspects: degraded, doubt: null };
+  if (culprits.some((id) => isBusy(recent, id))) return { suspects: degraded, doubt: "Busy" };
+  // After a general overload, recent reports make the other brokers look much faster than the culprits were.
+  const isConfirmed = explainsAllWaits(duringWaitsOf(observed, culprits), culprits);
+  return { suspects: degraded, doubt: isConfirmed ? null : "NoSingleCause" };
+}
+
+function withReports(observed: Observations, isKept: (report: ReceivedReport) => boolean): Observations {
+  const brokers = observed.brokers.map((broker) => ({ ...broker, reports: broker.reports.filter(isKept) }));
+  return { ...observed, brokers };
+}
+
+/** Keeps the reports that overlap a slow wait of the culprits. */
+function duringWaitsOf(observed: Observations, culprits: readonly BrokerId[]): Observations {
+  const waits = observed.waits.filter((wait) => involves(wait, culprits));
+  const periods = slowPeriods(waits, observed.nowMs - WINDOW_MS);
+  return withReports(observed, ({ atMs }) =>
+    periods.some(({ fromMs, toMs }) => atMs > fromMs && atMs - HEARTBEAT_INTERVAL_MS < toMs),
+  );
 }
 
 export const isHang = ({ reason, waitMs }: Evidence): boolean => reason !== "SessionExpired" && waitMs >= HANG_MS;
@@ -148,20 +166,14 @@ function explainsAllWaits({ brokers, waits, nowMs }: Observations, culprits: rea
   const otherIds = new Set(others.map(({ id }) => id));
   const waitMsAmongOthers = ({ peers, diskWaitMs, pausedMs }: WaitReport): number =>
     Math.max(diskWaitMs, pausedMs, longestWaitMs(peers.filter(({ broker }) => otherIds.has(broker))));
-  // After a general overload, the latest reports would make the other brokers look much faster than the culprits were.
-  const periods = slowPeriods(explained, sinceMs);
-  const isConcurrent = ({ atMs }: ReceivedReport): boolean =>
-    periods.some(({ fromMs, toMs }) => atMs > fromMs && atMs - HEARTBEAT_INTERVAL_MS < toMs);
-  const usualWaitsMs = others.map(({ reports }) => upperMedian(reports.filter(isConcurrent).map(waitMsAmongOthers)));
+  const usualWaitsMs = others.map(({ reports }) => upperMedian(reports.map(waitMsAmongOthers)));
   return !isComparable(upperMedian(usualWaitsMs));
 }
 
 /** A demotion would only move a busy broker's load to another broker. */
-function isBusy({ brokers, nowMs }: Observations, broker: BrokerId): boolean {
-  const isRecent = ({ atMs }: ReceivedReport): boolean => atMs > nowMs - SUSPECT_MS;
+function isBusy({ brokers }: Observations, broker: BrokerId): boolean {
   return (["cpuMs", "trafficBytes"] as const).some((measure) => {
-    const loadOf = ({ reports }: ObservedBroker): number =>
-      reports.filter(isRecent).reduce((sum, report) => sum + report[measure], 0);
+    const loadOf = ({ reports }: ObservedBroker): number => reports.reduce((sum, report) => sum + report[measure], 0);
     const load = loadOf(brokers.find(({ id }) => id === broker)!);
     const usualLoad = lowerMedian(brokers.filter(({ id }) => id !== broker).map(loadOf));
     return load >= BUSY_LOAD_MIN[measure] && load >= BUSY_FACTOR * usualLoad;
