@@ -11,6 +11,7 @@ import type { HostIdentity } from "#ports/host-identity.ts";
 import type { Address, Network } from "#ports/network.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { SchemaWorker } from "#schemas/job-types.ts";
+import type { CpuDemand } from "./fetch-sessions/fetch-moderator.ts";
 import type { RegistryService } from "./registry/registry-service.ts";
 import type { RemoteServices, RemoteServicesHost } from "./remote-services.ts";
 import type { RestoreSource } from "./remote/remote-host.ts";
@@ -37,8 +38,8 @@ export interface BrokerPorts {
   readonly eventLoopBusyMs?: () => number;
   /** The total CPU time of the event loop's thread. If omitted, the broker reports none. */
   readonly eventLoopCpuMs?: () => number;
-  /** The total time for which that thread has run or waited for a CPU. If omitted, fetches are never moderated. */
-  readonly eventLoopDemandMs?: () => number;
+  /** If omitted, fetches are never moderated. */
+  readonly eventLoopDemand?: () => CpuDemand;
   /** Loads the keys that verify tokens. If omitted, only keys that are inline in the settings are used. */
   readonly readKeys?: ReadKeys;
   /** If omitted, the broker has no tiered storage. The broker closes the store when it stops. */

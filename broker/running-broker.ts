@@ -298,7 +298,7 @@ export class RunningBroker {
       keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
       heapLimitBytes: setup.heapLimitBytes,
       relieveMemory: ports.relieveMemory,
-      eventLoopDemandMs: ports.eventLoopDemandMs,
+      eventLoopDemand: ports.eventLoopDemand,
       slabs: ports.slabs,
     };
   }

@@ -4,6 +4,7 @@ import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
 import type { SchemaRegistry } from "#contract/registry.ts";
+import type { CpuDemand } from "../fetch-sessions/fetch-moderator.ts";
 import type { Service } from "../tasks/services.ts";
 import type { BackupService } from "../backup/backup-service.ts";
 import type { StateMemory } from "../client-state/state-memory.ts";
@@ -62,7 +63,7 @@ export interface BrokerParts {
   /** The memory budget follows from it. Default: the heap of a pod with the default resources. */
   readonly heapLimitBytes?: number | undefined;
   readonly relieveMemory?: (() => void) | undefined;
-  /** See `BrokerPorts.eventLoopDemandMs`. */
-  readonly eventLoopDemandMs?: (() => number) | undefined;
+  /** See `BrokerPorts.eventLoopDemand`. */
+  readonly eventLoopDemand?: (() => CpuDemand) | undefined;
   readonly slabs?: SlabPool | undefined;
 }

@@ -143,7 +143,7 @@ export class BrokerContext {
       memory: parts.stateMemory.pools.fetch_sessions,
       slots: () => this.config().fetchSessionSlots,
     });
-    this.fetchModerator = new FetchModerator(parts.clock, parts.eventLoopDemandMs);
+    this.fetchModerator = new FetchModerator(parts.clock, parts.eventLoopDemand);
     this.consumerRacks = new ConsumerRacks(parts);
     this.registry = newRegistry?.(this);
   }

@@ -4,15 +4,17 @@ import { settle } from "#base/testing/fake-clock.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { fetch } from "#protocol/apis/01-fetch.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
-import { TestBroker } from "../testing/test-broker.ts";
+import { NO_LISTENER } from "../handlers/handler.ts";
+import { LISTENER, TestBroker } from "../testing/test-broker.ts";
 
 const DEFAULTS = { partitions: 2, valueBytes: 100, maxWaitMs: 500, maxBytes: 2_000_000, partitionMaxBytes: 1_000_000 };
 
-function setUp(changes: Partial<typeof DEFAULTS> = {}) {
+function setUp(changes: Partial<typeof DEFAULTS> = {}, { runningShare = 1, listener = LISTENER } = {}) {
   const { partitions, valueBytes, maxWaitMs, maxBytes, partitionMaxBytes } = { ...DEFAULTS, ...changes };
   let demandMs = 0;
-  const broker = new TestBroker({ eventLoopDemandMs: () => demandMs });
-  const client = broker.connect();
+  const eventLoopDemand = () => ({ cpuMs: runningShare * demandMs, cpuWaitMs: (1 - runningShare) * demandMs });
+  const broker = new TestBroker({ eventLoopDemand });
+  const client = broker.connect(listener);
   for (const replica of broker.addTopic({ name: "t", id: 1, partitions: 3 }).slice(0, partitions)) {
     for (const timestamp of [1, 2]) replica.append(buildBatch([{ value: "v".repeat(valueBytes), timestamp }]));
     replica.commit();
@@ -51,6 +53,17 @@ test("the interval between a consumer's fetches grows to 8 ms under saturation, 
   expect(await setUp().delaysAt(0.3, 0.8, 1, 1, 1, 0.6, 0.6)).toEqual([0, 0, 4, 8, 8, 4, 0]);
 });
 
+test.each([
+  [0.7, [4, 8]],
+  [0.5, [0, 0]],
+])("a saturated broker that gets %d of a core delays fetches by %j ms", async (runningShare, delays) => {
+  expect(await setUp({}, { runningShare }).delaysAt(1, 1)).toEqual(delays);
+});
+
+test("a saturated broker does not delay the fetches of the HTTP API", async () => {
+  expect(await setUp({}, { listener: NO_LISTENER }).delaysAt(1, 1)).toEqual([0, 0]);
+});
+
 test("the time that a consumer takes between its fetches counts towards the interval", async () => {
   const { broker, fetchMs, delaysAt } = setUp();
   await delaysAt(1, 1);
@@ -71,5 +84,11 @@ test.each([
 test("a saturated broker does not delay a connection that also produces", async () => {
   const { client, delaysAt } = setUp();
   await client.request(produce, 11, { transactionalId: null, acks: 1, timeoutMs: 1000, topicData: [] });
+  expect(await delaysAt(1, 1)).toEqual([0, 0]);
+});
+
+test("a saturated broker does not delay a consumer that has a quota", async () => {
+  const { broker, delaysAt } = setUp();
+  broker.apply({ quotas: [{ entity: { user: null }, values: { consumer_byte_rate: 1e9 } }] });
   expect(await delaysAt(1, 1)).toEqual([0, 0]);
 });

@@ -7,11 +7,21 @@ const INTERVAL_MS_MAX = 8;
 const SATURATED_SHARE = 0.8;
 /** The change of the interval after a sample, for each core of difference from `SATURATED_SHARE`. */
 const GAIN_MS = 20;
+/** Waits for a CPU count up to this share of the CPU time. A broker with a small part of a core gains nothing. */
+const CPU_WAIT_SHARE_MAX = 0.5;
 const SAMPLE_MS = 100;
 /** From this size on, a response's bytes cost much more than its request. */
 const LARGE_RESPONSE_BYTES = 512 * 1024;
 /** A consumer with a shorter max.wait asks for low latency, and is never delayed. */
 const MAX_WAIT_MS_MIN = 100;
+
+/** The total times for which the event loop's thread has run, and has waited for a CPU. */
+export interface CpuDemand {
+  readonly cpuMs: number;
+  readonly cpuWaitMs: number;
+}
+
+const NO_DEMAND: CpuDemand = { cpuMs: 0, cpuWaitMs: 0 };
 
 export interface SentFetch {
   readonly partitions: readonly FetchedPartition[];
@@ -41,19 +51,18 @@ function gainsFromDelay({ partitions, answers }: SentFetch): boolean {
  */
 export class FetchModerator {
   readonly #clock: Clock;
-  readonly #demandMs: () => number;
+  readonly #demand: () => CpuDemand;
   readonly #nextFetchAtMs = new WeakMap<FetchingConnection, number>();
   /** Fetches are not moderated below 1 ms, the resolution of timers. */
   #intervalMs = 0;
   #sampledAtMs: number;
-  #sampledDemandMs: number;
+  #sampledDemand: CpuDemand;
 
-  /** @param demandMs  see `BrokerPorts.eventLoopDemandMs`. */
-  constructor(clock: Clock, demandMs: () => number = () => 0) {
+  constructor(clock: Clock, demand: () => CpuDemand = () => NO_DEMAND) {
     this.#clock = clock;
-    this.#demandMs = demandMs;
+    this.#demand = demand;
     this.#sampledAtMs = clock.monotonic();
-    this.#sampledDemandMs = demandMs();
+    this.#sampledDemand = demand();
   }
 
   /** Call it for a response with records, before their leases are released. */
@@ -72,11 +81,13 @@ export class FetchModerator {
   }
 
   #sample(nowMs: number): void {
-    const demandMs = this.#demandMs();
-    const share = (demandMs - this.#sampledDemandMs) / (nowMs - this.#sampledAtMs);
+    const demand = this.#demand();
+    const cpuMs = demand.cpuMs - this.#sampledDemand.cpuMs;
+    const cpuWaitMs = Math.min(demand.cpuWaitMs - this.#sampledDemand.cpuWaitMs, CPU_WAIT_SHARE_MAX * cpuMs);
+    const share = (cpuMs + cpuWaitMs) / (nowMs - this.#sampledAtMs);
     const changeMs = GAIN_MS * (share - SATURATED_SHARE);
     this.#intervalMs = Math.min(INTERVAL_MS_MAX, Math.max(0, this.#intervalMs + changeMs));
     this.#sampledAtMs = nowMs;
-    this.#sampledDemandMs = demandMs;
+    this.#sampledDemand = demand;
   }
 }

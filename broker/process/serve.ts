@@ -37,7 +37,7 @@ import { METADATA_FILES } from "../control/metadata-file.ts";
 import type { HttpApi } from "../http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
-import { eventLoopBusyMs, eventLoopCpuMs, eventLoopDemandMs } from "#adapters/event-loop.ts";
+import { eventLoopBusyMs, eventLoopCpuMs, eventLoopDemand } from "#adapters/event-loop.ts";
 import { slabPoolFor } from "../quotas/request-memory.ts";
 import type { CommonOptions } from "./options.ts";
 
@@ -94,7 +94,7 @@ const backgroundPorts = async (
     | "relieveMemory"
     | "eventLoopBusyMs"
     | "eventLoopCpuMs"
-    | "eventLoopDemandMs"
+    | "eventLoopDemand"
     | "objectStore"
     | "restore"
   >
@@ -108,7 +108,7 @@ const backgroundPorts = async (
   relieveMemory: collectUnderPressure(),
   eventLoopBusyMs,
   eventLoopCpuMs,
-  eventLoopDemandMs,
+  eventLoopDemand,
 });
 
 function openDataDirectory({ dataFolder, config }: ServeOptions, { onShortage }: ProcessFiles): Promise<OwnedFolder> {

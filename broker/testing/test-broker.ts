@@ -21,6 +21,7 @@ import { MetadataImage } from "../control/metadata-image.ts";
 import { ReceivedEvents } from "../control/received-events.ts";
 import { BrokerContext } from "../context/context.ts";
 import { EffectiveConfig } from "../context/effective-config.ts";
+import type { CpuDemand } from "../fetch-sessions/fetch-moderator.ts";
 import type { Handler } from "../handlers/handler.ts";
 import type { Replicas } from "../replication/hosted-replica.ts";
 import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
@@ -91,7 +92,7 @@ interface TestBrokerOptions extends Abilities {
   limits?: Partial<ConnectionLimits>;
   heapLimitBytes?: number;
   slabs?: SlabPool;
-  eventLoopDemandMs?: () => number;
+  eventLoopDemand?: () => CpuDemand;
   /** If omitted, the broker checks no ACLs. */
   authorization?: AuthorizationRules;
   /** How clients of listener SASL log in. */
@@ -169,7 +170,7 @@ export class TestBroker {
       keepsFirstUser: true,
       heapLimitBytes: options.heapLimitBytes,
       slabs: options.slabs,
-      eventLoopDemandMs: options.eventLoopDemandMs,
+      eventLoopDemand: options.eventLoopDemand,
       ...(options.shareStore === undefined ? {} : { shareStore: options.shareStore }),
       config: new EffectiveConfig(1 as BrokerId, image, options.config ?? {}),
       access:

@@ -10,5 +10,8 @@ export function eventLoopCpuMs(): number {
   return (user + system) / 1000;
 }
 
-/** The total time for which this thread has run or waited for a CPU. It also shows saturation on a shared core. */
-export const eventLoopDemandMs = (): number => eventLoopCpuMs() + cpuWaitMs();
+/** The total times for which this thread has run, and has waited for a CPU. */
+export const eventLoopDemand = (): { cpuMs: number; cpuWaitMs: number } => ({
+  cpuMs: eventLoopCpuMs(),
+  cpuWaitMs: cpuWaitMs(),
+});
