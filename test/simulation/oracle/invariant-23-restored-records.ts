@@ -33,6 +33,12 @@ export function outcomesOf(records: readonly LoggedRecord[]): Map<number, boolea
   return outcomes;
 }
 
+/** Also has the outcomes of the transactions that were open at the restore point, and that the restore has ended. */
+export function restoredOutcomesOf(expected: ExpectedLog, read: ReadLog): Map<number, boolean> {
+  const appended = [...read.records.values()].filter(({ offset }) => offset >= expected.endOffset);
+  return new Map([...outcomesOf([...expected.records, ...appended]), ...expected.outcomes]);
+}
+
 /**
  * A restored partition has the records that its leader had committed at the restore point, with their offsets and
  * leader epochs, and after them only transaction markers. Null, or the first difference.
@@ -68,7 +74,9 @@ function recordProblem(expected: ExpectedLog, read: ReadLog, record: LoggedRecor
 }
 
 /** A consumer that reads the whole partition ends with the same value for each key. */
-function compactionProblem({ records, outcomes, doubtfulKeys }: ExpectedLog, read: ReadLog): string | null {
+function compactionProblem(expected: ExpectedLog, read: ReadLog): string | null {
+  const { records, doubtfulKeys } = expected;
+  const outcomes = restoredOutcomesOf(expected, read);
   const [last, lastRead] = [new Map<string | null, LoggedRecord>(), new Map<string | null, LoggedRecord>()];
   for (const record of records) {
     if (record.isCommitMarker !== null) continue;

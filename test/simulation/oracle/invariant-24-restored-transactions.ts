@@ -1,6 +1,6 @@
 import type { Move } from "../clients/copier.ts";
 import type { ReadLog } from "../clients/log-reader.ts";
-import { type ExpectedLog, nameOfLog } from "./invariant-23-restored-records.ts";
+import { type ExpectedLog, nameOfLog, restoredOutcomesOf } from "./invariant-23-restored-records.ts";
 import type { LoggedRecord } from "./logged-record.ts";
 import type { AskedTransaction } from "./transactions.ts";
 
@@ -45,10 +45,11 @@ export class RestoredTransactions {
 
   #note({ expected, read }: RestoredLog): void {
     const log = nameOfLog(expected);
+    const outcomes = restoredOutcomesOf(expected, read);
     for (const { offset, transaction } of expected.records) {
       if (transaction === null) continue;
       // Compaction removes a record only after its marker.
-      const isVisible = read.records.get(offset)?.isVisible ?? expected.outcomes.get(offset) ?? false;
+      const isVisible = read.records.get(offset)?.isVisible ?? outcomes.get(offset) ?? false;
       (isVisible ? this.#shown : this.#hidden).set(transaction, `${log} offset ${offset}`);
     }
     for (const [name, { records }] of this.#source) {
