@@ -46,14 +46,18 @@ describe("the verdict", () => {
   describe("around a general overload", () => {
     const slowest = { 1: waitsFor([2, 3], 1200) };
     const overload = { ...slowest, 2: waitsFor([3], 400), 3: waitsFor([2], 400) };
-    async function overloadedCluster() {
+    async function overloadedCluster(overloadMs = 20_000) {
       const cluster = await DegradedCluster.started();
-      await cluster.report(overload, 20_000);
+      await cluster.report(overload, overloadMs);
       return cluster;
     }
 
-    test.each([1500, 6000])("does not demote a broker that recovers %i ms after the others", async (delayMs) => {
-      const cluster = await overloadedCluster();
+    test.each([
+      [1500, 8000],
+      [1500, 20_000],
+      [6000, 20_000],
+    ])("does not demote a broker that recovers %i ms after an overload of %i ms", async (delayMs, overloadMs) => {
+      const cluster = await overloadedCluster(overloadMs);
       await cluster.report(slowest, delayMs);
       await cluster.report({}, 15_000);
       expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[], []]);
