@@ -137,12 +137,14 @@ export class AdminClient {
 
   /** As `offsetsAt`, with the leader epochs. */
   listOffsets(places: readonly TopicPartition[], timestamp: bigint): Promise<ListedOffset[]> {
-    return new RetryBudget(LEADER_RETRY_BUDGET_MS, this.clock).with(
-      () => this.#listOffsets(places, timestamp),
-      (error, isOver) => {
-        if (isOver || !isTransient(error)) throw error;
-      },
-    );
+    return this.whileLeadersMove(() => this.#listOffsets(places, timestamp));
+  }
+
+  /** Retries while leaders move or brokers restart. Each attempt must look the leaders up again. */
+  whileLeadersMove<T>(attempt: () => Promise<T>): Promise<T> {
+    return new RetryBudget(LEADER_RETRY_BUDGET_MS, this.clock).with(attempt, (error, isOver) => {
+      if (isOver || !isTransient(error)) throw error;
+    });
   }
 
   async #listOffsets(places: readonly TopicPartition[], timestamp: bigint): Promise<ListedOffset[]> {

@@ -1,12 +1,11 @@
 import { TidemarkError } from "#base/errors.ts";
-import { offsetForLeaderEpoch } from "#protocol/apis/23-offset-for-leader-epoch.ts";
 import { listSetAside } from "#protocol/apis/32010-list-set-aside.ts";
 import { readSetAside } from "#protocol/apis/32011-read-set-aside.ts";
 import { releaseSetAside } from "#protocol/apis/32012-release-set-aside.ts";
 import type { Infer } from "#protocol/schema.ts";
 import { batchesIn } from "../consumer/fetched-records.ts";
 import type { Broker, KafkaClient } from "../kafka-client.ts";
-import { EARLIEST } from "../topic-metadata.ts";
+import { EARLIEST, epochEndsOnLeader } from "../topic-metadata.ts";
 import { byTopicAndNumber, type TopicPartition } from "../topic-partition.ts";
 import type { AdminClient } from "./admin-client.ts";
 import { ChangeRequest } from "./change-request.ts";
@@ -53,19 +52,21 @@ export async function survivingEnd(
   { topic, partition }: TopicPartition,
   leaderEpoch: number,
 ): Promise<number> {
-  const { brokers, topics } = await client.cluster([topic]);
-  if (!topics.has(topic)) return 0;
-  const leader = brokers.get(topics.get(topic)?.[partition]?.leader ?? -1);
-  if (leader === undefined) {
-    throw new TidemarkError(
-      "REFUSED",
-      `${topic}-${partition} has no leader to compare with; retry, or use --include-present`,
-    );
-  }
-  const body = { topics: [{ topic, partitions: [{ partition, leaderEpoch }] }] };
-  const end = (await client.call((kafka) => kafka.request(offsetForLeaderEpoch, body, leader))).topics[0]
-    ?.partitions[0];
+  const end = await client.whileLeadersMove(async () => {
+    const { brokers, topics } = await client.cluster([topic]);
+    if (!topics.has(topic)) return undefined;
+    const leader = brokers.get(topics.get(topic)?.[partition]?.leader ?? -1);
+    if (leader === undefined) {
+      throw new TidemarkError(
+        "REFUSED",
+        `${topic}-${partition} has no leader to compare with; retry, or use --include-present`,
+      );
+    }
+    const query = { topic, partitions: [{ partition, leaderEpoch }] };
+    return (await client.call((kafka) => epochEndsOnLeader(kafka, leader, query))).get(partition);
+  });
+  if (end?.epoch !== leaderEpoch) return 0;
   const [logStart = 0n] = (await client.offsetsAt([{ topic, partition }], EARLIEST)).values();
   // The leader reports its log start as the end of any epoch that precedes its records.
-  return end?.leaderEpoch === leaderEpoch && end.endOffset > logStart ? end.endOffset : 0;
+  return end.endOffset > logStart ? end.endOffset : 0;
 }

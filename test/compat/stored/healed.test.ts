@@ -26,7 +26,9 @@ test("a killed cluster of 0.3.0 keeps its synced ends, its set-aside records and
   await until(() => site.isWhole());
   expect(byKey(await site.consume("orders"))).toEqual(byKey(ORDERS));
   expect(await site.consume("truncated")).toEqual([TRUNCATED.kept, TRUNCATED.later]);
-  const { key, value } = JSON.parse((await site.told("set-aside", "export", "truncated")).out);
+  const exported = await site.told("set-aside", "export", "truncated");
+  expect(exported).toMatchObject({ code: 0, err: "tidemark: exported 1 record\n" });
+  const { key, value } = JSON.parse(exported.out);
   expect(`${key}:${value}`).toBe(TRUNCATED.setAside);
 
   // The stored metadata says which broker each replica replaced, so that broker gets its replicas back.
