@@ -32,3 +32,25 @@ test("a write fails the log if the file of the active segment has been deleted",
   await expect(log.flush()).rejects.toThrow("no longer exists");
   expect(log.writtenEnd).toBe(1);
 });
+
+test("a log that always has more to write returns from the thread pool to the event loop", async () => {
+  const fixture = new LogFixture();
+  const log = await fixture.open();
+  fixture.append(["first"]);
+  await fixture.written();
+  const file = fixture.shared.files.peek(`${log.folder}/00000000000000000000.log`)!;
+  const accepted: boolean[] = [];
+  file.writeNow = (chunks, position) => {
+    // Only the first attempt finds the disk slow.
+    const isAccepted = accepted.length > 0;
+    accepted.push(isAccepted);
+    if (isAccepted) void file.write(chunks, position);
+    return isAccepted;
+  };
+  fixture.onAckable = () => {
+    if (log.logEnd < 4) fixture.append(["next"]);
+  };
+  fixture.append(["second"]);
+  await fixture.written();
+  expect([log.writtenEnd, accepted.slice(0, 2)]).toEqual([4, [false, true]]);
+});

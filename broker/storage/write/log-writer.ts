@@ -69,13 +69,13 @@ export class LogWriter {
 
   async #run(): Promise<void> {
     try {
-      while (await this.#writeNext()) continue;
+      // A busy log always has more to write. It would stay in the thread pool, which costs several times as much.
+      do await this.#writeNext();
+      while (!this.#writeNow());
     } catch (error) {
       return this.#fail(error);
     }
     this.#end();
-    // What came since the last look found the writer still at work.
-    if (this.#log.tail.unwrittenBytes > 0) this.kick();
   }
 
   #fail(error: unknown): void {
@@ -115,28 +115,27 @@ export class LogWriter {
     this.#log.onWritten(write.endOffset);
   }
 
-  async #writeNext(): Promise<boolean> {
+  async #writeNext(): Promise<void> {
     const { folder, tail } = this.#log;
     const segment = tail.nextWrite(1)?.segment;
-    if (segment === undefined) return false;
+    if (segment === undefined) return;
     // A busy log does not queue at a segment roll.
     const isClosed = segment.isOnDisk && folder.shared.files.peek(segment.path) === null;
-    const write = (): Promise<boolean> => folder.shared.diskWaits.measure(this.#log.clock, this.#writeTo(segment));
+    const write = (): Promise<void> => folder.shared.diskWaits.measure(this.#log.clock, this.#writeTo(segment));
     if (!isClosed && !this.#log.persistence.mustCopyEpochs) return await write();
-    return (await folder.shared.coldWrites.pass(topicOfFolder(folder.path), write)) === true;
+    await folder.shared.coldWrites.pass(topicOfFolder(folder.path), write);
   }
 
-  async #writeTo(segment: Segment): Promise<boolean> {
+  async #writeTo(segment: Segment): Promise<void> {
     const { folder, tail } = this.#log;
     if (!segment.isOnDisk) await folder.prepare(segment);
     while (this.#log.persistence.mustCopyEpochs) await this.#log.persistence.copyEpochs();
     const write = tail.nextWrite(WRITE_BYTES_MAX);
-    if (write === null) return false;
+    if (write === null) return;
     // Creating a deleted file again would hide the loss of its records, and no sync would make its name durable.
     const { files } = folder.shared;
     await files.useExisting(segment.path, (file) => file.write(write.chunks, write.position), { isWrite: true });
     this.#wrote(write, files.peek(segment.path));
     if (segment.mustPersistIndexes) await segment.persistIndexes();
-    return true;
   }
 }
