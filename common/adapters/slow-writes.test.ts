@@ -22,6 +22,30 @@ test("after a write that has waited for the disk, the pool writes for twenty tim
   expect([writes.allows(309), writes.allows(310)]).toEqual([false, true]);
 });
 
+test.each([
+  [1000, 15, true],
+  [500, 15, false],
+  [10_000, 60, false],
+])("after %i fast writes, a stall of %i ms lets writes stay in the event loop: %s", (count, diskMs, isAllowed) => {
+  const { write } = disk();
+  for (let atMs = 0; atMs < count; atMs++) write(atMs, {});
+  expect(write(count, { diskMs })).toBe(isAllowed);
+});
+
+test("a second stall moves writes to the pool, however many fast writes preceded the first", () => {
+  const { write } = disk();
+  for (let atMs = 0; atMs < 10_000; atMs++) write(atMs, {});
+  expect([write(10_000, { diskMs: 10 }), write(10_010, { diskMs: 10 })]).toEqual([true, false]);
+});
+
+test("fast writes between fsyncs do not excuse a stall during an fsync", async () => {
+  const { writes, write } = disk();
+  for (let atMs = 0; atMs < 10_000; atMs++) write(atMs, {});
+  const sync = writes.watchSync(Promise.resolve());
+  expect(write(10_000, { diskMs: 10 })).toBe(false);
+  await sync;
+});
+
 test("on a busy machine, time without a processor does not count as the disk's", () => {
   const { write } = disk();
   write(0, { waitMs: 10 });

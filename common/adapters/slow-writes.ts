@@ -15,6 +15,10 @@ const SYNC_PERIOD_MS = 600_000;
 const ANSWER_MS = 10;
 /** The system is asked only for so long after a write that seemed slow. */
 const WATCH_MS = 60_000;
+/** A low estimate of the CPU time that the pool adds to a write. */
+const POOL_COST_MS = 0.02;
+/** A longer write is never ignored, however many fast writes have preceded it. */
+const IGNORED_MS_MAX = 50;
 
 /**
  * Tells one disk when to leave its writes to Node's thread pool. A write in the calling thread costs a copy into the
@@ -22,7 +26,8 @@ const WATCH_MS = 60_000;
  * when the kernel throttles writers, a write in the calling thread blocks the event loop.
  *
  * On a busy machine a write also takes long when another process got the processor meanwhile. That time does not
- * count: the pool would make the machine busier still.
+ * count: the pool would make the machine busier still. Neither does a rare, short stall, if the fast writes since the
+ * previous stall have saved more time than it took.
  */
 export class SlowWrites {
   readonly #waitedMs: () => number;
@@ -35,6 +40,8 @@ export class SlowWrites {
   #watchUntilMs = 0;
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #waitedBeforeMs = 0;
+  /** The numbers of fast writes since the last slow one. A disk may stall only during fsyncs, so these count apart. */
+  readonly #fastWrites = { duringSyncs: 0, betweenSyncs: 0 };
 
   constructor(waitedMs = cpuWaitMs, idleMs = (): number => performance.nodeTiming.idleTime) {
     this.#idleMs = idleMs;
@@ -53,12 +60,20 @@ export class SlowWrites {
   }
 
   note(startedAtMs: number, endedAtMs: number): void {
-    if (endedAtMs - startedAtMs <= SLOW_WRITE_MS) return;
+    const phase = this.#syncs > 0 ? "duringSyncs" : "betweenSyncs";
+    if (endedAtMs - startedAtMs <= SLOW_WRITE_MS) {
+      this.#fastWrites[phase]++;
+      return;
+    }
     const isWatched = startedAtMs < this.#watchUntilMs;
     const waitedMs = isWatched ? this.#waitedMs() - this.#waitedBeforeMs : 0;
     const tookMs = endedAtMs - startedAtMs - waitedMs;
     this.#watchUntilMs = endedAtMs + WATCH_MS;
-    if (tookMs > SLOW_WRITE_MS) this.#usePool({ nowMs: endedAtMs, tookMs });
+    if (tookMs <= SLOW_WRITE_MS) return;
+    const savedMs = this.#fastWrites[phase] * POOL_COST_MS;
+    this.#fastWrites[phase] = 0;
+    if (tookMs <= Math.min(savedMs, IGNORED_MS_MAX)) return;
+    this.#usePool({ nowMs: endedAtMs, tookMs });
     if (tookMs > STALL_MS && isWatched && this.#syncs > 0) this.#avoidSyncsUntilMs = endedAtMs + SYNC_PERIOD_MS;
   }
 
