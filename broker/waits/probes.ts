@@ -20,6 +20,8 @@ const ECHO_TIMEOUT_MS = 3000;
 const ECHO_RETRY_MS = 500;
 /** Under general overload every peer is slow, and probes must not add to the load. */
 const RUNNING_MAX = 4;
+/** The pause after a fast probe of a peer. Each probe opens a connection, whose TLS handshake takes milliseconds. */
+const PEER_PAUSE_MS = 3000;
 
 export interface ProbePorts {
   readonly clock: Clock;
@@ -40,14 +42,20 @@ export class Probes {
   readonly #ports: ProbePorts;
   readonly #host: ProbeHost;
   readonly #meters = new Map<WaitTarget, WaitMeter>();
+  readonly #pauses = new Map<WaitTarget, { readonly untilMs: number; isProbeDue: boolean }>();
 
   constructor(ports: ProbePorts, host: ProbeHost) {
     this.#ports = ports;
     this.#host = host;
   }
 
-  /** Repeats the target's probe until it is fast. */
+  /** Repeats the target's probe until it is fast. During a peer's pause, the probe starts at the end of the pause. */
   start(target: WaitTarget): void {
+    const pause = this.#pauses.get(target);
+    if (pause !== undefined) {
+      pause.isProbeDue = true;
+      return;
+    }
     if (this.#meters.has(target) || this.#meters.size >= RUNNING_MAX) return;
     const meter = new WaitMeter();
     this.#meters.set(target, meter);
@@ -65,12 +73,24 @@ export class Probes {
     return waits;
   }
 
+  /** Must be called regularly. */
+  endPauses(nowMs: number): void {
+    for (const [target, { untilMs, isProbeDue }] of this.#pauses) {
+      if (nowMs < untilMs) continue;
+      this.#pauses.delete(target);
+      if (isProbeDue) this.start(target);
+    }
+  }
+
   async #repeat(target: WaitTarget, meter: WaitMeter): Promise<void> {
     const { clock } = this.#ports;
     while (this.#host.isEnabled()) {
       const startMs = clock.monotonic();
       await meter.measure(clock, target === "disk" ? this.#probeDisk() : this.#probePeer(target));
-      if (clock.monotonic() - startMs < SLOW_PROBE_MS) return;
+      const endMs = clock.monotonic();
+      if (endMs - startMs >= SLOW_PROBE_MS) continue;
+      if (target !== "disk") this.#pauses.set(target, { untilMs: endMs + PEER_PAUSE_MS, isProbeDue: false });
+      return;
     }
   }
 

@@ -73,6 +73,21 @@ test("after one slow ack, a cut link stays visible without traffic until it work
   expect((await reportAfter(2000)).peers).toEqual([]);
 });
 
+test("an overloaded broker pauses for 3 s after each fast probe of a peer", async () => {
+  const { link, reportAfter } = setUp();
+  link.waitMs = 600;
+  await reportAfter(12_000);
+  expect(link.probeCount).toBe(4);
+});
+
+test("a slow ack during that pause starts a probe when the pause ends", async () => {
+  const { link, reportAfter } = setUp();
+  link.waitMs = 600;
+  await reportAfter(1000);
+  Object.assign(link, { waitMs: 0, isCut: true });
+  expect((await reportAfter(10_000)).peers).toEqual([{ broker: 2, waitMs: 7500 }]);
+});
+
 test("an idle broker on probation finds its hung disk and its cut link", async () => {
   const { disk, link, reportAfter } = setUp(ON_PROBATION);
   disk.stall = new Promise(() => undefined);

@@ -57,6 +57,7 @@ export class WaitReporter {
     const links = sources.takeLinkSamples(nowMs);
     this.waits = this.#takeWaits(links, nowMs);
     this.#followDemotion();
+    this.#probes.endPauses(nowMs);
     if (sources.isEnabled()) this.#startProbes(links);
     const replicatedBytes = links.reduce((sum, { bytes }) => sum + bytes, 0);
     return {
