@@ -7,9 +7,12 @@ import { ScriptedBroker } from "../testing/scripted-broker.ts";
 import { AdminClient } from "./admin-client.ts";
 import { survivingEnd } from "./set-aside-requests.ts";
 
-test("the end of a leader epoch comes from the new leader if leadership moves after the lookup", async () => {
+test.each([
+  ["the previous leader", 0],
+  ["no leader", -1],
+])("the end of a leader epoch comes from the new leader if the first lookup finds %s", async (_, firstLeaderId) => {
   const brokers = [await ScriptedBroker.started(), await ScriptedBroker.started()];
-  let leaderId = 0;
+  let leaderId = firstLeaderId;
   for (const [id, broker] of brokers.entries()) {
     broker.on(metadata, () => {
       const partitions = [{ errorCode: 0, partitionIndex: 0, leaderId, replicaNodes: [0, 1], isrNodes: [0, 1] }];

@@ -58,7 +58,7 @@ export async function survivingEnd(
     const leader = brokers.get(topics.get(topic)?.[partition]?.leader ?? -1);
     if (leader === undefined) {
       throw new TidemarkError(
-        "REFUSED",
+        "PEER_UNREACHABLE",
         `${topic}-${partition} has no leader to compare with; retry, or use --include-present`,
       );
     }
