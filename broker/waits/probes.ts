@@ -49,13 +49,15 @@ export class Probes {
     this.#host = host;
   }
 
-  /** Repeats the target's probe until it is fast. During a peer's pause, the probe starts at the end of the pause. */
-  start(target: WaitTarget): void {
+  /** Starts a probe now or, if the target is a peer whose last probe was fast, at the end of the pause. */
+  onSlowWait(target: WaitTarget): void {
     const pause = this.#pauses.get(target);
-    if (pause !== undefined) {
-      pause.isProbeDue = true;
-      return;
-    }
+    if (pause === undefined) this.start(target);
+    else pause.isProbeDue = true;
+  }
+
+  /** Repeats the target's probe until it is fast. */
+  start(target: WaitTarget): void {
     if (this.#meters.has(target) || this.#meters.size >= RUNNING_MAX) return;
     const meter = new WaitMeter();
     this.#meters.set(target, meter);

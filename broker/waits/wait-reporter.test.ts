@@ -88,6 +88,12 @@ test("a slow ack during that pause starts a probe when the pause ends", async ()
   expect((await reportAfter(10_000)).peers).toEqual([{ broker: 2, waitMs: 7500 }]);
 });
 
+test("a broker on probation probes its peer without that pause", async () => {
+  const { link, reportAfter } = setUp(ON_PROBATION);
+  await reportAfter(12_000);
+  expect(link.probeCount).toBe(12);
+});
+
 test("an idle broker on probation finds its hung disk and its cut link", async () => {
   const { disk, link, reportAfter } = setUp(ON_PROBATION);
   disk.stall = new Promise(() => undefined);

@@ -97,9 +97,9 @@ export class WaitReporter {
   #startProbes(links: readonly LinkSample[]): void {
     // A probe has its own connection, so it does not queue behind a backlog.
     for (const { peer, waitMs, isCopyingBacklog } of links) {
-      if (isCopyingBacklog === true && waitMs >= SLOW_WAIT_MS) this.#probes.start(peer);
+      if (isCopyingBacklog === true && waitMs >= SLOW_WAIT_MS) this.#probes.onSlowWait(peer);
     }
-    for (const [target, waitMs] of this.waits) if (waitMs >= SLOW_WAIT_MS) this.#probes.start(target);
+    for (const [target, waitMs] of this.waits) if (waitMs >= SLOW_WAIT_MS) this.#probes.onSlowWait(target);
     if (!isAutomatic(this.demotion)) return;
     const targets = Array.from(this.#sources.brokers(), ({ id }) => (id === this.#sources.me ? "disk" : id));
     this.#probes.start(targets[this.#probeCount++ % targets.length]!);
