@@ -32,7 +32,7 @@ test.each([
   expect(write(count, { diskMs })).toBe(isAllowed);
 });
 
-test("a second stall moves writes to the pool, however many fast writes preceded the first", () => {
+test("a stall soon after another one moves writes to the pool, however many fast writes preceded them", () => {
   const { write } = disk();
   for (let atMs = 0; atMs < 10_000; atMs++) write(atMs, {});
   expect([write(10_000, { diskMs: 10 }), write(10_010, { diskMs: 10 })]).toEqual([true, false]);
@@ -43,6 +43,18 @@ test("fast writes between fsyncs do not excuse a stall during an fsync", async (
   for (let atMs = 0; atMs < 10_000; atMs++) write(atMs, {});
   const sync = writes.watchSync(Promise.resolve());
   expect(write(10_000, { diskMs: 10 })).toBe(false);
+  await sync;
+});
+
+test("fast writes during fsyncs excuse rare, short stalls during an fsync", async () => {
+  const { writes, write } = disk();
+  const sync = writes.watchSync(Promise.resolve());
+  for (let atMs = 0; atMs < 10_000; atMs++) write(atMs, {});
+  expect([write(10_000, { diskMs: 8 }), write(11_000, { diskMs: 22 }), writes.allows(30_000)]).toEqual([
+    true,
+    true,
+    true,
+  ]);
   await sync;
 });
 
@@ -69,7 +81,7 @@ test.each([
   expect([writes.allows(10_099), writes.allows(10_100)]).toEqual([isAllowed, true]);
 });
 
-test("no write enters the event loop while a write hangs in the pool", async () => {
+test("no write enters the event loop while a write hangs in the pool, or soon afterwards", async () => {
   let idleMs = 0;
   const writes = new SlowWrites(
     () => 0,
@@ -80,9 +92,11 @@ test("no write enters the event loop while a write hangs in the pool", async () 
   expect(writes.allows(0)).toBe(true);
   idleMs += 60_000;
   expect(writes.allows(60_000)).toBe(false);
+  const now = jest.spyOn(performance, "now").mockReturnValue(60_000);
   hanging.resolve();
   await watched;
-  expect(writes.allows(60_000)).toBe(true);
+  now.mockRestore();
+  expect([writes.allows(69_999), writes.allows(70_000)]).toEqual([false, true]);
 });
 
 test("after stalls during an fsync, the pool writes during the fsyncs of the next ten minutes", async () => {

@@ -17,8 +17,8 @@ const ANSWER_MS = 10;
 const WATCH_MS = 60_000;
 /** A low estimate of the CPU time that the pool adds to a write. */
 const POOL_COST_MS = 0.02;
-/** A longer write is never ignored, however many fast writes have preceded it. */
-const IGNORED_MS_MAX = 50;
+/** Limits the credit, and so the longest stall that is ignored. */
+const CREDIT_MS_MAX = 50;
 
 /**
  * Tells one disk when to leave its writes to Node's thread pool. A write in the calling thread costs a copy into the
@@ -26,8 +26,8 @@ const IGNORED_MS_MAX = 50;
  * when the kernel throttles writers, a write in the calling thread blocks the event loop.
  *
  * On a busy machine a write also takes long when another process got the processor meanwhile. That time does not
- * count: the pool would make the machine busier still. Neither does a rare, short stall, if the fast writes since the
- * previous stall have saved more time than it took.
+ * count: the pool would make the machine busier still. Neither does a rare, short stall, if earlier fast writes have
+ * saved more time than it took.
  */
 export class SlowWrites {
   readonly #waitedMs: () => number;
@@ -40,8 +40,9 @@ export class SlowWrites {
   #watchUntilMs = 0;
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #waitedBeforeMs = 0;
-  /** The numbers of fast writes since the last slow one. A disk may stall only during fsyncs, so these count apart. */
-  readonly #fastWrites = { duringSyncs: 0, betweenSyncs: 0 };
+  /** The time that fast writes have saved, less the stalls. Some disks stall only during fsyncs. */
+  readonly #creditMs = { duringSyncs: 0, betweenSyncs: 0 };
+  #stallEndedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(waitedMs = cpuWaitMs, idleMs = (): number => performance.nodeTiming.idleTime) {
     this.#idleMs = idleMs;
@@ -62,7 +63,7 @@ export class SlowWrites {
   note(startedAtMs: number, endedAtMs: number): void {
     const phase = this.#syncs > 0 ? "duringSyncs" : "betweenSyncs";
     if (endedAtMs - startedAtMs <= SLOW_WRITE_MS) {
-      this.#fastWrites[phase]++;
+      this.#creditMs[phase] = Math.min(CREDIT_MS_MAX, this.#creditMs[phase] + POOL_COST_MS);
       return;
     }
     const isWatched = startedAtMs < this.#watchUntilMs;
@@ -70,9 +71,11 @@ export class SlowWrites {
     const tookMs = endedAtMs - startedAtMs - waitedMs;
     this.#watchUntilMs = endedAtMs + WATCH_MS;
     if (tookMs <= SLOW_WRITE_MS) return;
-    const savedMs = this.#fastWrites[phase] * POOL_COST_MS;
-    this.#fastWrites[phase] = 0;
-    if (tookMs <= Math.min(savedMs, IGNORED_MS_MAX)) return;
+    const isRare = startedAtMs - this.#stallEndedAtMs >= tookMs * SLOW_TIMES;
+    const isIgnored = isRare && tookMs <= this.#creditMs[phase];
+    this.#stallEndedAtMs = endedAtMs;
+    this.#creditMs[phase] = isIgnored ? this.#creditMs[phase] - tookMs : 0;
+    if (isIgnored) return;
     this.#usePool({ nowMs: endedAtMs, tookMs });
     if (tookMs > STALL_MS && isWatched && this.#syncs > 0) this.#avoidSyncsUntilMs = endedAtMs + SYNC_PERIOD_MS;
   }
@@ -87,7 +90,7 @@ export class SlowWrites {
     this.#poolWrites.add(entry);
     const result = await write.finally(() => this.#poolWrites.delete(entry));
     const tookMs = this.#idleMs() - entry.idleBeforeMs;
-    if (isSlow && tookMs > STALL_MS) this.#usePool({ nowMs: performance.now(), tookMs });
+    if (tookMs > (isSlow ? STALL_MS : HANG_MS)) this.#usePool({ nowMs: performance.now(), tookMs });
     return result;
   }
 

@@ -52,5 +52,8 @@ test("a log that always has more to write returns from the thread pool to the ev
   };
   fixture.append(["second"]);
   await fixture.written();
-  expect([log.writtenEnd, accepted.slice(0, 2)]).toEqual([4, [false, true]]);
+  expect(accepted.slice(0, 2)).toEqual([false, true]);
+  await log.flush();
+  await fixture.open();
+  expect(await fixture.values()).toEqual(["first", "second", "next", "next"]);
 });

@@ -69,7 +69,7 @@ export class LogWriter {
 
   async #run(): Promise<void> {
     try {
-      // A busy log always has more to write. It would stay in the thread pool, which costs several times as much.
+      // Without the attempt in the event loop, a busy log would stay in the pool, which costs several times as much.
       do await this.#writeNext();
       while (!this.#writeNow());
     } catch (error) {
