@@ -141,6 +141,8 @@ export class SimulatedSchemas {
     const id = await this.#client.register(named);
     const request = { operation: "deleteSubject", subject: subjectOf(named) } as const;
     if (id === null || (await this.#client.ask(request))?.ok !== true || this.#random.chance(0.3)) return;
+    // The final check may already have listed this id as one that must resolve.
+    if (this.#isOver) return;
     this.ids.deleting(named.schema);
     if ((await this.#client.ask({ ...request, permanent: true }))?.ok !== true) return;
     this.#deleted.push(id);
