@@ -10,7 +10,7 @@ import { GroupOracle } from "./invariant-7-groups.ts";
 import { OwnerOracle } from "./invariant-7-owners.ts";
 import { AllOrNone } from "./invariant-11-all-or-none.ts";
 import type { Permit } from "./ledger.ts";
-import { mayHaveSequenceGap, noteLossyElection } from "./lossy-elections.ts";
+import { isTruncatedSourceGap, mayHaveSequenceGap, noteLossyElection } from "./lossy-elections.ts";
 import type { RecordMeaning } from "./record-meaning.ts";
 import { ShareExcuses } from "./share-excuses.ts";
 import { TransactionExcuses } from "./transaction-excuses.ts";
@@ -125,6 +125,19 @@ test("a loss excuses no sequence error after the session has continued", () => {
   history.commit("orders", { baseSequence: 1, leaderEpoch: 1 });
   const partition = history.facts.partition("orders", 0);
   expect([1, 2].filter((baseSequence) => mayHaveSequenceGap(partition, { ...SESSION, baseSequence }))).toEqual([1]);
+});
+
+test("a lossy election excuses only the source gaps of earlier epochs that the elected log lacks", () => {
+  const partition = new History().facts.partition("mirrored", 0);
+  partition.sourceGaps = new Set([0, 1, 3]);
+  const truncatedIn = (leaderEpoch: number) =>
+    [0, 1, 2, 3].filter((offset) => isTruncatedSourceGap(partition, { offset, leaderEpoch }));
+  partition.row = rowWith({ leader: 0, leaderEpoch: 1 });
+  partition.mirrors.set(0, { end: 1 } as never);
+  expect(truncatedIn(0)).toEqual([]);
+  noteLossyElection(partition, { atMs: 0, knowsDeletions: true });
+  expect(truncatedIn(0)).toEqual([1, 3]);
+  expect(truncatedIn(1)).toEqual([]);
 });
 
 test.each([GroupOracle, OwnerOracle])("a lost commit leaves other commits and owners checked: %p", (Oracle) => {

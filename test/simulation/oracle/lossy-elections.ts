@@ -8,7 +8,8 @@ export function noteLossyElection(partition: PartitionFacts, of: { atMs: number;
   const { committed, leaderEnd, adoptableTo, row } = partition;
   const keptTo = Math.min(committed.findLastIndex((id) => id !== undefined) + 1, Math.max(leaderEnd, adoptableTo));
   const keptDeletionsTo = of.knowsDeletions ? Math.min(keptTo, leaderEnd) : 0;
-  partition.lossyElections.push({ leaderEpoch: row?.leaderEpoch ?? -1, atMs: of.atMs, keptTo, keptDeletionsTo });
+  const leaderEpoch = row?.leaderEpoch ?? -1;
+  partition.lossyElections.push({ leaderEpoch, atMs: of.atMs, leaderEnd, keptTo, keptDeletionsTo });
 }
 
 export const lossyElectionsAfter = ({ lossyElections }: PartitionFacts, leaderEpoch: number): LossyElection[] =>
@@ -16,6 +17,12 @@ export const lossyElectionsAfter = ({ lossyElections }: PartitionFacts, leaderEp
 
 export const mayBeLost = (partition: PartitionFacts, record: { offset: number; leaderEpoch: number }): boolean =>
   partition.hasLost && lossyElectionsAfter(partition, record.leaderEpoch).some(({ keptTo }) => keptTo <= record.offset);
+
+/** A mirror fills a gap of its source with an empty batch. An election can truncate that batch and lose no record. */
+export function isTruncatedSourceGap(partition: PartitionFacts, at: { offset: number; leaderEpoch: number }): boolean {
+  if (partition.sourceGaps?.has(at.offset) !== true) return false;
+  return lossyElectionsAfter(partition, at.leaderEpoch).some(({ leaderEnd }) => leaderEnd <= at.offset);
+}
 
 /** Whether a loss may have left a gap before this batch. A committed batch of its session closes all earlier gaps. */
 export function mayHaveSequenceGap(
