@@ -37,7 +37,7 @@ help: ## List all targets
 		/^[a-z0-9-]+:.*## / { printf "  make %-20s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: setup
-setup: ## Install Node 26 and the dependencies, and the tidemark command for npx
+setup: ## Install Node 26 and the dependencies; ./tidemark and the other targets do so on first use
 	@node .ci/setup.mjs
 
 .PHONY: demo

@@ -1,10 +1,23 @@
 // Makes the checkout ready: dependencies as package-lock.json says (Node 26 is one of them) and the `tidemark`
 // command in node_modules/.bin. Runs on any Node ≥ 20; does nothing, fast, when all is in place.
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
+import { fileURLToPath } from "node:url";
+import { withLock } from "./setup-lock.mjs";
 
-const root = path.resolve(import.meta.dirname ?? ".", "..");
+const root = fileURLToPath(new URL("..", import.meta.url));
+/** `./tidemark` runs this program unless the stamp exists and package-lock.json is not newer. */
+const stamp = path.join(root, "node_modules", ".tidemark-setup");
 /** Where npx looks for the command: among what is installed, and where package.json says that the package has it. */
 const commands = [path.join(root, "node_modules", ".bin", "tidemark"), path.join(root, "dist", "tidemark.cjs")];
 
@@ -36,6 +49,7 @@ function install() {
   if (reason === "") return;
   process.stdout.write(`setup: installing Node 26 and the dependencies (npm ci, about half a minute): ${reason}\n`);
   const startMs = Date.now();
+  rmSync(stamp, { force: true });
   const result = spawnSync("npm", ["ci", "--workspaces", "--include-workspace-root"], { cwd: root, encoding: "utf8" });
   if (result.error) stop(`npm cannot be run (${result.error.message}): install Node ≥ 20 with npm`);
   if (result.status !== 0) stop(`npm ci failed:\n${result.stdout}${result.stderr}`);
@@ -61,21 +75,41 @@ function compile() {
   for (const program of programs) spawnSync(node, program, { cwd: root, env, stdio: "ignore" });
 }
 
+const launcherFrom = (link) => path.relative(path.dirname(link), path.join(root, "cli", "tidemark"));
+
+function isLinked(link) {
+  try {
+    return readlinkSync(link) === launcherFrom(link);
+  } catch {
+    return false;
+  }
+}
+
 /** The command of a checkout runs its TypeScript; what `npm pack` has built in its place goes. */
 function linkCommand(link) {
+  if (isLinked(link)) return;
   const folder = path.dirname(link);
-  const launcher = path.relative(folder, path.join(root, "cli", "tidemark"));
-  try {
-    if (readlinkSync(link) === launcher) return;
-  } catch {
-    // Not a link, or not there: made anew below.
-  }
   rmSync(path.basename(folder) === "dist" ? folder : link, { force: true, recursive: true });
   mkdirSync(folder, { recursive: true });
-  symlinkSync(launcher, link);
+  symlinkSync(launcherFrom(link), link);
+}
+
+function isReady() {
+  const stampedMs = statSync(stamp, { throwIfNoEntry: false })?.mtimeMs ?? -1;
+  const isStamped = stampedMs >= statSync(path.join(root, "package-lock.json")).mtimeMs;
+  return isStamped && difference() === "" && commands.every(isLinked);
+}
+
+function setUp() {
+  install();
+  for (const link of commands) linkCommand(link);
+  writeFileSync(stamp, "The setup is complete.\n");
 }
 
 if (Number(process.versions.node.split(".")[0]) < 20)
   stop(`Node ${process.versions.node} is too old: 20 or newer is needed`);
-install();
-for (const link of commands) linkCommand(link);
+if (!isReady()) {
+  const lock = path.join(root, ".cache", "setup-lock");
+  const onWait = () => process.stdout.write(`setup: waiting for another setup; if none is running, remove ${lock}\n`);
+  await withLock(lock, { work: setUp, onWait }).catch((error) => stop(error.message));
+}

@@ -4,6 +4,7 @@ import { describe, expect, test } from "@jest/globals";
 import { brokerListBreaks } from "./tidy/broker-lists.ts";
 import * as checks from "./tidy/checks.ts";
 import { circleBreaks } from "./tidy/circles.ts";
+import { downloadBreaks } from "./tidy/downloads.ts";
 import * as references from "./tidy/references.ts";
 import { isPure } from "./tidy/layers.ts";
 import { importsOf, type SourceFile, stripped } from "./tidy/source.ts";
@@ -11,8 +12,8 @@ import { wordingBreaks } from "./tidy/wording.ts";
 
 const root = path.resolve(import.meta.dirname, "..");
 const notOurs = new Set(["node_modules", ".git", ".cache", "coverage", "dist", "tidemark-data"]);
-const textual =
-  /\.(?:tsx?|css|mjs|js|json|md|yaml|yml|sh|xml|properties|txt)$|(?:^|\/)(?:Makefile|tidemark|run|pre-commit)$/;
+const suffixes = /\.(?:tsx?|css|[cm]?js|json|md|yaml|yml|sh|xml|properties|txt|py|java|go|tpl|svg)$/;
+const scripts = /(?:^|\/)(?:Makefile|tidemark|run|pre-commit)$/;
 
 function filesIn(directory: string): string[] {
   return readdirSync(path.join(root, directory), { withFileTypes: true }).flatMap((entry) => {
@@ -24,7 +25,7 @@ function filesIn(directory: string): string[] {
 }
 
 const files: SourceFile[] = filesIn("")
-  .filter((file) => textual.test(file))
+  .filter((file) => suffixes.test(file) || scripts.test(file))
   .sort()
   .map((file) => ({ path: file, text: readFileSync(path.join(root, file), "utf8") }));
 const sources = files.filter((file) => /\.tsx?$/.test(file.path));
@@ -53,6 +54,7 @@ describe("the repository", () => {
   test("has no circles of imports", () => expect(circleBreaks(sources)).toEqual([]));
   test("has no barrel files", () => expect(checks.barrelBreaks(sources)).toEqual([]));
   test("names no machine and no private registry", () => expect(checks.placeBreaks(files)).toEqual([]));
+  test("prints no command that downloads another package", () => expect(downloadBreaks(files)).toEqual([]));
   test("uses standard terms in its docs and messages", () => expect(wordingBreaks(files)).toEqual([]));
   test("has no dead links in its documents", () => expect(references.linkBreaks(documents, exists)).toEqual([]));
 
@@ -222,6 +224,25 @@ describe("the checks find injected violations", () => {
     const host = ["https:", "", "npm-mirror.example.org", "x"].join("/");
     expect(checks.placeBreaks(file("docs/x.md", `see ${machine} and ${host}\n`))).toHaveLength(2);
     expect(checks.placeBreaks(file("docs/x.md", "https://registry.npmjs.org/x and broker/home/x\n"))).toEqual([]);
+  });
+
+  test.each([
+    ["echo hello | npx tidemark produce greetings", 1],
+    ["`npx --no -- tidemark`", 1],
+    ['["npx", "-y", "tidemark@latest", "up"]', 1],
+    ["npm exec --package=tidemark -- up", 1],
+    ["npm install --save-dev kafkajs tidemark", 1],
+    ["pnpm dlx tidemark", 1],
+    ["npm install ./tidemark-VERSION.tgz git+https://HOST/tidemark && ./tidemark up", 0],
+    ["npx finds tidemark in node_modules", 0],
+  ])("a command that can download the unrelated npm package: %s", (text, count) => {
+    const found = (name: string): number => downloadBreaks(file(name, text)).length;
+    expect(["docs/x.md", "cli/x.ts", "examples/x.test.ts", "cli/x.test.ts"].map(found)).toEqual([
+      count,
+      count,
+      count,
+      0,
+    ]);
   });
 
   test("dead links to files and headings, but not in code or on the web", () => {

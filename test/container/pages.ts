@@ -15,7 +15,7 @@ import { blocksToRun, type Command, PAGES } from "./printed-commands.ts";
 const CREATED = [".cache", "tidemark-data", "client.properties"];
 /** These commands occupy their terminal until Ctrl-C. */
 const FOREGROUND_CONTAINER = /^docker run (?!.*(?:-d|--detach) )/;
-const FOREGROUND_CLUSTER = /^npx tidemark up\b/;
+const FOREGROUND_CLUSTER = /^\.\/tidemark up\b/;
 
 interface Shell {
   readonly cwd: string;

@@ -21,7 +21,7 @@ const VALUES = { TOPIC: "orders", '"$topic"': "orders", N: "0" };
 
 /** The commands in backticks or on lines of their own. A single word, as in `tidemark status`, only names a command. */
 export const commandsIn = (text: string): string[] =>
-  Array.from(text.matchAll(/(?:`|^ *)(?:npx )?(tidemark [a-z-]+ [^`#\n]+)/gm), ([, command]) => command!.trim());
+  Array.from(text.matchAll(/(?:`|^ *)(tidemark [a-z-]+ [^`#\n]+)/gm), ([, command]) => command!.trim());
 
 function runbookOf(alert: string): string {
   const name = alert.replaceAll(/(?<=.)[A-Z]/g, "-$&").toLowerCase();

@@ -47,7 +47,7 @@ describe("the tutorial on Kubernetes", () => {
   test("calls tidemark with existing commands and options, for the resources of the example", () => {
     const resources = parseAllDocuments(read("examples/quickstart.yaml")).map((document) => document.toJS());
     const nameOf = (kind: string): string => resources.find((resource) => resource.kind === kind).metadata.name;
-    const calls = commands.flatMap((line) => /npx tidemark ([^|]+)/.exec(line)?.[1]?.trim() ?? []);
+    const calls = commands.flatMap((line) => /\.\/tidemark ([^|]+)/.exec(line)?.[1]?.trim() ?? []);
     expect(calls.pop()).toBe(`topics show ${nameOf("Topic")} --cluster ${nameOf("Cluster")}`);
     expect(calls).toHaveLength(3);
     for (const [name, topic, option, cluster] of calls.map((call) => call.split(" "))) {

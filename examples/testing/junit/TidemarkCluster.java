@@ -12,7 +12,7 @@ final class TidemarkCluster implements AutoCloseable {
 
   TidemarkCluster() throws IOException {
     process =
-        new ProcessBuilder("npx", "--no", "--", "tidemark", "up", "--temporary", "--until-stdin-ends", "--brokers", "1")
+        new ProcessBuilder("node_modules/.bin/tidemark", "up", "--temporary", "--until-stdin-ends", "--brokers", "1")
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     BufferedReader output = process.inputReader();
