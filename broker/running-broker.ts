@@ -12,6 +12,7 @@ import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import { replaceFile, undisturbed } from "#ports/disk.ts";
+import type { AskBroker, Asked } from "#protocol/question.ts";
 import type { BackupService } from "./backup/backup-service.ts";
 import type { BrokerPorts, BrokerSetup } from "./broker-setup.ts";
 import { StateMemory } from "./client-state/state-memory.ts";
@@ -289,7 +290,7 @@ export class RunningBroker {
       stateMemory: this.#memory,
       backup: this.backup,
       setAside: this.setAside,
-      ask: (broker, question) => this.peers.ask(broker, question),
+      ask: this.#ask,
       access: this.#accessControl(),
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
       limitReservations: ports.disk.limitReservations?.bind(ports.disk),
@@ -303,15 +304,28 @@ export class RunningBroker {
     };
   }
 
+  /** Sends a request to a broker, whose response is contact. */
+  readonly #ask: AskBroker = (broker, question) => {
+    const asking = this.peers.ask(broker, question);
+    const noteContact = ({ kind }: Asked<unknown>): void => {
+      if (kind === "answered") this.suspension.onReceivedFrom(broker);
+    };
+    // The caller handles a rejection.
+    asking.then(noteContact, () => undefined);
+    return asking;
+  };
+
   #newSuspension(): Suspension {
     const { ports, setup, image, session } = this.#base;
     return new Suspension({
       me: setup.brokerId,
+      clock: ports.clock,
       logger: ports.logger,
       network: ports.network,
       image,
       session,
       replicas: () => this.replicas.replicas(),
+      links: () => this.replicas.links(),
       suspendsWhenIsolated: () => this.#config.ofBroker().brokerDemotionEnable,
       disconnectClients: () => this.server.disconnectClients(),
     });
@@ -392,7 +406,7 @@ export class RunningBroker {
       tasks: this.#tasks,
       staticConfig: setup.config,
       cluster: image,
-      ask: (broker, question) => this.peers.ask(broker, question),
+      ask: this.#ask,
       isSecured: security !== undefined && (security.logins.size > 0 || security.authorization !== null),
       slices: () => this.context.slices,
       config: () => this.#config.ofBroker(),
@@ -422,7 +436,7 @@ export class RunningBroker {
       tasks: this.#tasks,
       me: this.#base.setup.brokerId,
       cluster: image,
-      ask: (broker, question) => this.peers.ask(broker, question),
+      ask: this.#ask,
       replicaOf: (topicId, partition) => this.replicas.get(topicId, partition),
       retentionOf: (topicId) => {
         const topic = image.topic(topicId);

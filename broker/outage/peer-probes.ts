@@ -4,10 +4,13 @@ import { PEER_VIEW_PATH } from "#contract/control.ts";
 import { type BrokerRow, isNewer } from "#contract/rows.ts";
 import type { Network } from "#ports/network.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
+import { PING_INTERVAL_MS } from "../replication/transport/keep-alive.ts";
 import { isPeerViewResponse, type PeerView, type PeerViewRequest } from "./peer-view.ts";
 
 /** In a large cluster, this many unreachable peers in a row stand for all peers. */
 const UNREACHABLE_PEERS_MAX = 8;
+/** However short the session timeout is, the wait for the next ping of an idle replication stream is not isolation. */
+const SILENCE_MS_MIN = PING_INTERVAL_MS + 1000;
 
 export interface PeerProbesOptions {
   readonly me: BrokerId;
@@ -53,16 +56,16 @@ export class PeerProbes {
   get isIsolated(): boolean {
     const required = Math.min(this.#peers.length, UNREACHABLE_PEERS_MAX);
     const silenceMs = this.#nowMs - this.#contactAtMs;
-    return required > 0 && this.#unreachable.size >= required && silenceMs >= 2 * this.#options.sessionTimeoutMs;
+    const isSilent = silenceMs >= Math.max(2 * this.#options.sessionTimeoutMs, SILENCE_MS_MIN);
+    return required > 0 && this.#unreachable.size >= required && isSilent;
   }
 
-  noteContact(): void {
-    this.#contactAtMs = this.#nowMs;
+  /** Anything that was received from one of the probed peers is contact. */
+  onReceivedFrom(broker: BrokerId, agoMs = 0): void {
+    const atMs = this.#nowMs - agoMs;
+    if (atMs < this.#contactAtMs || !this.#peers.some(({ id }) => id === broker)) return;
+    this.#contactAtMs = atMs;
     this.#unreachable.clear();
-  }
-
-  onProbedBy(broker: BrokerId): void {
-    if (this.#peers.some(({ id }) => id === broker)) this.noteContact();
   }
 
   tick(nowMs: number): void {
@@ -84,7 +87,7 @@ export class PeerProbes {
     const response = reply?.status === 200 && isPeerViewResponse(reply.body) ? reply.body : null;
     const isOlderRelease = reply?.status === 404;
     if (response === null && !isOlderRelease) return void this.#unreachable.add(id);
-    this.noteContact();
+    this.onReceivedFrom(id);
     // Leaders change only while there is a controller.
     if (response?.hasController !== true) this.#probeAtMs = this.#nowMs + sessionTimeoutMs;
     const view = response?.view ?? null;

@@ -6,6 +6,8 @@ import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
 import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
 import { heartbeat } from "#protocol/apis/12-heartbeat.ts";
+import { encodePing } from "../replication/transport/frames.ts";
+import { PING_INTERVAL_MS } from "../replication/transport/keep-alive.ts";
 import { newerView, OutageScene, REPLICATED, SESSION_MS, SINGLE, versionAt } from "./testing/outage-scene.ts";
 
 const { LEADER_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER } = kafkaErrors;
@@ -143,6 +145,23 @@ test.each([
   await scene.broker.exchangeServer.onPost(PEER_VIEW_PATH, { clusterId: "c1", broker: 4, version: versionAt(1) });
   await scene.pass(500);
   expect(suspended(scene)).toBe(count);
+});
+
+test.each([
+  ["keeps serving while it gets pings from another node", 2, 0],
+  ["is isolated if it gets pings only from its own node", 4, 1],
+])("a broker whose dials fail %s", async (_, follower, count) => {
+  const scene = await OutageScene.start({ nodes: ["a", "b", "c", "a"] });
+  scene.reply = () => null;
+  const client = scene.connect();
+  const stream = scene.connectFollower(follower);
+  for (let pings = 0; pings < 5; pings++) {
+    await scene.pass(PING_INTERVAL_MS);
+    stream.write(encodePing());
+  }
+  expect([suspended(scene), client.isClosed]).toEqual([count, count > 0]);
+  await scene.pass(2 * SESSION_MS + 500);
+  expect(suspended(scene)).toBe(1);
 });
 
 test("a peer sends its view only if it is newer, and only within its cluster", async () => {

@@ -1,19 +1,24 @@
+import type { Clock } from "#base/clock.ts";
 import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Network } from "#ports/network.ts";
 import type { ControlSession } from "../control/control-session.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
 import type { Replica } from "../replication/replica.ts";
+import type { Contact } from "../replication/transport/keep-alive.ts";
 import { PeerProbes } from "./peer-probes.ts";
 import { isPeerViewRequest, type PeerView, type PeerViewResponse, peerViewOf } from "./peer-view.ts";
 
 export interface SuspensionHost {
   readonly me: BrokerId;
+  readonly clock: Clock;
   readonly logger: Logger;
   readonly network: Pick<Network, "post">;
   readonly image: MetadataImage;
   readonly session: Pick<ControlSession, "clusterId" | "isRegistered" | "sessionTimeoutMs" | "absenceMs">;
   replicas(): Iterable<Replica>;
+  /** The replication streams, in both directions. */
+  links(): Iterable<{ readonly contact: Contact | null }>;
   /** The current `broker.demotion.enable`. */
   suspendsWhenIsolated(): boolean;
   /** Ends the requests that wait at a coordinator, and makes every client refresh its metadata. */
@@ -30,7 +35,7 @@ export class Suspension {
   /** Null while the broker has a controller. */
   #probes: PeerProbes | null = null;
   #count = 0;
-  #highWatermarkSum: number | null = null;
+  #streamsCheckedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(host: SuspensionHost) {
     this.#host = host;
@@ -47,14 +52,18 @@ export class Suspension {
     const { clusterId, sessionTimeoutMs, absenceMs } = session;
     if (absenceMs < sessionTimeoutMs) {
       this.#probes = null;
-      this.#highWatermarkSum = null;
     } else {
       const onResponse = (): void => this.#review();
       this.#probes ??= new PeerProbes(network, { me, clusterId, sessionTimeoutMs, image, onResponse });
       this.#probes.tick(absenceMs);
-      if (this.#hasCommittedWithFollowers()) this.#probes.noteContact();
+      this.#checkStreams(this.#probes);
     }
     this.#review();
+  }
+
+  /** A request or response has arrived from a broker, outside a replication stream. */
+  onReceivedFrom(broker: BrokerId): void {
+    this.#probes?.onReceivedFrom(broker);
   }
 
   /** Responds to a peer's probe. */
@@ -63,19 +72,18 @@ export class Suspension {
     if (!isPeerViewRequest(request)) return { status: 400, body: { error: "the request body is not a peer's probe" } };
     if (session.clusterId !== "" && request.clusterId !== session.clusterId)
       return { status: 409, body: { error: "this broker belongs to another cluster" } };
-    this.#probes?.onProbedBy(request.broker);
+    this.onReceivedFrom(request.broker);
     return { status: 200, body: { hasController: session.isRegistered, view: peerViewOf(image, request) } };
   }
 
-  /** Whether a follower's ack has committed records since the last call. Streams may work while dials fail. */
-  #hasCommittedWithFollowers(): boolean {
-    const before = this.#highWatermarkSum;
-    let sum = 0;
-    for (const replica of this.#host.replicas()) {
-      if (replica.isLeading && replica.row.isr.length > 1) sum += replica.highWatermark;
+  /** Open replication streams may work while dials fail. */
+  #checkStreams(probes: PeerProbes): void {
+    const nowMs = this.#host.clock.monotonic();
+    for (const { contact } of this.#host.links()) {
+      if (contact === null || contact.atMs < this.#streamsCheckedAtMs) continue;
+      probes.onReceivedFrom(contact.peer, nowMs - contact.atMs);
     }
-    this.#highWatermarkSum = sum;
-    return before !== null && sum > before;
+    this.#streamsCheckedAtMs = nowMs;
   }
 
   #review(): void {

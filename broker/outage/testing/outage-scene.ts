@@ -1,11 +1,12 @@
-import { controllerEpoch, type LeaderEpoch, type PartitionIndex, partitionKey } from "#base/ids.ts";
-import { HEARTBEAT_INTERVAL_MS, PEER_VIEW_PATH } from "#contract/control.ts";
+import { brokerId, controllerEpoch, type LeaderEpoch, type PartitionIndex, partitionKey } from "#base/ids.ts";
+import { HEARTBEAT_INTERVAL_MS, PEER_VIEW_PATH, REPLICATION_PATH } from "#contract/control.ts";
 import type { MetadataRows } from "#contract/rows.ts";
-import type { Address } from "#ports/network.ts";
+import type { Address, ByteStream } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { Broker } from "../../broker.ts";
+import { encodeHello, REPLICATION_VERSION } from "../../replication/transport/frames.ts";
 import { EMPTY, PlayedController } from "../../testing/played-controller.ts";
 import { brokerRow, idOf, LISTENER, partitionRow, type TopicSpec } from "../../testing/test-broker.ts";
 import { TestClient } from "../../testing/test-client.ts";
@@ -79,6 +80,19 @@ export class OutageScene {
       if (heartbeat) this.controller.say({ type: "controllerHeartbeat", version: versionAt(1), ...heartbeat });
       await this.controller.clock.advance(HEARTBEAT_INTERVAL_MS);
     }
+  }
+
+  /** Opens a follower's replication stream, without channels. */
+  connectFollower(id: number): ByteStream {
+    const [near, far] = streamPair();
+    this.broker.exchangeServer.onExchange(
+      REPLICATION_PATH,
+      () => far,
+      () => far.destroy(),
+    );
+    const ends = { follower: brokerId(id), leader: brokerId(1) };
+    near.write(encodeHello({ version: REPLICATION_VERSION, clusterId: "c1", ...ends }));
+    return near;
   }
 
   connect(): TestClient {

@@ -1,8 +1,17 @@
 import type { Clock } from "#base/clock.ts";
+import type { BrokerId } from "#base/ids.ts";
 
 /** A broker checks all its streams together, so that its timers do not grow with the number of its peers. */
 export const KEEP_ALIVE_CHECK_MS = 2000;
+/** The longest time between two frames on a stream that works. */
+export const PING_INTERVAL_MS = 2 * KEEP_ALIVE_CHECK_MS;
 const SILENCE_MS_MAX = 10_000;
+
+/** When a broker last received bytes from a peer, on the monotonic clock. */
+export interface Contact {
+  readonly peer: BrokerId;
+  readonly atMs: number;
+}
 
 /** Decides when one end of a replication stream sends a ping, and when it considers its peer lost. */
 export class KeepAlive {

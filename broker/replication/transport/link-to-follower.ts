@@ -34,7 +34,7 @@ import {
   type SyncedFrame,
   type AckFrame,
 } from "./frames.ts";
-import { KeepAlive } from "./keep-alive.ts";
+import { type Contact, KeepAlive } from "./keep-alive.ts";
 import { AckWaits, type LinkSample } from "./link-waits.ts";
 import { PendingMarks } from "./pending-marks.ts";
 import { leaderEpochStanding } from "../leader-epochs.ts";
@@ -125,6 +125,10 @@ export class LinkToFollower {
   /** Bytes pushed and not yet acked. */
   get unackedBytes(): number {
     return this.#unackedBytes;
+  }
+
+  get contact(): Contact | null {
+    return this.#follower === null ? null : { peer: this.#follower, atMs: this.#keepAlive.readAtMs };
   }
 
   takeSample(nowMs: number): LinkSample {

@@ -35,7 +35,7 @@ import {
   type StartFrame,
   type SyncFrame,
 } from "./frames.ts";
-import { KeepAlive } from "./keep-alive.ts";
+import { type Contact, KeepAlive } from "./keep-alive.ts";
 import type { LinkSample } from "./link-waits.ts";
 import { RetryStreak } from "./retry-streak.ts";
 
@@ -137,6 +137,10 @@ export class LinkToLeader {
 
   get isConnected(): boolean {
     return this.#stream !== null;
+  }
+
+  get contact(): Contact | null {
+    return this.#stream === null ? null : { peer: this.leader, atMs: this.#keepAlive.readAtMs };
   }
 
   takeSample(nowMs: number): LinkSample {
