@@ -4,6 +4,7 @@ import { SimulatedNetwork } from "./network.ts";
 import { Machine, SimulatedProcess } from "./process.ts";
 import { SeededRandom } from "./random.ts";
 import { Scheduler } from "./scheduler.ts";
+import type { StreamHalf } from "./stream.ts";
 
 const address = { host: "b", port: 1 };
 
@@ -87,6 +88,20 @@ test("what a cut holds back arrives after the healing, or both ends learn that i
   await one.run(50);
   const isBroken = one.events.includes("server closed") && one.events.includes("client closed");
   expect(one.received.join("") === "late" || isBroken).toBe(true);
+});
+
+test("held writes arrive long after their sender has closed the connection", async () => {
+  const one = world();
+  one.listen();
+  const result = await one.dial();
+  if (result.kind !== "accepted") throw new Error(result.kind);
+  (result.stream as StreamHalf).holdWrites(5_000_000);
+  result.stream.write(bytes("late"));
+  result.stream.close();
+  await one.run(4000);
+  expect([one.received, one.events]).toEqual([[], ["client closed"]]);
+  await one.run(2000);
+  expect([one.received.join(""), one.events]).toEqual(["late", ["client closed", "server closed"]]);
 });
 
 test("nobody listens: the dial is refused, and a probe says so", async () => {

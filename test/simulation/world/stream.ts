@@ -89,6 +89,16 @@ export class StreamHalf implements ByteStream {
     return Math.max(0, bytes - WINDOW_BYTES);
   }
 
+  /** Whether bytes that this end has sent have yet to arrive. */
+  get hasBytesInFlight(): boolean {
+    return this.#wayBytes > 0;
+  }
+
+  /** What this end sends from now on arrives no earlier than in `delayUs`, even if this end is closed by then. */
+  holdWrites(delayUs: number): void {
+    this.#lastAtUs = Math.max(this.#lastAtUs, this.#wire.scheduler.nowUs + delayUs);
+  }
+
   /** Whether what is written here goes that way. */
   goes(fromHost: number, toHost: number): boolean {
     return this.host === fromHost && this.#peer?.host === toHost;
