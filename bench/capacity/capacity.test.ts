@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { expect, test } from "@jest/globals";
 import { CLIENTS } from "./driver-build.ts";
 import { isDisturbed, missingStep } from "./plan.ts";
-import { headlineOf, pagesOf, publishedPart, RESULT_FILE } from "./publish.ts";
+import { pagesOf, publishedPart, RESULT_FILE } from "./publish.ts";
 import { METHOD, type Result, type Round, type Subject, SYSTEMS } from "./result.ts";
 import { highestRateOf } from "./search.ts";
 
@@ -49,13 +49,16 @@ test.each(["steal", "foreign", "jit"])("%s time disturbs a round, unless a searc
   expect([judge("latency", true), judge("search", false), judge("search", true)]).toEqual([true, true, false]);
 });
 
-test("the headline has the least favourable ratio, rounded down", () => {
-  expect(headlineOf(published(rounds))).toMatch(/1\.5 times.*79,000 against 50,000.*1 broker.*12\.7 ms.*20\.0 ms/);
+test("the README has the rows of the single broker", () => {
+  const readme = pagesOf(".", published(rounds)).get("README.md");
+  expect(readme).toContain("| 1 broker, franz-go | Tidemark | 79,000 | 5.00; 12.7 ms |\n");
+  expect(readme).toContain("| 1 broker, librdkafka | Apache Kafka | 50,000 | 5.00; 20.0 ms |\n");
+  expect(readme).not.toContain("| 3 brokers");
 });
 
-test("the headline says when the client was the limit", () => {
+test("a rate is marked when the client was the limit", () => {
   const limited = rounds.map((round) => ({ ...round, cpu: { ...cpu, clientIdle: 0 } }));
-  expect(headlineOf(published(limited))).toMatch(/≥ 79,000.*The client limited/);
+  expect(pagesOf(".", published(limited)).get("README.md")).toContain("| ≥ 79,000 |");
 });
 
 test("the table has no latency above the highest rate", () => {

@@ -2,33 +2,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { withRegion } from "../report/document.ts";
-import { digits } from "../report/report.ts";
 import { CLIENTS } from "./driver-build.ts";
 import { missingStep } from "./plan.ts";
-import { describeSize, describeSubject, latencyRounds, METHOD, type Result, type Round, roundsOf } from "./result.ts";
+import { describeSubject, METHOD, type Result, type Round, roundsOf } from "./result.ts";
 import { percent } from "./round.ts";
-import { highestRateOf } from "./search.ts";
-import { capacityTable, describeRate, medianLatencyMs } from "./table.ts";
+import { capacityTable } from "./table.ts";
 
 export const RESULT_FILE = path.join("docs/reference", "benchmarks-capacity.json");
-
-/** The rounds of both systems with one cluster size and client. */
-interface Comparison {
-  readonly name: string;
-  readonly tidemark: readonly Round[];
-  readonly kafka: readonly Round[];
-}
-
-function comparisonsOf(result: Result): Comparison[] {
-  const sizes = new Set(result.rounds.map(({ brokers }) => brokers));
-  return [...sizes].flatMap((brokers) =>
-    CLIENTS.map((client) => ({
-      name: `${describeSize(brokers)}, ${client}`,
-      tidemark: roundsOf(result, { system: "tidemark", brokers, client }),
-      kafka: roundsOf(result, { system: "kafka", brokers, client }),
-    })),
-  );
-}
 
 function defectOf(rounds: readonly Round[]): string | undefined {
   if (rounds.some(({ isTrial }) => isTrial)) return "had a shortened warm-up or another window; start a new run";
@@ -50,42 +30,10 @@ export function publishedPart(result: Result, sizes: readonly number[]): Result 
   return { ...result, rounds: result.rounds.filter(isPublished), discarded: result.discarded.filter(isPublished) };
 }
 
-function rateHeadline(comparisons: readonly Comparison[]): string {
-  const rates = comparisons.map(({ name, tidemark, kafka }) => {
-    const [ours, theirs] = [highestRateOf(tidemark)!, highestRateOf(kafka)!];
-    return { name, ours, theirs, ratio: ours.rate / theirs.rate };
-  });
-  const { name, ours, theirs, ratio } = rates.reduce((worst, next) => (next.ratio < worst.ratio ? next : worst));
-  const roundedDown = (Math.floor(10 * ratio) / 10).toFixed(1);
-  const isKafkaLimited = rates.some((compared) => compared.theirs.isClientLimited);
-  return [
-    `On one core, Tidemark sustains **${roundedDown} times the rate of a warmed Kafka** in its least favourable case:`,
-    `${describeRate(ours)} against ${describeRate(theirs)} records/s (${name}).`,
-    ...(ours.isClientLimited ? ["The client limited this rate of Tidemark."] : []),
-    ...(isKafkaLimited ? ["The client limited a rate of Kafka, so the brokers' ratio may be lower."] : []),
-  ].join(" ");
-}
-
-/** Empty if Kafka was overloaded at every rate. */
-function latencyHeadline(comparisons: readonly Comparison[]): string {
-  const latencies = comparisons.flatMap(({ name, tidemark, kafka }) =>
-    METHOD.rates.map((rate) => {
-      const p99Of = (rounds: readonly Round[]): number => medianLatencyMs(latencyRounds(rounds, rate), "p99Ms");
-      return { name, rate, ours: p99Of(tidemark), theirs: p99Of(kafka) };
-    }),
-  );
-  const [worst] = latencies
-    .filter(({ theirs }) => Number.isFinite(theirs))
-    .sort((one, other) => one.theirs / one.ours - other.theirs / other.ours);
-  if (worst === undefined) return "";
-  const ours = Number.isFinite(worst.ours) ? `${digits(worst.ours)} ms` : "unbounded";
-  const load = `${worst.name}, ${digits(worst.rate)} records/s`;
-  return `Its least favourable p99 latency is ${ours} against Kafka's ${digits(worst.theirs)} ms (${load}).`;
-}
-
-export function headlineOf(result: Result): string {
-  const comparisons = comparisonsOf(result);
-  return `${rateHeadline(comparisons)} ${latencyHeadline(comparisons)}`.trim();
+/** The rows that favour Tidemark least: those of the single broker, with the latency at the highest fixed rate. */
+function readmeTable(result: Result): string {
+  const rounds = result.rounds.filter(({ brokers }) => brokers === 1);
+  return capacityTable({ ...result, rounds }, METHOD.rates.slice(-1));
 }
 
 function captionOf({ date, setup, rounds }: Result): string {
@@ -96,13 +44,12 @@ function captionOf({ date, setup, rounds }: Result): string {
 
 /** The text of each file that shows the figures, by its path. */
 export function pagesOf(checkout: string, result: Result): Map<string, string> {
-  const headline = headlineOf(result);
-  const section = [headline, capacityTable(result, METHOD.rates), captionOf(result)].join("\n\n");
+  const section = [capacityTable(result, METHOD.rates), captionOf(result)].join("\n\n");
   const page = (name: string, text: string): [string, string] => {
     const file = path.join(checkout, name);
     return [file, withRegion(readFileSync(file, "utf8"), { name: "capacity", text })];
   };
-  return new Map([page("README.md", headline), page("docs/reference/benchmarks.md", section)]);
+  return new Map([page("README.md", readmeTable(result)), page("docs/reference/benchmarks.md", section)]);
 }
 
 /** `result` comes from {@link publishedPart}. */

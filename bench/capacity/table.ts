@@ -11,7 +11,7 @@ const medianOf = (values: readonly number[]): number => summarise(values).median
 const marked = (text: string, rounds: readonly Round[]): string =>
   rounds.some(({ isDisturbed }) => isDisturbed) ? `${text} (disturbed)` : text;
 
-export const describeRate = ({ rate, isClientLimited }: HighestRate): string =>
+const describeRate = ({ rate, isClientLimited }: HighestRate): string =>
   `${isClientLimited ? "≥ " : ""}${digits(Number(rate.toPrecision(3)))}`;
 
 function rateCell(rounds: readonly Round[]): string {
@@ -23,7 +23,7 @@ function rateCell(rounds: readonly Round[]): string {
 }
 
 /** Infinity for an overloaded system, which has no rounds or could not accept their records. */
-export const medianLatencyMs = (rounds: readonly Round[], name: "p50Ms" | "p99Ms"): number =>
+const medianLatencyMs = (rounds: readonly Round[], name: "p50Ms" | "p99Ms"): number =>
   rounds.length === 0 ? Infinity : medianOf(rounds.map(({ latency }) => latency?.[name] ?? Infinity));
 
 /** The medians of p50 and p99. `all` has the rounds of one subject. */

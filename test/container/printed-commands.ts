@@ -35,8 +35,13 @@ const SKIPPED: readonly Exception[] = [
   },
   {
     page: PAGES.readme,
-    applies: (_, { commands }) => commands.some(({ text }) => text.startsWith("skopeo copy")),
-    reason: "it needs an image registry and a cluster; `make kind` installs the same chart and example",
+    applies: (command) => /^make demo\s/.test(command),
+    reason: "the nightly run has the demo as a step of its own",
+  },
+  {
+    page: PAGES.readme,
+    applies: (_, { section }) => section === "On Kubernetes",
+    reason: "it needs a cluster; test/e2e/tutorial.test.ts compares it with the tutorial",
   },
   {
     page: PAGES.tutorial,

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, test } from "@jest/globals";
-import { parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import { steps } from "../../tools/kind.ts";
 import { program } from "../../cli/program.ts";
 
@@ -23,6 +23,15 @@ test("the tutorial shows the programs that it runs", () => {
 describe("the tutorial on Kubernetes", () => {
   const commands = commandsOf(kubernetes);
   const options = { archive: ".cache/tidemark-image.tar", reference: "image:tag", kubeconfig: "file" };
+
+  test("starts with the README's commands, whose example has the README's Cluster", () => {
+    const readme = read("README.md")
+      .split(/^## /m)
+      .find((section) => section.startsWith("On Kubernetes\n"))!;
+    expect(commandsOf(readme)).toEqual(commands.slice(0, 5));
+    const [cluster] = parseAllDocuments(read("examples/quickstart.yaml"));
+    expect(cluster!.toJS()).toMatchObject(parse(blocksOf(readme, "yaml").join("")));
+  });
 
   test("installs and waits with the arguments of `make kind`", () => {
     const known = steps({ ...options, makesCluster: true, isThere: false }).map(({ command, args }) => [

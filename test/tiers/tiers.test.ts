@@ -31,6 +31,7 @@ test("a rolling upgrade from every release belongs to a tier", () => {
 });
 
 test("`make ci` starts with the README's test command, and then runs the linter and the type checker", () => {
+  expect(read("README.md")).toMatch(/^make test +#/m);
   expect(ci.steps.slice(0, 2).map(commandOf)).toEqual(["make test", "make check"]);
 });
 
