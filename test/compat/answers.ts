@@ -1,13 +1,14 @@
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import type { Run } from "#testing/tidemark.ts";
+import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { requestJson } from "../../cli/local/json-request.ts";
 import { Site } from "../../cli/up/testing/site.ts";
 import { readText } from "../../cli/local/files.ts";
 import { operatorAnswers } from "./operator-answers.ts";
 import { CUTOVER_OPTIONS, TOPICS } from "./stored/cutover.ts";
+import { DEMOTED, DEMOTED_OPTIONS } from "./stored/demoted.ts";
 import { ENCODED, LEVEL, MIRRORED, SOFT_DELETED, UP_OPTIONS } from "./stored/migrated.ts";
 import type { Surface } from "./surface.ts";
 
@@ -112,6 +113,34 @@ class Asked {
       return this.facts;
     } finally {
       await Promise.all([source.#site.dispose(), this.#site.dispose()]);
+    }
+  }
+
+  /** Runs the commands of demotion against a stored cluster with an automatic and a requested demotion. */
+  async ofDemotion(): Promise<Facts> {
+    try {
+      await this.#open("4770da8/demoted", DEMOTED_OPTIONS);
+      const { brokers } = JSON.parse((await this.#run("status", "--json").told()).out) as { brokers: unknown };
+      this.#learn("JSON of tidemark status", { brokers });
+      await this.ask("brokers", "reinstate", String(DEMOTED.onRequest));
+      await this.ask("brokers", "demote", String(DEMOTED.onRequest));
+      return this.facts;
+    } finally {
+      await this.#site.dispose();
+    }
+  }
+
+  async ofProfiles(): Promise<Facts> {
+    const env = { XDG_CONFIG_HOME: this.#site.folder };
+    try {
+      for (const command of ["set prod --bootstrap 127.0.0.1:9092", "list", "delete prod"]) {
+        const args = ["profiles", ...command.split(" ")];
+        const { out } = await new Run([...args, "--output", "json"], { env }).told();
+        this.#learn(`JSON of tidemark ${args.slice(0, 2).join(" ")}`, JSON.parse(out));
+      }
+      return this.facts;
+    } finally {
+      await this.#site.dispose();
     }
   }
 
@@ -258,13 +287,15 @@ const TRANSACTION_COMMANDS = ["transactions list", "transactions show done-1", "
 /** What running processes answer to programs. */
 export async function answerSurface(): Promise<Surface> {
   const facts = {
-    // First, so that a field which is null only in this cluster keeps its type from the next one.
+    // First, so that a field which is null only in these clusters keeps its type from the next one.
+    ...(await new Asked().ofDemotion()),
     ...(await new Asked().ofMigration()),
     ...(await new Asked().all()),
     ...(await new Asked().ofFixture("secured", SECURITY_COMMANDS)),
     ...(await new Asked().ofFixture("transactional", TRANSACTION_COMMANDS)),
     ...(await new Asked().ofCutover()),
     ...(await new Asked().ofStoreCheck()),
+    ...(await new Asked().ofProfiles()),
     ...(await operatorAnswers()),
   };
   return { facts, demands: {} };

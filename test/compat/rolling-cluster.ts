@@ -39,6 +39,8 @@ export class RollingCluster {
   readonly damageLines: string[] = [];
   /** The processes of `replace` that exited without being stopped, each with its last output. */
   readonly exits: string[] = [];
+  /** The demoted brokers, whose replicas `replace` does not wait for. */
+  readonly demoted = new Set<number>();
   readonly #released: string;
   readonly #speaksTls: boolean;
   readonly #children = new Map<"controller" | number, ChildProcess>();
@@ -127,7 +129,9 @@ export class RollingCluster {
   async isWhole(): Promise<boolean> {
     const now = await this.status();
     if (now?.condition !== "active" || now.brokers.some(({ isFenced }) => isFenced)) return false;
-    return now.partitions.every(({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length);
+    return now.partitions.every(
+      ({ leader, isr, replicas }) => leader >= 0 && replicas.every((id) => isr.includes(id) || this.demoted.has(id)),
+    );
   }
 
   /** Today's `tidemark up` takes over the released processes as they run; then it ends like the one before. */

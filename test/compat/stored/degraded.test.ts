@@ -1,25 +1,16 @@
 import { execFileSync } from "node:child_process";
-import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
-import { nodeClock } from "#adapters/node-clock.ts";
-import { NodeDisk } from "#adapters/node-disk.ts";
-import { silent } from "#base/logging.ts";
 import { until } from "#testing/until.ts";
-import { stateOf } from "../../../controller/machine/state.ts";
-import { FileStore } from "../../../controller/store/file-store.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { fixtureOf } from "./fixtures.ts";
+import { storedStateOf } from "./stored-state.ts";
 
 const site = new LiveSite();
 afterAll(() => site.dispose());
 
 /** The stored partition rows, by topic name. */
 async function storedRows(): Promise<object> {
-  const disk = new NodeDisk(path.join(site.folder, "controller"));
-  const store = new FileStore({ disk, clock: nodeClock, logger: silent });
-  const { state, version } = await store.load();
-  await store.close();
-  const { topics, partitions } = stateOf(state, version, {});
+  const { topics, partitions } = await storedStateOf(site.folder);
   return Object.fromEntries(topics.values().map(({ name, topicId }) => [name, partitions.get(topicId)]));
 }
 

@@ -11,6 +11,7 @@ export const WRITERS = [
   "89f553c",
   "dcda1dd",
   "4fb9bcd",
+  "4770da8",
 ] as const;
 export type Writer = (typeof WRITERS)[number];
 

@@ -40,6 +40,7 @@ test.each([
     },
   ],
   ["demotions.json", { brokers: [...STORED_DEMOTIONS.map((demotion) => ({ demotion })), {}] }],
+  ["4770da8/demotions.json", { brokers: [...STORED_DEMOTIONS.map((demotion) => ({ demotion })), {}] }],
   ["surplus-copy.json", { partitions: [{ leader: 2, surplus: [2], knownLoss: { keptEpoch: 0, keptEnd: 20 } }] }],
   [
     "mirror-annotations.json",
