@@ -34,6 +34,7 @@ export function composeTransactions(
       if (row === undefined) return "gone";
       return image.broker(row.leader) === undefined ? "nobody" : row.leader;
     },
+    rowOf,
     isSyncedTopic: (name) => {
       const topic = image.topicByName(name);
       return topic !== undefined && config.ofTopic(topic).flushMessages === 1;
@@ -43,7 +44,7 @@ export function composeTransactions(
     unstablePartitions: () => unstablePartitions(parts),
     // Transaction version 0 allows a marker with the epoch of the transaction's own batches.
     appendMarker: ({ topic, partition, replica }, end, done) => {
-      if (topic === OFFSETS_TOPIC) return groups.endTransaction(partition, end, 0, done);
+      if (topic === OFFSETS_TOPIC) return groups.endTransaction(partition, end, { transactionVersion: 0 }, done);
       const result = replica.writes.appendEnd(end, { nowMs: clock.now(), transactionVersion: 0 });
       if (result.kind === "appended") whenCommitted(replica, result.lastOffset, done);
     },

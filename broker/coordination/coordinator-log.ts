@@ -7,6 +7,7 @@ import type { AppendResult, VerificationGuard } from "../replication/replica-ans
 import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { COMMIT_MS_MAX, termIn, whenCommitted } from "./coordinator-replica.ts";
+import type { MarkerOptions } from "../replication/producers/marker-stamps-state.ts";
 
 /** Concurrent writes share a batch up to this size. */
 const BATCH_BYTES_MAX = 512 * 1024;
@@ -143,8 +144,8 @@ export class CoordinatorLog {
   }
 
   /** Appends the marker that ends a transaction. `done` gets the code for the transaction's coordinator. */
-  appendEnd(end: TransactionEnd, transactionVersion: number, to: Outcome): void {
-    this.#put(() => this.#replica.writes.appendEnd(end, { nowMs: this.#clock.now(), transactionVersion }), {
+  appendEnd(end: TransactionEnd, options: MarkerOptions, to: Outcome): void {
+    this.#put(() => this.#replica.writes.appendEnd(end, { ...options, nowMs: this.#clock.now() }), {
       ...to,
       onAppended: (place) => {
         this.appendedBytes += MARKER_BYTES;

@@ -305,7 +305,7 @@ describe("offsets of a group of KIP-848", () => {
     expect([await stage("one", 1, moved), await stage("none", 2, kept)]).toEqual([113, 25]);
     expect(life.partition.isUnstable(GROUP, { topic: TOPIC, partition: kept })).toBe(true);
     const end = { producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, isCommit: true };
-    life.partition.endTransaction(end, 1, () => {});
+    life.partition.endTransaction(end, { transactionVersion: 1 }, () => {});
     await life.committed();
     expect(life.partition.offsets(GROUP)?.get({ topic: TOPIC, partition: kept })?.offset).toBe(5);
   });

@@ -8,6 +8,7 @@ import type { TransactionEnd } from "#protocol/records/end-marker.ts";
 import type { ClusterOfGroup } from "./consumer/hosted-consumer-group.ts";
 import { GroupPartition, type GroupPartitionPorts, type MirroredUntil } from "./group-partition.ts";
 import type { GroupLimits } from "./classic/group-state.ts";
+import type { MarkerOptions } from "../replication/producers/marker-stamps-state.ts";
 
 export interface CoordinatorParts extends CoordinatorPorts {
   /** `__consumer_offsets`. */
@@ -83,12 +84,12 @@ export class GroupCoordinator {
   endTransaction(
     partition: number,
     end: TransactionEnd,
-    transactionVersion: number,
+    options: MarkerOptions,
     done: (errorCode: number) => void,
   ): void {
     const led = this.#led.get(partition);
     if (led === undefined) done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
-    else led.endTransaction(end, transactionVersion, done);
+    else led.endTransaction(end, options, done);
   }
 
   /** These topics were created or deleted, or their partition count changed. */

@@ -28,6 +28,7 @@ import type { CommittedOffsets, TopicPartition } from "./offsets/committed-offse
 import { HostedShareGroup } from "./share/membership/hosted-share-group.ts";
 import { ShareGroups } from "./share/membership/share-groups.ts";
 import { readStoredGroups, type StoredGroups } from "./stored-groups.ts";
+import type { MarkerOptions } from "../replication/producers/marker-stamps-state.ts";
 
 export interface GroupPartitionPorts extends GroupHostPorts, CoordinatorPorts, MirroredGroupPorts {
   /** Called when the groups are loaded. */
@@ -331,10 +332,10 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
    * Writes the marker of a producer's transaction. Calls `done` with 0 when the marker is committed and the
    * transaction's offsets are applied or discarded; otherwise with an error code for the transaction coordinator.
    */
-  endTransaction(end: TransactionEnd, transactionVersion: number, done: (errorCode: number) => void): void {
+  endTransaction(end: TransactionEnd, options: MarkerOptions, done: (errorCode: number) => void): void {
     if (this.#store === null || this.hasEnded) return done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
     const onEnded = (groups: ReadonlySet<string>): void => groups.forEach((id) => this.#settle(id));
-    this.#store.endTransaction(end, transactionVersion, { done, onEnded });
+    this.#store.endTransaction(end, options, { done, onEnded });
   }
 
   /** Deletes a group without members, with its offsets. */

@@ -13,6 +13,7 @@ import { PendingOffsets } from "./offsets/pending-offsets.ts";
 import type { StagedTransaction } from "./offsets/staged-offsets-state.ts";
 import { StandingRecords } from "./standing-records.ts";
 import type { StoredGroups } from "./stored-groups.ts";
+import type { MarkerOptions } from "../replication/producers/marker-stamps-state.ts";
 
 /** What a group writes at once. A null offset deletes what there was. */
 export interface Change {
@@ -207,12 +208,12 @@ export class GroupStore {
   /** Writes the end of a producer's transaction. `onEnded` gets the groups for which it had offsets. */
   endTransaction(
     end: TransactionEnd,
-    transactionVersion: number,
+    options: MarkerOptions,
     to: { readonly done: (errorCode: number) => void; readonly onEnded: (groups: ReadonlySet<string>) => void },
   ): void {
     if (this.#hasEnded) return to.done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
     let transaction: StagedTransaction | null = null;
-    this.#log.appendEnd(end, transactionVersion, {
+    this.#log.appendEnd(end, options, {
       onAppended: () => {
         transaction = this.offsets.staged.close(end.producerId);
       },

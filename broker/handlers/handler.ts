@@ -26,6 +26,8 @@ export interface ConnectionState extends FetchingConnection, ProducerConnection 
   firstPartition: PartitionName | null;
   /** Whether the client's ApiVersions request named librdkafka or one of its bindings. */
   isLibrdkafka: boolean;
+  /** By the monotonic clock. */
+  readonly openedAtMs: number;
 }
 
 /**

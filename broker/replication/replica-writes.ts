@@ -16,6 +16,8 @@ import { MirroredPartition, writeRejection } from "./mirror/mirrored-partition.t
 import { type AppendingPartition, checkProducer } from "./producers/batch-admission.ts";
 import { closingMarkers } from "./producers/closing-markers.ts";
 import { InheritedTransactions, type InheritingReplica } from "./producers/inherited-transactions.ts";
+import { type MarkerOptions, type MarkerStamp, MarkerStamps } from "./producers/marker-stamps-state.ts";
+import { IDLE_MS_MIN } from "./producers/producer-limit.ts";
 import { checkRetried, type RetriedBatch } from "./producers/retried-batch.ts";
 import type { AppendOptions, AppendResult, MirrorResult, Rejection } from "./replica-answers.ts";
 import type { Permits } from "./replica-state.ts";
@@ -55,6 +57,7 @@ export type Writes = Pick<
   ReplicaWrites,
   | "append"
   | "appendEnd"
+  | "acceptStamp"
   | "appendMirrored"
   | "closeMirrored"
   | "mirror"
@@ -77,11 +80,12 @@ export class ReplicaWrites {
   mirror: MirroredPartition | null = null;
   /** Set by StalledPartitions. A commit or the end of the role clears it at once. */
   isStalled = false;
-  // These four are created on first use: most of a broker's partitions need few of them.
+  // These five are created on first use: most of a broker's partitions need few of them.
   handOver: HandOverWatch | null = null;
   #commitWaiters: CommitWaiters | null = null;
   #writeWaiters: CommitWaiters | null = null;
   #inherited: InheritedTransactions | null = null;
+  #stamps: MarkerStamps | null = null;
 
   constructor(replica: WrittenReplica, ports: LeaderPorts, traffic: TopicTraffic) {
     this.#replica = replica;
@@ -118,8 +122,9 @@ export class ReplicaWrites {
   /**
    * Appends a transaction marker. A repeated marker succeeds again. A marker is rejected like a batch with acks=all,
    * and with TRANSACTION_COORDINATOR_FENCED or INVALID_PRODUCER_EPOCH if a newer coordinator or producer is known.
+   * A marker whose stamp may be superseded gets NOT_LEADER_OR_FOLLOWER, after which a waiting coordinator retries.
    */
-  appendEnd(end: TransactionEnd, options: { nowMs: number; transactionVersion: number }): AppendResult {
+  appendEnd(end: TransactionEnd, options: MarkerOptions & { readonly nowMs: number }): AppendResult {
     const { permits, leadership } = this.#replica;
     if (!permits.write) return NOT_LEADER;
     assert(leadership !== null, "only a leader accepts writes");
@@ -128,8 +133,21 @@ export class ReplicaWrites {
     if (obstacle !== null) return obstacle;
     const errorCode = this.#replica.log.producers.checkEnd(end, options.transactionVersion);
     if (errorCode !== 0) return { kind: "refused", errorCode };
+    if (!this.acceptStamp(end, options.stamp)) return NOT_LEADER;
     leadership.verification.ended(end, options.transactionVersion);
     return this.#append(leadership, endMarker(end, options.nowMs), options.nowMs);
+  }
+
+  /** See MarkerStamps.accept. A marker without a stamp is always accepted. */
+  acceptStamp(end: TransactionEnd, stamp: MarkerStamp | undefined): boolean {
+    if (stamp === undefined) return true;
+    const now = { leaderEpoch: this.#replica.leaderEpoch, nowMs: this.#ports.clock.monotonic() };
+    return (this.#stamps ??= new MarkerStamps()).accept(end, stamp, now);
+  }
+
+  /** Stamps expire with their producers, whose number is limited. */
+  expireStamps(): void {
+    this.#stamps?.expire(this.#replica.log.producers, this.#ports.clock.monotonic() - IDLE_MS_MIN);
   }
 
   /**

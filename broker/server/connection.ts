@@ -64,6 +64,7 @@ export class Connection implements RequestOwner {
   readonly listener: string;
   readonly host: string;
   readonly remoteHost: string;
+  readonly openedAtMs: number;
   /** Null if the listener does not require SASL authentication. */
   readonly session: SaslSession | null;
   lastFetch: RequestOwner["lastFetch"] = null;
@@ -108,6 +109,7 @@ export class Connection implements RequestOwner {
     this.host = hostOf(stream.remote);
     this.remoteHost = `/${this.host}`;
     this.#shared = shared;
+    this.openedAtMs = shared.clock.monotonic();
     const { requestBytesMax } = shared.limits;
     this.#inbox = new Inbox(client.session === null ? requestBytesMax : LOGIN_BYTES_MAX, this, shared.memory.slabs);
     stream.readPlanner = this.#inbox;
@@ -122,8 +124,7 @@ export class Connection implements RequestOwner {
   }
 
   get atDisconnect(): Set<() => void> {
-    this.#atDisconnect ??= new Set();
-    return this.#atDisconnect;
+    return (this.#atDisconnect ??= new Set());
   }
 
   /** Brokers fetch for HTTP clients, so they need every CRC checked. */
@@ -551,8 +552,7 @@ export class Connection implements RequestOwner {
 
   #refuseStream(problem: FrameProblem): void {
     if (problem.kind === "size") {
-      const { size, sizeMax } = problem;
-      return this.#refuse("request size exceeds the limit", { size, sizeMax });
+      return this.#refuse("request size exceeds the limit", { size: problem.size, sizeMax: problem.sizeMax });
     }
     if (problem.kind === "tls") return this.#refuse("TLS client connected to a plaintext listener", {});
     this.#stream.write(Buffer.from(HTTP_ANSWER));

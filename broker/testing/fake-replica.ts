@@ -195,6 +195,10 @@ export class FakeReplica implements HostedReplica {
     return result;
   }
 
+  acceptStamp(): boolean {
+    return true;
+  }
+
   /** Whether the last batch of a producer belongs to a transaction that has no end. */
   #hasOpen(producerId: number): boolean {
     const last = this.kept.findLast(({ bytes }) => producerIdOf(bytes, 0) === producerId);

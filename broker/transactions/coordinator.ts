@@ -5,9 +5,10 @@ import type { CoordinatorPorts } from "../coordination/coordinator-partition.ts"
 import { LedPartitions } from "../coordination/led-partitions.ts";
 import { type AddPartitionsToTxnResponse, addPartitionsToTxn } from "#protocol/apis/24-add-partitions-to-txn.ts";
 import { byTopic } from "./by-topic.ts";
+import { EndConnections } from "./end-connections-state.ts";
 import { type HangingPorts, HangingTransactions } from "./hanging-transactions.ts";
 import { IdExchange } from "./id-exchange.ts";
-import { MarkerSender } from "./marker-sender.ts";
+import { type MarkerPorts, MarkerSender } from "./marker-sender.ts";
 import type { TakePart } from "./participation.ts";
 import type { TopicPartition } from "./partition-set.ts";
 import { StalledProducers, type StalledProducersPorts } from "./stalled-producers.ts";
@@ -26,7 +27,12 @@ export interface TransactionLimits {
   readonly idRestMs: number;
 }
 
-export interface TransactionParts extends CoordinatorPorts, SyncPorts, HangingPorts, StalledProducersPorts {
+export interface TransactionParts
+  extends CoordinatorPorts,
+    MarkerPorts,
+    SyncPorts,
+    HangingPorts,
+    StalledProducersPorts {
   /** An unused producer id, or null if none is available at the moment. Never rejects. */
   takeProducerId(): Promise<number | null>;
   limits(): TransactionLimits;
@@ -47,6 +53,7 @@ export class TransactionCoordinator {
   /** The number of transactions that this coordinator aborted because they timed out. */
   timedOutCount = 0;
   readonly stalled: StalledProducers;
+  readonly endConnections = new EndConnections();
   readonly #parts: TransactionParts;
   readonly #markers: MarkerSender;
   readonly #hanging: HangingTransactions;

@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
-import { type BrokerId, NO_TOPIC_ID } from "#base/ids.ts";
+import { type BrokerId, type LeaderEpoch, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
 import {
   type WriteTxnMarkersRequest,
@@ -18,6 +18,7 @@ export interface MarkerPorts {
   readonly deadlines: Deadlines;
   readonly ask: AskBroker;
   leaderOf(at: TopicPartition): Leader;
+  rowOf(at: TopicPartition): { readonly topicId: TopicId; readonly leaderEpoch: LeaderEpoch } | undefined;
 }
 
 /** `written`: every partition has its marker. `fenced`: there is a newer coordinator. */
@@ -29,6 +30,7 @@ export interface MarkerListener {
   done(outcome: MarkerOutcome): void;
 }
 
+type Stamp = WriteTxnMarkersRequest["markers"][number]["topics"][number]["stamp"];
 type PartitionResult = WriteTxnMarkersResponse["markers"][number]["topics"][number]["partitions"][number];
 
 /**
@@ -40,6 +42,9 @@ const LANES = ["markers", "markers 2", "markers 3", "markers 4"];
 /** A separate lane for retries: for partitions whose last marker failed. */
 const RETRY_LANES = ["late markers"];
 const REST_MS = 100;
+/** From this transaction version, the producer epoch shows that a marker is superseded, so it needs no stamp. */
+const EPOCH_PER_TRANSACTION = 2;
+const NO_STAMP: Stamp = { attempt: -1, topicId: NO_TOPIC_ID, leaderEpochs: [] };
 /** Longer than the 30 s after which the partition's leader responds with a timeout. */
 const ANSWER_MS_MAX = 40_000;
 
@@ -53,6 +58,8 @@ export class MarkerSender {
   readonly #waiting = new Map<TxnMarker, MarkerListener>();
   /** Lanes with a request in flight, by broker. */
   readonly #taken = new Map<BrokerId, Set<string>>();
+  /** The number of requests so far. A new process has new coordinator epochs, so it may start again at 0. */
+  #attempts = 0;
   #isDue = false;
   #rest: Deadline | null = null;
   #isStopped = false;
@@ -124,7 +131,7 @@ export class MarkerSender {
     const asked = await this.#ports.ask(broker, {
       api: writeTxnMarkers,
       version: 2,
-      body: { markers: requestOf(batch.markers) },
+      body: { markers: requestOf(batch.markers, { attempt: ++this.#attempts, ports: this.#ports }) },
       timeoutMs: ANSWER_MS_MAX,
       lane,
     });
@@ -169,17 +176,35 @@ export class MarkerSender {
   }
 }
 
-function requestOf(markers: readonly OwedMarker[]): WriteTxnMarkersRequest["markers"] {
+interface Stamping {
+  readonly attempt: number;
+  readonly ports: MarkerPorts;
+}
+
+function requestOf(markers: readonly OwedMarker[], stamping: Stamping): WriteTxnMarkersRequest["markers"] {
   const partitions = Map.groupBy(markers, ({ txnMarker }) => txnMarker);
   return Array.from(partitions, ([txnMarker, owed]) => ({
     producerId: txnMarker.producerId,
     producerEpoch: txnMarker.producerEpoch,
     transactionResult: txnMarker.isCommit,
-    topics: byTopic(owed).map(({ name, partitions: partitionIndexes }) => ({ name, partitionIndexes })),
+    topics: byTopic(owed).map((topic) => ({
+      name: topic.name,
+      partitionIndexes: topic.partitions,
+      stamp: txnMarker.version < EPOCH_PER_TRANSACTION ? stampOf(topic, stamping) : NO_STAMP,
+    })),
     coordinatorEpoch: txnMarker.coordinatorEpoch,
     transactionVersion: txnMarker.version,
     mustSync: txnMarker.mustSync ?? false,
   }));
+}
+
+function stampOf({ name, partitions }: { name: string; partitions: number[] }, { attempt, ports }: Stamping): Stamp {
+  const rows = partitions.map((partition) => ports.rowOf({ topic: name, partition }));
+  assert(
+    rows.every((row) => row !== undefined),
+    "markers are sent only to partitions that have a leader",
+  );
+  return { attempt, topicId: rows[0]!.topicId, leaderEpochs: rows.map(({ leaderEpoch }) => leaderEpoch) };
 }
 
 const NO_RESULTS: ReadonlyMap<string, PartitionResult> = new Map();

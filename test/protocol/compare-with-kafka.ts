@@ -50,6 +50,7 @@ const ownFields: ReadonlySet<string> = new Set([
   "AlterPartitionReassignmentsRequest.throttleBytesPerSecond 10000",
   "AlterPartitionReassignmentsResponse.throttleBytesPerSecond 10000",
   "WriteTxnMarkersRequest.markers.mustSync 10000",
+  "WriteTxnMarkersRequest.markers.topics.stamp 10000",
   "WriteTxnMarkersResponse.markers.topics.partitions.position 10000",
   "ReadShareGroupStateResponse.results.partitions.writerEpoch 10000",
 ]);

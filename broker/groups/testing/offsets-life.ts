@@ -104,7 +104,7 @@ export class OffsetsLife {
   async end(producer: number, { isCommit }: { isCommit: boolean }): Promise<void> {
     this.#note({ kind: "end", producer, isCommit });
     const end = { producerId: producer, producerEpoch: 0, coordinatorEpoch: 0, isCommit };
-    this.partition.endTransaction(end, 1, this.#answered);
+    this.partition.endTransaction(end, { transactionVersion: 1 }, this.#answered);
     await this.settled();
   }
 

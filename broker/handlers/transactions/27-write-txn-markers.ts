@@ -15,6 +15,7 @@ import { type Call, handler, NO_LISTENER } from "../handler.ts";
 import { findLeader, topicByName } from "../shared/leaders.ts";
 import type { WrittenMarker } from "../../transactions/written-markers.ts";
 import type { HostedReplica } from "../../replication/hosted-replica.ts";
+import type { MarkerOptions, MarkerStamp } from "../../replication/producers/marker-stamps-state.ts";
 
 /*
  * WriteTxnMarkers: 1–2, at each partition's leader.
@@ -29,15 +30,17 @@ import type { HostedReplica } from "../../replication/hosted-replica.ts";
  * A mirrored topic rejects the markers of clients. A coordinator's marker succeeds there without being appended: the
  * leader has rejected all records of that transaction, which must still be able to end.
  *
+ * A coordinator stamps each attempt, so that the leader can reject an attempt that arrives after its retry. The stamps
+ * of clients are ignored: they could supersede those of the coordinator.
+ *
  * A coordinator is told where the marker is, as evidence in case a lossy election discards it (docs/adr/0052).
  */
 
 type Marker = WriteTxnMarkersRequest["markers"][number];
 
 /** The marker to append to one partition. */
-interface TxnMarker {
+interface TxnMarker extends MarkerOptions {
   readonly end: TransactionEnd;
-  readonly transactionVersion: number;
   readonly mustSync: boolean;
 }
 
@@ -66,21 +69,36 @@ const txnMarkerOf = (marker: Marker): TxnMarker => ({
   mustSync: marker.mustSync,
 });
 
+/** The stamp for the partition at `index`. No leader epoch matches if the topic was created again since. */
+function stampOf(
+  broker: BrokerContext,
+  { name, stamp }: Marker["topics"][number],
+  index: number,
+): MarkerStamp | undefined {
+  const { attempt, topicId, leaderEpochs } = stamp;
+  if (attempt < 0) return undefined;
+  const isSameTopic = topicByName(broker, name).topic?.topicId === topicId;
+  return { attempt, leaderEpoch: isSameTopic ? (leaderEpochs[index] ?? NO_EPOCH) : NO_EPOCH };
+}
+
 async function write(
   { markers }: WriteTxnMarkersRequest,
   call: Call<WriteTxnMarkersResponse>,
   broker: BrokerContext,
 ): Promise<void> {
   const isDenied = !isAllowedOnCluster(call, "ALTER") && clusterDenial(call, "CLUSTER_ACTION") !== null;
-  const writeTo = call.listener === NO_LISTENER ? writeForCoordinator : writeForClient;
+  const isCoordinator = call.listener === NO_LISTENER;
+  const writeTo = isCoordinator ? writeForCoordinator : writeForClient;
   const writes = markers.flatMap((marker) => {
     const { producerId } = marker;
     const txnMarker = txnMarkerOf(marker);
-    return marker.topics.flatMap(({ name, partitionIndexes }) =>
-      partitionIndexes.map(async (partitionIndex) => {
+    return marker.topics.flatMap((topic) =>
+      topic.partitionIndexes.map(async (partitionIndex, index) => {
+        const { name } = topic;
+        const stamp = isCoordinator ? stampOf(broker, topic, index) : undefined;
         const result = isDenied
           ? { errorCode: kafkaErrors.CLUSTER_AUTHORIZATION_FAILED }
-          : await writeTo(broker, { topic: name, partitionIndex }, txnMarker);
+          : await writeTo(broker, { topic: name, partitionIndex }, { ...txnMarker, stamp });
         return { producerId, name, partitionIndex, ...result };
       }),
     );
@@ -107,6 +125,10 @@ async function writeForCoordinator(broker: BrokerContext, at: Target, txnMarker:
   if (replica?.role !== "leader") return writeForClient(broker, at, txnMarker);
   const mirror = replica.writes.mirror?.row ?? null;
   if (mirror !== null && mirror.state !== "checking") {
+    // An earlier attempt may arrive after the promotion.
+    if (!replica.writes.acceptStamp(txnMarker.end, txnMarker.stamp)) {
+      return { errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
+    }
     // If this broker's metadata is stale, its successor may have accepted records after a promotion.
     return new Promise((resolve) =>
       replica.checkLeader({ timeoutMs: SYNC_MS_MAX }, (errorCode) => resolve({ errorCode })),
@@ -146,7 +168,7 @@ function writeOne(
     else replica.writes.whenSynced(plusRecords(replica.highWatermark, -1), { timeoutMs: SYNC_MS_MAX }, resolve);
   };
   if (topic === OFFSETS_TOPIC) {
-    return broker.groups.endTransaction(partitionIndex, txnMarker.end, txnMarker.transactionVersion, done);
+    return broker.groups.endTransaction(partitionIndex, txnMarker.end, txnMarker, done);
   }
   const found = findLeader(broker, topicByName(broker, topic), { partition: partitionIndex, leaderEpoch: NO_EPOCH });
   if (found.kind === "refused") resolve(found.errorCode);
@@ -159,8 +181,8 @@ function append(
   to: { readonly txnMarker: TxnMarker; readonly done: (errorCode: number) => void },
 ): void {
   const { txnMarker, done } = to;
-  const { transactionVersion } = txnMarker;
-  const result = replica.writes.appendEnd(txnMarker.end, { nowMs: clock.now(), transactionVersion });
+  const { transactionVersion, stamp } = txnMarker;
+  const result = replica.writes.appendEnd(txnMarker.end, { nowMs: clock.now(), transactionVersion, stamp });
   assert(result.kind !== "unverified", "a transaction marker never begins a transaction");
   switch (result.kind) {
     case "held":

@@ -102,7 +102,9 @@ class Scene {
 
   end(isCommit: boolean): Promise<number> {
     const end = { producerId: PRODUCER.producerId, producerEpoch: 4, coordinatorEpoch: 0, isCommit };
-    return this.#settled(new Promise((done) => this.broker.context.groups.endTransaction(0, end, 2, done)));
+    return this.#settled(
+      new Promise((done) => this.broker.context.groups.endTransaction(0, end, { transactionVersion: 2 }, done)),
+    );
   }
 
   /** Offset and error code of the partition. */

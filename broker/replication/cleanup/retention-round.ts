@@ -60,6 +60,7 @@ async function expire(
   const { log, start, highWatermark } = replica;
   const { logStart } = log;
   replica.leadership?.expireGuards(options);
+  replica.writes.expireStamps();
   try {
     // A log start deletes objects too, so only the leader of a tiered partition moves it. It needs no manifest here.
     const isDeletedOnly = isTiered(replica) && !replica.isLeading;

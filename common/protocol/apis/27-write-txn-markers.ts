@@ -7,13 +7,22 @@ import { array, boolean, int8, int16, int32, int64, partitionIndex, string, stru
  * flexible; v2 says which version of the protocol the transaction has (KIP-1228).
  */
 
+/** Tidemark's own tag: see `MarkerStamp` (broker/replication/producers/marker-stamps-state.ts). */
+const stamp = struct({
+  /** −1: the marker has no stamp. */
+  attempt: int64.default(-1),
+  topicId,
+  /** One for each of `partitionIndexes`. */
+  leaderEpochs: array(int32),
+}).tagged(10_000);
+
 const request = {
   markers: array({
     producerId: int64,
     producerEpoch: int16,
     /** True: committed; false: aborted. */
     transactionResult: boolean,
-    topics: array({ name: string, partitionIndexes: array(partitionIndex) }),
+    topics: array({ name: string, partitionIndexes: array(partitionIndex), stamp }),
     /** Leader epoch of the partition of `__transaction_state` that has the transaction. */
     coordinatorEpoch: int32,
     transactionVersion: int8.since(2).default(0).ignorable(),
