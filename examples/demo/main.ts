@@ -35,7 +35,7 @@ function inputOption(): string | undefined {
 async function chooseSource(): Promise<Source> {
   const input = inputOption();
   if (input === undefined || input === "") return citySource();
-  const source = await lineSource(input);
+  const source = await lineSource(input, RECORDS_MIN);
   if (typeof source === "string") fail(source);
   if (source.count !== null && source.count < RECORDS_MIN) fail(tooFew(source.count));
   return source;

@@ -56,24 +56,34 @@ async function lineCount(file: string): Promise<number> {
   return count;
 }
 
-/** Lines of a file, or of standard input for "-"; a string says why not. */
-export async function lineSource(input: string): Promise<Source | string> {
+/** Repeating a file of a few huge lines would fill the disk. */
+const REPEATED_BYTES_MAX = 64 * 2 ** 20;
+
+/** How often to read a file, so that it gives `recordsMin` records. */
+function passesOver(file: string, { lines, recordsMin }: { lines: number; recordsMin: number }): number {
+  if (lines === 0) return 1;
+  const passes = Math.ceil(recordsMin / lines);
+  return passes * statSync(file).size <= REPEATED_BYTES_MAX ? passes : 1;
+}
+
+/** Lines of a file, which is repeated if it is short, or of standard input for "-"; a string says why not. */
+export async function lineSource(input: string, recordsMin: number): Promise<Source | string> {
   if (input !== "-" && !existsSync(input)) return `${input}: no such file`;
   if (input !== "-" && !statSync(input).isFile()) return `${input}: is not a file`;
-  const count = input === "-" ? null : await lineCount(input);
+  const lines = input === "-" ? null : await lineCount(input);
+  const passes = lines === null ? 1 : passesOver(input, { lines, recordsMin });
   return {
-    title: "lines, keyed by their first field",
+    title: `lines${passes > 1 ? ` (${passes} passes)` : ""}, keyed by their first field`,
     origin: input === "-" ? "standard input" : input,
-    count,
+    count: lines === null ? null : lines * passes,
     async *records() {
-      const lines = createInterface({
-        input: input === "-" ? process.stdin : createReadStream(input),
-        crlfDelay: Infinity,
-      });
       let n = 0;
-      for await (const line of lines) {
-        yield { n, key: keyOf(line, n), value: line };
-        n++;
+      for (let pass = 0; pass < passes; pass++) {
+        const stream = input === "-" ? process.stdin : createReadStream(input);
+        for await (const line of createInterface({ input: stream, crlfDelay: Infinity })) {
+          yield { n, key: keyOf(line, n), value: line };
+          n++;
+        }
       }
     },
   };

@@ -25,8 +25,13 @@ describe("the demo", () => {
   const folder = mkdtempSync(path.join(tmpdir(), "demo-test-"));
   const input = path.join(folder, "clicks.csv");
 
+  const [empty, huge] = [path.join(folder, "empty.csv"), path.join(folder, "huge.json")];
+
   beforeAll(() => {
-    const lines = Array.from({ length: 25_000 }, (_, n) => `user-${n % 3000},click ${n}`);
+    writeFileSync(empty, "");
+    writeFileSync(huge, "x".repeat(100_000));
+    // Too few for one pass, so the demo reads the file twice.
+    const lines = Array.from({ length: 12_500 }, (_, n) => `user-${n % 3000},click ${n}`);
     writeFileSync(input, `${lines.join("\n")}\n`);
   });
 
@@ -51,7 +56,8 @@ describe("the demo", () => {
     [["--input", "nowhere"], "demo: nowhere: no such file\n"],
     [["--input", "examples"], "demo: examples: is not a file\n"],
     [["--inptu", "x"], "demo: Unknown option '--inptu'; the only option is --input FILE (- for standard input)\n"],
-    [["--input", "package.json"], "demo: the input has only "],
+    [["--input", empty], "demo: the input has only 0 "],
+    [["--input", huge], "demo: the input has only 1 "],
   ])("%j is refused with one line", async (args, line) => {
     const { code, err } = await demo(...args);
     expect(code).toBe(1);
