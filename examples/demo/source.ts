@@ -42,18 +42,24 @@ export async function citySource(): Promise<Source> {
 }
 
 const KEYS_OF_KEYLESS = 997;
+/** Fewer keys reach too few partitions to put the leader under load. */
+const KEYS_MIN = 100;
 
-/** A line's key: its first field, when a tab or comma ends one soon; else one of some hundred numbers in turn. */
-function keyOf(line: string, n: number): string {
+/** The text before a tab or comma near the start of the line; null without one. */
+function firstFieldOf(line: string): string | null {
   const end = line.slice(0, 80).search(/[\t,]/);
-  return end > 0 ? line.slice(0, end) : `line-${n % KEYS_OF_KEYLESS}`;
+  return end > 0 ? line.slice(0, end) : null;
 }
 
-/** Lines of a file; readline counts as the records will. */
-async function lineCount(file: string): Promise<number> {
-  let count = 0;
-  for await (const _line of createInterface({ input: createReadStream(file), crlfDelay: Infinity })) count++;
-  return count;
+/** Counts a file's lines as the records will, and checks whether their first fields differ enough to be keys. */
+async function survey(file: string): Promise<{ lines: number; hasKeys: boolean }> {
+  let lines = 0;
+  const fields = new Set<string | null>();
+  for await (const line of createInterface({ input: createReadStream(file), crlfDelay: Infinity })) {
+    lines++;
+    if (fields.size < KEYS_MIN) fields.add(firstFieldOf(line));
+  }
+  return { lines, hasKeys: fields.size === KEYS_MIN };
 }
 
 /** Repeating a file of a few huge lines would fill the disk. */
@@ -70,10 +76,10 @@ function passesOver(file: string, { lines, recordsMin }: { lines: number; record
 export async function lineSource(input: string, recordsMin: number): Promise<Source | string> {
   if (input !== "-" && !existsSync(input)) return `${input}: no such file`;
   if (input !== "-" && !statSync(input).isFile()) return `${input}: is not a file`;
-  const lines = input === "-" ? null : await lineCount(input);
+  const { lines, hasKeys } = input === "-" ? { lines: null, hasKeys: true } : await survey(input);
   const passes = lines === null ? 1 : passesOver(input, { lines, recordsMin });
   return {
-    title: `lines${passes > 1 ? ` (${passes} passes)` : ""}, keyed by their first field`,
+    title: `lines${passes > 1 ? ` (${passes} passes)` : ""}, keyed ${hasKeys ? "by their first field" : "round-robin"}`,
     origin: input === "-" ? "standard input" : input,
     count: lines === null ? null : lines * passes,
     async *records() {
@@ -81,7 +87,8 @@ export async function lineSource(input: string, recordsMin: number): Promise<Sou
       for (let pass = 0; pass < passes; pass++) {
         const stream = input === "-" ? process.stdin : createReadStream(input);
         for await (const line of createInterface({ input: stream, crlfDelay: Infinity })) {
-          yield { n, key: keyOf(line, n), value: line };
+          const field = hasKeys ? firstFieldOf(line) : null;
+          yield { n, key: field ?? `line-${n % KEYS_OF_KEYLESS}`, value: line };
           n++;
         }
       }

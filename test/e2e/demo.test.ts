@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
+import { lineSource, type Source } from "../../examples/demo/source.ts";
 
 jest.setTimeout(180_000);
 
@@ -50,6 +51,14 @@ describe("the demo", () => {
     expect(out).toMatch(/[0-9a-f]{16}… written = read/);
     expect(out).toContain("✓ no record was lost, duplicated or reordered");
     expect(code).toBe(0);
+  });
+
+  test("spreads lines that all have the same first field over many keys", async () => {
+    const log = path.join(folder, "log.jsonl");
+    writeFileSync(log, '{"level":"info","message":"started"}\n');
+    const source = (await lineSource(log, 200)) as Source;
+    const records = await Array.fromAsync(source.records());
+    expect(new Set(records.map(({ key }) => key)).size).toBe(200);
   });
 
   test.each([
