@@ -54,7 +54,7 @@ function verdict({ seed, violation, bugs, misbehaviours }: RunResult): string | 
   return misbehaviours.length > 0 ? `seed ${seed}: ${misbehaviours[0]}` : null;
 }
 
-/** A plant that does not need disk faults runs without them, so that nothing else can pass for the plant. */
+/** A plant runs without the disk faults and late delivery that it does not need, so that they cannot pass for it. */
 function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boolean }): RunForm {
   const isBackedUp = needs.includes("backup");
   const isTiered = isBackedUp || needs.includes("tiering");
@@ -76,6 +76,7 @@ function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boo
     hasDegradation: needs.includes("degradation"),
     hasDelayedAcks: needs.includes("delayed-acks"),
     hasStaleCoordinators: needs.includes("stale-coordinators"),
+    lateDelivery: needs.includes("late-delivery") ? "all" : hasPlant ? "none" : "some",
   };
 }
 

@@ -7,6 +7,7 @@ import { RequestedDemotions } from "./demotion/requested-demotions.ts";
 import type { DegradationPlan } from "./demotion/scenarios.ts";
 import { SimulatedDegradation } from "./demotion/simulated-degradation.ts";
 import { Faults } from "./faults.ts";
+import { LateDelivery } from "./late-delivery.ts";
 import { classicGroups, newGroups, SimulatedGroups } from "./groups.ts";
 import { SimulatedHealing } from "./healing/simulated-healing.ts";
 import { SimulatedMirror } from "./mirror/simulated-mirror.ts";
@@ -45,6 +46,8 @@ const TIERED = { runMs: 0, faultsUntilMs: 22_000, faults: 0, acked: 0 };
 const PRODUCE_AFTER_MS = 2_000;
 /** After the last fault everything must be whole again within this time. */
 const HEALED_WITHIN_MS = 40_000;
+/** Share of the seeds with the ordinary faults in which closed connections deliver their bytes late. */
+const LATE_DELIVERY_SHARE = 0.25;
 /** What keeps a broken run from never ending. */
 const EVENTS_MAX = 1_500_000;
 
@@ -98,6 +101,8 @@ export class Run {
   readonly #schemas: SimulatedSchemas | null;
   /** Null: no topic is mirrored. */
   readonly #mirror: SimulatedMirror | null;
+  /** Null: what a closed connection has not delivered is lost. */
+  readonly #lateDelivery: LateDelivery | null;
   /** False in half of the runs with outages or healing, which then have only their own faults. */
   readonly #hasFaults: boolean;
   readonly #plan: RunPlan;
@@ -150,6 +155,9 @@ export class Run {
     const ofOutages = { client: this.#client, variant: this.#plan.outageVariant };
     this.#outages = options.hasOutages ? new Outages(this.#cluster, ofOutages, random.split("outages")) : null;
     this.#hasFaults = !hasOwnFaults || random.split("other faults").chance(0.5);
+    const late = random.split("late delivery");
+    const isLate = options.lateDelivery === "some" && this.#hasFaults && late.chance(LATE_DELIVERY_SHARE);
+    this.#lateDelivery = isLate || options.lateDelivery === "all" ? new LateDelivery(this.#cluster, late) : null;
     const { damage, tiering, healing, mirror, cluster } = this.#plan;
     const setting = { client: this.#client, hasReassignments: this.#reassignments.isActive || healing !== null };
     this.#healing =
@@ -213,6 +221,7 @@ export class Run {
     this.#scheduler.after(FAULTS_FROM_MS * 1000, null, () => {
       if (this.#hasFaults) this.#faults.start();
       if (this.#hasFaults) this.#demotions.start();
+      this.#lateDelivery?.start();
       this.#outages?.start();
       this.#healing?.start();
       this.#damage?.start();
@@ -258,6 +267,7 @@ export class Run {
     this.#tiering?.stop();
     this.#backup?.stop();
     this.#outages?.stop();
+    this.#lateDelivery?.stop();
     this.#faults.stop();
     this.#demotions.stop();
     this.#topicChanges.stop();

@@ -34,6 +34,7 @@ export const seeds: readonly KnownSeed[] = [
   { seed: 9, story: "a restart forgot a failed fsync, because the fsync of the I/O error marker had failed too" },
   { seed: 270101146, story: "recovery kept a damaged segment end, and never synced the bytes after it" },
   { seed: 270101152, story: "a request to extend the best log was lost with its control stream, and not repeated" },
+  { seed: 168, story: "a marker that its coordinator had given up aborted a part of the producer's next transaction" },
   { seed: 13, isDense: true, story: "repair could never copy a segment that had an unreadable page" },
   { seed: 27, isDense: true, story: "a leader that had lost its log end rejected a producer's next sequence" },
   { seed: 131, isDense: true, story: "batches of another partition in a misdirected page passed for intact records" },

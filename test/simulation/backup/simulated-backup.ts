@@ -151,7 +151,9 @@ export class SimulatedBackup {
 
   /** The phases of a restore point follow each other within a millisecond, unless the coordinator stalls. */
   #stallBetweenPhases({ dialler, fromDialler }: Connection, share: number): void {
+    const { tap } = fromDialler;
     fromDialler.tap = (bytes) => {
+      tap?.(bytes);
       const isPhase = bytes.length > 6 && Buffer.from(bytes.subarray(4, 6)).readInt16BE() === BACKUP_API_KEY;
       if (!isPhase || this.#isOver || dialler.state !== "running" || !this.#random.chance(share)) return;
       dialler.pause();

@@ -193,6 +193,12 @@ export const injectedBugs: readonly InjectedBug[] = [
     needs: "copiers",
   },
   {
+    name: "marker-stamp-ignored",
+    replaces: "broker/replication/producers/marker-stamps-state.ts",
+    story: "a leader appends a marker that arrives after its retry, and ends the producer's next transaction",
+    needs: ["late-delivery", "copiers"],
+  },
+  {
     name: "repeated-marker-refused",
     replaces: "broker/storage/producers/producer-state.ts",
     story: "a leader refuses a marker that it has already, and the coordinator asks for ever",
