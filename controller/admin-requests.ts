@@ -21,7 +21,7 @@ export interface AdminLinks
   extends SkipLinks,
     Pick<MirrorLinks, "tenancy" | "askEnds">,
     Pick<Components, "handOvers" | "reassigner" | "automaticMoves" | "balancer" | "previews" | "backupReports">,
-    Pick<Components, "sizes" | "loadQueries" | "stallMonitor" | "mirrorReports" | "degradation"> {
+    Pick<Components, "sizes" | "loadQueries" | "stallMonitor" | "mirrorReports" | "mirrorAttempts" | "degradation"> {
   readonly clock: Clock;
   readonly random: Random;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
@@ -30,6 +30,12 @@ export interface AdminLinks
   reviewStoreUse(): void;
   collectEnds(partitions: readonly PartitionName[] | null): Promise<PartitionEnds[]>;
 }
+
+const SUPERSEDED: AdminResponse = {
+  kind: "failed",
+  errorCode: kafkaErrors.REQUEST_TIMED_OUT,
+  errorMessage: "a later request of the same client has overtaken this request; retry the request",
+};
 
 /** Answers an administrative request, once whatever it changed is committed. Always resolves. */
 export async function answerAdmin(request: AdminRequest, links: AdminLinks): Promise<AdminResponse> {
@@ -46,6 +52,9 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
     });
   }
   if (request.kind === "alterMirror") {
+    const { stamp = null } = request;
+    if (links.mirrorAttempts.isStale(stamp)) return SUPERSEDED;
+    links.mirrorAttempts.raise(stamp);
     const answer = await alterMirror(request.change, links);
     return answer?.kind === "admin" ? answer.response : failedOf(answer);
   }

@@ -1,4 +1,5 @@
-import type { BrokerId } from "#base/ids.ts";
+import { AttemptFence } from "#base/attempt-fence.ts";
+import { type BrokerId, NO_EPOCH } from "#base/ids.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
@@ -51,6 +52,7 @@ export interface Components {
   readonly automaticMoves: AutomaticMoves;
   readonly stallMonitor: StallMonitor;
   readonly mirrorReports: MirrorReports;
+  readonly mirrorAttempts: AttemptFence;
   readonly sizes: KnownSizes;
   readonly backupReports: BackupReports;
   readonly balancer: Balancer;
@@ -157,5 +159,6 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const moves = { balancer, previews, reassigner, automaticMoves, stallMonitor, sizes };
   const mirrorReports = new MirrorReports(ports.clock, () => queue.state.topics.values());
   const monitors = [lossChecks, stallMonitor, degradation, demotedReplicas];
-  return { ...shared, ...moves, sessions, mirrorReports, tasks: [...tasks, ...monitors] };
+  const mirrorAttempts = new AttemptFence(NO_EPOCH);
+  return { ...shared, ...moves, sessions, mirrorReports, mirrorAttempts, tasks: [...tasks, ...monitors] };
 }

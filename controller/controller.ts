@@ -293,6 +293,7 @@ export class Controller {
       previews: active.previews,
       sizes: active.sizes,
       mirrorReports: active.mirrorReports,
+      mirrorAttempts: active.mirrorAttempts,
       stallMonitor: active.stallMonitor,
       degradation: active.degradation,
       loadQueries: active.loadQueries,

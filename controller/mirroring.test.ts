@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type Incarnation, leaderEpoch, offset, type TopicId, topicId } from "#base/ids.ts";
+import { type Incarnation, leaderEpoch, NO_EPOCH, offset, type TopicId, topicId } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { ABILITIES, MIRRORING } from "#contract/abilities.ts";
 import type { AclRow } from "#contract/acls.ts";
@@ -71,6 +71,21 @@ const toldTo1 = (cluster: Target): string[] =>
   });
 
 describe("starting", () => {
+  test("an attempt that arrives after its retry does not create a deleted topic again", async () => {
+    const cluster = await started();
+    const change = { kind: "mirrorTopics", topics: [SOURCE] } as const;
+    const send = (attempt: number) =>
+      cluster.admin({
+        kind: "alterMirror",
+        change,
+        stamp: { leaderEpoch: NO_EPOCH, series: "a", senderEpoch: 0, attempt },
+      });
+    expect(await send(1)).toMatchObject({ results: [{ errorCode: 0 }] });
+    await cluster.deleteOrders();
+    expect(await send(0)).toMatchObject({ kind: "failed", errorCode: kafkaErrors.REQUEST_TIMED_OUT });
+    expect(cluster.orders).toBeNull();
+  });
+
   test("a missing topic is never writable, and a repeated request changes nothing", async () => {
     const cluster = await started();
     expect([await cluster.mirror(), await cluster.mirror()]).toEqual([0, 0]);

@@ -1,11 +1,13 @@
-import { SHARES_TOPIC } from "#contract/internal-topics.ts";
+import { NO_EPOCH } from "#base/ids.ts";
+import { OFFSETS_TOPIC, SHARES_TOPIC } from "#contract/internal-topics.ts";
 import { partitionOfKey } from "../coordination/key-hash.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
+import { partitionFor } from "../groups/coordinator.ts";
 import { coordinatorKeyOf, ShareCoordinator } from "../groups/share/coordinator/coordinator.ts";
 import { RemoteStateStore } from "../groups/share/coordinator/remote-state-store.ts";
 import { SharePartitions } from "../groups/share/delivery/share-partitions.ts";
 import { ShareSessions } from "../groups/share/delivery/share-sessions.ts";
-import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
+import type { ShareKey, ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
 import type { AutoCreator } from "./auto-create.ts";
 import type { BrokerParts } from "./broker-parts.ts";
 import { composeCoordinatorTopic } from "./compose-coordinator-topic.ts";
@@ -34,6 +36,9 @@ export function composeShareStore(
 ): RemoteStateStore {
   const { clock, ask, image } = parts;
   const topic = composeCoordinatorTopic(parts, SHARES_TOPIC);
+  const offsetsTopic = composeCoordinatorTopic(parts, OFFSETS_TOPIC);
+  const partitionOf = (key: ShareKey, count: number): number =>
+    partitionOfKey(coordinatorKeyOf(key), Math.max(count, 1));
   return new RemoteStateStore({
     clock,
     deadlines,
@@ -42,8 +47,17 @@ export function composeShareStore(
       const rows = topic.rows();
       // Concurrent callers share one request to create the topic.
       if (rows.length === 0) void autoCreator.create([SHARES_TOPIC]);
-      const leader = rows[partitionOfKey(coordinatorKeyOf(key), Math.max(rows.length, 1))]?.leader;
+      const leader = rows[partitionOf(key, rows.length)]?.leader;
       return leader === undefined || image.broker(leader) === undefined ? null : leader;
+    },
+    shareEpochOf: (key) => {
+      const rows = topic.rows();
+      return rows[partitionOf(key, rows.length)]?.leaderEpoch ?? NO_EPOCH;
+    },
+    groupEpochOf: (group) => {
+      const rows = offsetsTopic.rows();
+      const row = rows[partitionFor(group, Math.max(rows.length, 1))];
+      return row?.isLedHere === true ? row.leaderEpoch : NO_EPOCH;
     },
   });
 }

@@ -1,3 +1,4 @@
+import { AttemptSeries } from "#base/attempt-series.ts";
 import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
@@ -84,6 +85,8 @@ export class BrokerContext {
   produceTimeoutCount = 0;
   readonly #suspension: BrokerParts["suspension"];
   readonly #random: Random;
+  #seriesPrefix: string | null = null;
+  #seriesCount = 0;
   readonly #clusterId: () => string;
   readonly #config: EffectiveConfig;
 
@@ -188,6 +191,11 @@ export class BrokerContext {
       if (mirror !== undefined) mirroredUntil.set(topicId, Number.POSITIVE_INFINITY);
     }
     this.groups.expire(this.config().offsetsRetentionMinutes * MINUTE_MS, mirroredUntil);
+  }
+
+  newAttemptSeries(): AttemptSeries {
+    this.#seriesPrefix ??= this.#random.id();
+    return new AttemptSeries(`${this.#seriesPrefix}-${this.#seriesCount++}`);
   }
 
   /** An id for a member of a group whose client has not made one. */

@@ -1,3 +1,4 @@
+import { AttemptFence } from "#base/attempt-fence.ts";
 import type { Clock } from "#base/clock.ts";
 import { type LeaderEpoch, NO_EPOCH } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
@@ -35,6 +36,7 @@ export abstract class CoordinatorPartition<Ports extends CoordinatorPorts = Coor
   /** The partition number. */
   readonly index: number;
   readonly epoch: LeaderEpoch;
+  readonly attempts: AttemptFence;
   /** The memory of the loaded state. */
   abstract readonly memoryBytes: number;
   /** True from the end of loading until `end`. */
@@ -49,6 +51,7 @@ export abstract class CoordinatorPartition<Ports extends CoordinatorPorts = Coor
     this.ports = ports;
     this.index = term.index;
     this.epoch = term.epoch;
+    this.attempts = new AttemptFence(term.epoch);
     this.#replica = term.replica;
   }
 

@@ -1,3 +1,4 @@
+import type { AttemptStamp } from "#base/attempt-fence.ts";
 import { SCHEMAS_TOPIC } from "#contract/internal-topics.ts";
 import {
   changesRegistry,
@@ -35,6 +36,11 @@ export interface RegistryPorts extends CoordinatorPorts {
   /** As the current metadata has it. */
   history(): Omit<LogHistory, "hasGaps">;
   onBug(error: unknown): void;
+}
+
+interface RespondOptions {
+  readonly charge?: ThreadCharge;
+  readonly stamp?: AttemptStamp | undefined;
 }
 
 /** The leader's response. `retry` is set if another attempt may succeed, and says what this attempt has changed. */
@@ -80,7 +86,13 @@ export class RegistryPartition extends KeyedPartition<RegistryPorts, StoredRegis
     return this.#state.memoryBytes;
   }
 
-  async respond(request: RegistryRequest, access: RegistryAccess, charge?: ThreadCharge): Promise<LeaderResponse> {
+  async respond(
+    request: RegistryRequest,
+    access: RegistryAccess,
+    options: RespondOptions = {},
+  ): Promise<LeaderResponse> {
+    const { charge, stamp = null } = options;
+    this.attempts.raise(stamp);
     if (!this.isLoaded) return NOT_LOADED;
     if (this.#problem !== null) return unavailable(this.#problem);
     const execution = this.#execution(access, charge);
@@ -98,7 +110,8 @@ export class RegistryPartition extends KeyedPartition<RegistryPorts, StoredRegis
       if (result !== null) return this.#confirmed(result, true);
     }
     if (this.#waitingCount >= WAITING_CHANGES_MAX) return unavailable("too many changes wait; retry", "unchanged");
-    return this.#inTurn(() => this.#change(request, access, charge));
+    // The retry may have overtaken this attempt during the wait.
+    return this.#inTurn(async () => (this.attempts.isStale(stamp) ? MOVED : this.#change(request, access, charge)));
   }
 
   /** Whether the id floor accounts for every restore and loss. If not, starts to raise it. */

@@ -14,7 +14,7 @@ const TOPIC = { name: SCHEMAS_TOPIC, id: 1, config: fixedConfigOf(SCHEMAS_TOPIC)
 
 let chargedMs = 0;
 
-function start(groups?: string[]): { broker: TestBroker; ask(request: RegistryRequest): Promise<RegistryResponse> } {
+function start(groups?: string[]) {
   chargedMs = 0;
   const broker = new TestBroker();
   broker.apply({ brokers: [1, 2, 3].map((id) => brokerRow(id, { abilities: [SCHEMA_REGISTRY] })) });
@@ -30,7 +30,7 @@ function start(groups?: string[]): { broker: TestBroker; ask(request: RegistryRe
     await broker.clock.advance(10_000);
     return response;
   };
-  return { broker, ask };
+  return { broker, service, ask };
 }
 
 const unavailable = (text: string): object => ({ ok: false, status: 503, message: expect.stringContaining(text) });
@@ -88,4 +88,42 @@ test("a schema or metadata beyond a limit is rejected without the leader", async
 test("ForwardSchemaRequest is denied to clients, also on a cluster without ACLs", async () => {
   const response = await new TestBroker().connect().request(forwardSchemaRequest, 0, { message: Buffer.from("{}") });
   expect(response.errorCode).toBe(kafkaErrors.CLUSTER_AUTHORIZATION_FAILED);
+});
+
+test.each<RegistryRequest>([
+  { operation: "register", subject: "a", schema: avro('"int"') },
+  { operation: "setConfig", level: "FULL" },
+])("an attempt of $operation that arrives after its retry does not undo a later change", async (request) => {
+  const [sender, leader] = [start(), start()];
+  sender.broker.addTopic({ ...TOPIC, leader: 2 });
+  const replica = leader.broker.addTopic(TOPIC)[0]!;
+  const committed = async <T>(response: Promise<T>): Promise<T> => {
+    for (let turn = 0; turn < 10; turn++) {
+      await leader.broker.clock.advance(10);
+      replica.commit();
+    }
+    return response;
+  };
+  const attempts: Uint8Array[] = [];
+  sender.broker.ask = (async (_: number, { body }: Parameters<AskBroker>[1]) => {
+    if (attempts.push(body["message"] as Uint8Array) === 1) return { kind: "lost" };
+    return { kind: "answered", body: { errorCode: 0, message: Buffer.from('{"ok":true,"body":1}') } };
+  }) as AskBroker;
+  await sender.ask(request);
+  leader.service.onRows();
+  await committed(Promise.resolve());
+  const deliver = async (message: Uint8Array): Promise<unknown> =>
+    JSON.parse(Buffer.from(await committed(leader.service.respond(message))).toString());
+  expect(await deliver(attempts[1]!)).toMatchObject({ ok: true });
+  // As version 0.6.0 forwards them, without a stamp.
+  const caller = { principal: "User:alice", host: "10.0.0.1" };
+  for (const later of [
+    { operation: "deleteSubject", subject: "a" },
+    { operation: "setConfig", level: "NONE" },
+  ]) {
+    await deliver(Buffer.from(JSON.stringify({ request: later, caller })));
+  }
+  const { logEnd } = replica;
+  expect(await deliver(attempts[0]!)).toMatchObject({ ok: false, retry: "unchanged" });
+  expect(replica.logEnd).toBe(logEnd);
 });

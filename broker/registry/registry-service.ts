@@ -1,3 +1,4 @@
+import type { AttemptStamp } from "#base/attempt-fence.ts";
 import { sleep } from "#base/clock.ts";
 import { NO_EPOCH } from "#base/ids.ts";
 import { can, GROUP_PRINCIPALS, SCHEMA_REGISTRY } from "#contract/abilities.ts";
@@ -51,6 +52,8 @@ export interface RegistryParts {
 interface Forwarded {
   readonly request: RegistryRequest;
   readonly caller: RegistryCaller;
+  /** Absent for a read, and from brokers of version 0.6.0 or older. */
+  readonly stamp?: AttemptStamp | undefined;
 }
 
 /** One broker's part of the schema registry: it forwards requests to the leader, and is the leader when elected. */
@@ -93,9 +96,12 @@ export class RegistryService implements HostedRegistry {
     const invalid = "schema" in request ? await orFailure(() => checkSubmitted(request.schema)) : undefined;
     if (invalid !== undefined) return invalid;
     const isRepeatable = !changesRegistry(request) || REPEATABLE_CHANGES.includes(request.operation);
+    const series = changesRegistry(request) ? this.#broker.newAttemptSeries() : null;
     const untilMs = clock.monotonic() + RETRY_MS_MAX;
     for (let backoffMs = FIRST_BACKOFF_MS; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX)) {
-      const { retry, threadMs, ...response } = await this.#attempt({ request, caller });
+      const stamp = series?.stampFor(this.#row()?.leaderEpoch ?? NO_EPOCH);
+      const { retry, threadMs, ...response } = await this.#attempt({ request, caller, stamp });
+      if (retry === "unknown") series?.giveUp();
       if (threadMs !== undefined) charge?.(threadMs);
       if (retry === "unknown" && !isRepeatable) {
         return unavailable("its leader did not confirm the deletion; check whether it took effect before you retry");
@@ -141,7 +147,7 @@ export class RegistryService implements HostedRegistry {
     return unavailable(`its leader, broker ${leader}, does not respond; retry`, retry);
   }
 
-  async #respondHere({ request, caller }: Forwarded): Promise<LeaderResponse> {
+  async #respondHere({ request, caller, stamp }: Forwarded): Promise<LeaderResponse> {
     const { access } = this.#broker;
     const partition = this.#led.get(0);
     if (partition === undefined || access?.isReady === false) {
@@ -150,7 +156,8 @@ export class RegistryService implements HostedRegistry {
     if (!isKnownOperation(request.operation)) return unavailable("its leader runs an older version; upgrade it");
     try {
       let threadMs = 0;
-      const response = await partition.respond(request, subjectAccessOf(access, caller), (ms) => (threadMs += ms));
+      const charge = (ms: number): void => void (threadMs += ms);
+      const response = await partition.respond(request, subjectAccessOf(access, caller), { charge, stamp });
       return threadMs > 0 ? { ...response, threadMs } : response;
     } catch (error) {
       this.#onBug(error);

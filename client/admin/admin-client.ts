@@ -1,3 +1,5 @@
+import { randomUUID } from "node:crypto";
+import { AttemptSeries } from "#base/attempt-series.ts";
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
@@ -50,6 +52,8 @@ export class AdminClient {
   readonly #kafka: KafkaClient;
   /** The cluster's name in messages. */
   readonly name: string;
+  /** Stamps the AlterMirror requests. */
+  readonly mirrorAttempts = new AttemptSeries(randomUUID());
 
   /** Connects on first use. */
   constructor(access: BrokerAccess) {

@@ -1,4 +1,5 @@
 import { expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, NO_TOPIC_ID, offset } from "#base/ids.ts";
 import { MIRRORED_PARTITIONS_MAX } from "#contract/mirror.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
@@ -28,4 +29,21 @@ test("a promotion above the limit on entries is split between topics, and its ou
   });
   expect(topicsPerRequest).toEqual([24, 6]);
   expect(outcomes.map(({ errorMessage }) => Number(errorMessage))).toEqual([...topics.keys()]);
+});
+
+test("a retry supersedes the attempt that has timed out", async () => {
+  const broker = await ScriptedBroker.started();
+  const attempts: unknown[] = [];
+  broker
+    .on(metadata, () => ({ brokers: [{ nodeId: 0, host: "127.0.0.1", port: broker.port }], topics: [] }))
+    .on(alterMirror, ({ stamp }) => {
+      const errorCode = attempts.push(stamp?.attempt) === 1 ? kafkaErrors.REQUEST_TIMED_OUT : 0;
+      return { throttleTimeMs: 0, errorCode, errorMessage: null };
+    });
+  const client = new AdminClient({ brokers: [broker.address], name: "c", dial: directDial, security: {}, close() {} });
+  await promoteMirrors(client, [{ topicId: NO_TOPIC_ID, closedLogs: [] }], { isForced: false }).finally(() => {
+    client.close();
+    broker.close();
+  });
+  expect(attempts).toEqual([0, 1]);
 });

@@ -1,5 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
-import type { TopicId } from "#base/ids.ts";
+import { NO_EPOCH, type TopicId } from "#base/ids.ts";
 import type { AclRow } from "#contract/acls.ts";
 import type { ClosedTopic, MirrorAnnotation, MirrorFailure, MirrorOutcome, SourceTopic } from "#contract/mirror.ts";
 import {
@@ -42,9 +42,15 @@ function alter(
     kafka.withRetries(async () => {
       const connection = await kafka.anyConnection();
       if (!connection.supports(alterMirror)) throw new TidemarkError("REFUSED", UNSUPPORTED);
-      const response = await connection.send(alterMirror, body);
-      throwIfError({ errorCode: response.errorCode, errorMessage: response.errorMessage });
-      return response;
+      const stamp = client.mirrorAttempts.stampFor(NO_EPOCH);
+      try {
+        const response = await connection.send(alterMirror, { ...body, stamp });
+        throwIfError({ errorCode: response.errorCode, errorMessage: response.errorMessage });
+        return response;
+      } catch (error) {
+        client.mirrorAttempts.giveUp();
+        throw error;
+      }
     }),
   );
 }

@@ -1,3 +1,4 @@
+import type { AttemptStamp } from "../base/attempt-fence.ts";
 import { type LeaderEpoch, NO_TOPIC_ID, type Offset, type TopicId } from "../base/ids.ts";
 import type { ConfigMap } from "./config-values.ts";
 import type { AclRow } from "./acls.ts";
@@ -161,7 +162,7 @@ export type MirrorRequest =
   | { readonly kind: "mirrorAcls"; readonly acls: readonly AclRow[]; readonly removedAcls: readonly AclRow[] };
 
 export type MirrorAdminRequest =
-  | { readonly kind: "alterMirror"; readonly change: MirrorRequest }
+  | { readonly kind: "alterMirror"; readonly change: MirrorRequest; readonly stamp?: AttemptStamp | undefined }
   | { readonly kind: "mirrorReports"; readonly query: ReportQuery };
 
 export interface MirrorOutcome {

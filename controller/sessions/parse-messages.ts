@@ -174,6 +174,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   resumeRetention: object({ topic: nullable(text) }),
   mirrorReports: object({ query: reportQuery }),
   alterMirror: object({
+    stamp: optional(object({ leaderEpoch: int32, series: text, senderEpoch: int32, attempt: whole(0) })),
     change: tagged("kind", {
       mirrorTopics: object({
         topics: list(object({ ...mirrorSource, name: text, partitionCount: int32, config: textMap })),

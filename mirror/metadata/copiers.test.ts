@@ -1,4 +1,5 @@
 import { expect, test } from "@jest/globals";
+import { AttemptSeries } from "#base/attempt-series.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { issueId, type MirrorIssue } from "#contract/mirror-report.ts";
 import { alterMirror } from "#protocol/apis/32050-alter-mirror.ts";
@@ -50,6 +51,7 @@ class Scene {
     },
     target: {
       call: (work: (kafka: object) => unknown) => work(this.#target),
+      mirrorAttempts: new AttemptSeries("mirror"),
       cluster: async () => ({ brokers: new Map(), topics: new Map() }),
     },
     report: {

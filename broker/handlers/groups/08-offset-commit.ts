@@ -4,7 +4,7 @@ import { type OffsetCommitRequest, type OffsetCommitResponse, offsetCommit } fro
 import { allRefused, checkCommits } from "./checked-commits.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";
-import { type Call, handler } from "../handler.ts";
+import { type Call, handler, NO_LISTENER } from "../handler.ts";
 
 /*
  * OffsetCommit: 2–10, at the group's coordinator.
@@ -34,6 +34,10 @@ function commit(request: OffsetCommitRequest, call: Call<OffsetCommitResponse>, 
     mayBeCopy: generationId < 0 && call.header.clientId === MIRROR_CLIENT_ID,
   });
   const done = (errorCode: number): void => call.answer({ throttleTimeMs: 0, topics: answers(errorCode) });
+  // Only brokers retry on behalf of others, and a client must not fill the fence.
+  const stamp = call.listener === NO_LISTENER ? request.stamp : null;
+  if (found.partition.attempts.isStale(stamp)) return done(kafkaErrors.NOT_COORDINATOR);
+  found.partition.attempts.raise(stamp);
   const problem = problemOf(request, version, found.partition);
   if (problem !== 0) return done(problem);
   found.partition.commit(groupId, { memberId, instanceId, generationId }, { commits, done });

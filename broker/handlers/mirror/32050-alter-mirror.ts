@@ -73,7 +73,10 @@ async function alter(
   const change = changeOf(request, broker.clock.now());
   if (change === null) return fail(MALFORMED);
   if (change.kind === "mirrorAcls" && broker.access === null) return fail(withoutAuthorizer);
-  const response = await askController(broker, { kind: "alterMirror", change }, request.timeoutMs);
+  const stamp = request.stamp ?? undefined;
+  // The controller would close the session for a number that JSON cannot hold.
+  if (!Number.isSafeInteger(stamp?.attempt ?? 0) || (stamp?.attempt ?? 0) < 0) return fail(MALFORMED);
+  const response = await askController(broker, { kind: "alterMirror", change, stamp }, request.timeoutMs);
   if (response.kind === "failed") return fail(response);
   const acls = change.kind === "mirrorAcls" ? [...(broker.image.security?.acls.values() ?? [])] : [];
   const copiedAcls = acls.filter(({ isMirrored }) => isMirrored === true);

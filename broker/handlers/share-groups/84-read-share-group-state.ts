@@ -25,6 +25,10 @@ export const readShareGroupStateHandler = handler(
           startOffset: answer.state?.startOffset ?? FIRST_OFFSET,
           stateBatches: [...(answer.state?.batches ?? [])],
           writerEpoch: answer.state?.writerEpoch ?? NO_EPOCH,
+          stateVersion: answer.state && {
+            createdMs: answer.state.createdMs,
+            snapshotEpoch: answer.state.snapshotEpoch,
+          },
         }),
       },
     ),

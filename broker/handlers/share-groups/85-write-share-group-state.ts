@@ -17,10 +17,11 @@ export const writeShareGroupStateHandler = handler(
       request,
       { call, broker },
       {
-        eventOf: ({ leaderEpoch, stateEpoch, startOffset, stateBatches: batches }) => ({
+        eventOf: ({ leaderEpoch, stateEpoch, stateVersion, startOffset, stateBatches: batches }) => ({
           kind: "write",
           leaderEpoch,
           stateEpoch,
+          stateVersion: stateVersion ?? undefined,
           startOffset,
           batches,
         }),

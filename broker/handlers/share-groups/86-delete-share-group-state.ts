@@ -5,7 +5,8 @@ import { decideOnShares, outcomeOf } from "./share-state-calls.ts";
 /*
  * DeleteShareGroupState: 0, at the share coordinator of each partition.
  *
- * Behaviour: a state that is not there counts as deleted.
+ * Behaviour: a state that is not there counts as deleted. NOT_COORDINATOR for an attempt that a later deletion of the
+ * group has superseded, as in InitializeShareGroupState.
  */
 
 export const deleteShareGroupStateHandler = handler(

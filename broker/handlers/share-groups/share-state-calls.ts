@@ -1,3 +1,4 @@
+import type { AttemptStamp } from "#base/attempt-fence.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type PartitionIndex, partitionKey, type TopicId } from "#base/ids.ts";
 import type { ShareAnswer } from "../../groups/share/coordinator/share-state-partition.ts";
@@ -18,7 +19,10 @@ interface OfGroup<P> {
  * The next request on the connection does not wait for it. A partition that is named more than once gets
  * INVALID_REQUEST: the coordinator takes one turn for each request about a state.
  */
-export function decideOnShares<P extends { readonly partition: PartitionIndex }, R>(
+export function decideOnShares<
+  P extends { readonly partition: PartitionIndex; readonly stamp?: AttemptStamp | null },
+  R,
+>(
   { groupId, topics }: OfGroup<P>,
   { call, broker }: { call: Call<{ results: { topicId: TopicId; partitions: R[] }[] }>; broker: BrokerContext },
   { eventOf, resultOf }: { eventOf: (asked: P) => ShareEvent; resultOf: (answer: ShareAnswer, asked: P) => R },
@@ -34,7 +38,7 @@ export function decideOnShares<P extends { readonly partition: PartitionIndex },
       const key = { group: groupId, topicId, partition: asked.partition };
       if (isDenied) return resultOf(DENIED, asked);
       if (twice.has(partitionKey(key))) return resultOf(REPEATED, asked);
-      return resultOf(await broker.shareStates.ask(key, eventOf(asked)), asked);
+      return resultOf(await broker.shareStates.ask(key, eventOf(asked), asked.stamp), asked);
     });
     return { topicId, partitions: await Promise.all(answers) };
   });

@@ -16,6 +16,7 @@ const TOPIC_ID = idOf(1);
 const STATE_ID = 100;
 const LEADER = 5 as LeaderEpoch;
 const NOT_SET = -1 as Offset;
+const INITIALIZED = { stateEpoch: 1, stateVersion: { createdMs: expect.any(Number), snapshotEpoch: 0 } };
 
 const ended = (firstOffset: number, lastOffset = firstOffset): StateBatch => ({
   firstOffset: firstOffset as Offset,
@@ -36,6 +37,8 @@ class Scene {
   readonly lanes: string[] = [];
   /** Nobody answers. */
   isCut = false;
+  /** While set, it receives the next request instead of the coordinator, and the store gets no response. */
+  #onLost: ((deliver: () => Promise<unknown>) => void) | null = null;
 
   constructor({ isReady = true, config = {} as Record<string, string>, isClosed = false } = {}) {
     const authorization = { superUsers: [], mode: "Enforce" } as const;
@@ -53,9 +56,21 @@ class Scene {
   readonly #ask = async (_broker: number, { api, version, body, lane = "" }: Parameters<AskBroker>[1]) => {
     this.lanes.push(lane);
     if (this.isCut) return { kind: "unsent" };
+    if (this.#onLost !== null) {
+      this.#onLost(() => this.settled(this.client.request(api, version, body)));
+      this.#onLost = null;
+      return { kind: "lost" };
+    }
     this.asked.push(api.key);
     return { kind: "answered", body: await this.client.request(api, version, body) };
   };
+
+  /** Runs `act`, whose first attempt stays in the network. The result delivers that attempt. */
+  async withLateAttempt(act: () => Promise<number>): Promise<() => Promise<unknown>> {
+    const late = new Promise<() => Promise<unknown>>((resolve) => (this.#onLost = resolve));
+    expect(await this.settled(act())).toBe(0);
+    return late;
+  }
 
   get store() {
     return this.broker.context.shareStore;
@@ -101,9 +116,9 @@ describe("what a share group has done", () => {
   test("is there for the next leader of the partition, and the next coordinator", async () => {
     const scene = new Scene();
     expect(await scene.initialize()).toBe(0);
-    expect(await scene.read()).toEqual({ errorCode: 0, state: { stateEpoch: 1, startOffset: -1, batches: [] } });
+    expect(await scene.read()).toEqual({ errorCode: 0, state: { ...INITIALIZED, startOffset: -1, batches: [] } });
     expect(await scene.settled(scene.write(key(), [ended(12, 14)], { startOffset: 10 as Offset }))).toBe(0);
-    const state = { stateEpoch: 1, startOffset: 10, batches: [ended(12, 14)], writerEpoch: 1 };
+    const state = { ...INITIALIZED, startOffset: 10, batches: [ended(12, 14)], writerEpoch: 1 };
     expect(await scene.read(key(), 2)).toEqual({ errorCode: 0, state });
     const next = await scene.successor();
     expect(await next.read(key(), 3)).toEqual({ errorCode: 0, state });
@@ -281,6 +296,54 @@ test("the log is rewritten when most of it is outdated", async () => {
   }
   expect(scene.log.logStart).toBeGreaterThan(0);
   const next = await scene.successor();
-  expect((await next.read()).state).toEqual({ stateEpoch: 1, startOffset: 59, batches: [ended(59)], writerEpoch: 1 });
+  expect((await next.read()).state).toEqual({ ...INITIALIZED, startOffset: 59, batches: [ended(59)], writerEpoch: 1 });
   expect((await next.read(key(1))).errorCode).toBe(0);
+});
+
+describe("an attempt that arrives after its retry", () => {
+  const startOf = async (scene: Scene): Promise<number | undefined> => (await scene.read()).state?.startOffset;
+
+  test("does not delete a state that was initialized since", async () => {
+    const scene = new Scene();
+    const deliver = await scene.withLateAttempt(() => scene.store.delete(key()));
+    await scene.initialize(key(), { startOffset: 7 as Offset });
+    await deliver();
+    expect(await startOf(scene)).toBe(7);
+  });
+
+  test("does not initialize a state that was deleted since", async () => {
+    const scene = new Scene();
+    const initial = { stateEpoch: 9, startOffset: 7 as Offset };
+    const deliver = await scene.withLateAttempt(() => scene.store.initialize(key(), initial));
+    await scene.settled(scene.store.delete(key()));
+    await deliver();
+    expect(await startOf(scene)).toBeUndefined();
+  });
+
+  test("does not advance the state of a recreated group", async () => {
+    const scene = new Scene();
+    await scene.initialize();
+    const change = { ...(await scene.read()).state!, leaderEpoch: 1 as LeaderEpoch, startOffset: 50 as Offset };
+    const deliver = await scene.withLateAttempt(() => scene.store.write(key(), change));
+    await scene.settled(scene.store.delete(key()));
+    await scene.initialize(key(), { startOffset: 7 as Offset });
+    await deliver();
+    expect(await startOf(scene)).toBe(7);
+  });
+
+  test("does not discard the acknowledgements that follow a lossy election", async () => {
+    const scene = new Scene();
+    await scene.initialize(key(), { startOffset: 20 as Offset });
+    const batches = [{ ...ended(10, 19), deliveryState: 0, deliveryCount: 0 }];
+    const change = {
+      ...(await scene.read()).state!,
+      leaderEpoch: 1 as LeaderEpoch,
+      startOffset: 10 as Offset,
+      batches,
+    };
+    const deliver = await scene.withLateAttempt(() => scene.store.write(key(), change));
+    await scene.settled(scene.store.write(key(), { ...change, startOffset: 15 as Offset, batches: [] }));
+    await deliver();
+    expect(await startOf(scene)).toBe(15);
+  });
 });

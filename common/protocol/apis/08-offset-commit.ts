@@ -1,4 +1,5 @@
 import { defineApi } from "../api.ts";
+import { attemptStamp } from "../attempt-stamp.ts";
 import type { Draft, Infer } from "../schema.ts";
 import { array, int16, int32, int64, leaderEpoch, offset, partitionIndex, string, topicId } from "../schema.ts";
 
@@ -23,6 +24,7 @@ const request = {
       committedMetadata: string.nullable(),
     }),
   }),
+  stamp: attemptStamp.since(8),
 };
 
 const response = {

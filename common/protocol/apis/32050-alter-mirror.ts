@@ -1,4 +1,5 @@
 import { defineApi } from "../api.ts";
+import { attemptStamp } from "../attempt-stamp.ts";
 import type { Draft, Infer } from "../schema.ts";
 import { array, boolean, int8, int16, int32, leaderEpoch, offset, string, topicId } from "../schema.ts";
 
@@ -52,6 +53,7 @@ const request = {
   /** For `annotate`. Each is a `MirrorAnnotation`, as JSON. */
   annotations: array(string).since(1).default([]).ignorable(),
   timeoutMs: int32,
+  stamp: attemptStamp,
 };
 
 const response = {

@@ -1,4 +1,5 @@
 import { defineApi } from "../api.ts";
+import { attemptStamp } from "../attempt-stamp.ts";
 import { array, int16, int32, nullableString, offset, partitionIndex, string, topicId } from "../schema.ts";
 
 /*
@@ -15,6 +16,7 @@ const request = {
       stateEpoch: int32,
       /** −1: the partition's leader decides where the group begins. */
       startOffset: offset,
+      stamp: attemptStamp,
     }),
   }),
 };

@@ -3,12 +3,14 @@ import {
   array,
   int16,
   int32,
+  int64,
   int8,
   leaderEpoch,
   nullableString,
   offset,
   partitionIndex,
   string,
+  struct,
   topicId,
 } from "../schema.ts";
 
@@ -29,6 +31,9 @@ export const stateBatchShape = {
 /** Tidemark's own tag: the leader epoch of the last write, or −1. */
 export const writerEpoch = leaderEpoch.default(-1).tagged(10_000);
 
+/** Tidemark's own tag: which state a leader has read, and bases its writes on. Version 0.6.0 omits and skips it. */
+export const stateVersion = struct({ createdMs: int64, snapshotEpoch: int32 }).nullable().default(null).tagged(10_001);
+
 const request = {
   groupId: string,
   topics: array({ topicId, partitions: array({ partition: partitionIndex, leaderEpoch }) }),
@@ -45,6 +50,7 @@ const response = {
       startOffset: offset,
       stateBatches: array(stateBatchShape),
       writerEpoch,
+      stateVersion,
     }),
   }),
 };

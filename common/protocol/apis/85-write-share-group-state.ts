@@ -10,7 +10,7 @@ import {
   string,
   topicId,
 } from "../schema.ts";
-import { stateBatchShape } from "./84-read-share-group-state.ts";
+import { stateBatchShape, stateVersion } from "./84-read-share-group-state.ts";
 
 /*
  * WriteShareGroupState (KIP-932): the leader of a partition writes what a share group has done with its records. v1
@@ -29,6 +29,7 @@ const request = {
       startOffset: offset,
       deliveryCompleteCount: int32.since(1).default(-1).ignorable(),
       stateBatches: array(stateBatchShape),
+      stateVersion,
     }),
   }),
 };

@@ -1,4 +1,5 @@
 import { defineApi } from "../api.ts";
+import { attemptStamp } from "../attempt-stamp.ts";
 import { array, int16, nullableString, partitionIndex, string, topicId } from "../schema.ts";
 
 /*
@@ -8,7 +9,7 @@ import { array, int16, nullableString, partitionIndex, string, topicId } from ".
 
 const request = {
   groupId: string,
-  topics: array({ topicId, partitions: array({ partition: partitionIndex }) }),
+  topics: array({ topicId, partitions: array({ partition: partitionIndex, stamp: attemptStamp }) }),
 };
 
 const response = {

@@ -1,3 +1,4 @@
+import type { AttemptStamp } from "#base/attempt-fence.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
 import { type CoordinatorTopic, LedPartitions } from "../../../coordination/led-partitions.ts";
@@ -22,12 +23,14 @@ export class ShareCoordinator {
   }
 
   /** Resolves once the state in the response is committed. */
-  ask(key: ShareKey, event: ShareEvent): Promise<ShareAnswer> {
+  ask(key: ShareKey, event: ShareEvent, stamp: AttemptStamp | null = null): Promise<ShareAnswer> {
     const { promise, resolve } = Promise.withResolvers<ShareAnswer>();
     const refuse = (errorCode: number, errorMessage: string | null = null): void =>
       resolve({ errorCode, errorMessage, state: null });
     const partition = this.#led.ofKey(coordinatorKeyOf(key));
-    if (partition === undefined) refuse(kafkaErrors.NOT_COORDINATOR);
+    // State epochs order the initializations of one state, but do not outlive its deletion.
+    if (event.kind === "delete") partition?.attempts.raise(stamp);
+    if (partition === undefined || partition.attempts.isStale(stamp)) refuse(kafkaErrors.NOT_COORDINATOR);
     else if (key.partition < 0) refuse(kafkaErrors.INVALID_REQUEST, "The partition cannot be negative.");
     else if (event.kind !== "delete" && !this.#parts.hasPartition(key.topicId, key.partition)) {
       refuse(kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION);

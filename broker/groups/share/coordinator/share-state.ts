@@ -144,7 +144,7 @@ function read(state: ShareState | null, leaderEpoch: LeaderEpoch, now: Circumsta
 
 function write(
   state: ShareState | null,
-  { leaderEpoch, stateEpoch, startOffset, batches }: { readonly leaderEpoch: LeaderEpoch } & StoredShare,
+  { leaderEpoch, stateEpoch, stateVersion, startOffset, batches }: { readonly leaderEpoch: LeaderEpoch } & StoredShare,
   now: Circumstances,
 ): ShareDecision {
   if (leaderEpoch < 0) return invalid("The leader epoch cannot be negative.");
@@ -157,6 +157,10 @@ function write(
   }
   const writerEpoch = Math.max(leaderEpoch, state.writerEpoch ?? leaderEpoch) as LeaderEpoch;
   const blanks = batches.filter(isBlank);
+  const { createdMs, snapshotEpoch } = stateVersion ?? state;
+  // A recreated group starts its state epochs again. Blank batches, unlike others, must not be applied twice.
+  const isOutdated = createdMs !== state.createdMs || (blanks.length > 0 && snapshotEpoch !== state.snapshotEpoch);
+  if (isOutdated) return refused(kafkaErrors.FENCED_STATE_EPOCH);
   if (blanks.length > 0)
     return forgetRecords(
       { ...state, writerEpoch },

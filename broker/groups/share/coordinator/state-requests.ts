@@ -36,7 +36,8 @@ export interface StateRequestPorts {
 
 interface Task<P, R> {
   readonly key: ShareKey;
-  readonly content: P;
+  /** Called for each attempt. Null if the request is no longer wanted. */
+  readonly content: () => P | null;
   readonly endsAtMs: number;
   tries: number;
   readonly settle: (result: R | null, errorCode: number) => void;
@@ -75,7 +76,7 @@ export class StateRequests<P extends OfPartition, R extends Result> {
   }
 
   /** Kafka's code, and with 0 the result. Never rejects. */
-  ask(key: ShareKey, content: P): Promise<{ readonly errorCode: number; readonly result: R | null }> {
+  ask(key: ShareKey, content: () => P | null): Promise<{ readonly errorCode: number; readonly result: R | null }> {
     return new Promise((resolve) => {
       this.#add({
         key,
@@ -127,9 +128,15 @@ export class StateRequests<P extends OfPartition, R extends Result> {
     const [first] = tasks.values();
     if (first === undefined) return;
     this.#busy.add(way);
+    const unwanted = new Set<Task<P, R>>();
+    const contentOf = (task: Task<P, R>): P[] => {
+      const content = task.content();
+      if (content === null) unwanted.add(task);
+      return content === null ? [] : [content];
+    };
     const topics = Array.from(
       Map.groupBy(tasks.values(), ({ key }) => key.topicId),
-      ([topicId, ofTopic]) => ({ topicId, partitions: ofTopic.map(({ content }) => content) }),
+      ([topicId, ofTopic]) => ({ topicId, partitions: ofTopic.flatMap(contentOf) }),
     );
     const lane = first.tries > 0 ? "late share state" : "share state";
     const results = await this.#send(broker, { groupId: first.key.group, topics, lane });
@@ -142,7 +149,7 @@ export class StateRequests<P extends OfPartition, R extends Result> {
     for (const [name, task] of tasks) {
       const result = byName.get(name) ?? null;
       const errorCode = result?.errorCode ?? kafkaErrors.COORDINATOR_NOT_AVAILABLE;
-      if (retriable.has(errorCode)) {
+      if (retriable.has(errorCode) && !unwanted.has(task)) {
         // The set only keeps slow partitions apart, and clients choose its keys.
         if (this.#retrying.size >= RETRYING_MAX) this.#retrying.clear();
         this.#retrying.add(keyNameOf(task.key));

@@ -183,11 +183,12 @@ export class SharePartition implements ReplicaListener {
     // A later leader has read it, or the group has none yet. Should that last, this is asked again after a pause.
     if (read.errorCode !== 0) return read.errorCode;
     const { stateEpoch, ...stored } = read.state ?? { stateEpoch: 0, startOffset: -1, batches: [] };
+    const epochs = { leaderEpoch, stateEpoch, stateVersion: read.state?.stateVersion };
     const reset = this.#settings.shareAutoOffsetReset;
     const { state, toStore } = await findBeginning(this.#replica, stored, { reset, nowMs: clock.now() });
     if (this.#isOver) return 0;
     if (toStore !== null) {
-      const errorCode = await store.write(key, { leaderEpoch, stateEpoch, ...toStore });
+      const errorCode = await store.write(key, { ...epochs, ...toStore });
       if (errorCode !== 0 || this.#isOver) return errorCode;
     }
     this.#state = state;
@@ -196,7 +197,7 @@ export class SharePartition implements ReplicaListener {
     this.#writer = new StateWriter(this.#ports, {
       key,
       state,
-      epochs: { leaderEpoch, stateEpoch },
+      epochs,
       deliveriesMax: () => this.#settings.shareDeliveryCountLimit,
       onVoid: () => this.end(),
       onSettled: () => this.#settled(),

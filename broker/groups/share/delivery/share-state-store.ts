@@ -17,6 +17,12 @@ export interface StateBatch {
   readonly deliveryCount: number;
 }
 
+/** Tells a state from an earlier one of the same key, which may have had the same state epoch. */
+export interface StateVersion {
+  readonly createdMs: number;
+  readonly snapshotEpoch: number;
+}
+
 export interface StoredShare {
   /** Grows when an administrator moves the group's start: earlier writes are then refused. */
   readonly stateEpoch: number;
@@ -29,6 +35,8 @@ export interface StoredShare {
    * start offset since, or if an older version has stored the state.
    */
   readonly writerEpoch?: LeaderEpoch | undefined;
+  /** A write repeats the version that its leader has read. Absent if the other broker runs version 0.6.0 or older. */
+  readonly stateVersion?: StateVersion | undefined;
 }
 
 /**

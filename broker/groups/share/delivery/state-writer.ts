@@ -3,7 +3,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { higherOffset, type LeaderEpoch, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { SharePartitionState } from "./share-partition-state.ts";
-import type { ShareKey, ShareStateStore, StateBatch } from "./share-state-store.ts";
+import type { ShareKey, ShareStateStore, StateBatch, StoredShare } from "./share-state-store.ts";
 
 interface Ports {
   readonly clock: Clock;
@@ -14,7 +14,7 @@ interface Ports {
 interface Written {
   readonly key: ShareKey;
   readonly state: SharePartitionState;
-  readonly epochs: { readonly leaderEpoch: LeaderEpoch; readonly stateEpoch: number };
+  readonly epochs: { readonly leaderEpoch: LeaderEpoch } & Pick<StoredShare, "stateEpoch" | "stateVersion">;
   deliveriesMax(): number;
   /** The store takes nothing more from this leader: what it knows of the group is void. */
   onVoid(): void;

@@ -1,10 +1,11 @@
+import type { AttemptSeries } from "#base/attempt-series.ts";
 import { isDeepStrictEqual } from "node:util";
 import { sleep } from "#base/clock.ts";
 import { isRetriableCode, kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
-import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
-import type { TopicRow } from "#contract/rows.ts";
+import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { partitionFor } from "../../../groups/coordinator.ts";
 import type { BrokerContext } from "../../../context/context.ts";
 import { leaderOf } from "../../../peers/partition-leader.ts";
@@ -21,6 +22,8 @@ const NOTHING_COMMITTED = -1;
 /** Commits wait for in-sync replicas. On a lane of their own they hold up no other request. */
 const COMMIT_LANE = "commit";
 
+type Coordinator = Pick<PartitionRow, "leader" | "leaderEpoch">;
+
 /**
  * Reads and commits the offsets of one group for one topic, without joining the group. The coordinator accepts that for
  * as long as the group has no members (the "simple consumer" of KIP-211).
@@ -32,6 +35,7 @@ export class GroupOffsets {
   readonly #group: string;
   readonly #topic: TopicRow;
   readonly #partitions: readonly number[];
+  readonly #commits: AttemptSeries;
   /** The offsets that this reader committed last. */
   #committed: readonly FetchPosition[] = [];
   #running: Promise<void> | null = null;
@@ -46,6 +50,7 @@ export class GroupOffsets {
     this.#group = group;
     this.#topic = topic;
     this.#partitions = partitions;
+    this.#commits = broker.newAttemptSeries();
   }
 
   /** The committed offset of each partition; null where there is none. */
@@ -75,6 +80,7 @@ export class GroupOffsets {
     const offsets = [...positions];
     const refused = await this.#untilDone(async (coordinator) => {
       const asked = await this.#askToCommit(coordinator, offsets);
+      if (asked.kind === "lost") this.#commits.giveUp();
       if (asked.kind !== "answered") return kafkaErrors.COORDINATOR_NOT_AVAILABLE;
       const answers = asked.body.topics[0]?.partitions ?? [];
       return answers.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0;
@@ -101,11 +107,11 @@ export class GroupOffsets {
   }
 
   /** Asks the group's coordinator again and again, until its answer is a success or an error that will not pass. */
-  async #untilDone(ask: (coordinator: BrokerId) => Promise<number>): Promise<ApiError | null> {
+  async #untilDone(ask: (coordinator: Coordinator) => Promise<number>): Promise<ApiError | null> {
     const endMs = this.#broker.clock.monotonic() + RETRY_MS_MAX;
     for (;;) {
       const coordinator = await this.#coordinator();
-      const errorCode = typeof coordinator === "number" ? await ask(coordinator) : coordinator.errorCode;
+      const errorCode = "errorCode" in coordinator ? coordinator.errorCode : await ask(coordinator);
       if (errorCode === 0) return null;
       if (!isRetriableCode(errorCode)) return refusalOf(errorCode, this.#group);
       if (this.#broker.clock.monotonic() >= endMs) {
@@ -115,7 +121,7 @@ export class GroupOffsets {
     }
   }
 
-  async #coordinator(): Promise<BrokerId | { readonly errorCode: number }> {
+  async #coordinator(): Promise<Coordinator | { readonly errorCode: number }> {
     const { image, autoCreator } = this.#broker;
     if (image.topicByName(OFFSETS_TOPIC) === undefined) {
       const errors = await autoCreator.create([OFFSETS_TOPIC]);
@@ -123,15 +129,16 @@ export class GroupOffsets {
     }
     const topic = image.topicByName(OFFSETS_TOPIC);
     if (topic === undefined) return { errorCode: kafkaErrors.COORDINATOR_NOT_AVAILABLE };
-    const partition = partitionFor(this.#group, image.partitions(topic.topicId).length);
+    const rows = image.partitions(topic.topicId);
+    const partition = partitionFor(this.#group, rows.length);
     const leader = leaderOf(this.#broker, topic.topicId, partition);
-    return typeof leader === "number" ? leader : { errorCode: kafkaErrors.COORDINATOR_NOT_AVAILABLE };
+    return typeof leader === "number" ? rows[partition]! : { errorCode: kafkaErrors.COORDINATOR_NOT_AVAILABLE };
   }
 
-  #askToFetch(coordinator: BrokerId): Promise<Asked<Parameters<(typeof offsetFetch)["writeResponse"]>[2]>> {
+  #askToFetch(coordinator: Coordinator): Promise<Asked<Parameters<(typeof offsetFetch)["writeResponse"]>[2]>> {
     const topics = [{ name: this.#topic.name, topicId: this.#topic.topicId, partitionIndexes: [...this.#partitions] }];
     const groups = [{ groupId: this.#group, memberId: null, memberEpoch: -1, topics }];
-    return this.#peers.ask(coordinator, {
+    return this.#peers.ask(coordinator.leader, {
       api: offsetFetch,
       version: 8,
       timeoutMs: RETRY_MS_MAX,
@@ -140,7 +147,7 @@ export class GroupOffsets {
   }
 
   #askToCommit(
-    coordinator: BrokerId,
+    coordinator: Coordinator,
     positions: readonly FetchPosition[],
   ): Promise<Asked<Parameters<(typeof offsetCommit)["writeResponse"]>[2]>> {
     const partitions = this.#partitions.map((partition, index) => ({
@@ -149,7 +156,7 @@ export class GroupOffsets {
       committedLeaderEpoch: positions[index]!.leaderEpoch as LeaderEpoch,
       committedMetadata: "",
     }));
-    return this.#peers.ask(coordinator, {
+    return this.#peers.ask(coordinator.leader, {
       api: offsetCommit,
       version: 8,
       timeoutMs: RETRY_MS_MAX,
@@ -161,6 +168,7 @@ export class GroupOffsets {
         groupInstanceId: null,
         retentionTimeMs: -1,
         topics: [{ name: this.#topic.name, topicId: this.#topic.topicId as TopicId, partitions }],
+        stamp: this.#commits.stampFor(coordinator.leaderEpoch),
       },
     });
   }
