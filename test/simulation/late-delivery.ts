@@ -35,6 +35,8 @@ export class LateDelivery {
   }
 
   start(): void {
+    const { objectStore } = this.#cluster;
+    if (objectStore !== null) objectStore.isVeryLate = true;
     this.#isOn = true;
     this.#retransmit();
   }

@@ -10,8 +10,10 @@ import { type SimulatedProcess, WALL_START_MS } from "./process.ts";
 import type { SeededRandom } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 
-/** A put or delete that was rejected or repeated takes effect within this time. */
+/** A put or delete that was rejected or repeated takes effect within this time, unless the store `isVeryLate`. */
 export const LATE_MS_MAX = 1500;
+/** Far longer than the runs' deletion delays, leader terms and backup windows. */
+const VERY_LATE_MS_MAX = 20_000;
 
 /** The objects of a store, by key. */
 export type Bucket = ReadonlyMap<string, StoredObject>;
@@ -56,11 +58,12 @@ export class SimulatedObjectStore {
   trace: ((text: string) => void) | null = null;
   /** Brokers neither see nor delete these keys of `objects`, until they return. */
   readonly lost = new Set<string>();
-  /** By prefix: the `lost` keys that its last list has omitted. */
+  /** By prefix: the `lost` keys that its last list has omitted, and the very late puts since that list. */
   readonly unlisted = new Map<string, readonly string[]>();
   /** Every put is rejected. */
   isFull = false;
   listsByDirectory = false;
+  isVeryLate = false;
   /** What brokers see in place of `objects` while the store is not mounted. */
   #mountPoint: Map<string, StoredObject & { readonly broker: number }> | null = null;
   readonly #scheduler: Scheduler;
@@ -134,6 +137,11 @@ export class SimulatedObjectStore {
     return pageOf(this.#visible, { prefix, after, pageSize: this.#pageSize, byDirectory: this.listsByDirectory });
   }
 
+  /** A purge waits only one deletion delay for late puts. */
+  #noteUnlisted(key: string): void {
+    for (const [prefix, keys] of this.unlisted) if (key.startsWith(prefix)) this.unlisted.set(prefix, [...keys, key]);
+  }
+
   /** False if the store is full. */
   #put(broker: number, key: string, bytes: Uint8Array): boolean {
     if (this.isFull) return false;
@@ -173,7 +181,13 @@ export class SimulatedObjectStore {
       this.trace?.(`store ${how}${operation} by broker-${broker}: ${key.replaceAll(/\b(\w{6})\w{26}\b/g, "$1")}`);
       return effect();
     };
-    const applyLate = (): void => void scheduler.after(random.below(LATE_MS_MAX * 1000), null, () => apply("late "));
+    const applyLate = (): void => {
+      const delayUs = random.below((this.isVeryLate ? VERY_LATE_MS_MAX : LATE_MS_MAX) * 1000);
+      scheduler.after(delayUs, null, () => {
+        if (operation === "put" && delayUs > LATE_MS_MAX * 1000) this.#noteUnlisted(key);
+        apply("late ");
+      });
+    };
     const isWrite = operation === "put" || operation === "delete";
     const heldUs = this.#listener.sending(broker, operation, key) * 1000;
     return new Promise((resolve, reject) => {
