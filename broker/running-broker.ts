@@ -57,6 +57,7 @@ import { Services } from "./tasks/services.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
 import { DataFolder } from "./storage/directory/data-folder.ts";
 import type { TieringService } from "./tiering/tiering-service.ts";
+import { replicaLagOf } from "./waits/replica-lag.ts";
 import { addWaitMetrics } from "./waits/wait-metrics.ts";
 import { WaitReporter } from "./waits/wait-reporter.ts";
 
@@ -467,6 +468,7 @@ export class RunningBroker {
       broker: (id) => image.broker(id),
       brokers: () => image.brokers(),
       takeLinkSamples: (nowMs) => this.replicas.links().map((link) => link.takeSample(nowMs)),
+      lagOf: (follower) => replicaLagOf(follower, this.replicas.replicas()),
       cpuMs: () => ports.eventLoopCpuMs?.() ?? 0,
       clientBytes: () => this.replicas.traffics.clientBytes,
       isEnabled: () => this.#config.ofBroker().brokerDemotionEnable && !this.#tasks.isStopped,

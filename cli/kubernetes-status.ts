@@ -11,7 +11,7 @@ const STALE_AFTER_MS = 120_000;
 interface ClusterStatus {
   readonly lastHeartbeatTime?: string;
   readonly conditions?: readonly { type: string; status: string; reason: string; message: string }[];
-  readonly demotedBrokers?: readonly { id: number; since: string; message: string }[];
+  readonly demotedBrokers?: readonly { id: number; since: string; message: string; progress?: string }[];
   readonly suspectBrokers?: readonly { id: number; message: string }[];
   readonly pendingTopicDeletions?: {
     readonly count: number;
@@ -51,7 +51,12 @@ export function clusterReport(name: string, reported: ClusterStatus, nowMs: numb
 
 function degradedBrokerLines({ demotedBrokers = [], suspectBrokers = [] }: ClusterStatus): string[] {
   const rows = [
-    ...demotedBrokers.map(({ id, since, message }) => [String(id), "demoted", since, message]),
+    ...demotedBrokers.map(({ id, since, message, progress = "" }) => [
+      String(id),
+      "demoted",
+      since,
+      `${message} ${progress}`.trim(),
+    ]),
     ...suspectBrokers.map(({ id, message }) => [String(id), "suspect", "-", message]),
   ];
   return rows.length === 0 ? [] : ["", ...table([["BROKER", "STATE", "SINCE", "MESSAGE"], ...rows])];

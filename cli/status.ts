@@ -91,9 +91,16 @@ function damagedIn({ brokers, topics, partitions }: ControllerStatus): DamagedPa
   });
 }
 
-function degradedIn({ brokers, topics, partitions, suspects = [] }: ControllerStatus): DegradedBrokers {
+function degradedIn({
+  brokers,
+  topics,
+  partitions,
+  suspects = [],
+  demotionProgress,
+}: ControllerStatus): DegradedBrokers {
   const names = new Map(topics.map((topic) => [topic.topicId, topic.name]));
   const demotedBrokers = demotedBrokersOf(brokers, {
+    progress: demotionProgress,
     rows: () => partitions,
     topicOf: (row) => names.get(row.topicId),
   });

@@ -111,6 +111,7 @@ function describeBalancing(links: AdminLinks): AdminResponse {
     throttles: reassigner.throttles(),
     stalledMoves: stallMonitor.stalls,
     suspects: degradation.suspects,
+    demotionProgress: degradation.progress(),
   };
 }
 

@@ -127,7 +127,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const preferredLeaders = new PreferredLeaders(ports, { ...links, clientDnsCacheMs });
   const reassigner = new Reassigner(ports, links);
   const damagedLeaders = new DamagedLeaders(ports, { ...links, silenceMs });
-  const demotedReplicas = new DemotedReplicas(ports, { ...links, silenceMs, isSlow: (id) => degradation.isSlow(id) });
+  const demotedReplicas = new DemotedReplicas(ports, { ...links, silenceMs, degradation });
   const { moveOptions, onStatusChange, onFatal } = host;
   const planner = new MovePlanner(ports, { state, moveOptions, hasSession, loads, loadQueries });
   const moveLinks = { ...links, planner, moveOptions, onStatusChange, onFatal };

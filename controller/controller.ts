@@ -230,6 +230,7 @@ export class Controller {
       mirrorReports: this.#active?.mirrorReports,
       stallMonitor: this.#active?.stallMonitor,
       suspects: this.#active?.degradation.suspects,
+      demotionProgress: () => this.#active?.degradation.progress(),
       healing: () => this.#active?.automaticMoves.healingStatus(),
       hasPendingReturns: () => this.#active?.automaticMoves.hasPendingReturns ?? false,
       startedMoves: this.#active?.automaticMoves.startedMoves,

@@ -23,6 +23,7 @@ export interface Runtime extends Pick<ControllerStanding, "condition" | "reason"
   readonly healing?: () => HealingStatus | undefined;
   readonly hasPendingReturns?: () => boolean;
   readonly suspects?: ControllerStanding["suspects"];
+  readonly demotionProgress?: () => ControllerStanding["demotionProgress"];
   readonly startedMoves?: ControllerStanding["startedMoves"];
   readonly balancing?: () => BalancingStatus | undefined;
   /** Milliseconds since a broker's last sign of life; null without a session. */
@@ -51,6 +52,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
   const throttles = at.throttles?.() ?? [];
   const stalledMoves = at.stallMonitor?.stalls ?? [];
   const suspects = at.suspects ?? [];
+  const demotionProgress = at.demotionProgress?.() ?? [];
   const mirrorReport = at.mirrorReports?.figures();
   const healing = at.healing?.();
   const balancing = at.balancing?.();
@@ -66,6 +68,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     ...(throttles.length === 0 ? {} : { throttles }),
     ...(stalledMoves.length === 0 ? {} : { stalledMoves }),
     ...(suspects.length === 0 ? {} : { suspects }),
+    ...(demotionProgress.length === 0 ? {} : { demotionProgress }),
     ...(healing === undefined ? {} : { healing }),
     ...(at.hasPendingReturns?.() === true ? { hasPendingReturns: true } : {}),
     ...(balancing === undefined ? {} : { balancing }),

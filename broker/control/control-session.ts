@@ -18,8 +18,6 @@ import {
   CONTROL_PATH,
   type ControllerAnnouncement,
   type Delta,
-  type HandOver,
-  type HandOverVoid,
   HEARTBEAT_INTERVAL_MS,
   type IsrRefused,
   type MetadataReport,
@@ -32,6 +30,7 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
+import type { HandOver, HandOverVoid } from "#contract/hand-over.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
 import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
 import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";

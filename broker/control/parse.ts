@@ -86,6 +86,16 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
     throttledMoves: optional(list(object({ topic: text, partition: whole(0), bytesPerSecond: whole(1) }))),
     throttles: optional(list(object({ key: text, topic: text, followers: brokerIds }))),
     suspects: optional(list(object({ broker: whole(0), reason: text, peers: brokerIds, obstacle: text }))),
+    demotionProgress: optional(
+      list(
+        object({
+          broker: whole(0),
+          evidence: optional(object({ reason: text, waitMs: whole(0), peers: brokerIds })),
+          healthyMs: whole(0),
+          lag: optional(object({ partitions: whole(0), records: whole(0) })),
+        }),
+      ),
+    ),
     stalledMoves: optional(list(object({ reason: text, partitions: whole(0), blocksDrain: flag, message: text }))),
   }),
   planReassignments: object({
@@ -139,7 +149,13 @@ const messages: Readonly<Record<ToBroker["type"], Check>> = {
   queryMetadata: object({}),
   queryLoad: object({}),
   flushBackup: object({ call: whole(0) }),
-  handOver: object({ ...partitionName, leaderEpoch: whole(-1), target: whole(0), attempt: whole(0) }),
+  handOver: object({
+    ...partitionName,
+    leaderEpoch: whole(-1),
+    target: whole(0),
+    attempt: whole(0),
+    ultimatum: optional(object({ remainingMs: whole(0), alternatives: brokerIds })),
+  }),
   handOverVoid: object({ ...partitionName, attempt: whole(0) }),
   shutdownReady: object({}),
   checkConflict: object({ conflict: reportedConflict }),

@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
+import { replicaLagOf } from "../waits/replica-lag.ts";
 import { TestCluster } from "./testing/test-cluster.ts";
 
 async function started() {
@@ -64,4 +65,18 @@ test("a follower reports a leader that it cannot reach, and its backlog is not r
   cluster.join(1, 3);
   await cluster.clock.advance(2000);
   expect([slowPeersOf(cluster, 3), slowPeersOf(cluster, 1)]).toEqual([[], []]);
+});
+
+test("a leader counts the committed records that a demoted follower lacks", async () => {
+  const cluster = await started();
+  const lag = () => replicaLagOf(brokerId(3), cluster.manager(1).replicas());
+  demote(cluster, 3);
+  await cluster.commit({ isr: [1, 2].map(brokerId) });
+  cluster.log(3).isStalled = true;
+  for (const value of ["a", "b"]) cluster.produce(1, value);
+  await cluster.clock.advance(50);
+  expect(lag()).toEqual({ partitions: 1, records: 2 });
+  cluster.log(3).write();
+  await cluster.clock.advance(50);
+  expect(lag()).toEqual({ partitions: 0, records: 0 });
 });

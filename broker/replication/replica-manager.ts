@@ -9,8 +9,7 @@ import { type BrokerEpoch, type BrokerId, type Offset, type TopicId, partitionKe
 import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
-import type { HandOver, HandOverVoid, IsrRefused, PartitionName, QueryLogEnds } from "#contract/control.ts";
-import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
+import type { PartitionName, ReplicaDirective } from "#contract/control.ts";
 import type { DeletionRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { LogConfig } from "../storage/log-config.ts";
@@ -223,7 +222,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     for (const replica of this.#table.all()) this.#reports.report(replica);
   }
 
-  onDirective(message: IsrRefused | QueryLogEnds | HandOver | HandOverVoid | CheckConflict | TruncateLog): void {
+  onDirective(message: ReplicaDirective): void {
     if (this.#isStopped) return;
     switch (message.type) {
       case "isrRefused":

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
-import type { HandOver } from "#contract/control.ts";
+import type { HandOver } from "#contract/hand-over.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { TopicMirror } from "#contract/mirror.ts";
 import { endMarker, type TransactionEnd } from "#protocol/records/end-marker.ts";

@@ -26,6 +26,7 @@ function setUp(ownRow = {}) {
       broker: (id) => rows[id - 1],
       brokers: () => rows,
       takeLinkSamples: () => [{ peer: brokerId(2), waitMs: link.waitMs, bytes: 0 }],
+      lagOf: () => ({ partitions: 0, records: 0 }),
       cpuMs: () => 0,
       clientBytes: () => 0,
       isEnabled: () => true,

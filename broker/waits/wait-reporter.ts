@@ -5,7 +5,13 @@ import type { WaitMeter } from "#base/wait-meter.ts";
 import { HEARTBEAT_INTERVAL_MS } from "#contract/control.ts";
 import { type Demotion, evidenceText, isAutomatic } from "#contract/demotion.ts";
 import type { BrokerRow } from "#contract/rows.ts";
-import { REPORTED_WAIT_MS_MIN, SLOW_WAIT_MS, type WaitReport } from "#contract/wait-report.ts";
+import {
+  type PeerWait,
+  REPORTED_WAIT_MS_MIN,
+  type ReplicaLag,
+  SLOW_WAIT_MS,
+  type WaitReport,
+} from "#contract/wait-report.ts";
 import type { LinkSample } from "../replication/transport/link-waits.ts";
 import { type ProbeHost, type ProbePorts, Probes, type WaitTarget } from "./probes.ts";
 
@@ -17,6 +23,7 @@ export interface WaitSources extends Omit<ProbeHost, "mustSync"> {
   readonly diskWaits: WaitMeter;
   brokers(): Iterable<BrokerRow>;
   takeLinkSamples(nowMs: number): readonly LinkSample[];
+  lagOf(follower: BrokerId): ReplicaLag;
   /** Both are totals since the start of the process. */
   cpuMs(): number;
   clientBytes(): number;
@@ -60,14 +67,21 @@ export class WaitReporter {
     this.#probes.endPauses(nowMs);
     if (sources.isEnabled()) this.#startProbes(links);
     const replicatedBytes = links.reduce((sum, { bytes }) => sum + bytes, 0);
+    const demotedLags = this.#demotedLags();
     return {
-      peers: slowestPeers(this.waits),
+      peers: slowestPeers(this.waits, links),
       diskWaitMs: this.waits.get("disk") ?? 0,
       pausedMs: Math.round(pausedMs),
       cpuMs: Math.round(current.cpuMs - previous.cpuMs),
       // The total decreases when a topic is deleted.
       trafficBytes: replicatedBytes + Math.max(0, current.clientBytes - previous.clientBytes),
+      ...(demotedLags.length > 0 && { demotedLags }),
     };
+  }
+
+  #demotedLags(): NonNullable<WaitReport["demotedLags"]> {
+    const demoted = [...this.#sources.brokers()].filter(({ demotion }) => demotion !== undefined);
+    return demoted.map(({ id }) => ({ broker: id, ...this.#sources.lagOf(id) }));
   }
 
   #takeWaits(links: readonly LinkSample[], nowMs: number): Map<WaitTarget, number> {
@@ -106,10 +120,12 @@ export class WaitReporter {
   }
 }
 
-function slowestPeers(waits: ReadonlyMap<WaitTarget, number>): WaitReport["peers"] {
-  const peers: WaitReport["peers"][number][] = [];
+function slowestPeers(waits: ReadonlyMap<WaitTarget, number>, links: readonly LinkSample[]): PeerWait[] {
+  const peers: PeerWait[] = [];
   for (const [broker, waitMs] of waits) {
-    if (broker !== "disk" && waitMs >= REPORTED_WAIT_MS_MIN) peers.push({ broker, waitMs });
+    if (broker === "disk" || waitMs < REPORTED_WAIT_MS_MIN) continue;
+    const isSaturated = links.some((link) => link.peer === broker && link.isSaturated === true);
+    peers.push({ broker, waitMs, ...(isSaturated && { isSaturated }) });
   }
   return peers.sort((a, b) => b.waitMs - a.waitMs).slice(0, REPORTED_PEERS_MAX);
 }

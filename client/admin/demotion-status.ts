@@ -1,5 +1,5 @@
 import { type DegradedBrokers, type DemotedBroker, NO_DEGRADED_BROKERS } from "#contract/degraded-brokers.ts";
-import type { Suspect } from "#contract/demotion.ts";
+import type { DemotionProgress, Evidence, Suspect } from "#contract/demotion.ts";
 import {
   type DescribeDemotionsRequest,
   type DescribeDemotionsResponse,
@@ -25,6 +25,16 @@ export function demotedBrokerOf(fields: DescribeDemotionsResponse["demotedBroker
   return { broker, demotion: { reason, sinceMs, ...details }, isFenced, affected } as DemotedBroker;
 }
 
+function progressOf(fields: NonNullable<DescribeDemotionsResponse["progress"]>[number]): DemotionProgress {
+  const { broker, reason, waitMs, peers, healthyMs, lagPartitions, lagRecords } = fields;
+  return {
+    broker,
+    ...(reason !== "" && { evidence: { reason, waitMs, peers } as Evidence }),
+    healthyMs,
+    ...(lagRecords >= 0 && { lag: { partitions: lagPartitions, records: lagRecords } }),
+  };
+}
+
 /**
  * None if the broker does not support the request.
  * @param selection  Limits the affected partitions.
@@ -35,7 +45,11 @@ export async function readDegradedBrokers(
 ): Promise<DegradedBrokers> {
   if (!connection.supports(describeDemotions)) return NO_DEGRADED_BROKERS;
   const response = await connection.send(describeDemotions, { ...selection, timeoutMs: SUSPECTS_TIMEOUT_MS });
-  return { demotedBrokers: response.demotedBrokers.map(demotedBrokerOf), suspects: response.suspects as Suspect[] };
+  const demotedBrokers = response.demotedBrokers.map((fields) => {
+    const progress = response.progress.find(({ broker }) => broker === fields.broker);
+    return { ...demotedBrokerOf(fields), ...(progress && { progress: progressOf(progress) }) };
+  });
+  return { demotedBrokers, suspects: response.suspects as Suspect[] };
 }
 
 /** The same from any broker, with retries. @throws TidemarkError */

@@ -19,6 +19,7 @@ import type { MirrorAdminRequest, MirrorResponse } from "./mirror.ts";
 import type { MoveCause } from "./balancing.ts";
 import type { ClusterEventMessage } from "./cluster-events.ts";
 import type { DamageReport, SkipDamaged, SkipRequest } from "./damage.ts";
+import type { HandOver, HandOverProgress, HandOverReady, HandOverVoid } from "./hand-over.ts";
 import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
 import type { LogTail } from "./log-tail.ts";
 import type { LoadReport, QueryLoad } from "./load.ts";
@@ -162,20 +163,6 @@ export interface LogEnds {
   readonly ends: readonly (PartitionName & LogTail & { readonly returned?: LogTail | undefined })[];
 }
 
-/**
- * The answer to `handOver`. When `isReady` is true, the leader holds appends, and the target has its whole log. The
- * leader then answers acks=1 like acks=all, until it gets the partition's new row or `handOverVoid`, or another session
- * begins. `isReady` is false when the target was not ready after 500 ms.
- */
-export interface HandOverReady extends PartitionName {
-  readonly type: "handOverReady";
-  readonly leaderEpoch: LeaderEpoch;
-  readonly target: BrokerId;
-  /** That of the `handOver`. */
-  readonly attempt: number;
-  readonly isReady: boolean;
-}
-
 /** This broker has deleted the data of a deleted topic. */
 export interface TopicRemoved {
   readonly type: "topicRemoved";
@@ -231,6 +218,7 @@ export type ToController =
   | IsrProposal
   | LogEnds
   | HandOverReady
+  | HandOverProgress
   | TopicRemoved
   | ReplicaRemoved
   | CopyProgress
@@ -333,23 +321,6 @@ export interface QueryMetadata {
   readonly type: "queryMetadata";
 }
 
-/**
- * Asks a leader to hold appends until `target` has its whole log, for 500 ms at most. The answer is `handOverReady`.
- */
-export interface HandOver extends PartitionName {
-  readonly type: "handOver";
-  readonly leaderEpoch: LeaderEpoch;
-  readonly target: BrokerId;
-  /** Grows by 1 with every `handOver` of this controller. The answer names it. */
-  readonly attempt: number;
-}
-
-/** The hand-over has failed. The leader goes on as before. */
-export interface HandOverVoid extends PartitionName {
-  readonly type: "handOverVoid";
-  readonly attempt: number;
-}
-
 /** The broker leads no partition any more, or no other one can be moved. It can exit. */
 export interface ShutdownReady {
   readonly type: "shutdownReady";
@@ -360,6 +331,9 @@ export interface AdminAnswer {
   readonly call: number;
   readonly response: AdminResponse;
 }
+
+/** The messages that concern a broker's replicas. */
+export type ReplicaDirective = IsrRefused | QueryLogEnds | HandOver | HandOverVoid | CheckConflict | TruncateLog;
 
 export type ToBroker =
   | Snapshot

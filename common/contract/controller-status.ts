@@ -2,7 +2,7 @@ import type { BrokerId, StorageId } from "../base/ids.ts";
 import type { BackupStatus } from "./backup.ts";
 import type { BalancingStatus, MoveCause } from "./balancing.ts";
 import type { Reassignment } from "./control.ts";
-import type { Suspect } from "./demotion.ts";
+import type { DemotionProgress, Suspect } from "./demotion.ts";
 import type { WaitReason } from "./election-wait.ts";
 import type { HealingStatus } from "./healing.ts";
 import type { MirrorLagSummary } from "./mirror-lag.ts";
@@ -66,6 +66,8 @@ export interface ControllerStanding extends BackupStatuses {
   readonly stalledMoves?: readonly StalledMoves[];
   /** The brokers that delay commits, but are not demoted. Absent: none. */
   readonly suspects?: readonly Suspect[];
+  /** Absent: no running broker is demoted. */
+  readonly demotionProgress?: readonly DemotionProgress[];
   /** Absent: no mirror process has reported. */
   readonly mirrorReport?: ReportFigures;
   /** Automatic moves since this controller became active. */

@@ -41,3 +41,14 @@ test("--force is advised, with its risk, only where it would change something", 
 test("a demotion from the Cluster resource is ended there", () => {
   expect(demotedLines(demotedWith({}, { ...REQUESTED, isManaged: true })).at(-1)).toContain("spec.demotedBrokers");
 });
+
+test("status advises a repair only while the evidence is current", () => {
+  const evidence = { reason: "Pauses", waitMs: 1800, peers: [] } as const;
+  const demoted = demotedWith({}, { ...evidence, sinceMs: 0, probationMs: 60_000 });
+  const textOf = (progress: object) =>
+    demotedLines({ ...demoted, progress: { broker: demoted.broker, healthyMs: 0, ...progress } }).join(" ");
+  expect(textOf({ evidence: { ...evidence, reason: "SlowDisk" } })).toMatch(
+    /degraded now: its disk.*the broker's disk/,
+  );
+  expect(textOf({ healthyMs: 23_400 })).toMatch(/healthy for the last 23 s\..*healthy for 60 s\.$/);
+});

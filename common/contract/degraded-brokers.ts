@@ -1,7 +1,7 @@
 /* What status, the commands and the console report about demoted and suspect brokers. */
 import type { BrokerId } from "../base/ids.ts";
 import { isAvailableBroker, needsDemotedReplicas } from "./demoted-replicas.ts";
-import type { Demotion, Suspect } from "./demotion.ts";
+import type { Demotion, DemotionProgress, Suspect } from "./demotion.ts";
 import { isIntactHolder } from "./replica-standing.ts";
 import type { BrokerRow, PartitionRow } from "./rows.ts";
 
@@ -30,6 +30,8 @@ export interface DemotedBroker {
   readonly demotion: Demotion;
   readonly isFenced: boolean;
   readonly affected: readonly AffectedPartitions[];
+  /** Absent if the broker is fenced, or the controller was not asked or did not respond. */
+  readonly progress?: DemotionProgress;
 }
 
 export interface DegradedBrokers {
@@ -44,6 +46,7 @@ type Broker = Pick<BrokerRow, "id" | "isFenced" | "isShuttingDown" | "demotion">
 interface PartitionSource {
   /** How many partitions to name for each broker and cause; all by default. */
   readonly partitionsMax?: number;
+  readonly progress?: readonly DemotionProgress[] | undefined;
   /** Called only if a broker is demoted. */
   rows(): readonly PartitionRow[];
   /** Undefined if the reader may not describe the topic. */
@@ -79,7 +82,8 @@ export function demotedBrokersOf(brokers: readonly Broker[], source: PartitionSo
         .take(source.partitionsMax ?? rows.length)
         .toArray(),
     }));
-    return { broker, demotion, isFenced, affected };
+    const progress = source.progress?.find((entry) => entry.broker === broker);
+    return { broker, demotion, isFenced, affected, ...(progress && { progress }) };
   });
   return demoted.sort((a, b) => a.broker - b.broker);
 }

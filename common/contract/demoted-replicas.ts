@@ -9,7 +9,7 @@ export const isAvailableBroker = (broker: ReturnType<BrokerLookup>): boolean =>
   broker?.isFenced === false && !broker.isShuttingDown && broker.demotion === undefined;
 
 /** Even with min ISR 1, a demotion never leaves committed records on a single disk. */
-const HEALTHY_MEMBERS_MIN = 2;
+export const healthyMembersMin = ({ minIsr }: PartitionRow): number => Math.max(minIsr, 2);
 
 /**
  * Whether a partition's demoted replicas stay in the ISR, or may join it. The controller removes a replica by this
@@ -20,7 +20,7 @@ export function needsDemotedReplicas(row: PartitionRow, brokerOf: BrokerLookup):
   for (const id of row.isr) {
     if (isAvailableBroker(brokerOf(id)) && isIntactHolder(row, id)) healthyCount++;
   }
-  return healthyCount < Math.max(row.minIsr, HEALTHY_MEMBERS_MIN);
+  return healthyCount < healthyMembersMin(row);
 }
 
 /** Whether a demotion keeps this replica out of the ISR. */

@@ -1,6 +1,7 @@
 /* A demoted broker keeps running and replicating, but leads and is in sync only where it is needed (docs/adr/0081). */
 import type { BrokerId } from "../base/ids.ts";
 import { type Check, flag, list, object, oneOf, optional, text, whole } from "../base/shape.ts";
+import type { ReplicaLag } from "./wait-report.ts";
 
 /** Why a broker is considered degraded. A reader must accept unknown reasons, because a later version may add some. */
 export type DegradationReason =
@@ -33,6 +34,8 @@ export interface RequestedDemotion extends Pick<DemotionRequest, "isForced" | "i
   readonly reason: "Requested";
   /** Unix time. */
   readonly sinceMs: number;
+  /** `isForced` is set only because the demotion has replaced an automatic demotion, whose rules still apply. */
+  readonly wasAutomatic?: boolean;
 }
 
 export type Demotion = AutomaticDemotion | RequestedDemotion;
@@ -49,11 +52,18 @@ const requestedShape = object({
   sinceMs: whole(0),
   isForced: optional(flag),
   isManaged: optional(flag),
+  wasAutomatic: optional(flag),
 });
 export const demotionShape: Check = (value) => automaticShape(value) || requestedShape(value);
 
 export const isAutomatic = (demotion: Demotion | undefined): demotion is AutomaticDemotion =>
   demotion !== undefined && demotion.reason !== "Requested";
+
+/** Whether the controller forces elections where hand-overs fail. `ifNeeded`: where that improves the service. */
+export function forcingOf(demotion: Demotion): "never" | "ifNeeded" | "always" {
+  if (isAutomatic(demotion) || demotion.wasAutomatic === true) return "ifNeeded";
+  return demotion.isForced === true ? "always" : "never";
+}
 
 /** Starts a demotion, or ends any demotion. The response does not wait for the leadership transfers. */
 export interface DemotionRequest {
@@ -66,13 +76,24 @@ export interface DemotionRequest {
   readonly isManaged?: boolean;
 }
 
+/** The present condition of a running demoted broker. Only the active controller knows it. */
+export interface DemotionProgress {
+  readonly broker: BrokerId;
+  /** The evidence of the last seconds. Absent: it would not demote the broker. */
+  readonly evidence?: Evidence;
+  /** How much of its probation the broker has passed; 0 for a requested demotion. */
+  readonly healthyMs: number;
+  /** Absent: no leader has reported it. */
+  readonly lag?: ReplicaLag;
+}
+
 /** Why a degraded broker is not demoted. */
 export type DemotionObstacle =
   | "Disabled"
   | "UpgradeRequired"
   /** No single broker or node explains all waits, as under general overload. */
   | "NoSingleCause"
-  /** The broker does far more work than the other brokers. */
+  /** The broker does far more work than the other brokers, or its own traffic fills its links. */
   | "Busy"
   | "OtherBrokerDemoted"
   /** Recent demotions did not help. */
@@ -111,7 +132,7 @@ const OBSTACLE_TEXTS: Readonly<Record<DemotionObstacle, string>> = {
   Disabled: "broker.demotion.enable is false",
   UpgradeRequired: "a broker is older than version 0.6.0",
   NoSingleCause: "no single broker or node explains all waits, so the cluster may be overloaded",
-  Busy: "it has far more load than the other brokers",
+  Busy: "its own load explains the waits",
   OtherBrokerDemoted: "another broker is demoted",
   BackingOff: "recent demotions did not help",
 };

@@ -1,5 +1,5 @@
 import type { BalancingStatus, MoveCause } from "./balancing.ts";
-import type { Suspect } from "./demotion.ts";
+import type { DemotionProgress, Suspect } from "./demotion.ts";
 import type { HealingStatus } from "./healing.ts";
 import type { StalledMoves } from "./stalled-moves.ts";
 import type { ThrottleStatus } from "./throttles.ts";
@@ -51,6 +51,8 @@ export interface MoveStatuses {
   readonly stalledMoves?: readonly Omit<StalledMoves, "broker">[];
   /** Controllers before 0.6.0 omit it. */
   readonly suspects?: readonly Suspect[];
+  /** Controllers before 0.7.0 omit it. */
+  readonly demotionProgress?: readonly DemotionProgress[];
 }
 
 export type BalancingRequest =

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, type Incarnation, type StorageId } from "#base/ids.ts";
 import { FakeBroker } from "../testing/cluster.ts";
-import { DegradedCluster, reportingBroker, waitsFor } from "../testing/degraded-cluster.ts";
+import { DegradedCluster, reportingBroker, saturating, waitsFor } from "../testing/degraded-cluster.ts";
 
 const SLOW_DISK = { diskWaitMs: 2000 };
 const SHORT_PROBATION = { "broker.demotion.probation.ms": "10000" };
@@ -185,6 +185,43 @@ describe("the verdict", () => {
   });
 });
 
+describe("a leader that waits behind its own traffic", () => {
+  test.each([
+    ["for both followers", { 1: saturating([2, 3]) }, ["1 Busy"]],
+    ["for longer than a hang", { 1: saturating([2, 3], 20_000) }, ["1 Busy"]],
+    ["for one follower", { 1: saturating([2]) }, ["1 Busy"]],
+    ["and delays its own acks", { 1: saturating([2, 3]), 2: waitsFor([1]), 3: waitsFor([1]) }, ["1 Busy"]],
+  ])("%s is busy, and no broker is demoted", async (_, waits, suspects) => {
+    const cluster = await DegradedCluster.started();
+    await cluster.report(waits, 20_000);
+    expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[], suspects]);
+    await cluster.report({}, 16_000);
+    expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[], []]);
+  });
+
+  test.each([
+    ["its own slow disk", { 1: { ...saturating([2, 3]), ...SLOW_DISK } }, 1],
+    ["a follower's slow disk", { 1: saturating([2]), 2: SLOW_DISK }, 2],
+    ["a follower that is too slow for two leaders", { 1: saturating([2]), 3: saturating([2]) }, 2],
+  ])("does not excuse %s", async (_, waits, demoted) => {
+    const cluster = await DegradedCluster.started();
+    await cluster.report(waits, 6000);
+    expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[demoted], []]);
+  });
+
+  test.each([
+    ["now and then is busy", 3000, []],
+    ["for most of the time is demoted", 500, [1]],
+  ])("and whose links stall %s", async (_, steadyMs, demoted) => {
+    const cluster = await DegradedCluster.started();
+    for (let count = 0; count < 6; count++) {
+      await cluster.report({ 1: saturating([2, 3]) }, steadyMs);
+      await cluster.report({ 1: waitsFor([2, 3]) }, 1000);
+    }
+    expect(cluster.demotedIds).toEqual(demoted);
+  });
+});
+
 describe("an expired session", () => {
   test("demotes the process when it returns", async () => {
     const cluster = await DegradedCluster.started();
@@ -219,9 +256,9 @@ describe("an automatic demotion", () => {
     const cluster = await withDemotedBroker();
     const { version } = cluster.controller.status();
     await cluster.pass(15_000);
-    await cluster.report({}, 10_000);
+    await cluster.report({}, 9000);
     expect([cluster.demotedIds, cluster.controller.status().version]).toEqual([[1], version]);
-    await cluster.pass(5000);
+    await cluster.pass(2000);
     expect(cluster.demotedIds).toEqual([]);
     await cluster.report({ 1: SLOW_DISK }, 6000);
     expect(cluster.demotions).toMatchObject({ 1: { probationMs: 20_000 } });
@@ -263,6 +300,72 @@ describe("an automatic demotion", () => {
     expect([cluster.demotedIds, suspectsOf(cluster)]).toEqual([[], ["2 BackingOff"]]);
     await cluster.pass(3000);
     expect(cluster.demotedIds).toEqual([2]);
+  });
+
+  test("continues through one long pause of another broker", async () => {
+    const cluster = await withDemotedBroker();
+    const { 1: demotion } = cluster.demotions;
+    await cluster.report({ 1: SLOW_DISK, 2: { pausedMs: 12_000 }, 3: waitsFor([2], 12_000) }, 500);
+    await cluster.report({ 1: SLOW_DISK }, 15_000);
+    await cluster.freeze(2);
+    await cluster.pass(15_000);
+    expect(cluster.demotions).toEqual({ 1: demotion });
+  });
+
+  test.each([
+    ["hangs", { 1: SLOW_DISK, 2: { diskWaitMs: 9000 } }, [2]],
+    ["stays slower", { 1: SLOW_DISK, 2: { diskWaitMs: 4000 } }, [2]],
+    ["is as slow", { 1: SLOW_DISK, 2: SLOW_DISK }, [1]],
+    ["is slow after the first has recovered", { 2: SLOW_DISK }, [2]],
+    ["hangs like the first", { 1: { diskWaitMs: 9000 }, 2: { diskWaitMs: 9000 } }, [1, 2]],
+  ])("that has helped starts no backoff if another broker later %s", async (_, waits, demoted) => {
+    const cluster = await withDemotedBroker();
+    await cluster.pass(10_000);
+    await cluster.report(waits, 7000);
+    const { demotions } = cluster;
+    expect(cluster.demotedIds).toEqual(demoted);
+    await cluster.pass(30_000);
+    expect(cluster.demotions).toEqual(demotions);
+  });
+
+  test("ends although the broker's probes are slow for 3 s now and then", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.report({ 1: SLOW_DISK }, 6000);
+    for (let count = 0; count < 3; count++) {
+      await cluster.report({}, 19_000);
+      await cluster.report({ 1: { diskWaitMs: 1600 } }, 1500);
+    }
+    expect(cluster.demotedIds).toEqual([]);
+  });
+
+  test.each([
+    ["a hung fsync", { diskWaitMs: 60_000 }, 500],
+    ["lost large packets", waitsFor([2, 3], 60_000), 500],
+    ["repeated pauses", { pausedMs: 3000 }, 6000],
+  ])("lasts for three probations with %s", async (_, waits, everyMs) => {
+    const cluster = await withDemotedBroker();
+    const { demotions } = cluster;
+    for (let passedMs = 0; passedMs < 30_000; passedMs += everyMs) {
+      await cluster.report({ 1: waits }, 500);
+      await cluster.report({}, everyMs - 500);
+    }
+    expect(cluster.demotions).toEqual(demotions);
+  });
+
+  test("shows the current evidence and the lag of the broker's replicas", async () => {
+    const cluster = await withDemotedBroker();
+    const lagging = (records: number) => ({ demotedLags: [{ broker: brokerId(1), partitions: 1, records }] });
+    await cluster.report({ 1: { pausedMs: 900 }, 2: lagging(30), 3: lagging(12) }, 8000);
+    expect(cluster.controller.status().demotionProgress).toEqual([
+      {
+        broker: 1,
+        evidence: { reason: "Pauses", waitMs: 900, peers: [] },
+        healthyMs: 0,
+        lag: { partitions: 2, records: 42 },
+      },
+    ]);
+    await cluster.report({}, 7000);
+    expect(cluster.controller.status().demotionProgress).toEqual([{ broker: 1, healthyMs: expect.closeTo(7250, -3) }]);
   });
 
   test("is kept for a broker that hangs, although another broker is slow", async () => {

@@ -95,6 +95,70 @@ describe("a demoted broker", () => {
   });
 });
 
+describe("a degraded leader that does not finish its hand-over", () => {
+  const CUT = { 1: waitsFor([2, 3]) };
+
+  /** Returns just after broker 1 was demoted, and asked to hand over the last topic's partition 0. */
+  async function asked(replicas?: number[]) {
+    const cluster = await DegradedCluster.started();
+    if (replicas !== undefined) await cluster.createTopic("u", [replicas], { "min.insync.replicas": "1" });
+    const leader = cluster.broker(1);
+    leader.isObliging = false;
+    const requests = () =>
+      leader.received
+        .filter((sent) => sent.type === "handOver")
+        .filter((sent) => sent.topicId === cluster.row().topicId);
+    while (requests().length === 0) await cluster.report(CUT, 100);
+    return { cluster, leader, request: requests()[0]!, requests };
+  }
+
+  test.each([
+    ["2 s without progress", false, 1500],
+    ["5 s, despite progress", true, 4500],
+  ])("is replaced after %s", async (_, hasProgress, keptMs) => {
+    const { cluster, leader, request } = await asked();
+    for (let passedMs = 0; passedMs < keptMs; passedMs += 500) {
+      if (hasProgress) leader.say({ ...request, type: "handOverProgress" });
+      await cluster.pass(500);
+    }
+    expect(cluster.row().leader).toBe(1);
+    await cluster.pass(700);
+    expect(cluster.row().isr).toEqual([2, 3]);
+  });
+
+  test("may hand over to another in-sync replica than the target", async () => {
+    const { cluster, leader, request } = await asked();
+    const [target] = request.ultimatum!.alternatives;
+    leader.say({ ...request, type: "handOverReady", target: target!, isReady: true });
+    await cluster.pass(100);
+    expect([request.target, cluster.row().leader]).toEqual([2, 3]);
+  });
+
+  test("resumes appends when its demotion ends", async () => {
+    const { cluster, leader, request } = await asked();
+    await cluster.report({}, 0);
+    await cluster.demote(1, { isDemoted: false });
+    expect(leader.received).toContainEqual(expect.objectContaining({ type: "handOverVoid", attempt: request.attempt }));
+  });
+
+  test("keeps leading, without a long hold, where commits would wait for it as before", async () => {
+    const { cluster, requests } = await asked([1, 2]);
+    await cluster.report({ 1: waitsFor([2, 3], 20_000) }, 20_000);
+    await cluster.demote(1);
+    await cluster.pass(10_000);
+    expect([cluster.row().leader, requests().some(({ ultimatum }) => ultimatum !== undefined)]).toEqual([1, false]);
+    await cluster.demote(1, { isForced: true });
+    expect(cluster.row().leader).toBe(2);
+  });
+
+  test("is replaced there too if its disk hangs", async () => {
+    const { cluster } = await asked([1, 2]);
+    await cluster.pass(3000);
+    await cluster.report({ 1: { diskWaitMs: 9000 } }, 3000);
+    expect(cluster.row()).toMatchObject({ leader: 2, isr: [1, 2] });
+  });
+});
+
 describe("a requested demotion", () => {
   test("forces elections only on request", async () => {
     const cluster = await DegradedCluster.started();

@@ -1,21 +1,22 @@
 import { Backoff } from "#base/backoff.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
-import type { BrokerId } from "#base/ids.ts";
+import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import { getOrCreate } from "#base/maps.ts";
 import { HEARTBEAT_INTERVAL_MS } from "#contract/control.ts";
-import { type Demotion, isAutomatic } from "#contract/demotion.ts";
+import { type Demotion, forcingOf } from "#contract/demotion.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
-import { eligibleSuccessor, isSpareFollower } from "../machine/demotion/demoted-rows.ts";
+import type { Move } from "../machine/decision.ts";
+import { canReplace, hasSuccessor, isSpareFollower } from "../machine/demotion/demoted-rows.ts";
 import type { DemotionEvent } from "../machine/events.ts";
-import { canTakeOver } from "../machine/leader-moves.ts";
+import { intactSuccessors } from "../machine/leader-moves.ts";
 import { isAvailable, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
 import { movesAwayFrom } from "../machine/successors.ts";
-import { type HandOvers, IN_FLIGHT_MAX } from "../moves/hand-overs.ts";
+import { type HandOvers, type HandOverUltimatum, IN_FLIGHT_MAX } from "../moves/hand-overs.ts";
+import type { DegradationMonitor } from "./degradation-monitor.ts";
 
 const TICK_MS = 100;
-/** The remaining leaders are replaced by force after this time without a successful hand-over. */
+/** The remaining leaders are replaced by force after this time without progress of any hand-over. */
 const STUCK_MS = 2000;
 /** The same applies after this time in total, because a slow broker may lead thousands of partitions. */
 const HAND_OVERS_MS_MAX = 5000;
@@ -26,16 +27,20 @@ const SILENCE_MS_MAX = 3 * HEARTBEAT_INTERVAL_MS;
 
 export interface DemotedReplicasLinks {
   readonly handOvers: HandOvers;
+  readonly degradation: Pick<DegradationMonitor, "isSlow" | "isHung">;
   state(): State;
   submit(event: DemotionEvent, done: () => void): void;
   silenceMs(broker: BrokerId): number | null;
-  isSlow(broker: BrokerId): boolean;
 }
 
 /** Exists while a demoted broker leads a partition that another replica could lead. */
 interface Transfer {
   readonly startedAtMs: number;
   readonly backoff: Backoff;
+  /** The keys of the partitions whose leader holds appends until the hand-over or a forced election. */
+  readonly urgent: ReadonlySet<string>;
+  /** The partitions that another replica could lead, as of the last review. */
+  rows: readonly PartitionRow[];
   progressAtMs: number;
   /** ∞ while hand-overs are running. */
   retryAtMs: number;
@@ -73,7 +78,7 @@ export class DemotedReplicas {
 
   onCommitted(changes: readonly Change[]): void {
     const demoted = this.#demotedBrokers();
-    for (const broker of this.#transfers.keys()) if (!demoted.has(broker)) this.#transfers.delete(broker);
+    for (const broker of this.#transfers.keys()) if (!demoted.has(broker)) this.#endTransfer(broker);
     if (demoted.size === 0) return;
     const isRelevant = (change: Change): boolean =>
       change.kind === "broker" || (change.kind === "partition" && change.row.isr.some((id) => demoted.has(id)));
@@ -102,61 +107,110 @@ export class DemotedReplicas {
     for (const [broker, demotion] of this.#demotedBrokers()) {
       if (mustReview) this.#review(broker);
       const transfer = this.#transfers.get(broker);
-      if (transfer === undefined) continue;
-      if (this.#mustForce(broker, demotion, transfer)) this.#force(broker);
-      else if (this.#clock.monotonic() >= transfer.retryAtMs) void this.#handOver(broker, transfer);
+      if (transfer !== undefined) this.#advance(broker, demotion, transfer);
     }
   }
 
   #review(broker: BrokerId): void {
     const state = this.#links.state();
-    const rows = partitionsWhere(state, ({ isr }) => isr.includes(broker)).map(({ row }) => row);
-    if (rows.some((row) => isSpareFollower(state, row, broker)))
+    const inSync = partitionsWhere(state, ({ isr }) => isr.includes(broker)).map(({ row }) => row);
+    if (inSync.some((row) => isSpareFollower(state, row, broker)))
       this.#submit({ kind: "demotedFollowersFound", broker });
-    const hasSuccessor = (row: PartitionRow): boolean =>
-      row.isr.some((member) => canTakeOver(state, row, member)) || eligibleSuccessor(state, row) !== undefined;
-    if (!rows.some((row) => row.leader === broker && hasSuccessor(row))) return void this.#transfers.delete(broker);
+    const rows = inSync.filter((row) => row.leader === broker && hasSuccessor(state, row));
+    const transfer = this.#transfers.get(broker);
+    if (rows.length === 0) this.#endTransfer(broker);
+    else if (transfer === undefined) this.#startTransfer(broker, { rows, urgent: [] });
+    else transfer.rows = rows;
+  }
+
+  #startTransfer(broker: BrokerId, { rows, urgent }: Record<"rows" | "urgent", readonly PartitionRow[]>): Transfer {
+    this.#endTransfer(broker);
     const nowMs = this.#clock.monotonic();
     const times = { startedAtMs: nowMs, progressAtMs: nowMs, retryAtMs: nowMs };
-    getOrCreate(this.#transfers, broker, () => ({ ...times, backoff: new Backoff(RETRY_BACKOFF) }));
+    const transfer = { ...times, rows, urgent: new Set(urgent.map(partitionKey)), backoff: new Backoff(RETRY_BACKOFF) };
+    this.#transfers.set(broker, transfer);
+    return transfer;
   }
 
-  /** A forced election can lose `acks=1` records, so it needs current evidence or an administrator's consent. */
-  #mustForce(broker: BrokerId, demotion: Demotion, { startedAtMs, progressAtMs }: Transfer): boolean {
+  #endTransfer(broker: BrokerId): void {
+    if (this.#transfers.delete(broker)) this.#links.handOvers.cancel(broker, "demotion");
+  }
+
+  #advance(broker: BrokerId, demotion: Demotion, transfer: Transfer): void {
+    const forcing = forcingOf(demotion);
+    const forcible = forcing === "ifNeeded" ? this.#forcibleRows(broker, transfer.rows) : [];
+    const urgent = forcible.filter((row) => transfer.urgent.has(partitionKey(row)));
+    // A forced election must follow a hand-over with an ultimatum, and no other hand-over may hold appends as long.
+    if (urgent.length === 0 && (forcible.length > 0 || transfer.urgent.size > 0)) {
+      return void this.#handOver(broker, this.#startTransfer(broker, { rows: transfer.rows, urgent: forcible }));
+    }
     const nowMs = this.#clock.monotonic();
-    const isStuck = nowMs - progressAtMs >= STUCK_MS || nowMs - startedAtMs >= HAND_OVERS_MS_MAX;
-    const isPermitted = isAutomatic(demotion) ? this.#links.isSlow(broker) : demotion.isForced === true;
-    if (!isStuck || !isPermitted) return false;
+    const isStuck = nowMs - transfer.progressAtMs >= STUCK_MS || nowMs - transfer.startedAtMs >= HAND_OVERS_MS_MAX;
+    const forced = forcing === "always" && !this.#isSuccessorSilent() ? transfer.rows : urgent;
+    if (isStuck && forced.length > 0) this.#force(broker, forced);
+    else if (nowMs >= transfer.retryAtMs) void this.#handOver(broker, transfer);
+  }
+
+  /** A forced election can lose `acks=1` records, so it needs current evidence, and must improve the service. */
+  #forcibleRows(broker: BrokerId, rows: readonly PartitionRow[]): readonly PartitionRow[] {
+    if (this.#isSuccessorSilent()) return [];
+    if (this.#links.degradation.isHung(broker)) return rows;
+    const state = this.#links.state();
+    return this.#links.degradation.isSlow(broker) ? rows.filter((row) => canReplace(state, row)) : [];
+  }
+
+  #isSuccessorSilent(): boolean {
     const state = this.#links.state();
     const isSilent = (id: BrokerId): boolean => (this.#links.silenceMs(id) ?? Infinity) > SILENCE_MS_MAX;
-    return !state.brokers.keys().some((id) => isAvailable(state, id) && isSilent(id));
+    return state.brokers.keys().some((id) => isAvailable(state, id) && isSilent(id));
   }
 
-  #force(broker: BrokerId): void {
-    this.#logger.warn("demoted broker does not transfer its leaderships; electing other leaders", { broker });
+  #force(broker: BrokerId, rows: readonly PartitionRow[]): void {
+    const fields = { broker, partitions: rows.length };
+    this.#logger.warn("demoted broker does not transfer its leaderships; electing other leaders", fields);
     this.#transfers.delete(broker);
-    this.#submit({ kind: "demotedLeadersStuck", broker });
+    const partitions = rows.map(({ topicId, partition, leaderEpoch }) => ({ topicId, partition, leaderEpoch }));
+    // The old leader must hold appends until it has the new rows, because the elections discard what it appends.
+    this.#submit({ kind: "demotedLeadersStuck", broker, partitions }, () =>
+      this.#links.handOvers.cancel(broker, "demotion"),
+    );
   }
 
-  /** Submits few hand-overs at a time, so that none are left in the queue when the transfer ends. */
+  /** Runs few hand-overs at a time, so that those of other brokers do not queue behind thousands. */
   async #handOver(broker: BrokerId, transfer: Transfer): Promise<void> {
     transfer.retryAtMs = Number.POSITIVE_INFINITY;
+    const isUrgent = (move: Move): boolean => transfer.urgent.has(partitionKey(move));
     const moves = movesAwayFrom(this.#links.state(), broker);
-    while (moves.length > 0 && this.#transfers.get(broker) === transfer) {
-      const state = this.#links.state();
-      const batch = moves.splice(0, IN_FLIGHT_MAX).filter((move) => partitionOf(state, move)?.leader === broker);
-      const areMoved = await this.#links.handOvers.run(batch, "demotion");
-      if (areMoved.includes(true)) transfer.progressAtMs = this.#clock.monotonic();
-    }
+    const queue = [...moves.filter(isUrgent), ...moves.filter((move) => !isUrgent(move))].values();
+    const work = async (): Promise<void> => {
+      for (const move of queue) {
+        if (this.#transfers.get(broker) !== transfer) return;
+        const row = partitionOf(this.#links.state(), move);
+        if (row?.leader !== broker) continue;
+        const ultimatum = isUrgent(move) ? this.#ultimatumOf(transfer, row, move.target) : undefined;
+        const [isMoved] = await this.#links.handOvers.run([{ ...move, ultimatum }], "demotion");
+        if (isMoved === true) transfer.progressAtMs = this.#clock.monotonic();
+      }
+    };
+    await Promise.all(Array.from({ length: Math.min(IN_FLIGHT_MAX, moves.length) }, work));
     transfer.retryAtMs = this.#clock.monotonic() + transfer.backoff.nextMs();
   }
 
+  #ultimatumOf(transfer: Transfer, row: PartitionRow, target: BrokerId): HandOverUltimatum {
+    return {
+      endMs: transfer.startedAtMs + HAND_OVERS_MS_MAX,
+      alternatives: intactSuccessors(this.#links.state(), row).filter((broker) => broker !== target),
+      onProgress: () => (transfer.progressAtMs = this.#clock.monotonic()),
+    };
+  }
+
   /** The next review repeats the event if the store has rejected its commit. */
-  #submit(event: DemotionEvent): void {
+  #submit(event: DemotionEvent, done?: () => void): void {
     this.#submittedCount++;
     this.#links.submit(event, () => {
       this.#submittedCount--;
       this.#mustReview = true;
+      done?.();
     });
   }
 }

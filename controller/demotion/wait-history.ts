@@ -1,6 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { DegradationReason } from "#contract/demotion.ts";
-import { SLOW_WAIT_MS, type WaitReport } from "#contract/wait-report.ts";
+import { type PeerWait, SLOW_WAIT_MS, type WaitReport } from "#contract/wait-report.ts";
 import { involves, type SlowWait } from "../machine/demotion/slow-waits.ts";
 import { type ReceivedReport, SUSPECT_MS, WINDOW_MS } from "../machine/demotion/verdict.ts";
 
@@ -21,10 +21,6 @@ export class WaitHistory {
     return this.#waits;
   }
 
-  waitsOf(broker: BrokerId): SlowWait[] {
-    return this.#waits.filter((wait) => involves(wait, [broker]));
-  }
-
   reportsOf(broker: BrokerId): readonly ReceivedReport[] {
     return this.#reporters.get(broker)?.reports ?? [];
   }
@@ -38,21 +34,21 @@ export class WaitHistory {
     if (!this.#reporters.has(reporter))
       this.#reporters.set(reporter, { observedFromMs: nowMs + STARTUP_MS, reports: [] });
     this.#reporters.get(reporter)!.reports.push({ ...report, atMs: nowMs });
-    const addIfSlow = (reason: DegradationReason, awaited: BrokerId, waitMs: number): void => {
+    const addIfSlow = (reason: DegradationReason, { broker: awaited, waitMs, isSaturated = false }: PeerWait): void => {
       const fromMs = Math.max(nowMs - waitMs, this.observedFromMs(reporter), this.observedFromMs(awaited));
       if (waitMs >= SLOW_WAIT_MS && fromMs < nowMs)
-        this.#waits.push({ reason, reporter, awaited, waitMs, fromMs, toMs: nowMs });
+        this.#waits.push({ reason, reporter, awaited, waitMs, isSaturated, fromMs, toMs: nowMs });
     };
-    addIfSlow("SlowDisk", reporter, report.diskWaitMs);
-    addIfSlow("Pauses", reporter, report.pausedMs);
-    for (const { broker, waitMs } of report.peers) addIfSlow("SlowReplication", broker, waitMs);
+    addIfSlow("SlowDisk", { broker: reporter, waitMs: report.diskWaitMs });
+    addIfSlow("Pauses", { broker: reporter, waitMs: report.pausedMs });
+    for (const peer of report.peers) addIfSlow("SlowReplication", peer);
   }
 
   /** A process has returned after its session expired. That alone makes it suspect. */
   addExpiry(broker: BrokerId, { silenceMs, nowMs }: { silenceMs: number; nowMs: number }): void {
     const toMs = Math.ceil(nowMs);
     const span = { waitMs: Math.round(silenceMs), fromMs: toMs - SUSPECT_MS, toMs };
-    this.#waits.push({ reason: "SessionExpired", reporter: broker, awaited: broker, ...span });
+    this.#waits.push({ reason: "SessionExpired", reporter: broker, awaited: broker, isSaturated: false, ...span });
   }
 
   /** The broker was fenced, or has restarted. */

@@ -54,8 +54,12 @@ export type DemotionEvent =
   | { readonly kind: "brokerDegraded"; readonly broker: BrokerId; readonly demotion: AutomaticDemotion }
   /** The demoted broker may be in an ISR that can spare it. */
   | { readonly kind: "demotedFollowersFound"; readonly broker: BrokerId }
-  /** The hand-overs from the demoted broker make no progress. */
-  | { readonly kind: "demotedLeadersStuck"; readonly broker: BrokerId }
+  /** The hand-overs of these partitions from the demoted broker have not finished in time. */
+  | {
+      readonly kind: "demotedLeadersStuck";
+      readonly broker: BrokerId;
+      readonly partitions: readonly (PartitionName & { readonly leaderEpoch: LeaderEpoch })[];
+    }
   | {
       readonly kind: "demotionEnded";
       readonly broker: BrokerId;

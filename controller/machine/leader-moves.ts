@@ -23,18 +23,16 @@ function acceptsLeadership(state: State, row: PartitionRow, broker: BrokerId): b
   return !row.isr.some((member) => isAvailable(state, member) && mayLead(row, member));
 }
 
-/** The in-sync replicas that can take over from the leader, in assignment order. */
-const successors = (state: State, row: PartitionRow): BrokerId[] =>
-  row.replicas.filter((replica) => canTakeOver(state, row, replica));
+/** The intact in-sync replicas that can take over from the leader, in assignment order. */
+export const intactSuccessors = (state: State, row: PartitionRow): BrokerId[] =>
+  row.replicas.filter((replica) => canTakeOver(state, row, replica) && !isDamaged(row, replica));
 
 export const hasDamagedLeader = (row: PartitionRow): boolean => isDamaged(row, row.leader);
 
 /** The alternative moves from a damaged leader to an intact replica, the best first. None if all are damaged. */
 export function movesFromDamaged(state: State, row: PartitionRow): Move[] {
   if (!hasDamagedLeader(row)) return [];
-  return successors(state, row)
-    .filter((replica) => !isDamaged(row, replica))
-    .map((replica) => moveOf(row, replica));
+  return intactSuccessors(state, row).map((replica) => moveOf(row, replica));
 }
 
 /** Whether a partition is led by the first replica of its assignment, or could be. */

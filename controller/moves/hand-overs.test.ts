@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import type { HandOver } from "#contract/control.ts";
+import type { HandOver } from "#contract/hand-over.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 import type { StoreFault } from "../testing/memory-store.ts";
 

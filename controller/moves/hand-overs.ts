@@ -1,6 +1,7 @@
 import type { Clock, Timer } from "#base/clock.ts";
 import { type BrokerId, partitionKey } from "#base/ids.ts";
-import type { HandOver, HandOverReady, HandOverVoid, PartitionName } from "#contract/control.ts";
+import type { PartitionName } from "#contract/control.ts";
+import type { HandOver, HandOverProgress, HandOverReady, HandOverVoid, Ultimatum } from "#contract/hand-over.ts";
 import type { EventResult, Move } from "../machine/decision.ts";
 import type { Event, HandOverCause } from "../machine/events.ts";
 
@@ -9,8 +10,17 @@ const ANSWER_TIMEOUT_MS = 1500;
 /** Partitions whose appends are held at the same time. */
 export const IN_FLIGHT_MAX = 64;
 
+/** The caller forces an election at `endMs` at the latest, or else cancels the hand-over. */
+export interface HandOverUltimatum extends Pick<Ultimatum, "alternatives"> {
+  /** On the monotonic clock. */
+  readonly endMs: number;
+  onProgress(): void;
+}
+
+type RequestedMove = Move & { readonly ultimatum?: HandOverUltimatum | undefined };
+
 interface Pending {
-  readonly move: Move;
+  readonly move: RequestedMove;
   readonly cause: HandOverCause;
   readonly done: (isMoved: boolean) => void;
   attempt: number;
@@ -34,7 +44,7 @@ export class HandOvers {
   readonly #clock: Clock;
   readonly #links: HandOverLinks;
   readonly #pending = new Map<string, Pending>();
-  readonly #waiting: Pending[] = [];
+  #waiting: Pending[] = [];
   #attempts = 0;
 
   constructor(ports: { clock: Clock }, links: HandOverLinks) {
@@ -43,7 +53,7 @@ export class HandOvers {
   }
 
   /** Resolves to whether each was moved, in the same order. */
-  async run(moves: readonly Move[], cause: HandOverCause): Promise<boolean[]> {
+  async run(moves: readonly RequestedMove[], cause: HandOverCause): Promise<boolean[]> {
     return Promise.all(
       moves.map(
         (move) =>
@@ -66,11 +76,12 @@ export class HandOvers {
       pending.attempt === message.attempt &&
       pending.move.leader === broker &&
       pending.move.leaderEpoch === message.leaderEpoch &&
-      pending.move.target === message.target;
+      (pending.move.target === message.target ||
+        pending.move.ultimatum?.alternatives.includes(message.target) === true);
     if (!isItsAnswer) return this.#sayVoid(broker, message);
     if (pending.isSubmitted) return;
     if (!message.isReady) return this.#end(pending, false);
-    const { leaderEpoch, target, topicId, partition } = pending.move;
+    const { leaderEpoch, target, topicId, partition } = message;
     const name: PartitionName = { topicId, partition };
     pending.isSubmitted = true;
     const { cause } = pending;
@@ -80,6 +91,23 @@ export class HandOvers {
       if (answer !== null && !isMoved) this.#sayVoid(broker, message);
       this.#end(pending, isMoved);
     });
+  }
+
+  onProgress(broker: BrokerId, message: HandOverProgress): void {
+    const pending = this.#pending.get(partitionKey(message));
+    if (pending?.attempt === message.attempt && pending.move.leader === broker) pending.move.ultimatum?.onProgress();
+  }
+
+  /** Fails the broker's hand-overs of this cause, except those whose commit has started. */
+  cancel(broker: BrokerId, cause: HandOverCause): void {
+    const isCancelled = (pending: Pending): boolean =>
+      pending.move.leader === broker && pending.cause === cause && !pending.isSubmitted;
+    for (const { done } of this.#waiting.filter(isCancelled)) done(false);
+    this.#waiting = this.#waiting.filter((pending) => !isCancelled(pending));
+    for (const pending of [...this.#pending.values()].filter(isCancelled)) {
+      this.#sayVoid(broker, { ...pending.move, attempt: pending.attempt });
+      this.#end(pending, false);
+    }
   }
 
   /** The broker's session has ended or begins anew. It goes on as if it had not been asked to hand over. */
@@ -110,16 +138,21 @@ export class HandOvers {
     const { topicId, partition, leaderEpoch, target } = move;
     pending.attempt = ++this.#attempts;
     const { attempt } = pending;
-    const message: HandOver = { type: "handOver", topicId, partition, leaderEpoch, target, attempt };
+    const terms = move.ultimatum && { ultimatum: this.#termsOf(move.ultimatum) };
+    const message: HandOver = { type: "handOver", topicId, partition, leaderEpoch, target, attempt, ...terms };
     if (this.#pending.has(key) || !this.#links.send(move.leader, message)) {
       done(false);
       return;
     }
     this.#pending.set(key, pending);
-    pending.timer = this.#clock.after(ANSWER_TIMEOUT_MS, () => this.#giveUp(pending));
+    if (terms === undefined) pending.timer = this.#clock.after(ANSWER_TIMEOUT_MS, () => this.#giveUp(pending));
   }
 
-  #sayVoid(broker: BrokerId, { topicId, partition, attempt }: HandOverReady): void {
+  #termsOf({ endMs, alternatives }: HandOverUltimatum): Ultimatum {
+    return { remainingMs: Math.max(0, Math.ceil(endMs - this.#clock.monotonic())), alternatives };
+  }
+
+  #sayVoid(broker: BrokerId, { topicId, partition, attempt }: Omit<HandOverVoid, "type">): void {
     this.#links.send(broker, { type: "handOverVoid", topicId, partition, attempt });
   }
 

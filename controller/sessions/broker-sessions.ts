@@ -207,6 +207,8 @@ export class BrokerSessions {
         return comparison.onLogEnds(holder, message);
       case "handOverReady":
         return handOvers.onReady(broker, message);
+      case "handOverProgress":
+        return handOvers.onProgress(broker, message);
       case "topicRemoved":
         return queue.submit({ kind: "topicRemoved", broker, topicId: message.topicId });
       case "replicaRemoved": {

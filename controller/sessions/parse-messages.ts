@@ -272,6 +272,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     attempt: whole(1),
     isReady: flag,
   }),
+  handOverProgress: object({ ...partitionName, attempt: whole(1) }),
   topicRemoved: object({ topicId }),
   replicaRemoved: object({ ...partitionName, leaderEpoch: whole(-1) }),
   copyProgress: object({

@@ -9,7 +9,6 @@ import {
   type AdminRequest,
   type AdminResponse,
   CONTROL_PATH,
-  type HandOver,
   type IsrProposal,
   type KeptMetadata,
   type Registered,
@@ -17,6 +16,7 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
+import type { HandOver } from "#contract/hand-over.ts";
 import { FEATURES, LOAD_FEATURE } from "#contract/features.ts";
 import { PieceJoiner } from "#contract/row-pieces.ts";
 import type { MetadataVersion, PartitionRow } from "#contract/rows.ts";

@@ -11,6 +11,11 @@ export const waitsFor = (peers: readonly number[], waitMs: number = 2000): Parti
   peers: peers.map((id) => ({ broker: brokerId(id), waitMs })),
 });
 
+/** The same waits, behind the reporter's own bulk data. */
+export const saturating = (peers: readonly number[], waitMs: number = 2000): Partial<WaitReport> => ({
+  peers: peers.map((id) => ({ broker: brokerId(id), waitMs, isSaturated: true })),
+});
+
 export function reportingBroker(id: number, different: Partial<FakeBroker["registration"]> = {}): FakeBroker {
   const broker = new FakeBroker(id, { abilities: ABILITIES, ...different });
   broker.waits = NO_WAITS;

@@ -27,6 +27,7 @@ export const demotedBrokersStatusSchema = Type.Array(
     reason: text(256, "SlowDisk, Pauses, SlowReplication, SessionExpired or Requested."),
     since: dateTime("When the demotion started."),
     affectedPartitions: count("Number of partitions that still have the broker as their leader or in their ISR."),
+    progress: text(4096, "The current evidence, and how far the broker's replicas lag. Up to a minute old."),
   }),
   { maxItems: BROKERS_MAX, description: "Brokers that are demoted, automatically or on request. Absent without any." },
 );

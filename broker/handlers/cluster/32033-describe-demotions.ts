@@ -1,5 +1,4 @@
 import { demotedBrokersOf } from "#contract/degraded-brokers.ts";
-import type { Suspect } from "#contract/demotion.ts";
 import {
   type DescribeDemotionsRequest,
   type DescribeDemotionsResponse,
@@ -14,17 +13,30 @@ import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";
  * DescribeDemotions: 0, at any broker. Like the cluster events, it shows demotions to every client.
  *
  * Behaviour: demotions come from the broker's copy of the metadata, so they need no controller. Partitions of topics
- * that the client may not describe are never named. DESCRIBE on the cluster adds the suspects, and the count of those
- * partitions to a request for all topics.
+ * that the client may not describe are never named. DESCRIBE on the cluster adds the suspects and the progress, and
+ * the count of those partitions to a request for all topics.
  */
 
 const UNUSED_FIELDS = { waitMs: 0, peers: [], probationMs: 0, isForced: false, isManaged: false };
 
-async function suspectsOf(context: BrokerContext, timeoutMs: number): Promise<Suspect[]> {
-  if (timeoutMs <= 0) return [];
-  const response = await askController(context, { kind: "describeBalancing" }, timeoutMs);
-  const suspects = response.kind === "failed" ? [] : (response.suspects ?? []);
-  return suspects.map((suspect) => ({ ...suspect, waitMs: Math.round(suspect.waitMs) }));
+const NO_EVIDENCE = { reason: "", waitMs: 0, peers: [] };
+
+type ControllerFields = Pick<DescribeDemotionsResponse, "suspects" | "progress">;
+
+async function controllerFieldsOf(context: BrokerContext, timeoutMs: number): Promise<ControllerFields> {
+  const response = timeoutMs > 0 ? await askController(context, { kind: "describeBalancing" }, timeoutMs) : null;
+  if (response === null || response.kind === "failed") return { suspects: [] };
+  const { suspects = [], demotionProgress = [] } = response;
+  return {
+    suspects: suspects.map((suspect) => ({ ...suspect, waitMs: Math.round(suspect.waitMs) })),
+    progress: demotionProgress.map(({ broker, evidence = NO_EVIDENCE, healthyMs, lag }) => ({
+      ...evidence,
+      broker,
+      healthyMs,
+      lagPartitions: lag?.partitions ?? -1,
+      lagRecords: lag?.records ?? -1,
+    })),
+  };
 }
 
 async function describe(
@@ -33,7 +45,7 @@ async function describe(
   context: BrokerContext,
 ): Promise<void> {
   const mayDescribeCluster = isAllowedOnCluster(call, "DESCRIBE");
-  const suspects = mayDescribeCluster ? await suspectsOf(context, timeoutMs) : [];
+  const controllerFields = await controllerFieldsOf(context, mayDescribeCluster ? timeoutMs : 0);
   const { image } = context;
   const isVisible = (name: string): boolean => call.sees("DESCRIBE", "TOPIC", name);
   const isSelected = (name: string): boolean =>
@@ -47,7 +59,7 @@ async function describe(
     },
   });
   const demotedBrokers = demoted.map(({ demotion, ...broker }) => ({ ...UNUSED_FIELDS, ...demotion, ...broker }));
-  call.answer({ throttleTimeMs: 0, demotedBrokers, suspects });
+  call.answer({ throttleTimeMs: 0, demotedBrokers, ...controllerFields });
 }
 
 export const describeDemotionsHandler = handler(describeDemotions, { served: { min: 0, max: 0 } }, describe);

@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { BrokerId, Offset } from "#base/ids.ts";
-import type { HandOver, HandOverVoid } from "#contract/control.ts";
+import type { HandOver, HandOverVoid } from "#contract/hand-over.ts";
 import type { AppendHold } from "./append-hold.ts";
 import type { ControllerLink } from "../cluster-view.ts";
 import type { Deadline, Deadlines } from "../deadlines.ts";
@@ -17,8 +17,11 @@ interface Watch {
    * `ready`: the controller was told, and may commit the change of leader. `undecided`: it took too long, and appends
    * go on.
    */
-  readonly stage: "waiting" | "ready" | "undecided";
-  readonly deadline: Deadline | null;
+  stage: "waiting" | "ready" | "undecided";
+  deadline: Deadline | null;
+  heldMs: number;
+  /** The sum of the candidates' log end offsets at the previous deadline. It grows with each of their acks. */
+  ackedSum: number;
 }
 
 /**
@@ -48,20 +51,25 @@ export class HandOverWatch {
   start(message: HandOver, leadership: Leadership, log: Watch["log"]): void {
     this.#watch?.deadline?.cancel();
     this.#hold.close("handOver");
-    const deadline = this.#ports.deadlines.after(HOLD_MS, () => this.#giveUp());
-    this.#watch = { message, leadership, log, stage: "waiting", deadline };
+    const ackedSum = ackedSumOf(message, leadership);
+    const watch: Watch = { message, leadership, log, stage: "waiting", deadline: null, heldMs: 0, ackedSum };
+    watch.deadline = this.#ports.deadlines.after(HOLD_MS, () => this.#onNotReady(watch));
+    this.#watch = watch;
     this.check();
   }
 
   /** Log ends moved: the target may have everything. */
   check(): void {
     const watch = this.#watch;
-    if (watch === null || watch.stage !== "waiting" || !hasEverything(watch, watch.message.target)) return;
+    if (watch?.stage !== "waiting") return;
+    const candidates = watch.heldMs === 0 ? [watch.message.target] : candidatesOf(watch.message);
+    const target = candidates.find((candidate) => hasEverything(watch, candidate));
+    if (target === undefined) return;
     assert(this.#hold.isClosed, "appends are held when a hand-over is reported as ready");
     watch.deadline?.cancel();
-    const deadline = this.#ports.deadlines.after(HOLD_MS, () => this.#goOnUndecided());
-    this.#watch = { ...watch, stage: "ready", deadline };
-    this.#answer(watch.message, true);
+    watch.deadline = this.#ports.deadlines.after(HOLD_MS, () => this.#goOnUndecided(watch));
+    watch.stage = "ready";
+    this.#answer({ ...watch.message, target }, true);
   }
 
   /** The controller has given the hand-over up. */
@@ -81,15 +89,31 @@ export class HandOverWatch {
     this.#hold.open("handOver");
   }
 
-  #giveUp(): void {
-    const watch = this.#watch;
-    if (watch !== null) this.#answer(watch.message, false);
-    this.end();
+  #onNotReady(watch: Watch): void {
+    const { ultimatum } = watch.message;
+    if (ultimatum === undefined) {
+      this.#answer(watch.message, false);
+      return this.end();
+    }
+    watch.heldMs += HOLD_MS;
+    // The forced election may have been committed, and would discard records that only this broker has.
+    if (watch.heldMs >= ultimatum.remainingMs + HOLD_MS) return this.#goOnUndecided(watch);
+    watch.deadline = this.#ports.deadlines.after(HOLD_MS, () => this.#onNotReady(watch));
+    this.#reportProgress(watch);
+    this.check();
   }
 
-  #goOnUndecided(): void {
-    const watch = this.#watch;
-    if (watch !== null) this.#watch = { ...watch, stage: "undecided", deadline: null };
+  #reportProgress(watch: Watch): void {
+    const previousSum = watch.ackedSum;
+    watch.ackedSum = ackedSumOf(watch.message, watch.leadership);
+    if (watch.ackedSum <= previousSum) return;
+    const { topicId, partition, attempt } = watch.message;
+    this.#ports.controller.send({ type: "handOverProgress", topicId, partition, attempt });
+  }
+
+  #goOnUndecided(watch: Watch): void {
+    watch.stage = "undecided";
+    watch.deadline = null;
     this.#hold.open("handOver");
   }
 
@@ -98,6 +122,11 @@ export class HandOverWatch {
     this.#ports.controller.send(message);
   }
 }
+
+const candidatesOf = ({ target, ultimatum }: HandOver): BrokerId[] => [target, ...(ultimatum?.alternatives ?? [])];
+
+const ackedSumOf = (message: HandOver, leadership: Leadership): number =>
+  candidatesOf(message).reduce((sum, candidate) => sum + (leadership.ackedEndOf(candidate) ?? 0), 0);
 
 function hasEverything(watch: Watch, target: BrokerId): boolean {
   const progress = watch.leadership.progressOf(target);

@@ -45,6 +45,11 @@ export class FrameDecoder implements ReadPlanner {
     this.#onFrame = onFrame;
   }
 
+  /** A large frame has arrived only in part. */
+  get isInFrame(): boolean {
+    return this.#open !== null;
+  }
+
   /** No frame is handed out any more. */
   stop(): void {
     this.#isStopped = true;

@@ -133,7 +133,7 @@ export class LinkToFollower {
 
   takeSample(nowMs: number): LinkSample {
     const channels = this.#unackedBytes > 0 ? this.#channels.values() : [];
-    return { peer: this.follower, ...this.ackWaits.takeSample(channels, nowMs) };
+    return { peer: this.follower, ...this.ackWaits.takeSample({ channels, unackedBytes: this.#unackedBytes }, nowMs) };
   }
 
   close(): void {
@@ -190,6 +190,7 @@ export class LinkToFollower {
   #onData(chunk: Uint8Array): void {
     if (this.#isClosed) return;
     this.#keepAlive.onRead();
+    this.ackWaits.onHeard(this.#keepAlive.readAtMs);
     try {
       this.#decoder.push(chunk);
       this.#host.rackTraffic.addForBroker(this.follower, chunk.length);

@@ -331,6 +331,7 @@ export class LinkToLeader {
     this.#keepAlive.onRead();
     try {
       decoder.push(chunk);
+      if (decoder.isInFrame && this.#keepAlive.isProgressDue) this.#write(encodePing());
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
       this.#host.logger.warn("replication stream to the leader closed after an error", {

@@ -12,7 +12,7 @@ const request = {
   topic: string.nullable(),
   /** How many affected partitions to name for each broker and cause. `count` includes the others. */
   partitionsMax: int32,
-  /** How long to wait for the controller, which knows the suspects. 0 omits the suspects. */
+  /** How long to wait for the controller, which knows the suspects and the progress. 0 omits both. */
   timeoutMs: int32,
 };
 
@@ -31,6 +31,8 @@ const response = {
     affected: array({ cause: string, count: int32, partitions: array({ topic: string, partition: int32 }) }),
   }),
   suspects: array({ ...evidence, obstacle: string }),
+  /** `reason` is empty without current evidence, and the lag is −1 if it is unknown. */
+  progress: array({ ...evidence, healthyMs: int64, lagPartitions: int32, lagRecords: int64 }).tagged(0),
 };
 
 export type DescribeDemotionsRequest = Infer<typeof request>;

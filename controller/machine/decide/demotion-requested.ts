@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { can, DEMOTION } from "#contract/abilities.ts";
-import { isAutomatic, type RequestedDemotion } from "#contract/demotion.ts";
+import { forcingOf, type RequestedDemotion } from "#contract/demotion.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import { demotionChange } from "../demotion/demoted-brokers.ts";
@@ -41,15 +41,16 @@ export function decideDemotionRequested(state: State, event: Extract<Event, { ki
     const message = `No other broker can take over from broker ${broker}. Start a broker, or end another demotion.`;
     return rejected(kafkaErrors.INVALID_REQUEST, message);
   }
+  // A request must not weaken the demotion that it replaces.
+  const inherited = record.demotion === undefined ? "never" : forcingOf(record.demotion);
+  const forcing = isForced ? "always" : inherited;
   const demotion: RequestedDemotion = {
     reason: "Requested",
     sinceMs: record.demotion?.sinceMs ?? event.nowMs,
-    ...previous,
-    // A request must not weaken the automatic demotion that it replaces.
-    ...((isForced || isAutomatic(record.demotion)) && { isForced: true }),
-    ...(isManaged && { isManaged }),
+    ...(forcing !== "never" && { isForced: true }),
+    ...(forcing === "ifNeeded" && { wasAutomatic: true }),
+    ...((isManaged || previous?.isManaged === true) && { isManaged: true }),
   };
-  const isUnchanged =
-    previous !== undefined && previous.isForced === demotion.isForced && previous.isManaged === demotion.isManaged;
+  const isUnchanged = previous !== undefined && forcing === inherited && previous.isManaged === demotion.isManaged;
   return isUnchanged ? accepted() : accepted(demotionChange(record, demotion));
 }

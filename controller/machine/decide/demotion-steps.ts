@@ -1,4 +1,3 @@
-import type { BrokerId } from "#base/ids.ts";
 import { isAutomatic } from "#contract/demotion.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
@@ -12,7 +11,7 @@ import {
   withSuccessor,
 } from "../demotion/demoted-rows.ts";
 import type { DemotionEvent } from "../events.ts";
-import { isAlive, isAvailable, partitionsWhere, type State } from "../state.ts";
+import { isAlive, isAvailable, partitionOf, partitionsWhere, type State } from "../state.ts";
 import { successorsOf } from "../successors.ts";
 
 const partitionChange = (row: PartitionRow): Change => ({ kind: "partition", row });
@@ -37,13 +36,18 @@ export function decideDemotionStep(state: State, event: DemotionEvent): Decision
       return decided(spared.map(({ row }) => partitionChange(withoutFollower(row, broker))));
     }
     case "demotedLeadersStuck":
-      return decided(forcedElections(state, broker).map(partitionChange));
+      return decided(forcedElections(state, event).map(partitionChange));
   }
 }
 
-function forcedElections(state: State, broker: BrokerId): PartitionRow[] {
+function forcedElections(
+  state: State,
+  { broker, partitions }: Extract<DemotionEvent, { kind: "demotedLeadersStuck" }>,
+): PartitionRow[] {
   const successors = successorsOf(state, new Set([broker]));
-  return partitionsWhere(state, ({ leader }) => leader === broker).flatMap(({ row }) => {
+  return partitions.flatMap((stuck) => {
+    const row = partitionOf(state, stuck);
+    if (row?.leader !== broker || row.leaderEpoch !== stuck.leaderEpoch) return [];
     const inSync = successors.get(row);
     if (inSync !== undefined && isAvailable(state, inSync)) return withSuccessor(state, row, inSync);
     const eligible = eligibleSuccessor(state, row);

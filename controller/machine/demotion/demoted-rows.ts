@@ -1,18 +1,45 @@
 import { assert } from "#base/assert.ts";
 import { type BrokerId, NO_BROKER } from "#base/ids.ts";
-import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
+import { healthyMembersMin, isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
 import { isIntactHolder } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { circumstancesOf } from "../circumstances.ts";
+import { canTakeOver } from "../leader-moves.ts";
 import { elect } from "../partition-election.ts";
 import { settleMembership } from "../standing/elr.ts";
 import { revised } from "../standing/revision.ts";
-import { isAvailable, type State } from "../state.ts";
+import { isAvailable, partitionsWhere, type State } from "../state.ts";
 
 /** Whether the broker is a demoted follower in the ISR, and the partition can spare it. */
 export const isSpareFollower = (state: State, row: PartitionRow, broker: BrokerId): boolean =>
   row.leader !== broker && row.isr.includes(broker) && isExcludedByDemotion(row, broker, (id) => state.brokers.get(id));
+
+/** Whether a hand-over or a forced election can replace the partition's leader. */
+export const hasSuccessor = (state: State, row: PartitionRow): boolean =>
+  row.isr.some((member) => canTakeOver(state, row, member)) || eligibleSuccessor(state, row) !== undefined;
+
+/**
+ * Whether the other replicas can commit without the demoted leader. If not, it stays in the ISR after an election, and
+ * commits wait for it as before. Replicas outside the ISR count, because the leader's fault may keep them out.
+ */
+export function canReplace(state: State, row: PartitionRow): boolean {
+  const hasCopy = (id: BrokerId): boolean => row.isr.includes(id) || !row.adding.includes(id);
+  const healthy = row.replicas.filter((id) => isAvailable(state, id) && hasCopy(id) && !isDamaged(row, id));
+  return healthy.length >= healthyMembersMin(row);
+}
+
+/**
+ * The ISR members of the partitions that commit without the demoted broker. None while it still leads a partition that
+ * will do so, because the next leader has yet to take that load.
+ */
+export function remainingMembers(state: State, broker: BrokerId): Set<BrokerId> {
+  const rows = partitionsWhere(state, ({ replicas }) => replicas.includes(broker)).map(({ row }) => row);
+  const isPending = (row: PartitionRow): boolean =>
+    row.leader === broker && hasSuccessor(state, row) && canReplace(state, row);
+  return new Set(rows.some(isPending) ? [] : rows.flatMap(({ isr }) => (isr.includes(broker) ? [] : isr)));
+}
 
 export function withoutFollower(row: PartitionRow, broker: BrokerId): PartitionRow {
   const isr = row.isr.filter((member) => member !== broker);

@@ -8,6 +8,8 @@ export interface SlowWait {
   /** A peer for `SlowReplication`, otherwise the reporter itself. */
   readonly awaited: BrokerId;
   readonly waitMs: number;
+  /** See `PeerWait.isSaturated`. */
+  readonly isSaturated: boolean;
   /** The part of the wait that counts as evidence. */
   readonly fromMs: number;
   readonly toMs: number;
@@ -54,6 +56,11 @@ export function waitsAgainst(broker: BrokerId, waits: readonly SlowWait[]): Slow
 
 export const longestWaitMs = (waits: readonly { readonly waitMs: number }[]): number =>
   waits.reduce((longestMs, { waitMs }) => Math.max(longestMs, waitMs), 0);
+
+/** Waits vary, so two brokers with the same fault must not seem to differ. */
+const SLOWER_FACTOR = 1.5;
+
+export const isSlower = (waitMs: number, { thanMs }: { thanMs: number }): boolean => waitMs >= SLOWER_FACTOR * thanMs;
 
 /** Each fault can cause the symptoms that follow it: a slow disk blocks the event loop, and a pause delays acks. */
 const ROOT_CAUSES: readonly DegradationReason[] = ["SessionExpired", "SlowDisk", "Pauses"];

@@ -16,7 +16,7 @@ const SUSPECTS_MAX = 8;
 const BUSY_FACTOR = 1.5;
 const BUSY_LOAD_MIN = { cpuMs: SUSPECT_MS / 4, trafficBytes: 150 * 1024 * 1024 };
 /** A wait of this length is a hang, which no load explains. */
-const HANG_MS = 8000;
+export const HANG_MS = 8000;
 
 export interface ReceivedReport extends WaitReport {
   readonly atMs: number;
@@ -81,7 +81,8 @@ function duringWaitsOf(observed: Observations, culprits: readonly BrokerId[]): O
   );
 }
 
-export const isHang = ({ reason, waitMs }: Evidence): boolean => reason !== "SessionExpired" && waitMs >= HANG_MS;
+export const isHang = ({ reason, waitMs }: Omit<Evidence, "peers">): boolean =>
+  reason !== "SessionExpired" && waitMs >= HANG_MS;
 
 /** The possible causes of the first suspect's waits, the most likely first: itself, its node, or its peers' node. */
 function candidatesOf(observed: Observations, { broker, peers }: Verdict["suspects"][number]): BrokerId[][] {

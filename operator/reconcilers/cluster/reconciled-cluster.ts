@@ -25,6 +25,7 @@ import { ClusterCertificates } from "./certificates/certificates.ts";
 import { ClientCa } from "./certificates/client-ca.ts";
 import { ReconciledConsole } from "./console/reconciled-console.ts";
 import { demotionEvents, demotionFieldsOf } from "./demotion/demotion-status.ts";
+import { ShownProgress } from "./demotion/shown-progress.ts";
 import { ShownSuspects } from "./demotion/shown-suspects.ts";
 import { ReconciledMirror } from "./mirror/reconciled-mirror.ts";
 import { newerBackupExistsOf } from "./status/backup-status.ts";
@@ -92,6 +93,7 @@ export class ReconciledCluster {
   /** The message of the last warning Event, by reason, so that the Event is not repeated. */
   readonly #answers = new Map<string, string>();
   readonly #suspects = new ShownSuspects();
+  readonly #demotionProgress = new ShownProgress();
   #adminPassword: VerifiedPassword | null = null;
   #balancedLayout: string | null = null;
   readonly #sinceMs: number;
@@ -167,8 +169,11 @@ export class ReconciledCluster {
     }
     const consoleStatus = await this.#console.reconcile(observed, facts.served, control);
     const mirroring = await this.#mirror.reconcile(observed, facts.served, control);
-    const suspects = this.#suspects.update(observed.status?.suspects ?? [], this.#ports.clock.monotonic());
-    const demotions = demotionFieldsOf(observed, suspects);
+    const nowMs = this.#ports.clock.monotonic();
+    const demotions = demotionFieldsOf(observed, {
+      suspects: this.#suspects.update(observed.status?.suspects ?? [], nowMs),
+      progress: this.#demotionProgress.update(observed.status?.demotionProgress ?? [], nowMs),
+    });
     const isWritten = await this.#writeStatus(observed, { ...facts, console: consoleStatus, mirroring, demotions });
     if (hasFailed || !isWritten) return RETRY;
     const rests = [restOf(observed, facts), componentRestOf(consoleStatus?.ready ?? null), componentRestOf(mirroring)];

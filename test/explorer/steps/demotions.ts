@@ -24,6 +24,6 @@ export function* demotionSteps(world: World, { id: broker }: Broker): Generator<
   yield {
     label: () => `the controller replaces the demoted leader ${broker} without a hand-over`,
     uses: "stuckHandOvers",
-    run: submitting({ kind: "demotedLeadersStuck", broker }),
+    run: submitting({ kind: "demotedLeadersStuck", broker, partitions: [...world.state.partitions.values()].flat() }),
   };
 }

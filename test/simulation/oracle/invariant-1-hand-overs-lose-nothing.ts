@@ -1,4 +1,4 @@
-import type { HandOverReady } from "#contract/control.ts";
+import type { HandOverReady } from "#contract/hand-over.ts";
 import { isAutomatic } from "#contract/demotion.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";

@@ -5246,6 +5246,10 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2147483647
+                      progress:
+                        type: string
+                        description: The current evidence, and how far the broker's replicas lag. Up to a minute old.
+                        maxLength: 4096
                 suspectBrokers:
                   type: array
                   description: Brokers that delay commits, but are not demoted. Absent without any.

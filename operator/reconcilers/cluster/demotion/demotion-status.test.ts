@@ -87,6 +87,23 @@ test("a suspect is shown with its obstacle, and changing evidence does not rewri
   expect(statusOf(world)).not.toHaveProperty("suspectBrokers");
 });
 
+test("a demoted broker's current evidence and lag are shown, and do not rewrite the status each time", async () => {
+  const world = await demoted();
+  const broker = brokerId(2);
+  const evidence = { reason: "Pauses", waitMs: 900, peers: [] } as const;
+  world.control.set({ demotionProgress: [{ broker, evidence, healthyMs: 0, lag: { partitions: 2, records: 70 } }] });
+  await world.pass();
+  const shown = statusOf(world);
+  const progress = expect.stringMatching(/degraded now: its process pauses.* 70 committed records in 2 partitions/);
+  expect(shown).toMatchObject({ demotedBrokers: [{ id: 2, progress }] });
+  world.control.set({ demotionProgress: [{ broker, healthyMs: 7000 }] });
+  await world.pass();
+  expect(statusOf(world)).toEqual(shown);
+  await world.pass(60_000);
+  const healthy = "The broker has been healthy for the last 7 s.";
+  expect(statusOf(world)).toMatchObject({ demotedBrokers: [{ id: 2, progress: healthy }] });
+});
+
 test("a demoted broker whose pod is not ready counts as serving, and is the last bootstrap endpoint", async () => {
   const world = await demoted();
   world.setPod("shop-broker-2", "starting");

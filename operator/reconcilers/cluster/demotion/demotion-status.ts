@@ -1,4 +1,5 @@
-import { evidenceText, obstacleText, type Suspect } from "#contract/demotion.ts";
+import { progressLines } from "#contract/degraded-advice.ts";
+import { type DemotionProgress, evidenceText, obstacleText, type Suspect } from "#contract/demotion.ts";
 import { type DemotedBroker, demotedBrokers, listNames } from "../../../ports/cluster-overview.ts";
 import { timestamp } from "../../../resources/timestamp.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
@@ -13,7 +14,11 @@ interface BrokerEntry {
   readonly message: string;
 }
 
-type DemotedEntry = BrokerEntry & { readonly since: string; readonly affectedPartitions: number };
+type DemotedEntry = BrokerEntry & {
+  readonly since: string;
+  readonly affectedPartitions: number;
+  readonly progress?: string;
+};
 type SuspectEntry = BrokerEntry & { readonly obstacle: string };
 
 /** Fields of a Cluster's status. An empty list is omitted. */
@@ -38,7 +43,15 @@ function entryOf({ pods }: ClusterObserved, id: number, predicate: string): Omit
   return { id, node, message: `Broker ${id} on node ${node} ${predicate}` };
 }
 
-function demotedEntryOf(observed: ClusterObserved, { id, demotion, affected }: DemotedBroker): DemotedEntry {
+function demotedEntryOf(
+  observed: ClusterObserved,
+  { id, demotion, affected }: DemotedBroker,
+  shown: readonly DemotionProgress[],
+): DemotedEntry {
+  const progress = shown
+    .filter(({ broker }) => broker === id)
+    .flatMap(progressLines)
+    .join(" ");
   const remaining =
     affected.count === 0 ? "It is in no ISR." : `It is still the leader or in the ISR of ${listNames(affected)}.`;
   return {
@@ -46,6 +59,7 @@ function demotedEntryOf(observed: ClusterObserved, { id, demotion, affected }: D
     reason: demotion.reason,
     since: timestamp(demotion.sinceMs),
     affectedPartitions: affected.count,
+    ...(progress !== "" && { progress }),
   };
 }
 
@@ -55,12 +69,15 @@ function suspectEntryOf(observed: ClusterObserved, suspect: Suspect): SuspectEnt
   return { ...entryOf(observed, broker, predicate), reason, obstacle };
 }
 
-/** @param suspects  may be older than the observation; see `ShownSuspects`. */
-export function demotionFieldsOf(observed: ClusterObserved, suspects: readonly Suspect[]): DemotionFields {
+/** `suspects` and `progress` may be older than the observation; see `ShownSuspects` and `ShownProgress`. */
+export function demotionFieldsOf(
+  observed: ClusterObserved,
+  { suspects, progress }: { suspects: readonly Suspect[]; progress: readonly DemotionProgress[] },
+): DemotionFields {
   const demoted = demotedBrokers(activeControllerStatus(observed));
   const undemoted = suspects.filter(({ broker }) => !demoted.some(({ id }) => id === broker));
   return {
-    ...(demoted.length > 0 && { demotedBrokers: demoted.map((broker) => demotedEntryOf(observed, broker)) }),
+    ...(demoted.length > 0 && { demotedBrokers: demoted.map((broker) => demotedEntryOf(observed, broker, progress)) }),
     ...(undemoted.length > 0 && { suspectBrokers: undemoted.map((suspect) => suspectEntryOf(observed, suspect)) }),
   };
 }
