@@ -46,7 +46,7 @@ const TIERED = { runMs: 0, faultsUntilMs: 22_000, faults: 0, acked: 0 };
 const PRODUCE_AFTER_MS = 2_000;
 /** After the last fault everything must be whole again within this time. */
 const HEALED_WITHIN_MS = 40_000;
-/** Share of the seeds with the ordinary faults in which closed connections deliver their bytes late. */
+/** Share of the seeds with the ordinary faults and intact disks in which closed connections deliver their bytes late. */
 const LATE_DELIVERY_SHARE = 0.25;
 /** What keeps a broken run from never ending. */
 const EVENTS_MAX = 1_500_000;
@@ -156,7 +156,9 @@ export class Run {
     this.#outages = options.hasOutages ? new Outages(this.#cluster, ofOutages, random.split("outages")) : null;
     this.#hasFaults = !hasOwnFaults || random.split("other faults").chance(0.5);
     const late = random.split("late delivery");
-    const isLate = options.lateDelivery === "some" && this.#hasFaults && late.chance(LATE_DELIVERY_SHARE);
+    // The known seeds with disk faults depend on their exact schedules, which late delivery would change.
+    const mayBeLate = options.lateDelivery === "some" && this.#hasFaults && this.#plan.damage === null;
+    const isLate = mayBeLate && late.chance(LATE_DELIVERY_SHARE);
     this.#lateDelivery = isLate || options.lateDelivery === "all" ? new LateDelivery(this.#cluster, late) : null;
     const { damage, tiering, healing, mirror, cluster } = this.#plan;
     const setting = { client: this.#client, hasReassignments: this.#reassignments.isActive || healing !== null };
