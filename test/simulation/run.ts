@@ -46,7 +46,7 @@ const TIERED = { runMs: 0, faultsUntilMs: 22_000, faults: 0, acked: 0 };
 const PRODUCE_AFTER_MS = 2_000;
 /** After the last fault everything must be whole again within this time. */
 const HEALED_WITHIN_MS = 40_000;
-/** Share of the seeds with the ordinary faults and intact disks in which closed connections deliver their bytes late. */
+/** Share of the seeds with the ordinary faults and intact disks that have late delivery. */
 const LATE_DELIVERY_SHARE = 0.25;
 /** What keeps a broken run from never ending. */
 const EVENTS_MAX = 1_500_000;
