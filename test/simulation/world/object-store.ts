@@ -10,7 +10,7 @@ import { type SimulatedProcess, WALL_START_MS } from "./process.ts";
 import type { SeededRandom } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 
-/** A put or delete that was rejected or repeated takes effect within this time, unless the store `isVeryLate`. */
+/** A put or delete that was rejected or repeated takes effect within this time, unless it `isVeryLate`. */
 export const LATE_MS_MAX = 1500;
 /** Far longer than the runs' deletion delays, leader terms and backup windows. */
 const VERY_LATE_MS_MAX = 20_000;
@@ -63,7 +63,7 @@ export class SimulatedObjectStore {
   /** Every put is rejected. */
   isFull = false;
   listsByDirectory = false;
-  isVeryLate = false;
+  isVeryLate: (operation: StoreOperation, key: string) => boolean = () => false;
   /** What brokers see in place of `objects` while the store is not mounted. */
   #mountPoint: Map<string, StoredObject & { readonly broker: number }> | null = null;
   readonly #scheduler: Scheduler;
@@ -182,7 +182,7 @@ export class SimulatedObjectStore {
       return effect();
     };
     const applyLate = (): void => {
-      const delayUs = random.below((this.isVeryLate ? VERY_LATE_MS_MAX : LATE_MS_MAX) * 1000);
+      const delayUs = random.below((this.isVeryLate(operation, key) ? VERY_LATE_MS_MAX : LATE_MS_MAX) * 1000);
       scheduler.after(delayUs, null, () => {
         if (operation === "put" && delayUs > LATE_MS_MAX * 1000) this.#noteUnlisted(key);
         apply("late ");
