@@ -4,8 +4,8 @@ import { SimulatedCopiers } from "./copiers.ts";
 import { DamageFaults } from "./damage/damage-faults.ts";
 import { degradedRunPlanOf } from "./demotion/degradation-plan.ts";
 import { RequestedDemotions } from "./demotion/requested-demotions.ts";
-import type { DegradationPlan } from "./demotion/scenarios.ts";
-import { SimulatedDegradation } from "./demotion/simulated-degradation.ts";
+import { runScenario } from "./demotion/simulated-degradation.ts";
+import { type DegradationPlan, Trial } from "./demotion/trial.ts";
 import { Faults } from "./faults.ts";
 import { LateDelivery } from "./late-delivery.ts";
 import { classicGroups, newGroups, SimulatedGroups } from "./groups.ts";
@@ -208,7 +208,7 @@ export class Run {
       return goOn();
     };
     const random = new SeededRandom(this.#seed, "degradation");
-    new SimulatedDegradation(this.#cluster, { client: this.#client, plan, runUntil }, random).run();
+    runScenario(new Trial(this.#cluster, { client: this.#client, plan, runUntil }, random));
   }
 
   #runRandomFaults(options: RunForm, goOn: () => boolean): void {

@@ -1,10 +1,7 @@
 import type { RunPlan } from "../plan.ts";
 import type { TopicPlan } from "../workload.ts";
 import type { SeededRandom } from "../world/random.ts";
-import { SCENARIOS } from "./scenarios.ts";
-
-/** Shorter than a fault, so that a reinstatement during the fault would show. */
-export const PROBATION_MS = 10_000;
+import { PROBATION_MS, SCENARIOS } from "./scenarios.ts";
 
 /** By broker: its node. */
 const LAYOUTS = [
@@ -14,19 +11,25 @@ const LAYOUTS = [
   [0, 1, 2, 3],
   [0, 1, 2, 0, 1, 2],
 ];
+const TWO_REPLICA_LAYOUTS = [
+  [0, 1],
+  [0, 1, 2],
+];
 
 /** A cluster with the default timeouts and little traffic. Consecutive seeds have consecutive scenarios. */
 export function degradedRunPlanOf(seed: number, random: SeededRandom): RunPlan {
   const scenario = SCENARIOS[seed % SCENARIOS.length]!;
-  const machineOf = random.pick(LAYOUTS);
-  const hasOnePartition = (random.chance(0.3) && scenario.needs !== "allLeaders") || scenario.needs === "onePartition";
+  const { needs, probationMs = PROBATION_MS } = scenario;
+  const machineOf = random.pick(needs === "twoReplicas" ? TWO_REPLICA_LAYOUTS : LAYOUTS);
+  const allLead = needs === "allLeaders" || needs === "twoReplicas";
+  const hasOnePartition = (random.chance(0.3) && !allLead) || needs === "onePartition";
   const partitionCount = hasOnePartition ? 1 : machineOf.length;
-  const isFlushed = random.chance(0.15) || scenario.needs === "flush";
+  const isFlushed = (random.chance(0.15) && needs !== "noFlush") || needs === "flush";
   const orders: TopicPlan = {
     name: "orders",
     partitionCount,
     firstPartitionCount: partitionCount,
-    replicationFactor: 3,
+    replicationFactor: needs === "twoReplicas" ? 2 : 3,
     config: { "min.insync.replicas": random.pick(["1", "2", "2"]), ...(isFlushed && { "flush.messages": "1" }) },
     keys: null,
     isOutput: false,
@@ -37,18 +40,20 @@ export function degradedRunPlanOf(seed: number, random: SeededRandom): RunPlan {
     cluster: {
       brokerCount: machineOf.length,
       machineOf,
-      config: { "broker.demotion.probation.ms": String(PROBATION_MS) },
+      config: { "broker.demotion.probation.ms": String(probationMs) },
     },
     workload: {
       topics: [orders],
       volatileTopic: { ...orders, name: "scratch", ...size, config: {} },
       intervalMs: random.pick([400, 800]),
       hasDeletions: false,
-      hasLargeRecords: scenario.needs === "largeRecords",
+      hasLargeRecords: needs === "largeRecords",
       requestTimeoutMs: 2000,
     },
     degradation: {
       scenario,
+      topic: orders,
+      probationMs,
       affectsNode: random.chance(0.7) && !scenario.isLink,
       hasSecondFailure: random.chance(0.4),
     },

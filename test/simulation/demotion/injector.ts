@@ -40,8 +40,7 @@ export class Injector {
     this.#random = random;
   }
 
-  slowDisks(slots: readonly BrokerSlot[]): void {
-    const delayMs = this.#random.pick([800, 2000]);
+  slowDisks(slots: readonly BrokerSlot[], delayMs: number = this.#random.pick([800, 2000])): void {
     for (const { device } of slots) {
       device.writeDelayUs = delayMs * this.#random.between(900, 1100);
       this.#atEnd(() => void (device.writeDelayUs = 0));
@@ -54,6 +53,16 @@ export class Injector {
 
   hangFsyncs(): void {
     for (const { device } of this.victims) device.syncsStalledUntilUs = this.endMs * 1000;
+  }
+
+  /** For 3 of every 18 s, which is less than the slow time of a suspect. */
+  slowFsyncsRepeatedly(): void {
+    if (this.#remainingMs <= 0) return;
+    for (const { device } of this.victims) {
+      device.syncDelayUs = 1_600_000;
+      this.#after(3000, () => void (device.syncDelayUs = 0));
+    }
+    this.#after(18_000, () => this.slowFsyncsRepeatedly());
   }
 
   cutFrom(hosts: Hosts, options?: { passesSmallPackets: boolean }): void {
@@ -87,8 +96,8 @@ export class Injector {
     this.#after(rhythm.pausedMs + rhythm.runningMs, () => this.pauseRepeatedly(rhythm));
   }
 
-  pauseOnce(): void {
-    this.#pause(this.victims, this.#random.between(500, 3000));
+  pauseOnce(durationMs: number = this.#random.between(500, 3000)): void {
+    this.#pause(this.victims, durationMs);
   }
 
   /** As when a laptop sleeps. */

@@ -1,6 +1,7 @@
 import type { HandOverReady } from "#contract/hand-over.ts";
-import { isAutomatic } from "#contract/demotion.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { type DemotionElections, mayForceIfNeeded } from "./demotion-elections.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
 
@@ -10,19 +11,29 @@ function isHandOver({ leader, removing }: PartitionRow, after: PartitionRow): bo
   return after.isr.includes(leader) || (removing.includes(leader) && !after.replicas.includes(leader));
 }
 
-/** The controller replaces a demoted leader without a ready hand-over. The old leader may stay in the ISR. */
-function isForcedElection(
-  facts: Facts,
-  { before, after }: { before: PartitionRow; after: PartitionRow },
-  ready: HandOverReady | undefined,
-): boolean {
-  const demotion = facts.registry.get(before.leader)?.demotion;
-  const wasReady = ready?.leaderEpoch === before.leaderEpoch && ready.target === after.leader;
-  return !wasReady && (isAutomatic(demotion) || demotion?.isForced === true);
+/** A leader that fails, stops or has a damaged replica is replaced whether or not it is demoted. */
+function isWell(facts: Facts, { before, after }: { before: PartitionRow; after: PartitionRow }): boolean {
+  const { leader } = before;
+  const broker = facts.registry.get(leader);
+  const isRunning = facts.registered.has(leader) && broker?.isFenced === false && !broker.isShuttingDown;
+  return isRunning && after.replicas.includes(leader) && !isDamaged(after, leader);
 }
 
-/** A planned change of leader loses no record that a producer has the word for, those with acks=1 included. */
-export function handOversLoseNothing(facts: Facts): Invariant {
+/** Names the first acked record that the new leader lacks; null if it has all. */
+function firstLost({ partition, after }: RowChange, acked: ReadonlyMap<number, number> | undefined): string | null {
+  const heir = partition.mirrors.get(after.leader);
+  for (const [offset, id] of acked ?? []) {
+    const isDestroyed = partition.ledger.writtenAt(offset).some((one) => one.id === id && partition.wasDestroyed(one));
+    if (partition.isMissing(after.leader, offset) || isDestroyed) continue;
+    const held = heir?.idAt(offset);
+    if (held === id || offset < (heir?.start ?? 0) || (held !== undefined && partition.isCompacted)) continue;
+    return `${partition.name} offset ${offset}, acked with acks=1,`;
+  }
+  return null;
+}
+
+/** A planned change of leader loses no `acks=1` record. Neither does a forced election that was not needed. */
+export function handOversLoseNothing(facts: Facts, elections: Pick<DemotionElections, "objection">): Invariant {
   /** By partition: records by offset that were acked with acks=1 in its leader epoch of now. */
   const acked = new Map<PartitionFacts, Map<number, number>>();
   /** By partition: the last leader epoch in which the leader exited, or reported that its replica has failed. */
@@ -30,17 +41,24 @@ export function handOversLoseNothing(facts: Facts): Invariant {
   /** By partition: the hand-over that its leader has reported as ready, until the leader may resume. */
   const ready = new Map<PartitionFacts, HandOverReady>();
 
-  const check = ({ partition, before, after }: RowChange & { before: PartitionRow }): void => {
-    const heir = partition.mirrors.get(after.leader);
-    for (const [offset, id] of acked.get(partition) ?? []) {
-      const isDestroyed = partition.ledger
-        .writtenAt(offset)
-        .some((one) => one.id === id && partition.wasDestroyed(one));
-      if (partition.isMissing(after.leader, offset) || isDestroyed) continue;
-      const held = heir?.idAt(offset);
-      if (held === id || offset < (heir?.start ?? 0) || (held !== undefined && partition.isCompacted)) continue;
-      const what = `acked with acks=1, was lost by a hand-over from ${before.leader} to ${after.leader}`;
-      return facts.fail(1, `${partition.name} offset ${offset}, ${what}`);
+  /** The forced elections that have lost a record without an excuse, unless their commit also fences the leader. */
+  let needless: { readonly leader: number; readonly problem: string }[] = [];
+
+  const check = (change: RowChange & { before: PartitionRow }): void => {
+    const { partition, before, after } = change;
+    const { leader } = before;
+    const demotion = facts.registry.get(leader)?.demotion;
+    const handOver = ready.get(partition);
+    const wasReady = handOver?.leaderEpoch === before.leaderEpoch && handOver.target === after.leader;
+    const move = `from ${leader} to ${after.leader}`;
+    if (wasReady || !mayForceIfNeeded(demotion)) {
+      const isForced = !wasReady && demotion?.reason === "Requested" && demotion.isForced === true;
+      const lost = !isForced && isHandOver(before, after) ? firstLost(change, acked.get(partition)) : null;
+      if (lost !== null) facts.fail(1, `${lost} was lost by a hand-over ${move}`);
+    } else if (after.leader >= 0 && after.leader !== leader && isWell(facts, change)) {
+      const [lost, objection] = [firstLost(change, acked.get(partition)), elections.objection(partition, before)];
+      if (lost === null || objection === null) return;
+      needless.push({ leader, problem: `${lost} was lost by a forced election ${move}, although ${objection}` });
     }
   };
   return {
@@ -81,9 +99,14 @@ export function handOversLoseNothing(facts: Facts): Invariant {
       if (before === null || after.leaderEpoch === before.leaderEpoch) return;
       const isSettled = !facts.isUnsettled(partition, after.leader) && !partition.hasRetention;
       const hasFailed = failedIn.get(partition) === before.leaderEpoch;
-      const isForced = isForcedElection(facts, { before, after }, ready.get(partition));
-      if (isSettled && !hasFailed && !isForced && isHandOver(before, after)) check({ ...change, before });
+      if (isSettled && !hasFailed) check({ ...change, before });
       acked.delete(partition);
+    },
+    brokerCommitted({ id, isFenced, isShuttingDown }) {
+      if (isFenced || isShuttingDown) needless = needless.filter(({ leader }) => leader !== id);
+    },
+    commitLanded() {
+      for (const { problem } of needless.splice(0)) facts.fail(1, problem);
     },
   };
 }

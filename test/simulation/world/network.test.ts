@@ -143,3 +143,18 @@ test("each end hears of the end exactly once", async () => {
   await one.run(50);
   expect(one.events.sort()).toEqual(["client closed", "server closed"]);
 });
+
+test("a link of limited rate delivers a large write in segments, at that rate", async () => {
+  const one = world();
+  one.listen();
+  const result = await one.dial();
+  if (result.kind !== "accepted") throw new Error(result.kind);
+  one.network.limitRate([{ from: one.a.host, to: one.b.host }], 100_000);
+  result.stream.write(new Uint8Array(100_000));
+  // A write is sent at the end of the next event.
+  await one.run(1);
+  await one.run(550);
+  expect(one.received.join("")).toHaveLength(3 * 16_384);
+  await one.run(500);
+  expect(one.received.join("")).toHaveLength(100_000);
+});

@@ -43,6 +43,7 @@ export class SimulatedNetwork implements Wire {
   #hostCount = 0;
   readonly #cuts = new Uint8Array(HOSTS_MAX * HOSTS_MAX);
   readonly #delaysUs = new Uint32Array(HOSTS_MAX * HOSTS_MAX);
+  readonly #rates = new Map<number, number>();
   readonly #hostOf = new Map<string, number>();
   readonly #isDown = new Set<number>();
   readonly #listeners = new Map<string, Listener>();
@@ -92,6 +93,16 @@ export class SimulatedNetwork implements Wire {
   /** Sets the additional latency of these ways. */
   delay(ways: readonly Way[], delayUs: number): void {
     for (const { from, to } of ways) this.#delaysUs[from * HOSTS_MAX + to] = delayUs;
+  }
+
+  /** Limits each stream on these ways. Streams do not compete, and requests outside streams are not limited. */
+  limitRate(ways: readonly Way[], bytesPerSecond: number): void {
+    for (const { from, to } of ways) this.#rates.set(from * HOSTS_MAX + to, bytesPerSecond);
+  }
+
+  bytesPerSecond(fromHost: number, toHost: number | undefined): number {
+    const limit = toHost === undefined ? undefined : this.#rates.get(fromHost * HOSTS_MAX + toHost);
+    return limit ?? Number.POSITIVE_INFINITY;
   }
 
   /** These ways are free again: what was held arrives late, or the connection breaks. */

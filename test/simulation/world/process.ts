@@ -35,6 +35,7 @@ export class SimulatedProcess implements Owner {
   onEnd: () => void = () => {};
   onThrow: (error: unknown) => void = () => {};
   readonly #scheduler: Scheduler;
+  #pausedAtUs = 0;
 
   constructor(scheduler: Scheduler, options: { name: string; host: number; machine: Machine }) {
     this.#scheduler = scheduler;
@@ -48,6 +49,11 @@ export class SimulatedProcess implements Owner {
     return this.state !== "dead";
   }
 
+  /** How long the current pause has lasted. */
+  get pausedUs(): number {
+    return this.state === "paused" ? this.#scheduler.nowUs - this.#pausedAtUs : 0;
+  }
+
   end(): void {
     if (this.state === "dead") return;
     this.state = "dead";
@@ -56,7 +62,9 @@ export class SimulatedProcess implements Owner {
   }
 
   pause(): void {
-    if (this.state === "running") this.state = "paused";
+    if (this.state !== "running") return;
+    this.state = "paused";
+    this.#pausedAtUs = this.#scheduler.nowUs;
   }
 
   resume(): void {

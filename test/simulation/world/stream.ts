@@ -8,6 +8,8 @@ import type { Owner, Scheduler } from "./scheduler.ts";
 
 /** Bytes a sender's kernel and the way hold before a writer is told to wait. */
 const WINDOW_BYTES = 128 * 1024;
+/** A link of limited rate delivers a larger write in parts. */
+const SEGMENT_BYTES_MAX = 16 * 1024;
 
 /**
  * The controller computes cluster events, but does not send them. No decision depends on them, and their bytes would
@@ -21,6 +23,8 @@ export interface Wire {
   readonly random: SeededRandom;
   isCut(fromHost: number, toHost: number, sizeBytes?: number): boolean;
   latencyUs(fromHost: number, toHost: number | undefined): number;
+  /** Infinite unless the rate is limited. */
+  bytesPerSecond(fromHost: number, toHost: number | undefined): number;
   /** At the end of this turn, `half` sends what was written during it. */
   flushAtTurnEnd(half: StreamHalf): void;
 }
@@ -177,6 +181,8 @@ export class StreamHalf implements ByteStream {
     this.#dropWritten();
     this.#wire.scheduler.note(bytes.length);
     this.tap?.(bytes);
+    const bytesPerSecond = this.#wire.bytesPerSecond(this.host, this.#peer?.host);
+    if (Number.isFinite(bytesPerSecond)) return this.#sendAtRate(bytes, bytesPerSecond);
     const { random } = this.#wire;
     if (bytes.length < 2 || !random.chance(0.05)) return this.#send(bytes);
     const cut = random.between(1, bytes.length - 1);
@@ -212,6 +218,15 @@ export class StreamHalf implements ByteStream {
     if (peer.#isClosed) return;
     if (head.bytes === null) peer.#receiveEnd();
     else peer.#reads.deliver(head.bytes);
+  }
+
+  #sendAtRate(bytes: Uint8Array, bytesPerSecond: number): void {
+    for (let at = 0; at < bytes.length; at += SEGMENT_BYTES_MAX) {
+      const segment = bytes.subarray(at, at + SEGMENT_BYTES_MAX);
+      const startUs = Math.max(this.#lastAtUs, this.#wire.scheduler.nowUs);
+      this.#lastAtUs = startUs + Math.round((1_000_000 * segment.length) / bytesPerSecond);
+      this.#send(segment);
+    }
   }
 
   #send(bytes: Uint8Array | null): void {
