@@ -26,4 +26,22 @@ export const demotionBugs: readonly InjectedBug[] = [
     story: "the slowest broker is demoted although all brokers are slow",
     needs: "degradation",
   },
+  {
+    name: "demotes-busy-leader",
+    replaces: "controller/machine/demotion/saturation.ts",
+    story: "a leader that waits behind its own traffic is demoted",
+    needs: "degradation",
+  },
+  {
+    name: "forces-useless-election",
+    replaces: "controller/machine/demotion/demoted-rows.ts",
+    story: "an election is forced although commits still wait for the demoted broker",
+    needs: "degradation",
+  },
+  {
+    name: "ultimatum-ignored",
+    replaces: "broker/replication/leader/hand-over.ts",
+    story: "a demoted leader abandons a hand-over that could finish, so an election is forced",
+    needs: "degradation",
+  },
 ];
