@@ -284,7 +284,15 @@ export const wholeClusterStatus: Value = {
   healing: { movingPartitions: 2, queuedPartitions: 5, blockedPartitions: 1 },
   balancing: { state: "Moving", remainingPartitions: 4 },
   demotedBrokers: [
-    { id: 0, node: "a", reason: "SlowDisk", message: "Demoted.", since: "2026-01-01T00:00:00Z", affectedPartitions: 1 },
+    {
+      id: 0,
+      node: "a",
+      reason: "SlowDisk",
+      message: "Demoted.",
+      since: "2026-01-01T00:00:00Z",
+      affectedPartitions: 1,
+      progress: "The broker has been healthy for the last 7 s.",
+    },
   ],
   suspectBrokers: [{ id: 1, node: "b", reason: "Pauses", message: "Slow.", obstacle: "OtherBrokerDemoted" }],
   pendingTopicDeletions: { count: 1, topics: [{ name: "a", resource: "b/a", deleteAt: TIME }], message: "To keep it" },
