@@ -91,9 +91,11 @@ async function someOwner(server: ApiServer): Promise<object> {
 /** Resolves when the API server's cache has lost it too: until then a reader gets the metadata whole. */
 async function removeShard(server: ApiServer, name: string): Promise<void> {
   const path = `/apis/tidemark.dev/v1alpha1/namespaces/${namespace}/metadatashards/${name}`;
+  const cached = () => server.call({ method: "GET", path: `${path}?resourceVersion=0` });
+  // A cache that has not seen the creation yet answers 404 too.
+  await until(`the cache has ${name}`, async () => (await cached()).status === 200);
   const fault = faultOf(await server.call({ method: "DELETE", path }), undefined);
   if (fault !== null) throw new Error(`${name} ${fault}`);
-  const cached = () => server.call({ method: "GET", path: `${path}?resourceVersion=0` });
   await until(`the cache has lost ${name}`, async () => (await cached()).status === 404);
 }
 
