@@ -126,6 +126,26 @@ describe("a degraded leader that does not finish its hand-over", () => {
     expect(cluster.row().isr).toEqual([2, 3]);
   });
 
+  test("holds the appends of every partition before any election is forced", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.createTopic(
+      "u",
+      Array.from({ length: 100 }, () => [1, 2, 3]),
+    );
+    cluster.broker(1).isObliging = false;
+    await cluster.report(CUT, 8000);
+    const held = cluster.broker(1).received.filter((sent) => sent.type === "handOver" && sent.ultimatum !== undefined);
+    expect([held.length, cluster.row(99).isr]).toEqual([101, [2, 3]]);
+  });
+
+  test("keeps leading if the third replica lags for another reason", async () => {
+    const cluster = await DegradedCluster.started();
+    await cluster.proposeIsr(0, [1, 2]);
+    cluster.broker(1).isObliging = false;
+    await cluster.report({ 1: { diskWaitMs: 2000 } }, 15_000);
+    expect([cluster.demotedIds, cluster.row().leader]).toEqual([[1], 1]);
+  });
+
   test("may hand over to another in-sync replica than the target", async () => {
     const { cluster, leader, request } = await asked();
     const [target] = request.ultimatum!.alternatives;

@@ -176,23 +176,26 @@ export class DemotedReplicas {
     );
   }
 
-  /** Runs few hand-overs at a time, so that those of other brokers do not queue behind thousands. */
+  /**
+   * Starts every urgent hand-over at once, because none may be forced without having held appends. The others run few
+   * at a time, so that the hand-overs of other brokers do not queue behind thousands.
+   */
   async #handOver(broker: BrokerId, transfer: Transfer): Promise<void> {
     transfer.retryAtMs = Number.POSITIVE_INFINITY;
     const isUrgent = (move: Move): boolean => transfer.urgent.has(partitionKey(move));
-    const moves = movesAwayFrom(this.#links.state(), broker);
-    const queue = [...moves.filter(isUrgent), ...moves.filter((move) => !isUrgent(move))].values();
-    const work = async (): Promise<void> => {
-      for (const move of queue) {
-        if (this.#transfers.get(broker) !== transfer) return;
-        const row = partitionOf(this.#links.state(), move);
-        if (row?.leader !== broker) continue;
-        const ultimatum = isUrgent(move) ? this.#ultimatumOf(transfer, row, move.target) : undefined;
-        const [isMoved] = await this.#links.handOvers.run([{ ...move, ultimatum }], "demotion");
-        if (isMoved === true) transfer.progressAtMs = this.#clock.monotonic();
-      }
+    const run = async (move: Move): Promise<void> => {
+      const row = partitionOf(this.#links.state(), move);
+      if (this.#transfers.get(broker) !== transfer || row?.leader !== broker) return;
+      const ultimatum = isUrgent(move) ? this.#ultimatumOf(transfer, row, move.target) : undefined;
+      const [isMoved] = await this.#links.handOvers.run([{ ...move, ultimatum }], "demotion");
+      if (isMoved === true) transfer.progressAtMs = this.#clock.monotonic();
     };
-    await Promise.all(Array.from({ length: Math.min(IN_FLIGHT_MAX, moves.length) }, work));
+    const moves = movesAwayFrom(this.#links.state(), broker);
+    const planned = moves.filter((move) => !isUrgent(move)).values();
+    const runPlanned = async (): Promise<void> => {
+      for (const move of planned) await run(move);
+    };
+    await Promise.all([...moves.filter(isUrgent).map(run), ...Array.from({ length: IN_FLIGHT_MAX }, runPlanned)]);
     transfer.retryAtMs = this.#clock.monotonic() + transfer.backoff.nextMs();
   }
 

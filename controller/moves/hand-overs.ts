@@ -7,7 +7,7 @@ import type { Event, HandOverCause } from "../machine/events.ts";
 
 /** The old leader answers within 500 ms. The rest is for the network and the store. */
 const ANSWER_TIMEOUT_MS = 1500;
-/** Partitions whose appends are held at the same time. */
+/** Planned hand-overs at the same time. One with an ultimatum cannot wait for its turn, and does not count. */
 export const IN_FLIGHT_MAX = 64;
 
 /** The caller forces an election at `endMs` at the latest, or else cancels the hand-over. */
@@ -46,6 +46,7 @@ export class HandOvers {
   readonly #pending = new Map<string, Pending>();
   #waiting: Pending[] = [];
   #attempts = 0;
+  #plannedCount = 0;
 
   constructor(ports: { clock: Clock }, links: HandOverLinks) {
     this.#clock = ports.clock;
@@ -58,7 +59,9 @@ export class HandOvers {
       moves.map(
         (move) =>
           new Promise<boolean>((done) => {
-            this.#waiting.push({ move, cause, done, attempt: 0, timer: null, isSubmitted: false });
+            const pending = { move, cause, done, attempt: 0, timer: null, isSubmitted: false };
+            if (move.ultimatum !== undefined) return this.#begin(pending);
+            this.#waiting.push(pending);
             this.#next();
           }),
       ),
@@ -118,6 +121,7 @@ export class HandOvers {
   stop(): void {
     const all = [...this.#waiting.splice(0), ...this.#pending.values()];
     this.#pending.clear();
+    this.#plannedCount = 0;
     for (const { timer, done } of all) {
       timer?.cancel();
       done(false);
@@ -125,7 +129,7 @@ export class HandOvers {
   }
 
   #next(): void {
-    while (this.#pending.size < IN_FLIGHT_MAX) {
+    while (this.#plannedCount < IN_FLIGHT_MAX) {
       const next = this.#waiting.shift();
       if (next === undefined) return;
       this.#begin(next);
@@ -145,7 +149,9 @@ export class HandOvers {
       return;
     }
     this.#pending.set(key, pending);
-    if (terms === undefined) pending.timer = this.#clock.after(ANSWER_TIMEOUT_MS, () => this.#giveUp(pending));
+    if (terms !== undefined) return;
+    this.#plannedCount++;
+    pending.timer = this.#clock.after(ANSWER_TIMEOUT_MS, () => this.#giveUp(pending));
   }
 
   #termsOf({ endMs, alternatives }: HandOverUltimatum): Ultimatum {
@@ -169,6 +175,7 @@ export class HandOvers {
     const key = partitionKey(pending.move);
     if (this.#pending.get(key) !== pending) return;
     this.#pending.delete(key);
+    if (pending.move.ultimatum === undefined) this.#plannedCount--;
     pending.timer?.cancel();
     pending.done(isMoved);
     this.#next();

@@ -22,11 +22,15 @@ export const hasSuccessor = (state: State, row: PartitionRow): boolean =>
 
 /**
  * Whether the other replicas can commit without the demoted leader. If not, it stays in the ISR after an election, and
- * commits wait for it as before. Replicas outside the ISR count, because the leader's fault may keep them out.
+ * commits wait for it as before. A replica outside the ISR and ELR may lag far, so it counts only if the leader's slow
+ * link keeps it out.
  */
 export function canReplace(state: State, row: PartitionRow): boolean {
-  const hasCopy = (id: BrokerId): boolean => row.isr.includes(id) || !row.adding.includes(id);
-  const healthy = row.replicas.filter((id) => isAvailable(state, id) && hasCopy(id) && !isDamaged(row, id));
+  const demotion = state.brokers.get(row.leader)?.demotion;
+  const cutOff = demotion?.reason === "SlowReplication" ? demotion.peers : NO_BROKERS;
+  const isKeptOut = (id: BrokerId): boolean => cutOff.includes(id) && !row.adding.includes(id);
+  const canCommit = (id: BrokerId): boolean => row.isr.includes(id) || row.elr.includes(id) || isKeptOut(id);
+  const healthy = row.replicas.filter((id) => isAvailable(state, id) && canCommit(id) && !isDamaged(row, id));
   return healthy.length >= healthyMembersMin(row);
 }
 

@@ -2,7 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import type { DemotionProgress } from "#contract/demotion.ts";
 import type { ReplicaLag } from "#contract/wait-report.ts";
 import { isAlive } from "../state.ts";
-import type { ClusterWaits } from "./cluster-waits.ts";
+import { type ClusterWaits, CURRENT_MS } from "./cluster-waits.ts";
 import type { Policy } from "./policy.ts";
 import { currentEvidence } from "./probation.ts";
 
@@ -12,7 +12,8 @@ export function demotionProgressOf({ probations }: Policy, seen: ClusterWaits): 
   return demoted.map(({ id: broker }) => {
     const probation = probations.get(broker);
     const evidence = currentEvidence(seen, broker);
-    const healthyMs = probation && evidence === undefined ? Math.floor(seen.nowMs - probation.healthySinceMs) : 0;
+    const isHealthy = evidence === undefined && seen.silenceMs(broker) <= CURRENT_MS;
+    const healthyMs = probation && isHealthy ? Math.floor(seen.nowMs - probation.healthySinceMs) : 0;
     const lag = lagOf(seen, broker);
     return { broker, ...(evidence && { evidence }), healthyMs, ...(lag && { lag }) };
   });
