@@ -2,9 +2,10 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { KubeConfig } from "@kubernetes/client-node";
+import { FakeClock } from "#base/testing/fake-clock.ts";
 import { FakeApiServer } from "../../../operator/adapters/kubernetes/testing/fake-api-server.ts";
 import { PodRelay } from "./pod-relay.ts";
-import { PodTunnel } from "./pod-tunnel.ts";
+import { PING_INTERVAL_MS, PodTunnel } from "./pod-tunnel.ts";
 
 let api: FakeApiServer;
 let config: KubeConfig;
@@ -105,4 +106,13 @@ test("a tunnel that is not read buffers a bounded number of bytes, and loses non
   await text(other);
   expect(unread.readableLength).toBeLessThan(1_000_000);
   expect((await text(unread)).length).toBe(sent.length);
+});
+
+test("an idle tunnel sends WebSocket pings", async () => {
+  const clock = new FakeClock();
+  const tunnel = await PodTunnel.open(config, { namespace: "n", pod: "here", port: 9092 }, clock);
+  await clock.advance(3 * PING_INTERVAL_MS);
+  tunnel.write("bye");
+  expect(await text(tunnel)).toBe("bye");
+  expect(api.pings).toBe(3);
 });

@@ -2,6 +2,8 @@ import { Duplex, PassThrough } from "node:stream";
 // The library's index loads a class for each Kubernetes resource, which takes 50 MB of memory.
 import type { KubeConfig } from "@kubernetes/client-node/dist/config.js";
 import { WebSocketHandler } from "@kubernetes/client-node/dist/web-socket-handler.js";
+import { nodeClock } from "#adapters/node-clock.ts";
+import { type Clock, every, type Timer } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 
 export interface PodPort {
@@ -15,11 +17,14 @@ const [DATA, ERRORS] = [0, 1];
 const PORT_BYTES = 2;
 /** The container runtime reads each message into memory, and rejects one above 32 MiB. */
 const MESSAGE_BYTES_MAX = 256 * 1024;
+/** A load balancer in front of the API server drops idle connections, often after a minute. */
+export const PING_INTERVAL_MS = 20_000;
 
 /** The methods that a tunnel needs of the client library's WebSocket. */
 interface WebSocket {
   onclose: (() => void) | null;
   send(message: Buffer, onSent?: () => void): void;
+  ping(): void;
   pause(): void;
   resume(): void;
   close(): void;
@@ -34,6 +39,7 @@ export class PodTunnel extends Duplex {
   readonly #to: PodPort;
   readonly #startedChannels = new Set<number>();
   #webSocket: WebSocket | null = null;
+  #pings: Timer | null = null;
   /** The error that the pod's node reported, such as a refused connection. */
   fault: string | null = null;
 
@@ -43,7 +49,7 @@ export class PodTunnel extends Duplex {
   }
 
   /** @throws TidemarkError REFUSED if the API server denies the user, as it will for every pod; PEER_UNREACHABLE */
-  static async open(config: KubeConfig, to: PodPort): Promise<PodTunnel> {
+  static async open(config: KubeConfig, to: PodPort, clock: Clock = nodeClock): Promise<PodTunnel> {
     const tunnel = new PodTunnel(to);
     // The library closes these streams at the server's request. They default to those of this process.
     const inert = { stdin: new PassThrough(), stdout: new PassThrough(), stderr: new PassThrough() };
@@ -55,7 +61,11 @@ export class PodTunnel extends Duplex {
     } catch (error) {
       throw failureOf(error, to);
     }
-    tunnel.#webSocket.onclose = () => tunnel.push(null);
+    tunnel.#pings = every(clock, PING_INTERVAL_MS, () => tunnel.#webSocket?.ping());
+    tunnel.#webSocket.onclose = () => {
+      tunnel.#pings?.cancel();
+      tunnel.push(null);
+    };
     return tunnel;
   }
 
@@ -91,6 +101,7 @@ export class PodTunnel extends Duplex {
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    this.#pings?.cancel();
     this.#webSocket?.terminate();
     done(error);
   }

@@ -6,6 +6,7 @@ import type { Duplex } from "node:stream";
 const KEY_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const BINARY = 2;
 const CLOSE = 8;
+const PING = 9;
 const DATA_STREAM = 0;
 const ERROR_STREAM = 1;
 
@@ -30,6 +31,8 @@ export class FakeApiServer {
   readonly requested: string[] = [];
   /** With it port-forwards are refused. */
   refusal: number | null = null;
+  /** The number of WebSocket pings on all tunnels. */
+  pings = 0;
   readonly #server: Server;
   readonly #sockets = new Set<Duplex>();
 
@@ -70,12 +73,12 @@ export class FakeApiServer {
     const protocol = "sec-websocket-protocol: v4.channel.k8s.io";
     socket.write([...head, protocol, `sec-websocket-accept: ${accept}`, "", ""].join("\r\n"));
     this.forwarded.set(pod, (this.forwarded.get(pod) ?? 0) + 1);
-    join(socket, connect(target ?? 0, "127.0.0.1"), Number(port));
+    join(socket, connect(target ?? 0, "127.0.0.1"), Number(port), () => this.pings++);
   }
 }
 
 /** Until one of both ends. */
-function join(socket: Duplex, target: Socket, port: number): void {
+function join(socket: Duplex, target: Socket, port: number, onPing: () => void): void {
   const portBytes = Buffer.of(port & 255, port >> 8);
   const send = (stream: number, data: Buffer): void => void socket.write(frameOf(Buffer.of(stream), data));
   for (const stream of [DATA_STREAM, ERROR_STREAM]) send(stream, portBytes);
@@ -85,6 +88,7 @@ function join(socket: Duplex, target: Socket, port: number): void {
     for (let frame = readFrame(rest); frame !== null; frame = readFrame(rest)) {
       rest = rest.subarray(frame.sizeBytes);
       if (frame.opcode === CLOSE) socket.end(Buffer.of(0x80 | CLOSE, 0));
+      if (frame.opcode === PING) onPing();
       if (frame.opcode === BINARY && frame.payload[0] === DATA_STREAM) target.write(frame.payload.subarray(1));
     }
     if (target.writableNeedDrain) socket.pause();
