@@ -143,6 +143,11 @@ export interface KubernetesEvent {
   readonly message: string;
 }
 
+export interface WriteOptions {
+  /** The request passes authorization, validation and admission, but nothing is stored. */
+  readonly isDryRun?: boolean;
+}
+
 /** The API server, as reconcilers need it. No call throws for what the server answers. */
 export interface Kubernetes {
   /** Straight from the API server, never from a cache. */
@@ -155,9 +160,13 @@ export interface Kubernetes {
   /** Server-side apply of `status` alone, as `tidemark-operator-status`. */
   applyStatus(object: KubernetesObject): Promise<Outcome<KubernetesObject>>;
   /** Only if nothing of that name is there. */
-  create(object: KubernetesObject): Promise<Outcome<KubernetesObject>>;
+  create(object: KubernetesObject, options?: WriteOptions): Promise<Outcome<KubernetesObject>>;
   /** JSON merge patch. Of an object with another uid nothing is changed. */
-  patch(reference: ObjectReference & { uid: string }, patch: object): Promise<Outcome<KubernetesObject>>;
+  patch(
+    reference: ObjectReference & { uid: string },
+    patch: object,
+    options?: WriteOptions,
+  ): Promise<Outcome<KubernetesObject>>;
   /** Only the object of that uid, and of that version where one is given. `orphan`: what it owns stays. */
   delete(
     reference: ObjectReference & { uid: string; resourceVersion?: string },

@@ -13,6 +13,7 @@ import {
   type ObjectReference,
   type Outcome,
   type WatchOptions,
+  type WriteOptions,
 } from "../../ports/kubernetes.ts";
 import { type ApiAnswer, type ApiRequest, noAnswer } from "./api-request.ts";
 import { listPages } from "./list-pages.ts";
@@ -49,6 +50,9 @@ const referenceOf = ({ kind, metadata }: KubernetesObject): ObjectReference => (
   namespace: metadata.namespace ?? "",
   name: metadata.name,
 });
+
+const writeQuery = (options: WriteOptions | undefined): string =>
+  `fieldManager=${MANAGER}${options?.isDryRun === true ? "&dryRun=All" : ""}`;
 
 export interface ObjectsPorts extends WatchPorts {
   /** False while another process may write as well: nothing is sent then but questions. */
@@ -102,16 +106,20 @@ export class KubernetesObjects implements Kubernetes {
     return outcomeOf(await this.#ask({ method: "PATCH", path, body, contentType: PatchStrategy.ServerSideApply }));
   }
 
-  async create(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
+  async create(object: KubernetesObject, options?: WriteOptions): Promise<Outcome<KubernetesObject>> {
     const { kind, namespace } = referenceOf(object);
-    const path = `${collectionPath(kind, namespace)}?fieldManager=${MANAGER}`;
+    const path = `${collectionPath(kind, namespace)}?${writeQuery(options)}`;
     return outcomeOf(await this.#ask({ method: "POST", path, body: object }));
   }
 
-  async patch(reference: ObjectReference & { uid: string }, patch: object): Promise<Outcome<KubernetesObject>> {
+  async patch(
+    reference: ObjectReference & { uid: string },
+    patch: object,
+    options?: WriteOptions,
+  ): Promise<Outcome<KubernetesObject>> {
     const { metadata } = patch as { metadata?: object };
     const body = { ...patch, metadata: { ...metadata, uid: reference.uid } };
-    const path = `${objectPath(reference)}?fieldManager=${MANAGER}`;
+    const path = `${objectPath(reference)}?${writeQuery(options)}`;
     return outcomeOf(await this.#ask({ method: "PATCH", path, body, contentType: PatchStrategy.MergePatch }));
   }
 

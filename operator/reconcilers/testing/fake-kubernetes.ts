@@ -9,11 +9,13 @@ import type {
   ObjectReference,
   Outcome,
   WatchOptions,
+  WriteOptions,
 } from "../../ports/kubernetes.ts";
 import { canonical } from "../../specs/hash.ts";
 import { heartbeatMsOf, isHeartbeatOnly } from "../heartbeat.ts";
 
 const missing = (name: string): Failed => ({ kind: "notFound", status: 404, message: `${name} not found` });
+const ALREADY_EXISTS: Failed = { kind: "conflict", status: 409, message: "already exists" };
 const done = <Value>(value: Value): Outcome<Value> => ({ kind: "done", value });
 
 interface Watcher extends WatchOptions {
@@ -29,7 +31,10 @@ export class FakeKubernetes implements Kubernetes {
   /** A mutating admission policy. */
   admit: (object: KubernetesObject) => KubernetesObject = (object) => object;
   readonly events: (KubernetesEvent & { readonly about: string })[] = [];
-  /** Failures of calls, by "verb Kind name", "verb Kind" or "verb"; of watches by "list Kind in namespace". */
+  /**
+   * Failures of calls, by "verb Kind name", "verb Kind" or "verb"; of watches by "list Kind in namespace". A dry run
+   * fails like its verb, and also under the verb "dry run".
+   */
   readonly failures = new Map<string, Failed>();
   isTopicEstablished = true;
   readonly #objects = new Map<string, KubernetesObject>();
@@ -103,9 +108,11 @@ export class FakeKubernetes implements Kubernetes {
     });
   }
 
-  create(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
+  create(object: KubernetesObject, options?: WriteOptions): Promise<Outcome<KubernetesObject>> {
+    const exists = this.#objects.has(keyOfObject(object));
+    if (options?.isDryRun === true) return this.#dryRun("create", object, exists ? ALREADY_EXISTS : done(object));
     return this.#write("create", object, () => {
-      if (this.#objects.has(keyOfObject(object))) return { kind: "conflict", status: 409, message: "already exists" };
+      if (exists) return ALREADY_EXISTS;
       const { stringData, ...rest } = object as KubernetesObject & { stringData?: Record<string, string> };
       const data = Object.entries(stringData ?? {}).map(([key, value]) => [key, Buffer.from(value).toString("base64")]);
       return this.#store(
@@ -114,10 +121,16 @@ export class FakeKubernetes implements Kubernetes {
     });
   }
 
-  patch(reference: ObjectReference & { uid: string }, patch: object): Promise<Outcome<KubernetesObject>> {
+  patch(
+    reference: ObjectReference & { uid: string },
+    patch: object,
+    options?: WriteOptions,
+  ): Promise<Outcome<KubernetesObject>> {
     const old = this.#objects.get(keyOf(reference));
     if (old === undefined || old.metadata.uid !== reference.uid) return Promise.resolve(missing(reference.name));
-    return this.#write("patch", old, () => this.#store(merged(old, patch) as KubernetesObject));
+    const patched = merged(old, patch) as KubernetesObject;
+    if (options?.isDryRun === true) return this.#dryRun("patch", old, done(patched));
+    return this.#write("patch", old, () => this.#store(patched));
   }
 
   delete(reference: ObjectReference & { uid: string }, options?: { propagation?: "orphan" }): Promise<Outcome<null>> {
@@ -195,6 +208,15 @@ export class FakeKubernetes implements Kubernetes {
       this.failures.get(verb) ??
       null
     );
+  }
+
+  #dryRun(
+    verb: string,
+    { kind, metadata }: KubernetesObject,
+    outcome: Outcome<KubernetesObject>,
+  ): Promise<Outcome<KubernetesObject>> {
+    const reference = { kind: kind as Kind, namespace: metadata.namespace ?? "", name: metadata.name };
+    return Promise.resolve(this.#failure("dry run", reference) ?? this.#failure(verb, reference) ?? outcome);
   }
 
   #write(
