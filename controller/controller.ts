@@ -235,6 +235,7 @@ export class Controller {
       hasPendingReturns: () => this.#active?.automaticMoves.hasPendingReturns ?? false,
       startedMoves: this.#active?.automaticMoves.startedMoves,
       balancing: () => this.#active?.balancer.status(),
+      partitionBytes: (row) => this.#active?.sizes.partition(row)?.sizeBytes,
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
       lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,
       mirrorLag: (broker) => this.#active?.sessions.mirrorLag(broker),

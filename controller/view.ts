@@ -37,6 +37,8 @@ export interface ControllerView {
   broker(broker: BrokerId): Pick<BrokerRow, "isFenced" | "isShuttingDown" | "demotion"> | null;
   /** Whether the broker is registered and not fenced. */
   isUp(broker: BrokerId): boolean;
+  /** The local size that the partition's leader reported last; 0 without a report. */
+  partitionBytes(row: PartitionRow): number;
   /** What an offline partition waits for. */
   waitOf(row: PartitionRow): ElectionWait;
   reassignments(): readonly Reassignment[];
@@ -61,6 +63,7 @@ export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
   defaultPartitionCount: () => clusterConfigOf(state).numPartitions,
   broker: (broker) => state.brokers.get(broker) ?? null,
   isUp: (broker) => state.brokers.get(broker)?.isFenced === false,
+  partitionBytes: (row) => runtime.partitionBytes?.(row) ?? 0,
   waitOf: waitsOf(state, runtime.unreadable),
   reassignments: runtime.reassignments,
   stallsOf: (rows) => runtime.stallMonitor?.stallsOf(rows) ?? [],

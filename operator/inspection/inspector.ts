@@ -27,6 +27,7 @@ import { IdAclIndex } from "./id-acl-index.ts";
 import { mirrorOverviewOf } from "./mirror-overview.ts";
 import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
 import { pendingDeletionsOf } from "./pending-deletions.ts";
+import { replicaBytesOf } from "./replica-bytes.ts";
 
 type InspectorOptions = Pick<ClusterControlOptions, "countsByNode" | "moves">;
 
@@ -122,6 +123,10 @@ export class Inspector implements ClusterQuestions {
     const view = this.#view();
     const census = this.#counted(view).sharedNodes(groups);
     return { crowded: tallyOf(census.crowded, view), evictionLimits: census.evictionLimits() };
+  }
+
+  replicaBytes(): ReadonlyMap<number, number> {
+    return replicaBytesOf(this.#view());
   }
 
   topicRows(names: readonly string[]): readonly TopicRow[] {

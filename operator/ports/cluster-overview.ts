@@ -229,6 +229,8 @@ export interface ClusterQuestions {
   topic(name: string): TopicOverview;
   /** @param groups  the brokers of each node that has more than one. */
   sharedNodes(groups: readonly (readonly number[])[]): SharedNodesOverview;
+  /** By broker: the size of its replicas, including those that will move back to it. It reads every partition. */
+  replicaBytes(): ReadonlyMap<number, number>;
   /** Those of them that exist. */
   topicRows(names: readonly string[]): readonly TopicRow[];
   /** Names of the topics that a Topic resource manages. */

@@ -11,6 +11,8 @@ export interface ConditionState {
   /** CamelCase. */
   readonly reason: string;
   readonly message: string;
+  /** Makes the resource Stalled, although the reason alone would not. It is not stored. */
+  readonly needsAdministrator?: boolean;
 }
 
 export type ConditionStates<Type extends string> = Readonly<Record<Type, ConditionState>>;

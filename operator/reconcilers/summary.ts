@@ -65,6 +65,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "ReservedName",
   "ResizeFailed",
   "ResizeRefused",
+  "ResizeStalled",
   "ResourceConflict",
   "RestoreNotRequested",
   "RollFailed",
@@ -87,7 +88,10 @@ const STUCK: ReadonlySet<string> = new Set([
   "VolumeReplacementBlocked",
 ]);
 
-export const isStuck = ({ reason }: Pick<ConditionState, "reason">): boolean => STUCK.has(reason);
+export const isStuck = ({
+  reason,
+  needsAdministrator,
+}: Pick<ConditionState, "reason" | "needsAdministrator">): boolean => STUCK.has(reason) || needsAdministrator === true;
 
 /**
  * What all conditions come to, for tools that ask one question only. `Reconciled`: is what this generation asks for in

@@ -28,6 +28,12 @@ export function quantityValue(quantity: Quantity): number {
 /** Whole bytes of a valid quantity; a begun one counts, as Kubernetes has it. */
 export const quantityBytes = (quantity: Quantity): number => Math.ceil(quantityValue(quantity));
 
+/** The exact quantity of these bytes, in Gi or Mi if possible. */
+export function quantityText(bytes: number): string {
+  const unit = ["Gi", "Mi"].find((name) => bytes % factors[name]! === 0) ?? "";
+  return `${bytes / (factors[unit] ?? 1)}${unit}`;
+}
+
 const QUANTITY = /^[0-9.]+([eE][+-]?[0-9]+|[numkMGTPE]|[KMGTPE]i)?$/;
 
 /** A Kubernetes quantity as a number of its base unit; null when it is none. Also with an exponent: 1e9. */

@@ -128,9 +128,9 @@ export class Run {
       if (claim !== null) this.#violation ??= checkDeletion(this.#state, claimOf(claim));
       remove(reference);
     };
-    kubernetes.patch = async (reference, change) => {
+    kubernetes.patch = async (reference, change, options) => {
       const claim = reference.kind === PVC && "spec" in change ? kubernetes.see(PVC, reference.name) : null;
-      if (claim === null || claimOf(claim).storageClass !== "local") return patch(reference, change);
+      if (claim === null || claimOf(claim).storageClass !== "local") return patch(reference, change, options);
       return forbidden("the storageclass that provisions the pvc must support resize");
     };
   }

@@ -157,6 +157,8 @@ export class ReconciledCluster {
     this.#answer(cluster, "RecordsSetAside", setAsideWarning(observed.status?.brokers ?? []));
     this.#answer(cluster, "HotPartition", hotPartitionWarning(observed.status?.balancing));
     this.#answer(cluster, "NewerBackupExists", newerBackupExistsOf(cluster, observed.status)?.message ?? null);
+    const { conditionState: storage } = facts.storage;
+    this.#answer(cluster, "CannotGrow", storage.reason === "CannotGrow" ? storage.message : null);
     this.#answer(cluster, "IntervalExceedsWindow", intervalWarningOf(cluster.spec.backup));
     if (!isPaused(cluster) && control !== null) {
       await this.#recoverIfAsked(observed, control);

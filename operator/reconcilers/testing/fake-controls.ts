@@ -137,6 +137,7 @@ export function viewWith(
     defaultPartitionCount: () => 1,
     broker: (broker) => status.brokers.find(({ id }) => id === broker) ?? null,
     isUp: (broker) => status.brokers.some(({ id, isFenced }) => id === broker && !isFenced),
+    partitionBytes: () => 0,
     waitOf: (row) => {
       const { waitingFor = [], waitReason = "EligibleReplicaDown" } = partitions.find((one) => one === row) ?? {};
       return { brokers: waitingFor, reason: waitReason };

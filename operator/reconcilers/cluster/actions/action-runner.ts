@@ -3,7 +3,7 @@ import { type KubernetesObject, objectKey, objectNameOf } from "../../../ports/k
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import type { Caches, OwnedKind } from "../../caches.ts";
 import type { ReconcilerPorts } from "../../ports.ts";
-import { type Action, hasOwnCondition } from "./actions.ts";
+import { type Action, outlastsPlan } from "./actions.ts";
 import type { ApplyMemory } from "./apply-memory.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
 import { type Done, execute } from "./execute.ts";
@@ -17,7 +17,7 @@ export class ActionRunner {
   readonly #caches: Caches;
   readonly #applied: ApplyMemory;
   readonly #refusals: Map<string, string>;
-  /** Keys of the previous run's actions, except those with conditions of their own. */
+  /** Keys of the previous run's actions, except those whose refusals outlast a plan. */
   #plannedKeys: ReadonlySet<string> = new Set();
   #rebalanceLeft: number | null = null;
   /** The message of the last automatic expansion. It patches every PVC, but has only one Event. */
@@ -60,6 +60,13 @@ export class ActionRunner {
     for (const action of actions) {
       if (isStale && action.kind === "delete" && action.object.kind === "Pod") continue;
       const done = await execute(action, { kubernetes, control, applied: this.#applied, observed });
+      if (done.kind === "kept") {
+        // The rejection may last for months, and the backoff of a failed reconcile would delay growth and rolls.
+        const isNew = this.#refusals.get(action.key) !== done.message;
+        if (isNew) this.#reportFailure(cluster, action, { kind: "failed", message: done.message, isRefused: true });
+        hasFailed ||= isNew;
+        continue;
+      }
       if (done.kind === "failed") {
         hasFailed = true;
         this.#reportFailure(cluster, action, done);
@@ -85,7 +92,7 @@ export class ActionRunner {
 
   /** A rejected action that is no longer planned has no later success that would clear its error. */
   #forgetUnwanted(actions: readonly Action[]): void {
-    const keys = new Set(actions.map(({ key }) => key).filter((key) => !hasOwnCondition(key)));
+    const keys = new Set(actions.map(({ key }) => key).filter((key) => !outlastsPlan(key)));
     for (const key of this.#plannedKeys) if (!keys.has(key)) this.#refusals.delete(key);
     this.#plannedKeys = keys;
   }
@@ -97,7 +104,7 @@ export class ActionRunner {
   ): void {
     if (says === this.#lastExpansion) return;
     this.#ports.logger.info(says, { cluster: objectKey(objectNameOf(cluster)) });
-    if (action.kind === "apply") {
+    if (action.kind === "apply" || action.kind === "create") {
       changes.push(says);
       return;
     }

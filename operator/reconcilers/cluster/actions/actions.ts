@@ -3,6 +3,7 @@ import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import type { MoveRequest } from "../../reassignment-requests.ts";
 import type { BrokerPod } from "../observation/pods.ts";
+import type { Successor } from "./successor.ts";
 
 /** One thing that a plan wants done. `key` says what it is for: a refusal is remembered and shown under it. */
 export type Action =
@@ -17,14 +18,24 @@ export type Action =
     }
   /** See `Kubernetes.retain`. */
   | { readonly kind: "retain"; readonly key: string; readonly object: KubernetesObject }
-  /** Does nothing when an object of that name exists. `isRequired`: no StatefulSet would create it instead. */
-  | { readonly kind: "create"; readonly key: string; readonly object: KubernetesObject; readonly isRequired?: boolean }
+  /** Creates a PVC, unless one of that name exists. */
+  | {
+      readonly kind: "create";
+      readonly key: string;
+      readonly object: KubernetesObject;
+      /** No StatefulSet would create the PVC instead. */
+      readonly isRequired?: boolean;
+      /** If the PVC is rejected, a smaller one is created, down to this size. */
+      readonly sizeMin?: string;
+    }
   | {
       readonly kind: "delete";
       readonly key: string;
       readonly object: ObjectIdentity;
       /** What the object owns stays. */
       readonly isOrphaning?: boolean;
+      /** The object is deleted only if a dry run admits its successor. */
+      readonly successor?: Successor;
       /** Message of the Event about it; null for none. */
       readonly says: string | null;
     }
@@ -55,10 +66,14 @@ type OtherKind = "PodDisruptionBudget" | "NetworkPolicy" | "PodMonitor" | "TLSRo
 /** Keys of the actions whose refusals have conditions of their own. */
 export const CONFIG_KEY = "config";
 export const PLACEHOLDER_KEY = "placeholder";
+export const RECREATION_KEY = "recreate StatefulSet";
+export const claimKey = (name: string): string => `PVC ${name}`;
 export const resizeKey = (claim: { readonly name: string }, size: string): string => `resize ${claim.name} to ${size}`;
 export const demotionKey = (broker: number): string => `demotion of broker ${broker}`;
-export const hasOwnCondition = (key: string): boolean =>
+/** The refusal is remembered although the action is no longer planned. */
+export const outlastsPlan = (key: string): boolean =>
   key === CONFIG_KEY || key === PLACEHOLDER_KEY || key.startsWith("resize ") || key.startsWith("demotion ");
+export const hasOwnCondition = (key: string): boolean => outlastsPlan(key) || key === RECREATION_KEY;
 
 export const apply = (object: KubernetesObject): Action => ({
   kind: "apply",
@@ -98,4 +113,9 @@ export const deleteClaim = (
   cluster: ClusterResource,
   claim: { readonly name: string; readonly uid: string },
   says: string,
-): Action => ({ kind: "delete", key: `PVC ${claim.name}`, object: claimIdentity(cluster, claim), says });
+): Extract<Action, { kind: "delete" }> => ({
+  kind: "delete",
+  key: claimKey(claim.name),
+  object: claimIdentity(cluster, claim),
+  says,
+});

@@ -1,5 +1,6 @@
+import type { V1Service } from "@kubernetes/client-node";
 import type { ConfigChange } from "#contract/control.ts";
-import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { fieldsOf, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import { hasPeers } from "../../../resources/network-peers.ts";
 import { httpApiPortOf, listenersOf } from "../../../specs/broker-json.ts";
 import { claimMetadataOf, claimMetadataPatch } from "../../../specs/claim-metadata.ts";
@@ -20,8 +21,10 @@ import {
   deleteClaim,
   identityOf,
   podIdentity,
+  RECREATION_KEY,
   resizeKey,
 } from "./actions.ts";
+import type { Successor } from "./successor.ts";
 import type { BudgetPlan } from "../plans/budget-plan.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
 import { reclassedServices } from "../listeners/outside-services.ts";
@@ -76,12 +79,23 @@ export function outsideServiceActions(
           kind: "delete",
           key: `recreate ${service.metadata.name}`,
           object: identityOf(service),
+          successor: serviceSuccessor(wanted.find(({ metadata }) => metadata.name === service.metadata.name)!),
           says: `Recreating Service ${service.metadata.name}, because its loadBalancerClass is immutable.`,
         }),
       ),
     ...sourceRangeActions(applied, present),
     ...applied.map(apply),
   ];
+}
+
+/** The old Service still has the node port, and the API server would reject that before admission. */
+function serviceSuccessor(service: KubernetesObject): Successor {
+  const { spec } = fieldsOf<V1Service>(service);
+  const ports = (spec?.ports ?? []).map(({ nodePort: _, ...port }) => port);
+  return {
+    object: { ...service, spec: { ...spec, ports } },
+    freedQuota: { services: 1, "count/services": 1, "services.loadbalancers": 1, "services.nodeports": ports.length },
+  };
 }
 
 /** Deletes what the operator made and the spec no longer asks for. */
@@ -154,7 +168,7 @@ function claimMetadataActions({ cluster, claims }: ClusterObserved): Action[] {
 
 /** Omits an automatic expansion, which precedes all other actions. */
 export function storageActions(observed: ClusterObserved, storage: StoragePlan): Action[] {
-  const { cluster, statefulSet } = observed;
+  const { cluster } = observed;
   const resize = storage.growth === undefined ? resizeActions(cluster, storage) : [];
   const modify = storage.modify.map(
     (claim): Action => ({
@@ -173,17 +187,18 @@ export function storageActions(observed: ClusterObserved, storage: StoragePlan):
       says: `Deleted the unbound PVC ${claim.name}, which does not match the Cluster's spec.`,
     }),
   );
-  const actions = [...claimMetadataActions(observed), ...resize, ...modify, ...discard];
-  if (!storage.isRemade || statefulSet === null) return actions;
-  const recreate: Action = {
-    kind: "delete",
-    key: "recreate StatefulSet",
-    object: identityOf(statefulSet),
-    isOrphaning: true,
-    says: `Recreating the StatefulSet with PVCs of ${storage.size}; its pods keep running.`,
-  };
-  return [...actions, recreate];
+  return [...claimMetadataActions(observed), ...resize, ...modify, ...discard];
 }
+
+/** Deletes the StatefulSet, so that the next reconcile creates `successor` with the new claim template. */
+export const recreationAction = (statefulSet: KubernetesObject, successor: KubernetesObject, size: string): Action => ({
+  kind: "delete",
+  key: RECREATION_KEY,
+  object: identityOf(statefulSet),
+  isOrphaning: true,
+  successor: { object: successor, freedQuota: { "count/statefulsets.apps": 1 } },
+  says: `Recreating the StatefulSet with PVCs of ${size}; its pods keep running.`,
+});
 
 /** Settings that running brokers take over without a restart. */
 export function configActions(changes: readonly ConfigChange[]): Action[] {

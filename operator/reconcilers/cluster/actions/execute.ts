@@ -5,6 +5,8 @@ import { problemOf } from "../../admin-outcome.ts";
 import { askToMove } from "../../reassignment-requests.ts";
 import type { Action } from "./actions.ts";
 import { type ApplyMemory, stamped } from "./apply-memory.ts";
+import { createClaim } from "./create-claim.ts";
+import { objectionTo } from "./successor.ts";
 
 export interface Executor {
   readonly kubernetes: Kubernetes;
@@ -21,7 +23,9 @@ export type Done =
   | { readonly kind: "stale" }
   /** `says`: for people, of what was applied or deleted; null: conditions tell of it. */
   | { readonly kind: "done"; readonly says: string | null; readonly remaining?: number | null }
-  | { readonly kind: "failed"; readonly message: string; readonly isRefused: boolean };
+  | { readonly kind: "failed"; readonly message: string; readonly isRefused: boolean }
+  /** The object was not deleted, because the API server rejects its successor. */
+  | { readonly kind: "kept"; readonly message: string };
 
 const failed = ({ kind, message }: Failed): Done => ({
   kind: "failed",
@@ -45,13 +49,8 @@ export async function execute(action: Action, executor: Executor): Promise<Done>
       return createObject(action, executor);
     case "patch":
       return outcomeOf(await kubernetes.patch(action.object, action.patch), action.says ?? null);
-    case "delete": {
-      const propagation = action.isOrphaning === true ? ({ propagation: "orphan" } as const) : undefined;
-      const outcome = await kubernetes.delete(action.object, propagation);
-      // Gone already, or another one by now: what was to go is gone.
-      if (outcome.kind === "notFound" || outcome.kind === "conflict") return { kind: "nothing" };
-      return outcomeOf(outcome, action.says);
-    }
+    case "delete":
+      return deleteObject(action, kubernetes);
     case "ask": {
       const response = await control.admin(action.request);
       const problem = problemOf(response);
@@ -66,18 +65,34 @@ export async function execute(action: Action, executor: Executor): Promise<Done>
   }
 }
 
+async function deleteObject(
+  { object, isOrphaning, successor, says }: Extract<Action, { kind: "delete" }>,
+  kubernetes: Kubernetes,
+): Promise<Done> {
+  const objection = successor === undefined ? null : await objectionTo(successor, kubernetes);
+  if (objection?.kind === "refused") {
+    const message = `the old ${object.kind} is kept, because the check of the new one failed: ${objection.message}`;
+    return { kind: "kept", message };
+  }
+  if (objection !== null) return failed(objection);
+  const outcome = await kubernetes.delete(object, isOrphaning === true ? { propagation: "orphan" } : undefined);
+  // The object is already gone, or its name belongs to another object.
+  if (outcome.kind === "notFound" || outcome.kind === "conflict") return { kind: "nothing" };
+  return outcomeOf(outcome, says);
+}
+
 /**
  * What a StatefulSet makes as well: being later than it is no failure, nor is lacking the right, which installations
  * with roles of their own may not give yet.
  */
 async function createObject(
-  { object, isRequired }: Extract<Action, { kind: "create" }>,
+  { object, isRequired, sizeMin }: Extract<Action, { kind: "create" }>,
   { kubernetes }: Executor,
 ): Promise<Done> {
-  const outcome = await kubernetes.create(object);
+  const { outcome, says } = await createClaim({ object, sizeMin }, kubernetes);
   if (outcome.kind === "conflict") return adopt(object, kubernetes);
   const hasNoRight = outcome.kind === "refused" && outcome.message.includes(" cannot create resource ");
-  return hasNoRight && isRequired !== true ? { kind: "nothing" } : outcomeOf(outcome, null);
+  return hasNoRight && isRequired !== true ? { kind: "nothing" } : outcomeOf(outcome, says);
 }
 
 /** One that a person made, or a backup restored, without the labels by which we find it. */

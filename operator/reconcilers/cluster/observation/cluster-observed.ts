@@ -64,6 +64,12 @@ export interface ClusterObserved {
   /** Kinds of which nothing can be concluded from absence: the API server does not let them be read here. */
   readonly unread: ReadonlySet<Kind>;
   readonly claims: readonly Claim[];
+  /** See `ExpansionProbe`. */
+  readonly expansionRefusal: string | null;
+  /** See `ClusterQuestions.replicaBytes`. Null unless a smaller volume may be created, and the sizes are known. */
+  readonly replicaBytes: ReadonlyMap<number, number> | null;
+  /** The names of PVCs and missing pods for which Kubernetes has made no progress. See `ProgressDeadlines`. */
+  readonly overdue: ReadonlySet<string>;
   readonly racks: Racks;
   readonly volumes: VolumesObserved;
   readonly nodes: NodesObserved;

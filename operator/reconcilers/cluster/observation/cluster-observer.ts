@@ -7,10 +7,13 @@ import type { Caches } from "../../caches.ts";
 import type { ReconcilerPorts } from "../../ports.ts";
 import type { ClusterMemory, ClusterObserved, OperatorSettings } from "./cluster-observed.ts";
 import { type Brokers, waitsForTurn } from "../plans/default-image.ts";
+import { ExpansionProbe } from "./expansion-probe.ts";
 import { LostVolumes } from "./lost-volumes.ts";
 import { NO_RACKS, type NodeRacks } from "./node-racks.ts";
 import type { HostObserved } from "../status/operator-conditions.ts";
 import { brokerPodOf } from "./pods.ts";
+import { ProgressDeadlines } from "./progress-deadlines.ts";
+import { observeReplicaBytes } from "./replica-bytes.ts";
 import { RouteObserver } from "./route-observer.ts";
 import { observeSharing } from "./shared-nodes.ts";
 import { replicasOf } from "../plans/stateful-set-plan.ts";
@@ -25,6 +28,8 @@ export class ClusterObserver {
   readonly #lostVolumes: LostVolumes;
   readonly #nodes: NodeObserver;
   readonly #routes: RouteObserver;
+  readonly #expansion: ExpansionProbe;
+  readonly #deadlines = new ProgressDeadlines();
   readonly #settings: OperatorSettings;
   /** By broker: the last container whose exit was reported to the controller. */
   readonly #ended = new Map<number, string>();
@@ -42,6 +47,7 @@ export class ClusterObserver {
     this.#lostVolumes = new LostVolumes(ports);
     this.#nodes = new NodeObserver(ports);
     this.#routes = new RouteObserver(ports.kubernetes);
+    this.#expansion = new ExpansionProbe(ports);
     this.#settings = settings;
   }
 
@@ -104,6 +110,9 @@ export class ClusterObserver {
     const sources = { brokers: replicasOf(statefulSet) ?? 0, pods, budget, status: seen.status };
     return {
       ...seen,
+      expansionRefusal: await this.#expansion.observe(seen),
+      replicaBytes: await observeReplicaBytes(seen, at.control),
+      overdue: this.#deadlines.observe(seen, this.#ports.clock.monotonic()),
       volumes: await this.#lostVolumes.observe(seen),
       nodes: await this.#nodes.observe(seen),
       sharing: await observeSharing(sources, at.control),

@@ -7,7 +7,7 @@ import { endpointsOf } from "../../../specs/listener-endpoints.ts";
 import { isEphemeral, minSizeOf } from "../../../specs/stateful-set.ts";
 import { hasRoutes } from "../../../specs/tls-routes.ts";
 import { conditionOf } from "../../conditions.ts";
-import { type Action, apply, ask, resizeKey } from "../actions/actions.ts";
+import { type Action, apply, ask, RECREATION_KEY, resizeKey } from "../actions/actions.ts";
 import { type Advertised, advertisedOf, brokersWithStaleAddress } from "../listeners/advertised.ts";
 import { planAutomaticReplace } from "./automatic-replace-plan.ts";
 import { type BudgetInput, type BudgetPlan, planBudget } from "./budget-plan.ts";
@@ -16,6 +16,7 @@ import {
   objectActions,
   outsideServiceActions,
   podLabelActions,
+  recreationAction,
   replaceActions,
   resizeActions,
   rollActions,
@@ -28,11 +29,12 @@ import { certificateActions } from "../actions/certificate-actions.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import { isRunningDemoted } from "../demotion/blocking-demotion.ts";
 import { demotionActions } from "../demotion/requested-demotions.ts";
-import { currentSizeOf } from "./current-size.ts";
+import { currentSizeOf, sizeLimitFieldOf } from "./current-size.ts";
 import { appliedImage } from "./default-image.ts";
-import { withGrowth } from "./growth-plan.ts";
+import { frozenClaims, withGrowth } from "./growth-plan.ts";
 import { heldActions } from "./hold-plan.ts";
-import { missingClaimActions, retentionActions } from "./retained-objects.ts";
+import { planMissingClaims, withRecoveryFirst } from "./missing-claims.ts";
+import { retentionActions } from "./retained-objects.ts";
 import { brokersWithNewAddresses } from "../listeners/new-addresses.ts";
 import { outsideServicesOf } from "../listeners/outside-services.ts";
 import { areLocationsKnown, planRacks, type RackPlan } from "./rack-plan.ts";
@@ -62,8 +64,9 @@ import {
   updateRevisionOf,
   withCertificateOf,
 } from "./stateful-set-plan.ts";
-import { amount, isTemplateOld, planStorage, type StoragePlan } from "./storage-plan.ts";
+import { isTemplateOld, planStorage, type StoragePlan } from "./storage-plan.ts";
 import { areServedListenersWeaker, canRevertRoll } from "../security/weaker-template.ts";
+import { storageConditionOf } from "../status/storage-condition.ts";
 import { type DeletedClaims, deletedClaimsOf } from "../volumes/deleted-claims.ts";
 import { brokersAwaitingVolumes, retirementHolds, unusedClaims } from "../volumes/outdated-volumes.ts";
 import { placeholderActions } from "../volumes/placeholder-plan.ts";
@@ -133,7 +136,8 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
   const deletedClaims = deletedClaimsOf(observed);
   const roll = rollOf(observed, advertised, deletedClaims);
   const replace = replaceOf(observed);
-  const storage = withGrowth(observed, storageOf(observed, { brokers, replacement, context }));
+  const grown = withGrowth(observed, storageOf(observed, { brokers, replacement, context }));
+  const storage = withRecoveryFirst(observed, grown, context.replicas);
   const desired = planStatefulSet(context, statefulSet, {
     isProven: observed.pods.some((pod) => pod.isReady && pod.revision === updateRevisionOf(statefulSet)),
     rollback: roll.kind === "rollback" ? roll.message : null,
@@ -181,6 +185,10 @@ function actionsOf(
   const outside = outsideServicesOf(new Set([cluster, served]), brokers);
   const isFrozen = statefulSet?.metadata.deletionTimestamp !== undefined || areServedListenersWeaker(observed, served);
   const budget = budgetOf(observed, facts);
+  const { recoveries, additions } = planMissingClaims(observed, context.replicas);
+  const successor = (): KubernetesObject =>
+    planStatefulSet(context, null, { isProven: false, rollback: null, replaced: null });
+  const isRecreated = storage.isRemade && statefulSet !== null && !isFrozen;
   const actions: Action[] = [
     ...objectActions(context, budget),
     ...outsideServiceActions(outside, observed.services),
@@ -188,11 +196,12 @@ function actionsOf(
     apply(configMapOf(context, { ownedKeys: dynamic.ownedKeys, kept: keptVersions(observed) })),
     ...certificateActions(observed),
     ...unwantedObjectActions(observed, { served, outside, budget }),
-    ...missingClaimActions(observed, context.replicas),
+    ...additions,
     ...(isFrozen ? [] : [apply(desired)]),
     ...podLabelActions(observed),
     ...retentionActions(observed),
     ...storageActions(observed, storage),
+    ...(isRecreated ? [recreationAction(statefulSet, successor(), storage.size)] : []),
     ...configActions(dynamic.changes),
     ...demotionActions(observed),
     ...restoreActions({ ...observed, status }),
@@ -204,10 +213,16 @@ function actionsOf(
     // Last, because a rejected StatefulSet ends the reconcile.
     ...placeholderActions(observed, context, facts.replacement.placeholder),
   ];
-  const allowed = observed.hold.conditionState === null ? actions : heldActions(actions, observed, context);
+  const isHeld = observed.hold.conditionState !== null;
+  const allowed = isHeld ? heldActions(actions, observed, context) : actions;
   // Disks keep filling while the spec is not applied, or while the API server rejects another object.
   const growth = storage.growth === undefined ? [] : resizeActions(cluster, storage);
-  return [...observed.hold.recordActions, ...growth, ...withUnreadyEndpoints(allowed, observed.pods, status)];
+  return [
+    ...observed.hold.recordActions,
+    ...(isHeld ? [] : recoveries),
+    ...growth,
+    ...withUnreadyEndpoints(allowed, observed.pods, status),
+  ];
 }
 
 /** Pods may change their nodes during a roll, so replicas are moved apart only while no broker restarts. */
@@ -360,22 +375,27 @@ function storageOf(
   );
   const awaitingVolumes = brokersAwaitingVolumes(observed);
   const isTemplateApplied = !hasOldTemplate(statefulSet, context) && failureOf(statefulSet, context) === null;
-  return planStorage({
+  const { changes, findings } = planStorage({
     isEphemeral: isEphemeral(cluster),
     wanted,
-    hasGrown: amount(wanted) > amount(minSizeOf(cluster)),
+    minSize: minSizeOf(cluster),
+    limitField: sizeLimitFieldOf(observed),
     wantedClass: cluster.spec.storage?.storageClass ?? null,
     wantedAttributes: cluster.spec.storage?.volumeAttributesClass,
     brokers,
     hasOldTemplate: isTemplateOld(claimTemplateOf(statefulSet), desiredClaimTemplateOf(cluster, wanted)),
     claims,
     outdated: replacement.outdated,
+    frozen: frozenClaims(observed),
     unused: unusedClaims(observed, brokers),
     refusalOf: (claim) => memory.refusals.get(resizeKey(claim, wanted)),
+    recreationRefusal: memory.refusals.get(RECREATION_KEY),
+    overdue: observed.overdue,
     isSettled: isTemplateApplied && (isRolled || awaitsDemotion),
     isRollAwaitingVolumes:
       isTemplateApplied && pods.every(({ broker, isReady }) => isReady || awaitingVolumes.has(broker)),
   });
+  return { ...changes, conditionState: storageConditionOf(findings) };
 }
 
 function replaceOf(observed: ClusterObserved): ReplacePlan {

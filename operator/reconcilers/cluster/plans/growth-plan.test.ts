@@ -125,6 +125,62 @@ describe("volumes grow", () => {
   });
 });
 
+describe("the status", () => {
+  async function expanding(fields: object): Promise<World> {
+    const world = await started();
+    await report(world, 9, 10);
+    await expand(world, [0, 1, 2], { capacity: { storage: "10Gi" }, ...fields });
+    return world;
+  }
+
+  test.each([
+    ["ControllerResizeInfeasible", "set spec.storage.maxSize to a smaller size above 10Gi."],
+    ["ControllerResizeInProgress", "Kubernetes retries; see the PVC's Events."],
+    ["NodeResizeInfeasible", "Kubernetes retries; see the PVC's Events."],
+  ])("advises a lower limit only for an infeasible size: %s", async (storage, advice) => {
+    const conditions = [{ type: "ControllerResizeError", status: "True", message: "no" }];
+    const world = await expanding({ conditions, allocatedResourceStatuses: { storage } });
+    expect(stateOf(world)).toMatch(/^False ResizeFailed/);
+    expect(stateOf(world)).toContain(advice);
+  });
+
+  test("reports an expansion without progress, although the PVC has no condition", async () => {
+    const world = await expanding({});
+    await world.clock.advance(590_000);
+    expect(world.condition("Stalled")?.status).toBe("False");
+    await world.clock.advance(40_000);
+    expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "ResizeStalled" });
+    await expand(world);
+    expect(world.condition("Stalled")?.status).toBe("False");
+  });
+
+  test("reports a class that cannot expand while the disks are empty", async () => {
+    const world = new World();
+    world.kubernetes.failures.set(`dry run ${PVC}`, forbidden("the storageclass must support resize"));
+    await world.start({ storage: STORAGE });
+    expect(stateOf(world)).toMatch(/^True CannotGrow: .*allowVolumeExpansion/);
+    expect(world.kubernetes.events.filter(({ reason }) => reason === "CannotGrow")).toHaveLength(1);
+    world.kubernetes.failures.clear();
+    await world.clock.advance(61_000);
+    expect([stateOf(world), requestsOf(world)]).toEqual([expect.stringMatching(/^True AsWished/), "10Gi 10Gi 10Gi"]);
+  });
+
+  test("reports a shared file system while the disks are empty", async () => {
+    const world = await started();
+    await report(world, 1, 100);
+    expect(stateOf(world)).toMatch(/^True FileSystemDiffers/);
+  });
+
+  test("advises raising size if maxSize is removed after the volumes have grown", async () => {
+    const world = await started();
+    await report(world, 9, 10);
+    await expand(world);
+    world.edit({ storage: { size: "10Gi" } });
+    await world.pass(3000);
+    expect(stateOf(world)).toMatch(/^True DiffersFromSpec: .*raise spec.storage.size to 15Gi/);
+  });
+});
+
 describe("volumes do not grow", () => {
   test("on a shared file system", async () => {
     const world = await started();
@@ -208,6 +264,20 @@ describe("with replaceOutdatedVolumes", () => {
     world.brokers.isCopying = true;
     await world.finish();
     expect([world.volumes, world.deleted]).toEqual([["new 3Gi"], [0, 1]]);
+  });
+
+  test.each([
+    ["is not expanded", fixed, 2 ** 20, "2Gi"],
+    ["is not expanded for an unproven class, even if it is full", fixed, 1.625 * GIB, "2Gi"],
+    ["is expanded if it is full, and maxSize permits growth", storage, 1.625 * GIB, "8Gi"],
+  ])("a volume whose class is replaced %s", async (_, before, partitionBytes, size) => {
+    const world = await VolumeWorld.started({ spec: { replicas: 1, storage: before }, assignments: [[0]] });
+    world.edit({ storage: { ...before, storageClass: "missing", size: "8Gi" } });
+    await world.pass(6000);
+    world.brokers.partitionBytes = partitionBytes;
+    await world.pass(40_000);
+    expect(world.nodes.claim(0)?.requested).toBe(size);
+    expect(world.state("StorageResized")).toContain("No PVC of StorageClass missing is bound yet.");
   });
 
   test("a full temporary broker causes no growth", async () => {

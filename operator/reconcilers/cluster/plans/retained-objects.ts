@@ -1,23 +1,12 @@
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { CLUSTER_ID_ANNOTATION, INSTANCE_LABEL, ownerOf, STORAGE_CLASS_ANNOTATION } from "../../../specs/naming.ts";
-import { claimFor, isDeletedWithCluster, isEphemeral } from "../../../specs/stateful-set.ts";
+import { isDeletedWithCluster } from "../../../specs/stateful-set.ts";
 import type { Action, ObjectIdentity } from "../actions/actions.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
-import { currentSizeOf } from "./current-size.ts";
 import { claimTemplateOf } from "./stateful-set-plan.ts";
 import { hasInstanceLabel, ownerUidOf } from "./storage-plan.ts";
 
 /** Claims and token: what may outlive its Cluster, and what others must not take for theirs meanwhile. */
-
-/** Claims that brokers have yet to get. */
-export function missingClaimActions({ cluster, claims }: ClusterObserved, replicas: number): Action[] {
-  if (isEphemeral(cluster)) return [];
-  const present = new Set(claims.map(({ name }) => name));
-  const size = currentSizeOf({ cluster, claims });
-  return Array.from({ length: replicas }, (_, broker) => claimFor(cluster, broker, { size }))
-    .filter(({ metadata }) => !present.has(metadata.name))
-    .map((object) => ({ kind: "create", key: `PVC ${object.metadata.name}`, object }));
-}
 
 interface Lasting {
   readonly kind: "PersistentVolumeClaim" | "Secret";

@@ -1,3 +1,4 @@
+import { isAutomatic } from "#contract/demotion.ts";
 import {
   type BrokerOverview,
   type ClusterOverview,
@@ -59,6 +60,7 @@ export type RollPlan =
       readonly reason: WaitReason;
       readonly message: string;
       readonly awaitsDemotion?: true;
+      readonly needsAdministrator?: boolean;
     }
   /** The first broker does not start with this pod template, so the previous template must be restored. */
   | { readonly kind: "rollback"; readonly message: string };
@@ -218,10 +220,18 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   const storeless = waitsForStore(status, { renewed, outdated });
   if (storeless !== null) return storeless;
   const demoted = eligible.filter((pod) => demotedBrokers(status).some(({ id }) => id === pod.broker));
-  const [unavailable] = demotedReplicaHosts(status);
+  const hosts = demotedReplicaHosts(status);
+  const requested = hosts.find(({ demotion }) => !isAutomatic(demotion));
+  const unavailable = requested ?? hosts[0];
   if (demoted.length === 0 && unavailable !== undefined) {
     const message = blockingDemotionText("The rolling restart", unavailable);
-    return { kind: "wait", reason: "WaitingForBroker", message, awaitsDemotion: true };
+    return {
+      kind: "wait",
+      reason: "WaitingForBroker",
+      message,
+      awaitsDemotion: true,
+      ...(requested && { needsAdministrator: true }),
+    };
   }
   return planRestart(input, status, { candidates: demoted.length > 0 ? demoted : eligible, renewed });
 }

@@ -5,13 +5,13 @@ import type { ClaimMetadata } from "../../../specs/claim-metadata.ts";
 import {
   CLUSTER_ID_ANNOTATION,
   INSTANCE_LABEL,
-  RESTART_ANNOTATION,
   RESTORED_FROM_ANNOTATION,
   ordinalOf,
   STORAGE_CLASS_ANNOTATION,
   TEMPORARY_ANNOTATION,
 } from "../../../specs/naming.ts";
-import { type ConditionState, condition } from "../../conditions.ts";
+import type { ConditionState } from "../../conditions.ts";
+import { lacksExpansion } from "../actions/refusals.ts";
 
 /** A broker's volume claim. */
 export interface Claim {
@@ -21,6 +21,8 @@ export interface Claim {
   readonly capacity: string | null;
   /** Why Kubernetes does not get on with a resize; null when it does not say so. */
   readonly complaint: string | null;
+  /** The CSI driver cannot provide the requested size, so Kubernetes has stopped trying. */
+  readonly isSizeInfeasible?: boolean;
   /** The volume is expanded, but its file system is not. */
   readonly awaitsFileSystem?: boolean;
   readonly metadata: ClaimMetadata;
@@ -70,6 +72,7 @@ export function claimOf(claim: KubernetesObject): Claim {
     requested: spec?.resources?.requests?.["storage"] ?? "0",
     capacity: status.capacity?.["storage"] ?? null,
     complaint: error?.message ?? (isInfeasible ? `resize status ${allocated}` : null),
+    isSizeInfeasible: /^ControllerResize(Infeasible|Failed)$/.test(allocated),
     isPending,
     isEmpty: isPending && !hasSource,
     awaitsFileSystem: (status.conditions ?? []).some(
@@ -104,8 +107,10 @@ export interface ClaimTemplate {
 export interface StorageInput {
   readonly isEphemeral: boolean;
   readonly wanted: string;
-  /** `wanted` is above `spec.storage.size`, because the volumes have grown automatically. */
-  readonly hasGrown: boolean;
+  /** `spec.storage.size`. `wanted` is larger if the volumes have grown automatically. */
+  readonly minSize: string;
+  /** See `sizeLimitFieldOf`. */
+  readonly limitField: string;
   /** Null: the namespace's default. */
   readonly wantedClass: string | null;
   readonly wantedAttributes: string | undefined;
@@ -116,10 +121,16 @@ export interface StorageInput {
   readonly claims: readonly Claim[];
   /** The PVCs that a volume replacement will delete. */
   readonly outdated: readonly Claim[];
+  /** Those of `outdated` that are not worth an expansion. */
+  readonly frozen: readonly Claim[];
   /** See `unusedClaims`. */
   readonly unused: readonly Claim[];
   /** Why the API server rejected the last attempt to resize the PVC to `wanted`. */
   readonly refusalOf: (claim: Claim) => string | undefined;
+  /** Why the last attempt to recreate the StatefulSet was rejected. */
+  readonly recreationRefusal: string | undefined;
+  /** See `ClusterObserved.overdue`. */
+  readonly overdue: ReadonlySet<string>;
   /** No roll may still need the previous pod template, which is lost with the StatefulSet. */
   readonly isSettled: boolean;
   /** A roll waits only for pods whose volumes do not exist yet. */
@@ -142,14 +153,30 @@ export interface StoragePlan {
   readonly conditionState: ConditionState;
 }
 
+/** What the condition StorageResized is derived from. The PVCs in these lists are bound. */
+export interface StorageFindings extends StorageInput {
+  readonly hasGrown: boolean;
+  readonly isRemade: boolean;
+  /** PVCs that no replacement will delete. */
+  readonly kept: readonly Claim[];
+  /** Kept PVCs whose request is to change. */
+  readonly resize: readonly Claim[];
+  /** Kept PVCs that lack capacity. */
+  readonly expanding: readonly Claim[];
+  /** PVCs with another class or size than `wanted`. */
+  readonly different: readonly Claim[];
+}
+
 export const amount = (quantity: string | null): number => (quantity === null ? 0 : (quantityOf(quantity) ?? 0));
 
 /** An admission policy may have changed the class, so the class that the operator requested counts too. */
 export const hasClass = ({ desiredClass, storageClass }: Claim, wanted: string | null): boolean =>
   wanted === null ? (desiredClass ?? "") === "" : [desiredClass, storageClass].includes(wanted);
 
-const isDesired = (claim: Claim, { wanted, wantedClass, wantedAttributes }: StorageInput): boolean =>
-  amount(claim.requested) === amount(wanted) &&
+/** A PVC may be smaller than the grown volumes, because no more was admitted. It is expanded once it is bound. */
+const isDesired = (claim: Claim, { wanted, minSize, wantedClass, wantedAttributes }: StorageInput): boolean =>
+  amount(claim.requested) >= amount(minSize) &&
+  amount(claim.requested) <= amount(wanted) &&
   hasClass(claim, wantedClass) &&
   [undefined, wantedAttributes].includes(claim.attributes?.requested);
 
@@ -171,11 +198,13 @@ export function volumesOf(claims: readonly Claim[]): { volumes: number; size?: s
  * Changes the PVCs in place, as far as Kubernetes permits. The PVCs come first, so that a rejection leaves everything
  * else unchanged. The claim template is immutable, so the StatefulSet is then recreated around its pods.
  */
-export function planStorage(input: StorageInput): StoragePlan {
+export function planStorage(input: StorageInput): {
+  changes: Omit<StoragePlan, "conditionState">;
+  findings: StorageFindings | null;
+} {
   const { wanted, wantedAttributes, claims, outdated, refusalOf, hasOldTemplate } = input;
   if (input.isEphemeral) {
-    const conditionState = condition("True", "Ephemeral", "Storage is ephemeral; there is no volume to resize.");
-    return { size: wanted, resize: [], modify: [], discard: [], isRemade: false, conditionState };
+    return { changes: { size: wanted, resize: [], modify: [], discard: [], isRemade: false }, findings: null };
   }
   const volumes = claims.filter(({ isPending }) => !isPending);
   const kept = volumes.filter((claim) => !outdated.includes(claim));
@@ -184,7 +213,7 @@ export function planStorage(input: StorageInput): StoragePlan {
   const isExcessive = ({ requested, capacity }: Claim): boolean =>
     capacity !== null && amount(requested) > amount(wanted) && amount(wanted) > amount(capacity);
   const resize = volumes
-    .filter((claim) => isSmall(claim) || isExcessive(claim))
+    .filter((claim) => (isSmall(claim) && !input.frozen.includes(claim)) || isExcessive(claim))
     .filter((claim) => kept.includes(claim) || refusalOf(claim) === undefined);
   const modify = kept.filter(({ attributes }) => ![undefined, attributes?.requested].includes(wantedAttributes));
   // The StatefulSet recreates a missing PVC from its claim template, so the template must be corrected first.
@@ -196,25 +225,21 @@ export function planStorage(input: StorageInput): StoragePlan {
   const staysSmall = (claim: Claim): boolean => hasWantedSize && isSmall(claim) && lacksExpansion(refusalOf(claim));
   const expandable = kept.filter((claim) => !staysSmall(claim));
   const isRemade = hasOldTemplate && mayRecreateStatefulSet(input, expandable.filter(isSmall));
-  const recreation = isRemade ? "is being recreated" : "is recreated after the rolling restart; see Progressing";
-  const conditionState =
-    resizeState(input, { kept: expandable, resize: resize.filter((claim) => expandable.includes(claim)) }) ??
-    attributesState(input, kept) ??
-    (hasOldTemplate ? condition("False", "Resizing", `The StatefulSet ${recreation}.`) : settledState(input));
-  const growth = input.hasGrown && { growth: { size: wanted } };
-  return { size: wanted, ...growth, resize, modify, discard, isRemade, conditionState };
+  const hasGrown = amount(wanted) > amount(input.minSize);
+  const isDifferent = (claim: Claim): boolean =>
+    amount(claim.requested) !== amount(wanted) || !hasClass(claim, input.wantedClass);
+  const findings = {
+    ...input,
+    hasGrown,
+    isRemade,
+    kept,
+    resize: resize.filter((claim) => expandable.includes(claim)),
+    expanding: expandable.filter(({ capacity }) => amount(capacity) < amount(wanted)),
+    different: volumes.filter(isDifferent),
+  };
+  const growth = hasGrown && { growth: { size: wanted } };
+  return { changes: { size: wanted, ...growth, resize, modify, discard, isRemade }, findings };
 }
-
-export function refusedGrowth(size: string, refusal: string): ConditionState {
-  const next = lacksExpansion(refusal)
-    ? "Use a StorageClass with allowVolumeExpansion, or raise spec.storage.size and set replaceOutdatedVolumes"
-    : "The operator retries";
-  return condition("False", "ResizeRefused", `The volumes cannot grow to ${size}: ${refusal}. ${next}.`);
-}
-
-/** Whether the API server has rejected an expansion because the StorageClass does not allow any. */
-export const lacksExpansion = (refusal: string | undefined): boolean =>
-  refusal?.includes("must support resize") === true;
 
 /** The new claim template follows expansions and rolls, unless these would wait for it, or never end. */
 function mayRecreateStatefulSet(input: StorageInput, unexpanded: readonly Claim[]): boolean {
@@ -226,77 +251,3 @@ function mayRecreateStatefulSet(input: StorageInput, unexpanded: readonly Claim[
   const awaitsExpansion = unexpanded.some((claim) => !isNeeded || refusalOf(claim) === undefined);
   return !awaitsExpansion && (input.isSettled || (hasWrongClaim && input.isRollAwaitingVolumes));
 }
-
-function resizeState(
-  { wanted, hasGrown, refusalOf }: StorageInput,
-  { kept, resize }: { kept: readonly Claim[]; resize: readonly Claim[] },
-): ConditionState | null {
-  const refused = resize.find((claim) => refusalOf(claim) !== undefined);
-  if (refused !== undefined) {
-    if (hasGrown && amount(refused.requested) < amount(wanted)) return refusedGrowth(wanted, refusalOf(refused)!);
-    const next =
-      amount(refused.requested) > amount(wanted)
-        ? `${refused.name} still requests ${refused.requested}, and lowering a request requires Kubernetes 1.34`
-        : "Use a StorageClass with allowVolumeExpansion, or set spec.storage.replaceOutdatedVolumes";
-    const message = `The volumes cannot be expanded to ${wanted}: ${refusalOf(refused)}. ${next}.`;
-    return condition("False", "ResizeRefused", `${message} Other changes are applied with the old size.`);
-  }
-  if (resize.length > 0) return condition("False", "Resizing", `Requested expansion of ${names(resize)} to ${wanted}.`);
-  const growing = kept.filter(({ capacity }) => amount(capacity) < amount(wanted));
-  const failed = growing.find(({ complaint }) => complaint !== null);
-  if (failed !== undefined) {
-    const field = hasGrown ? "maxSize" : "size";
-    const next = `See the PVC's Events, or set spec.storage.${field} to a smaller size above ${failed.capacity}.`;
-    const message = `Cannot expand ${failed.name} to ${wanted}: ${failed.complaint}. ${next}`;
-    return condition("False", "ResizeFailed", message);
-  }
-  if (growing.length === 0) return null;
-  // Drivers that expand a mounted file system also pass through this state, so the operator restarts no broker itself.
-  const advice = growing.some(({ awaitsFileSystem }) => awaitsFileSystem)
-    ? ` If FileSystemResizePending lasts, the CSI driver needs a rolling restart: set ${RESTART_ANNOTATION}.`
-    : "";
-  return condition("False", "Resizing", `Expanding ${names(growing)} to ${wanted}.${advice}`);
-}
-
-function attributesState({ wantedAttributes }: StorageInput, kept: readonly Claim[]): ConditionState | null {
-  const changing = kept.filter(({ attributes }) => ![undefined, attributes?.current].includes(wantedAttributes));
-  if (changing.length === 0) return null;
-  const subject = `VolumeAttributesClass ${wantedAttributes} is not applied to ${names(changing)}`;
-  if (changing.some(({ attributes }) => attributes?.state === "Infeasible")) {
-    return condition("False", "ModifyFailed", `${subject}: the CSI driver rejects it. See the PVC's Events.`);
-  }
-  const needs = "The class must exist, and Kubernetes and the CSI driver must support it.";
-  return condition("False", "Modifying", `${subject} yet. ${needs}`);
-}
-
-/** Describes the PVCs when nothing more can be changed in place. */
-function settledState({ wanted, wantedClass, claims, outdated, unused, hasGrown }: StorageInput): ConditionState {
-  const leftover =
-    unused.length === 0 ? "" : ` PVC ${names(unused)} belongs to no broker. Delete it if it is not needed.`;
-  if (outdated.length > 0 && outdated.every((claim) => unused.includes(claim))) {
-    return condition("False", "VolumeReplacementBlocked", `${outdated.length} outdated volumes remain.${leftover}`);
-  }
-  if (outdated.length > 0) {
-    return condition("False", "ReplacingVolumes", `${outdated.length} volumes remain to be replaced; see Progressing.`);
-  }
-  const pending = claims.filter(({ isPending }) => isPending);
-  const unbound = pending.length === 0 ? "" : ` Not bound yet: ${names(pending)}.`;
-  const different = claims.filter(
-    (claim) => !claim.isPending && (amount(claim.requested) !== amount(wanted) || !hasClass(claim, wantedClass)),
-  );
-  const [first] = different;
-  if (first === undefined) {
-    const least = claims.some(({ capacity }) => amount(capacity) > amount(wanted)) ? " or more" : "";
-    return condition("True", "AsWished", `Every volume has size ${wanted}${least}.${unbound}${leftover}`);
-  }
-  const { name, requested, capacity, storageClass } = first;
-  const state = `${name} requests ${requested} of StorageClass ${storageClass ?? '""'}, and has ${capacity}`;
-  const next =
-    amount(requested) > amount(capacity)
-      ? `Kubernetes lowers a request only to a size above the capacity: set spec.storage.size above ${capacity}.`
-      : `To replace such volumes, set spec.storage.replaceOutdatedVolumes${hasGrown ? `, and size: ${wanted}` : ""}.`;
-  const message = `${different.length} PVCs differ from spec.storage: ${state}. ${next}${unbound}${leftover}`;
-  return condition("True", "DiffersFromSpec", message);
-}
-
-const names = (claims: readonly Claim[]): string => claims.map(({ name }) => name).join(", ");

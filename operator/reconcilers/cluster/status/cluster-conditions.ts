@@ -51,7 +51,8 @@ import { nextStepsFor } from "./lost-broker.ts";
 import { isAnyBlocked, isAnyOverdue, missingBrokers } from "./missing-brokers.ts";
 import { objectStoreReadyOf } from "./object-store-condition.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
-import { type BrokerPod, cannotStart, sidecarProblemOf } from "../observation/pods.ts";
+import { type BrokerPod, cannotStart } from "../observation/pods.ts";
+import { firstSidecarProblem, podProblem, stalledPodOf, withPodProblem } from "./pod-problem.ts";
 import { recoveryRefusal } from "./recovery-request.ts";
 import { resourcesCompleteOf } from "./resources-condition.ts";
 import { restoredOf, restoreStatusOf, retentionPausedOf, unrestoredOf } from "./restore-status.ts";
@@ -198,26 +199,6 @@ function ownPods({ cluster, statefulSet, pods }: ClusterObserved): ClusterObserv
   return pods.filter((pod) => !pod.isTerminating && (pod.owner === null || pod.owner === uid));
 }
 
-const firstSidecarProblem = (pods: ClusterObserved["pods"]): string | undefined =>
-  pods.map(sidecarProblemOf).find((problem) => problem !== null);
-
-/** The reason that Kubernetes reports for a pod that does not start. */
-function podProblem({ pods, cluster, claims }: ObservedParts): string {
-  const pod = pods.find((one) => !one.isRunning && one.waitsFor !== null);
-  if (pod === undefined) return ` ${firstSidecarProblem(pods) ?? ""}`.trimEnd();
-  const pending = claims.find(({ isPending, name }) => isPending && name.endsWith(pod.name));
-  const storageClass = cluster.spec.storage?.storageClass ?? "the default";
-  const advice = `check the size ${pending?.requested} and StorageClass ${storageClass}`;
-  const volume = pending === undefined ? "" : ` PVC ${pending.name} is waiting for a volume; ${advice}.`;
-  const why = pod.waitsMessage === "" ? "" : ` (${pod.waitsMessage})`;
-  return ` Pod ${pod.name} is waiting: ${pod.waitsFor}${why}.${volume}`;
-}
-
-const withPodProblem = (state: ConditionState, observed: ObservedParts): ConditionState =>
-  observed.pods.some(cannotStart) ? { ...state, message: `${state.message}${podProblem(observed)}` } : state;
-
-type ObservedParts = Pick<ClusterObserved, "pods" | "cluster" | "claims">;
-
 /** Reasons that do not resolve automatically. They take precedence over ReplaceRefused. */
 const GRAVE: ReadonlySet<string> = new Set(["BrokerUnreachable", "BrokerMissing", "PartitionsOffline"]);
 
@@ -330,7 +311,10 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
   // A StatefulSet gets a new generation by scaling too, which is not a roll.
   const scaling = scale.conditionState && withPodProblem(scale.conditionState, observed);
   if (scaling !== null && updateRevisionOf(observed.statefulSet) === null) return scaling;
-  if (roll.kind === "wait") return condition(roll.reason === "Rolling" ? "True" : "False", roll.reason, roll.message);
+  if (roll.kind === "wait") {
+    const { reason, message, needsAdministrator = false } = roll;
+    return { ...condition(reason === "Rolling" ? "True" : "False", reason, message), needsAdministrator };
+  }
   if (roll.kind === "replace") return condition("True", "Rolling", roll.message);
   if (facts.hasOldTemplate) return condition("True", "Rolling", "A rolling restart of the brokers is about to start.");
   if (scaling !== null) return scaling;
@@ -351,7 +335,7 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
     return condition("False", "WaitingForOtherClusters", message);
   }
   const stuck = [configOf(observed, facts), storage.conditionState, facts.rack.conditionState].find(isStuck);
-  if (stuck !== undefined) return condition("False", stuck.reason, stuck.message);
+  if (stuck !== undefined) return { ...stuck, status: "False" };
   // Only the controller knows whether a drain or a reassignment is in progress.
   if (activeControllerStatus(observed) === null) return NOT_DECIDING;
   return condition("False", "UpToDate", "The cluster matches its spec.");
@@ -456,7 +440,12 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
     ReconciliationPaused: paused,
   };
   const shown = withThrottles(states, status, observed.cluster.spec);
-  return { ...shown, ...summaryOf(shown.Ready, [observed.hold.conditionState, ...openOf(shown, observed.cluster)]) };
+  const open = [
+    observed.hold.conditionState,
+    ...openOf(shown, observed.cluster),
+    stalledPodOf(observed, facts.replace),
+  ];
+  return { ...shown, ...summaryOf(shown.Ready, open) };
 }
 
 /** The problems and pending changes of a serving Cluster, most important first. */

@@ -5,18 +5,29 @@ import { stallText } from "#contract/stalled-moves.ts";
 import { type BrokerOverview, type ClusterOverview, demotedBrokers } from "../../../ports/cluster-overview.ts";
 import { BROKERS_MAX } from "../../../resources/fields.ts";
 import { RETIRE_ANNOTATION } from "../../../specs/naming.ts";
+import { claimFor } from "../../../specs/stateful-set.ts";
 import { currentSizeOf } from "../plans/current-size.ts";
 import { isStuck } from "../../summary.ts";
 import { type Action, deleteClaim, podIdentity } from "../actions/actions.ts";
 import { blockingDemotionText, degradedDrainNote } from "../demotion/blocking-demotion.ts";
 import { copyNote } from "../plans/scale-plan.ts";
 import { claimTemplateOf, desiredClaimTemplateOf, updateRevisionOf } from "../plans/stateful-set-plan.ts";
-import { type BrokerPod, cannotStart } from "../observation/pods.ts";
-import { type Claim, isTemplateOld } from "../plans/storage-plan.ts";
+import { type BrokerPod, cannotStart, isPermanentlyStuck } from "../observation/pods.ts";
+import { amount, type Claim, isTemplateOld } from "../plans/storage-plan.ts";
+import { podProblem } from "../status/pod-problem.ts";
 import { setAsideWarning } from "../status/set-aside-warning.ts";
 import { type Batch, locationsOf, shortageOf, shrinkingOf, sizeOf, sizeProblem, spreadCheckOf } from "./capacity.ts";
 import { claimOfBroker, isOutdated, isReplacementRequested, requestOf, retiredNodesOf } from "./outdated-volumes.ts";
-import { awaitStart, blocked, idsBetween, isRunning, type Situation, type Step, working } from "./replacement-step.ts";
+import {
+  awaitStart,
+  blocked,
+  brokerIn,
+  idsBetween,
+  isRunning,
+  type Situation,
+  type Step,
+  working,
+} from "./replacement-step.ts";
 import {
   addTemporaryBrokers,
   awaitTemporaryBrokers,
@@ -54,12 +65,7 @@ export function awaitDemotions({ cluster, status }: Situation): Step | null {
 /** Starts to drain the first batch that has somewhere to go. Demoted brokers are drained before all others. */
 export function startBatch(situation: Situation): Step {
   const { cluster, status, outdated, nodesMin } = situation;
-  const shrinking = shrinkingOf(situation, outdated);
-  const unmeasured = shrinking.filter((id) => sizeOf(status, id) === undefined);
-  if (unmeasured.length > 0) return working(`Waiting for broker ${unmeasured.join(", ")} to report its size.`);
-  const tooLarge = sizeProblem(situation, status, shrinking);
-  if (tooLarge !== null) return blocked(tooLarge);
-  const waiting = awaitPreconditions(situation);
+  const waiting = awaitFit(situation, outdated) ?? awaitPreconditions(situation);
   if (waiting !== null) return waiting;
   const located = locationsOf(situation).filter(({ broker }) => outdated.includes(broker));
   const groups = Map.groupBy(located, ({ broker, node }) =>
@@ -79,6 +85,20 @@ export function startBatch(situation: Situation): Step {
     return [id, { nodesMin, volume }];
   });
   return working(`Draining broker ${batch.brokers.join(", ")}.`, { drains: new Map(drains) });
+}
+
+/** Null if the replicas of each of these brokers fit into its new volume. */
+function awaitFit(situation: Situation, brokers: readonly number[]): Step | null {
+  const { status, replicaBytes } = situation;
+  const shrinking = shrinkingOf(situation, brokers);
+  if (shrinking.length === 0) return null;
+  const unmeasured = shrinking.filter(
+    (id) => sizeOf(status, id) === undefined && brokerIn(situation, id)?.assigned !== 0,
+  );
+  if (unmeasured.length > 0) return working(`Waiting for broker ${unmeasured.join(", ")} to report its size.`);
+  if (replicaBytes === null) return working("Waiting for the brokers to report the sizes of their partitions.");
+  const tooLarge = sizeProblem(situation, status, shrinking);
+  return tooLarge === null ? null : blocked(tooLarge);
 }
 
 /** What must hold before a drain starts, and again before its volumes are deleted. */
@@ -124,7 +144,9 @@ export function awaitBrokers(situation: Situation, except: readonly number[] = [
     .filter((pod) => down.includes(pod.broker) && needsScheduling(pod))
     .some(({ broker }) => nodes.retiredClaims.has(claimOfBroker(situation, broker)?.uid ?? ""));
   const advice = "Until the broker runs, uncordon that node, and allow it in spec.affinity.";
-  return isShutOut ? blocked(`${message} Its volume is on a retired node. ${advice}`) : working(message);
+  if (isShutOut) return blocked(`${message} Its volume is on a retired node. ${advice}`);
+  const stuck = situation.pods.filter((pod) => down.includes(pod.broker) && isPermanentlyStuck(pod, situation.nowMs));
+  return working(`${message}${podProblem({ ...situation, pods: stuck })}`);
 }
 
 /** Takes the brokers of a batch from their drain to their new volumes. */
@@ -147,13 +169,14 @@ export function continueBatch(situation: Situation, members: readonly Member[]):
       actions: old.flatMap((one) => podDeletion(situation, one)),
     });
   }
+  // An autoscaler may have removed the free node since the Nodes were read.
+  const due = situation.nodes.isCached === true ? [] : intact;
   return (
     awaitBrokers(situation, batch.brokers) ??
+    awaitFit(situation, batch.brokers) ??
     awaitPreconditions(situation) ??
     awaitCapacity(situation, batch) ??
-    working(`Deleting the volume of ${listed(intact)}.`, {
-      actions: intact.map((one) => claimDeletion(situation, one)),
-    })
+    working(`Deleting the volume of ${listed(intact)}.`, { actions: due.map((one) => claimDeletion(situation, one)) })
   );
 }
 
@@ -191,7 +214,22 @@ function claimDeletion(situation: Situation, member: Member): Action {
   assert(claim !== undefined && isOutdated(situation, claim), "only the noted, outdated PVC is deleted");
   assert(member.isDraining && holdsNothing(member), "only the volume of a broker that holds nothing is deleted");
   const says = `Deleted the outdated PVC ${claim.name} of the drained broker ${member.id}.`;
-  return deleteClaim(situation.cluster, claim, says);
+  const object = claimFor(situation.cluster, member.id, { size: currentSizeOf(situation) });
+  // The PVC of a temporary broker is the precedent.
+  const successor = { object, freedQuota: quotaOf(claim), hasPrecedent: true };
+  return { ...deleteClaim(situation.cluster, claim, says), successor };
+}
+
+/** What a PVC counts towards ResourceQuotas. */
+function quotaOf({ requested, storageClass }: Claim): Record<string, number> {
+  const ofClass = `${storageClass}.storageclass.storage.k8s.io`;
+  return {
+    persistentvolumeclaims: 1,
+    "count/persistentvolumeclaims": 1,
+    "requests.storage": amount(requested),
+    [`${ofClass}/persistentvolumeclaims`]: 1,
+    [`${ofClass}/requests.storage`]: amount(requested),
+  };
 }
 
 /** A pod that is not scheduled is the successor. It does not keep the old PVC, and waits for the new one. */

@@ -146,8 +146,10 @@ export function sizeProblem(
   brokers: readonly number[],
 ): string | null {
   const size = currentSizeOf(observed);
-  const [largest] = lowest(brokers, (broker) => -(sizeOf(status, broker) ?? 0));
-  const neededBytes = largest === undefined ? 0 : (sizeOf(status, largest) ?? 0) / DISK_TARGET;
+  const bytesOf = (broker: number): number =>
+    Math.max(sizeOf(status, broker) ?? 0, observed.replicaBytes?.get(broker) ?? 0);
+  const [largest] = lowest(brokers, (broker) => -bytesOf(broker));
+  const neededBytes = largest === undefined ? 0 : bytesOf(largest) / DISK_TARGET;
   if (neededBytes <= amount(size)) return null;
   const needed =
     neededBytes > 2 ** 30 ? `${Math.ceil(neededBytes / 2 ** 30)}Gi` : `${Math.ceil(neededBytes / 2 ** 20)}Mi`;

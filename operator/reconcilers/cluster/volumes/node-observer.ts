@@ -44,9 +44,10 @@ export class NodeObserver {
     const podNodes = [...pods.map(({ node }) => node), fieldsOf<V1Pod>(sources.placeholder.pod).spec?.nodeName];
     const key = [requestOf(cluster), cluster.spec.storage?.localStorageClasses, empty, bindings, podNodes].join();
     const atMs = this.#ports.clock.monotonic();
-    if (this.#last?.key !== key || atMs - this.#last.atMs >= READ_INTERVAL_MS) {
-      this.#last = { key, atMs, observed: await this.#read(sources) };
+    if (this.#last?.key === key && atMs - this.#last.atMs < READ_INTERVAL_MS) {
+      return { ...this.#last.observed, isCached: this.#last.observed.all !== null };
     }
+    this.#last = { key, atMs, observed: await this.#read(sources) };
     return this.#last.observed;
   }
 

@@ -3,11 +3,12 @@ import { hashOf } from "../../../specs/hash.ts";
 import { namesOf, ordinalOf, RETIRE_ANNOTATION } from "../../../specs/naming.ts";
 import { maxSizeOf, minSizeOf } from "../../../specs/stateful-set.ts";
 import { resizeKey } from "../actions/actions.ts";
+import { lacksExpansion } from "../actions/refusals.ts";
 import { activeControllerStatus, type ClusterObserved } from "../observation/cluster-observed.ts";
 import { cannotStart } from "../observation/pods.ts";
 import { currentSizeOf } from "../plans/current-size.ts";
 import type { RestartHold } from "../plans/roll-plan.ts";
-import { amount, type Claim, hasClass, lacksExpansion } from "../plans/storage-plan.ts";
+import { amount, type Claim, hasClass } from "../plans/storage-plan.ts";
 
 type Claims = Pick<ClusterObserved, "cluster" | "claims">;
 
@@ -76,6 +77,11 @@ export function differsFromSpec(observed: Claims & Pick<ClusterObserved, "memory
 
 export const isOutdated = (observed: ClusterObserved, claim: Claim): boolean =>
   observed.nodes.retiredClaims.has(claim.uid) || differsFromSpec(observed, claim);
+
+/** Whether the volume is to be replaced, whatever its size is. */
+export const isSuperseded = ({ cluster, nodes }: ClusterObserved, claim: Claim): boolean =>
+  nodes.retiredClaims.has(claim.uid) ||
+  (isOptedIn(cluster) && !hasClass(claim, cluster.spec.storage?.storageClass ?? null));
 
 /** A pod cannot be scheduled to a cordoned node again, so a broker with a local volume there must not restart. */
 export function retirementHolds(observed: ClusterObserved): Map<number, RestartHold> {

@@ -232,3 +232,19 @@ describe("a node that is lost during a retirement", () => {
     expect(world.deleted).toEqual([]);
   });
 });
+
+test.each([
+  ["class", { storageClass: "missing" }],
+  ["size", { size: "2Pi" }],
+  ["VolumeAttributesClass", { volumeAttributesClass: "missing" }],
+])("a temporary broker proves no %s that was set after its volume was provisioned", async (_, change) => {
+  const world = await VolumeWorld.started({ spec: { replicas: 1, storage: LOCAL_STORAGE }, assignments: [[0]] });
+  world.nodes.volumeBytesMax = 2 ** 40;
+  world.brokers.isCopying = false;
+  world.retire(world.placement);
+  await world.until(() => world.draining.length > 0);
+  world.edit({ storage: { ...LOCAL_STORAGE, ...change } });
+  world.brokers.isCopying = true;
+  await world.pass(30_000);
+  expect(world.deleted).not.toContain(0);
+});

@@ -1,11 +1,12 @@
 import { BROKERS_MAX } from "../../../resources/fields.ts";
 import { TEMPORARY_ANNOTATION } from "../../../specs/naming.ts";
-import { claimFor } from "../../../specs/stateful-set.ts";
+import { claimFor, minSizeOf } from "../../../specs/stateful-set.ts";
 import { currentSizeOf } from "../plans/current-size.ts";
-import { type Action, claimIdentity, deleteClaim } from "../actions/actions.ts";
+import { type Action, claimIdentity, claimKey, deleteClaim, resizeKey } from "../actions/actions.ts";
+import { lacksExpansion } from "../actions/refusals.ts";
 import { activeControllerStatus, type ClusterObserved } from "../observation/cluster-observed.ts";
 import { presentReplicasOf, replicasOf } from "../plans/stateful-set-plan.ts";
-import type { Claim } from "../plans/storage-plan.ts";
+import { amount, type Claim, hasClass } from "../plans/storage-plan.ts";
 import { brokerOfClaim, claimOfBroker, isOutdated, requestOf, temporaryClaims } from "./outdated-volumes.ts";
 import { awaitStart, blocked, brokerIn, idsBetween, type Situation, type Step, working } from "./replacement-step.ts";
 
@@ -52,12 +53,33 @@ export function isHealingStarved({ cluster, status }: Situation): boolean {
 export function hasUnusableBrokers(situation: Situation): boolean {
   const { cluster, status, brokers } = situation;
   const isStale = (claim: Claim): boolean =>
-    claim.temporaryFor !== requestOf(cluster) && (claim.isPending || isOutdated(situation, claim));
+    claim.temporaryFor !== requestOf(cluster) && !canProveSpec(situation, claim);
   return (
     (presentReplicasOf(situation) ?? 0) > brokers ||
     status.brokers.some(({ id }) => id >= brokers) ||
     temporaryClaims(situation).some((claim) => isStale(claim) || claim.isTerminating === true)
   );
+}
+
+/** Whether a PVC from an earlier spec can still prove that volumes of the present spec are provisioned. */
+function canProveSpec(situation: Situation, claim: Claim): boolean {
+  const { cluster, memory } = situation;
+  if (claim.isPending || isOutdated(situation, claim)) return false;
+  const isTooSmall = amount(claim.requested) < amount(minSizeOf(cluster));
+  const cannotExpand = lacksExpansion(memory.refusals.get(resizeKey(claim, currentSizeOf(situation))));
+  return hasClass(claim, cluster.spec.storage?.storageClass ?? null) && !(isTooSmall && cannotExpand);
+}
+
+/** After an edit, a temporary broker's volume proves the new size or VolumeAttributesClass only once it has them. */
+function awaitProof(situation: Situation): Step | null {
+  const { cluster } = situation;
+  const wantedAttributes = cluster.spec.storage?.volumeAttributesClass;
+  const changing = temporaryClaims(situation).find(
+    ({ capacity, attributes }) =>
+      amount(capacity) < amount(minSizeOf(cluster)) || ![undefined, attributes?.current].includes(wantedAttributes),
+  );
+  if (changing === undefined) return null;
+  return working(`Waiting until PVC ${changing.name} of a temporary broker matches spec.storage; see StorageResized.`);
 }
 
 /** Creates the PVCs of temporary brokers until there are `count` brokers in all. Their pods follow. */
@@ -74,7 +96,7 @@ export function addTemporaryBrokers(situation: Situation, count: number): Step {
   const options = { size: currentSizeOf(situation), annotations: { [TEMPORARY_ANNOTATION]: requestOf(cluster) } };
   const actions = ids
     .map((id) => claimFor(cluster, id, options))
-    .map((object): Action => ({ kind: "create", key: `PVC ${object.metadata.name}`, object, isRequired: true }));
+    .map((object): Action => ({ kind: "create", key: claimKey(object.metadata.name), object, isRequired: true }));
   return working(`Creating the PVC of temporary broker ${ids.join(", ")}.`, { actions });
 }
 
@@ -90,7 +112,7 @@ export function awaitTemporaryBrokers(situation: Situation): Step | null {
     const { source, uncovered } = certificate;
     return blocked(`The certificate in ${source} is not valid for ${uncovered}, a temporary broker. Add that name.`);
   }
-  return awaitStart(situation, idsBetween(replicas, brokers));
+  return awaitStart(situation, idsBetween(replicas, brokers)) ?? awaitProof(situation);
 }
 
 /** Replacing this new volume would have the same result, so the operator does not try. */
