@@ -3,6 +3,7 @@ import { type CreateCase, cluster, type Kind, type StatusCase, topic, user } fro
 import { adapters } from "./cases/adapters.ts";
 import { behaviours } from "./cases/behaviour.ts";
 import { clusterCases } from "./cases/cluster.ts";
+import { dryRuns } from "./cases/dry-runs.ts";
 import { largest } from "./cases/largest.ts";
 import { limitCases, statusCases } from "./cases/limits.ts";
 import { ratcheting } from "./cases/ratcheting.ts";
@@ -48,6 +49,7 @@ async function suites(server: ApiServer): Promise<Record<string, readonly Judged
     changes: changes.map((one) => ({ says: one.says, judge: () => judgeUpdate(server, one) })),
     behaviour: behaviours.map((one) => ({ says: one.says, judge: () => one.judge(server) })),
     "operator's adapters": adapters.map((one) => ({ says: one.says, judge: () => one.judge(server) })),
+    "dry runs": dryRuns.map((one) => ({ says: one.says, judge: () => one.judge(server) })),
     ...(usesOwnBuild && { "pod example": [{ says: zoneExample.says, judge: () => zoneExample.judge(server) }] }),
     // These put other schemas in place, and so come last.
     ratcheting: ratcheting.map((one) => ({ says: one.says, judge: () => one.judge(server) })),
