@@ -31,7 +31,7 @@ export const THRESHOLDS: Readonly<Record<string, Threshold>> = {
   queuedHandOvers: {
     file: "controller/moves/hand-overs.ts",
     constants: { IN_FLIGHT_MAX: 2 },
-    condition: "this.#pending.size < IN_FLIGHT_MAX",
+    condition: "this.#plannedCount < IN_FLIGHT_MAX",
     isReached: "!result",
   },
   pacedLogComparisons: {
