@@ -36,7 +36,9 @@ const SHARES = [
 
 const KNOWN_SEEDS: Readonly<Record<string, readonly KnownSeed[]>> = {
   tiering: tieredSeeds,
-  // A few fresh seeds may lack the workloads that some thresholds need.
+  // A few fresh seeds may lack the events that the checks of coverage require.
+  "healing+damage": [{ seed: 1, story: "healing moves" }],
+  schemas: [{ seed: 2, story: "a rewritten registry" }],
   "small-thresholds": [
     { seed: 4, story: "transactions and groups" },
     { seed: 5, story: "deleted topics" },
