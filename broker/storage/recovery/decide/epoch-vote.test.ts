@@ -73,3 +73,14 @@ test.each([
   expect(epochs.startOf(leaderEpoch(10))).toBe(start);
   expect(damaged).toEqual(start === 5 ? [{ from: 5, to: 7 }] : []);
 });
+
+test.each([1, 2])("%i batches before a gap and one after it do not confirm each other's flipped epoch", (count) => {
+  const gap = { from: offset(4), to: offset(5), epoch: null, batches: 0 };
+  const files = { recorded: cacheOf({ 0: 0 }), other: null, isChecked: false };
+  const { damaged, epochs, keptCount } = voteOnEpochs(
+    [stretch(0, 4 - count, 0), stretch(4 - count, 4, 1), gap, stretch(5, 6, 1), stretch(6, 9, 0)],
+    { ...files, known: new LeaderEpochCache(), knownEnd: offset(0), recordedEnd: Infinity, reliableFrom: Infinity },
+    { canKeep: () => true, wasDamaged: () => false },
+  );
+  expect([damaged, epochs.latest, keptCount]).toEqual([[{ from: 4 - count, to: 6 }], 0, 5]);
+});

@@ -68,7 +68,7 @@ export function voteOnEpochs(stretches: readonly Stretch[], evidence: EpochEvide
     if (epoch === null || epoch < epochs.latest) continue;
     const verdict = judge({ ...stretch, epoch }, evidence, {
       previous: epochs.latest,
-      next: () => stretches.find((one, at) => at > index && one.epoch !== null && one.epoch >= epochs.latest),
+      later: () => stretches.filter((one, at) => at > index && one.epoch !== null && one.epoch >= epochs.latest),
     });
     if (verdict === "wrong" || (verdict === "doubtful" && rules.wasDamaged(stretch))) continue;
     if (keptCount < index) {
@@ -99,20 +99,24 @@ function confirmsEpoch({ recorded, other, recordedEnd }: EpochEvidence, { epoch,
 function judge(
   { epoch, from, to, batches }: Stretch & { epoch: LeaderEpoch },
   evidence: EpochEvidence,
-  neighbours: { previous: LeaderEpoch; next(): Stretch | undefined },
+  neighbours: { previous: LeaderEpoch; later(): Stretch[] },
 ): "right" | "doubtful" | "wrong" {
   const { recorded, other, isChecked, recordedEnd, reliableFrom } = evidence;
   if (recorded?.epochAt(from) === epoch) return "right";
-  const { epoch: next = null, batches: nextBatches = 0 } = neighbours.next() ?? {};
+  const later = neighbours.later();
+  const next = later[0]?.epoch ?? null;
   // Where both files agree, the record is not damaged, even if it has no checksum.
   const isConfirmed = recorded !== null && other?.epochAt(from) === recorded.epochAt(from);
   // Damage rarely changes two batches in the same way. It has if the following batches have the epoch that is recorded
   // for these, and either the epoch falls or the record is undamaged.
-  const isContradicted = nextBatches > 1 && next !== null && next === recorded?.epochAt(from);
-  if (batches > 1) return isContradicted && (next < epoch || isChecked || isConfirmed) ? "wrong" : "right";
+  // A gap may lie between the two, so the following batches are the first with another epoch.
+  const { epoch: following = null, batches: followingCount = 0 } = later.find((one) => one.epoch !== epoch) ?? {};
+  const isRecordResumed = followingCount > 1 && following !== null && following === recorded?.epochAt(from);
+  const isContradicted = isRecordResumed && (following < epoch || isChecked || isConfirmed);
+  if (batches > 1) return isContradicted ? "wrong" : "right";
   // A file that is out of date continues the previous epoch, so it can only confirm the start of an epoch.
   if (epoch !== neighbours.previous && other?.epochAt(from) === epoch) return "right";
-  if (from >= reliableFrom) return "wrong";
+  if (isContradicted || from >= reliableFrom) return "wrong";
   // An epoch begins at the same offset in every log, so a record of the next batch's epoch is not out of date.
   if ((isChecked || isConfirmed) && next !== null && next !== epoch && recorded?.epochAt(from) === next) return "wrong";
   // Nor is a record in which the next epoch begins directly after the batch.
