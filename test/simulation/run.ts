@@ -23,6 +23,7 @@ import { Outages } from "./outages.ts";
 import { planOf, type RunForm, type RunPlan } from "./plan.ts";
 import { Reassignments } from "./reassignments.ts";
 import { SimulatedSchemas } from "./schemas/simulated-schemas.ts";
+import { seedsWithoutLateDelivery } from "./seeds.ts";
 import { SimulatedSharers } from "./sharers.ts";
 import { SimulatedTiering } from "./tiering/simulated-tiering.ts";
 import { TopicChanges } from "./topic-changes.ts";
@@ -46,7 +47,7 @@ const TIERED = { runMs: 0, faultsUntilMs: 22_000, faults: 0, acked: 0 };
 const PRODUCE_AFTER_MS = 2_000;
 /** After the last fault everything must be whole again within this time. */
 const HEALED_WITHIN_MS = 40_000;
-/** Share of the seeds with the ordinary faults and intact disks that have late delivery. */
+/** Share of the seeds with the ordinary faults that have late delivery. */
 const LATE_DELIVERY_SHARE = 0.25;
 /** What keeps a broken run from never ending. */
 const EVENTS_MAX = 1_500_000;
@@ -156,8 +157,8 @@ export class Run {
     this.#outages = options.hasOutages ? new Outages(this.#cluster, ofOutages, random.split("outages")) : null;
     this.#hasFaults = !hasOwnFaults || random.split("other faults").chance(0.5);
     const late = random.split("late delivery");
-    // The known seeds with disk faults depend on their exact schedules, which late delivery would change.
-    const mayBeLate = options.lateDelivery === "some" && this.#hasFaults && this.#plan.damage === null;
+    const keepsSchedule = this.#plan.damage !== null && seedsWithoutLateDelivery.has(seed);
+    const mayBeLate = options.lateDelivery === "some" && this.#hasFaults && !keepsSchedule;
     const isLate = mayBeLate && late.chance(LATE_DELIVERY_SHARE);
     this.#lateDelivery = isLate || options.lateDelivery === "all" ? new LateDelivery(this.#cluster, late) : null;
     const { damage, tiering, healing, mirror, cluster } = this.#plan;

@@ -35,6 +35,7 @@ export const seeds: readonly KnownSeed[] = [
   { seed: 270101146, story: "recovery kept a damaged segment end, and never synced the bytes after it" },
   { seed: 270101152, story: "a request to extend the best log was lost with its control stream, and not repeated" },
   { seed: 168, story: "a marker that its coordinator had given up aborted a part of the producer's next transaction" },
+  { seed: 351, story: "two batches around a gap confirmed each other's flipped epoch, which cost committed records" },
   { seed: 13, isDense: true, story: "repair could never copy a segment that had an unreadable page" },
   { seed: 27, isDense: true, story: "a leader that had lost its log end rejected a producer's next sequence" },
   { seed: 131, isDense: true, story: "batches of another partition in a misdirected page passed for intact records" },
@@ -69,7 +70,10 @@ export const seeds: readonly KnownSeed[] = [
   { seed: 51021, isDense: true, story: "a skip deleted the intact batches between two damaged ones" },
 ];
 
-/** The same for seeds that run `--with tiering`. */
+/** Known seeds with disk faults that were recorded without late delivery, which would change their schedules. */
+export const seedsWithoutLateDelivery: ReadonlySet<number> = new Set([9, 306, 20753, 23872, 31252, 31286, 50147]);
+
+/** The same as `seeds`, for runs `--with tiering`. */
 export const tieredSeeds: readonly KnownSeed[] = [
   { seed: 16, story: "an ELR member could lead without the records that the leader had taken from the store" },
   { seed: 34, story: "a manifest named a remote segment that never existed, after retention overtook the uploads" },
