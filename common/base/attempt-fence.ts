@@ -1,6 +1,6 @@
 import type { LeaderEpoch } from "./ids.ts";
 
-/** Lets a coordinator or the controller recognize a request that its sender has given up (docs/adr/0088). */
+/** Lets a coordinator or the controller recognize a request that its sender has given up (docs/adr/0087). */
 export interface AttemptStamp {
   /** Of the coordinator's partition, because a coordinator remembers stamps only within it. −1 for the controller. */
   readonly leaderEpoch: LeaderEpoch;

@@ -36,7 +36,7 @@ export class LateDelivery {
 
   start(): void {
     const { objectStore, oracle } = this.#cluster;
-    // With backup, a remote segment that arrives after the deletion delay stays until its leader epoch ends (ADR 88).
+    // With backup, a remote segment that arrives after the deletion delay stays until its leader epoch ends (ADR 87).
     const mayStay = (operation: string, key: string): boolean =>
       operation === "put" && key.includes("/segments/") && oracle.facts.backupGenerations.size > 0;
     if (objectStore !== null) objectStore.isVeryLate = (operation, key) => !mayStay(operation, key);
