@@ -1,7 +1,9 @@
 import { expect, test } from "@jest/globals";
+import { brokerId } from "#base/ids.ts";
 import type { HandOver } from "#contract/hand-over.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 import type { StoreFault } from "../testing/memory-store.ts";
+import { HandOvers } from "./hand-overs.ts";
 
 /** Broker 1 leads, wishes to stop, and was asked to hand over to broker 2; it answers nothing by itself. */
 async function asked(cluster: TestCluster): Promise<{ old: FakeBroker; question: HandOver }> {
@@ -80,4 +82,16 @@ test("what the last session still brings changes nothing behind the back of the 
   const told = next.registered?.snapshot.partitions.find((row) => row.topicId === question.topicId);
   expect(told?.leader).toBe(1);
   expect(cluster.metadata.state.partitions.get(question.topicId)?.[0]?.leader).toBe(1);
+});
+
+test("a hand-over with an ultimatum replaces the partition's planned hand-over", async () => {
+  const cluster = new TestCluster();
+  const { question } = await asked(cluster);
+  const sent: object[] = [];
+  const handOvers = new HandOvers(cluster, { send: (_, message) => sent.push(message) > 0, submit: () => {} });
+  const move = { ...question, leader: brokerId(1) };
+  const planned = handOvers.run([{ ...move, ultimatum: undefined }], "demotion");
+  void handOvers.run([{ ...move, ultimatum: { endMs: 0, alternatives: [], onProgress: () => {} } }], "demotion");
+  expect(sent).toMatchObject([{ attempt: 1 }, { attempt: 2, ultimatum: {} }]);
+  expect(await planned).toEqual([false]);
 });

@@ -60,7 +60,7 @@ export class HandOvers {
         (move) =>
           new Promise<boolean>((done) => {
             const pending = { move, cause, done, attempt: 0, timer: null, isSubmitted: false };
-            if (move.ultimatum !== undefined) return this.#begin(pending);
+            if (move.ultimatum !== undefined) return this.#beginUrgent(pending);
             this.#waiting.push(pending);
             this.#next();
           }),
@@ -134,6 +134,13 @@ export class HandOvers {
       if (next === undefined) return;
       this.#begin(next);
     }
+  }
+
+  /** A planned hand-over of the partition gives way: it would let appends go on before the forced election. */
+  #beginUrgent(pending: Pending): void {
+    const planned = this.#pending.get(partitionKey(pending.move));
+    if (planned?.isSubmitted === false) this.#end(planned, false);
+    this.#begin(pending);
   }
 
   #begin(pending: Pending): void {
