@@ -1,3 +1,4 @@
+import { AttemptSeries } from "#base/attempt-series.ts";
 import { NO_TOPIC_ID } from "#base/ids.ts";
 import { can, SYNCED_TRANSACTIONS } from "#contract/abilities.ts";
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
@@ -25,6 +26,8 @@ export function composeTransactions(
     logger,
     deadlines,
     ask,
+    // The start time tells this process from the broker's earlier ones, whose attempts may have higher numbers.
+    outcomeAttempts: new AttemptSeries(`${parts.brokerId}-${clock.now()}`),
     memory: stateMemory.pools.transactions,
     topic: composeCoordinatorTopic(parts, TRANSACTIONS_TOPIC),
     offsetsTopic: { name: OFFSETS_TOPIC, rowOf: (partition) => rowOf({ topic: OFFSETS_TOPIC, partition }) },

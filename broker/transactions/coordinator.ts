@@ -1,5 +1,7 @@
+import { AttemptFence } from "#base/attempt-fence.ts";
 import { every, type Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
+import { NO_EPOCH } from "#base/ids.ts";
 import { partitionOfKey } from "../coordination/key-hash.ts";
 import type { CoordinatorPorts } from "../coordination/coordinator-partition.ts";
 import { LedPartitions } from "../coordination/led-partitions.ts";
@@ -54,6 +56,8 @@ export class TransactionCoordinator {
   timedOutCount = 0;
   readonly stalled: StalledProducers;
   readonly endConnections = new EndConnections();
+  /** Of the FindTxnOutcomes requests that this broker receives. */
+  readonly outcomeFence = new AttemptFence(NO_EPOCH);
   readonly #parts: TransactionParts;
   readonly #markers: MarkerSender;
   readonly #hanging: HangingTransactions;

@@ -1,5 +1,6 @@
+import type { AttemptSeries } from "#base/attempt-series.ts";
 import type { Clock } from "#base/clock.ts";
-import { type BrokerId, higherOffset, type TopicId } from "#base/ids.ts";
+import { type BrokerId, higherOffset, NO_EPOCH, type TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { CoordinatorTopic } from "../coordination/led-partitions.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";
@@ -19,6 +20,8 @@ export interface HangingPorts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ask: AskBroker;
+  /** Stamps FindTxnOutcomes, because a late copy could make a coordinator abort the producer's next transaction. */
+  readonly outcomeAttempts: AttemptSeries;
   /** `__transaction_state`. */
   readonly topic: CoordinatorTopic;
   /** The broker has the ability SYNCED_TRANSACTIONS. */
@@ -119,7 +122,8 @@ export class HangingTransactions {
     const coordinators = [...new Set(rows.map(({ leader }) => leader))].filter((broker) => broker >= 0);
     // A coordinator of an older version cannot be asked, and its producers must not wait for the upgrade.
     if (!coordinators.every((broker) => this.#ports.isAble(broker))) return transactions.map(() => Outcome.pending);
-    const body = { transactions: transactions.map((one) => ({ ...one, lastTimestampMs: -1 })) };
+    const stamp = this.#ports.outcomeAttempts.stampFor(NO_EPOCH);
+    const body = { transactions: transactions.map((one) => ({ ...one, lastTimestampMs: -1 })), stamp };
     const question = {
       api: findTxnOutcomes,
       version: 0,
@@ -128,6 +132,7 @@ export class HangingTransactions {
       lane: "transaction outcomes",
     };
     const asked = await Promise.all(coordinators.map((broker) => this.#ports.ask(broker, question)));
+    if (asked.some(({ kind }) => kind === "lost")) this.#ports.outcomeAttempts.giveUp();
     const responses = asked.flatMap((one) => (one.kind === "answered" ? [one.body] : []));
     const searched = new Set(responses.flatMap(({ searchedPartitions }) => searchedPartitions));
     if (responses.length === 0) return [];

@@ -12,19 +12,23 @@ import { type Call, handler, NO_LISTENER } from "../handler.ts";
  * FindTxnOutcomes: 0, only on the inter-broker port. ApiVersions does not list it.
  *
  * Behaviour: the coordinator searches the partitions that it has loaded and still leads. It lists those in which it
- * cannot have missed a transaction.
+ * cannot have missed a transaction. NOT_COORDINATOR for an attempt that a later one has overtaken.
  */
 
 async function respond(
-  { transactions }: FindTxnOutcomesRequest,
+  { transactions, stamp }: FindTxnOutcomesRequest,
   call: Call<FindTxnOutcomesResponse>,
   broker: BrokerContext,
 ): Promise<void> {
   if (call.listener !== NO_LISTENER) {
     return call.answer({ errorCode: kafkaErrors.CLUSTER_AUTHORIZATION_FAILED, searchedPartitions: [], outcomes: [] });
   }
-  const { partitions } = broker.transactions;
+  const { partitions, outcomeFence } = broker.transactions;
+  outcomeFence.raise(stamp);
   const codes = await Promise.all(partitions.map((one) => new Promise<number>((resolve) => one.whenNewest(resolve))));
+  if (outcomeFence.isStale(stamp)) {
+    return call.answer({ errorCode: kafkaErrors.NOT_COORDINATOR, searchedPartitions: [], outcomes: [] });
+  }
   const current = partitions.filter((_, at) => codes[at] === 0);
   const states = current.values().flatMap((partition) => partition.states());
   const { outcomes, ambiguous } = outcomesOf(transactions, states);

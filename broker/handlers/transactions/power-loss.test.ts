@@ -439,6 +439,23 @@ describe.each([1, 2])("a transaction of version %i that lost its marker", (trans
         expect(await abortedOffsets()).toEqual([0]);
       });
 
+      test("does not abort the next transaction when a request that the leader gave up arrives late", async () => {
+        await losePower([PLAIN]);
+        const { broker } = alone;
+        const { ask } = broker;
+        let deliverLate: (() => Promise<unknown>) | undefined;
+        broker.ask = async (to, question) => {
+          if (question.api.key !== findTxnOutcomes.key || deliverLate !== undefined) return ask(to, question);
+          deliverLate = () => ask(to, question);
+          return { kind: "lost" };
+        };
+        await pass(TWO_ROUNDS_MS);
+        expect(await record(PLAIN, 1)).toBe(0);
+        await settled(deliverLate!());
+        await finish(true);
+        expect(await abortedOffsets()).toEqual([0]);
+      });
+
       test("differs from an idle transaction in a partition without a lossy election", async () => {
         expect(await record(PLAIN, 1)).toBe(0);
         await pass(TWO_ROUNDS_MS);

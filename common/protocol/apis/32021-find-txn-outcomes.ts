@@ -1,4 +1,5 @@
 import { defineApi } from "../api.ts";
+import { attemptStamp } from "../attempt-stamp.ts";
 import type { Draft, Infer } from "../schema.ts";
 import { array, boolean, int8, int16, int32, int64, string, topicId } from "../schema.ts";
 
@@ -22,6 +23,7 @@ const request = {
     /** A lossy election may have discarded the transaction's marker. */
     isUnconfirmed: boolean.default(false).tagged(4),
   }),
+  stamp: attemptStamp,
 };
 
 const response = {
