@@ -1,6 +1,7 @@
 import type { BackupId, BackupWindow, PointRef } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
-import type { ListedObject, ObjectStore } from "#ports/object-store.ts";
+import { restorePinName } from "#contract/restore.ts";
+import { isObjectStoreError, type ListedObject, type ObjectStore } from "#ports/object-store.ts";
 import { listed } from "../../remote/store/list-all.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import { BadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
@@ -8,7 +9,7 @@ import type { Manifest } from "../../remote/format/manifest.ts";
 import { decodeManifest } from "../../remote/format/manifest-codec.ts";
 import { bodyOf } from "../../remote/format/object-body.ts";
 import { isSameManifest, ObjectKeys, type PartitionRef } from "../../remote/format/object-keys.ts";
-import { BackupKeys, isPinName, type PointName, parsePointId } from "../format/backup-keys.ts";
+import { BackupKeys, isPinName, type PinObjectName, type PointName, parsePointId } from "../format/backup-keys.ts";
 import { decodeMetadata, encodeMetadata } from "../format/metadata-codec.ts";
 import { decodePoint, encodePoint } from "../format/point-codec.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
@@ -16,6 +17,8 @@ import { BackupError } from "./backup-error.ts";
 
 /** A download may be damaged. A coordinator that skips intact restore points names objects that they have dropped. */
 const POINT_ATTEMPTS = 3;
+/** Only the key of a marker is read. */
+const MARKER = new TextEncoder().encode("removed\n");
 
 export interface ListedPoint extends PointName, ListedObject {
   readonly id: string;
@@ -24,6 +27,17 @@ export interface ListedPoint extends PointName, ListedObject {
 export interface Pin extends ListedPoint {
   readonly name: string;
 }
+
+export type PinObject = Pin & Pick<PinObjectName, "copy" | "isMarker">;
+
+/** One copy of each pin. */
+export function pinsAmong(objects: readonly PinObject[]): Pin[] {
+  const copies = objects.filter(({ isMarker }) => !isMarker);
+  return [...new Map(copies.map((one) => [`${one.name}/${one.id}`, one])).values()];
+}
+
+/** −1 without objects. */
+const highestCopy = (objects: readonly PinObject[]): number => Math.max(-1, ...objects.map(({ copy }) => copy));
 
 /**
  * One backup in an object store. It keeps no state. Its calls reject with ObjectStoreError; with BadObjectError if an
@@ -143,13 +157,20 @@ export class StoredBackup {
 
   /** By name. With `name`, only that pin. */
   async pins(name?: string): Promise<Pin[]> {
+    return pinsAmong(await this.pinObjects(name));
+  }
+
+  /** The copies of the pins, and the markers of removed pins. */
+  async pinObjects(name?: string): Promise<PinObject[]> {
     if (name !== undefined && !isPinName(name)) return [];
-    const pins: Pin[] = [];
+    const objects: PinObject[] = [];
     for await (const object of listed(this.store, this.keys.pinsPrefix + (name === undefined ? "" : `${name}/`))) {
-      const pin = this.keys.parsePin(object.key);
-      if (pin !== null) pins.push({ ...object, ...parsePointId(pin.pointId)!, id: pin.pointId, name: pin.name });
+      const parsed = this.keys.parsePin(object.key);
+      if (parsed === null) continue;
+      const { pointId, ...rest } = parsed;
+      objects.push({ ...object, ...parsePointId(pointId)!, id: pointId, ...rest });
     }
-    return pins;
+    return objects;
   }
 
   /** Keeps the restore point and its objects until `unpin`. May be repeated. Also rejects with BackupError. */
@@ -158,26 +179,40 @@ export class StoredBackup {
       const rule = "use at most 63 letters, digits, '.', '_' or '-', starting with a letter or digit";
       throw new BackupError("PinRejected", `${JSON.stringify(name)} is not a valid name for a pin; ${rule}`);
     }
-    const existing = await this.pins(name);
-    if (existing.some(({ id }) => id === point.id)) return;
-    if (existing.length > 0) {
+    const objects = await this.pinObjects(name);
+    const existing = pinsAmong(objects);
+    if (existing.length > 0 && !existing.some(({ id }) => id === point.id)) {
       throw new BackupError("PinRejected", `the pin ${name} exists for another restore point; choose another name`);
     }
-    const key = this.keys.pin(name, point.id);
-    await this.store.put(key, bodyOf(encodePoint(point)));
+    // The DELETE of an earlier removal may still arrive, so one copy gets a key that no removal has named.
+    const unnamedCopy = highestCopy(objects.filter(({ id, isMarker }) => isMarker && id === point.id)) + 1;
+    const wanted = new Set([this.keys.pin(name, point.id, unnamedCopy), this.keys.pin(name, point.id)]);
+    const missing = [...wanted].filter((key) => !objects.some((object) => object.key === key));
+    if (missing.length === 0) return;
+    for (const key of missing) await this.store.put(key, bodyOf(encodePoint(point)));
     // Expiry deletes restore points, then lists the pins, and then deletes objects. So it has seen this pin unless the
     // restore point is gone by now.
     if (await this.has(this.keys.point(point.id))) return;
-    if ((await this.pins()).some((pin) => pin.id === point.id && pin.name !== name)) return;
-    await this.store.delete([key]);
+    const older = (await this.pinObjects()).filter(({ key }) => !missing.includes(key));
+    if (pinsAmong(older).some(({ id }) => id === point.id)) return;
+    await this.store.delete(missing);
     throw new BackupError("PointNotFound", `restore point ${point.id} has just expired; choose a later one`);
   }
 
   /** Resolves to false if there is no such pin. */
-  async unpin(name: string): Promise<boolean> {
-    const pins = await this.pins(name);
-    if (pins.length > 0) await this.store.delete(pins.map(({ key }) => key));
-    return pins.length > 0;
+  async unpin(name: string, { isGenerationRemoved = false } = {}): Promise<boolean> {
+    const copies = (await this.pinObjects(name)).filter(({ isMarker }) => !isMarker);
+    if (copies.length === 0) return false;
+    // Only a pin that may be created again needs a marker. A restore never reuses the name of its pin.
+    const isFinal = isGenerationRemoved || name.startsWith(restorePinName(""));
+    for (const [pointId, ofPoint] of isFinal ? [] : Map.groupBy(copies, ({ id }) => id)) {
+      await this.store.put(this.keys.pinMarker(name, pointId, highestCopy(ofPoint)), bodyOf(MARKER)).catch((error) => {
+        // Removing a pin is a way to free a full bucket.
+        if (!isObjectStoreError(error)) throw error;
+      });
+    }
+    await this.store.delete(copies.map(({ key }) => key));
+    return true;
   }
 
   #asPoints(objects: readonly ListedObject[]): ListedPoint[] {

@@ -115,6 +115,16 @@ test("a rejected removal deletes nothing", async () => {
   expect(scene.bucket.keys("")).toEqual(before);
 });
 
+test("a generation can be removed directly after its pin, and leaves no marker", async () => {
+  const { scene, stored } = await afterRecovery();
+  await scene.run(61_000);
+  for (const name of ["one", "two"]) await pinNewest({ stored }, name);
+  await scene.run(61_000);
+  await remove(scene, { pins: ["one"] });
+  await remove(scene, { pins: ["two"], generations: ["b1"] });
+  expect(scene.bucket.keys("/backup/b1/")).toEqual([]);
+});
+
 test("a restore that starts during a removal keeps its objects", async () => {
   const { scene, stored } = await afterRecovery();
   const deletion = scene.store().hold({ operation: "delete" });

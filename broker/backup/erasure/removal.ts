@@ -5,12 +5,13 @@ import { invalid } from "../admin/rejection.ts";
 import { backupGenerations } from "../catalog/backups.ts";
 import { type Pin, StoredBackup } from "../catalog/stored-backup.ts";
 import { Deleter } from "../expiry/deleter.ts";
+import { BackupKeys } from "../format/backup-keys.ts";
 import { type LiveCluster, type PlannedGeneration, planRemoval, type RemovalScope } from "./removal-plan.ts";
 
 /** A generation with a younger object has a writer, whatever the administrator believes. */
 const QUIET_MS = 60_000;
 
-type FoundPin = Pin & { readonly generation: string };
+type FoundPin = Pin & { readonly generation: string; readonly backup: StoredBackup };
 
 /**
  * Removes pins and generations of one cluster (docs/adr/0059). It may be repeated after a failure. Rejects with an
@@ -64,7 +65,7 @@ export async function rejectIfRestoring(
 async function pinsOf(backups: readonly StoredBackup[]): Promise<FoundPin[]> {
   const pins: FoundPin[] = [];
   for (const backup of backups) {
-    for (const pin of await backup.pins()) pins.push({ ...pin, generation: backup.id.generation });
+    for (const pin of await backup.pins()) pins.push({ ...pin, generation: backup.id.generation, backup });
   }
   return pins;
 }
@@ -85,7 +86,7 @@ function selectPins(all: readonly FoundPin[], request: RemovalRequest): FoundPin
 }
 
 function checkGeneration(
-  { store, cluster, nowMs }: RemovalScope,
+  { store, cluster, clusterId, nowMs }: RemovalScope,
   { generation, plan, request }: { generation: string; plan: Map<string, PlannedGeneration>; request: RemovalRequest },
 ): void {
   const planned = plan.get(generation);
@@ -98,7 +99,10 @@ function checkGeneration(
     return;
   }
   if (request.validateOnly) return;
-  if (planned.unneeded.some(({ modifiedMs }) => modifiedMs > nowMs - QUIET_MS))
+  // A command that removes a pin writes a marker, also without a cluster.
+  const keys = new BackupKeys({ clusterId, generation });
+  const written = planned.unneeded.filter(({ key }) => keys.parsePin(key)?.isMarker !== true);
+  if (written.some(({ modifiedMs }) => modifiedMs > nowMs - QUIET_MS))
     throw invalid(`a cluster wrote to generation ${generation} within the last minute; stop that cluster, and retry`);
   if (cluster !== null && !request.isForced)
     throw invalid(`another cluster with this cluster id may use generation ${generation}; if none exists, add --force`);
@@ -107,12 +111,13 @@ function checkGeneration(
 /** As in expiry: a pin that is not listed after the deletion of the restore points finds its own deleted, and fails. */
 async function deleteInOrder(
   store: ObjectStore,
-  { pins, keys, backups }: { pins: readonly Pin[]; keys: readonly string[]; backups: readonly StoredBackup[] },
+  { pins, keys, backups }: { pins: readonly FoundPin[]; keys: readonly string[]; backups: readonly StoredBackup[] },
 ): Promise<void> {
   const deleter = new Deleter(store);
   const isPoint = (key: string): boolean => backups.some((one) => key.startsWith(one.keys.pointsPrefix));
+  for (const { backup, name } of pins) await backup.unpin(name, { isGenerationRemoved: backups.includes(backup) });
   // Oldest first, so that an interruption makes no older restore point the latest.
-  for (const key of [...pins.map((pin) => pin.key), ...keys.filter(isPoint).reverse()]) await deleter.add(key);
+  for (const key of keys.filter(isPoint).reverse()) await deleter.add(key);
   await deleter.flush();
   const [late] = await pinsOf(backups);
   if (late !== undefined)

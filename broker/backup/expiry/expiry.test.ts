@@ -108,6 +108,43 @@ test("a pinned restore point keeps its objects until it is unpinned", async () =
   expect(["/bundles/", "/segments/"].map(scene.count)).toEqual([1, 1]);
 });
 
+test.each([true, false])(
+  "a late DELETE does not remove a newer pin; the removal was retried: %s",
+  async (isRetried) => {
+    const scene = sceneOf();
+    const { first } = await withRetention(scene);
+    const { backup, store } = scene.written;
+    await backup.pin("keep", first);
+    for (let round = 0; round < 2; round++) {
+      const late = store.hold({ operation: "delete", times: 1 });
+      const givenUp = backup.unpin("keep");
+      await late.reached;
+      if (isRetried) await backup.unpin("keep");
+      await backup.pin("keep", first);
+      // Older versions know only this key.
+      expect(await backup.has(backup.keys.pin("keep", first.id))).toBe(true);
+      late.end();
+      await givenUp;
+      await scene.after(0);
+      expect(await backup.pins()).toMatchObject([{ name: "keep", id: first.id }]);
+    }
+    await scene.after(10 * WINDOW_MS);
+    expect(await scene.problemsOf(first)).toEqual([]);
+    await backup.unpin("keep");
+    await scene.after(DAY_MS);
+    expect(store.keys("/pins/")).toEqual([]);
+  },
+);
+
+test("a pin can be removed from a full bucket", async () => {
+  const scene = sceneOf();
+  const { backup, store } = scene.written;
+  await backup.pin("keep", (await withRetention(scene)).first);
+  store.fail({ operation: "put" }, "QuotaExceeded");
+  await backup.unpin("keep");
+  expect(await backup.pins()).toEqual([]);
+});
+
 test("a pin that comes too late for expiry fails", async () => {
   const scene = sceneOf();
   const { first } = await withRetention(scene);

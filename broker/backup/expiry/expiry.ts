@@ -6,7 +6,7 @@ import type { MetadataImage } from "../../control/metadata-image.ts";
 import { isBadObjectError, unlessBad } from "../../remote/format/bad-object.ts";
 import { type FoundObject, listed, listGroups } from "../../remote/store/list-all.ts";
 import { spans } from "../catalog/bundle-reader.ts";
-import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
+import { type ListedPoint, pinsAmong, type StoredBackup } from "../catalog/stored-backup.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 import type { GenerationUse } from "./decide/boundary.ts";
@@ -94,7 +94,8 @@ export class Expiry {
     }
     await deleter.flush();
     // Only now: a pin that is not listed here finds its restore point deleted, and fails.
-    const pins = await backup.pins();
+    const pinObjects = await backup.pinObjects();
+    const pins = pinsAmong(pinObjects);
     const others = [...pins, ...held, { id: pass.current.pointId, key: backup.keys.point(pass.current.pointId) }];
     const points: RestorePoint[] = [point];
     for (const other of others) {
@@ -103,6 +104,10 @@ export class Expiry {
       // Its restore point may have been pinned again under another name since the list. The next pass will see that.
       if (found === null) return;
       points.push(found);
+    }
+    for (const { key, id, timeMs, isMarker } of pinObjects) {
+      const canBePinned = timeMs >= oldest.timeMs || others.some((other) => other.id === id);
+      if (isMarker && !canBePinned) await deleter.add(key);
     }
     const retained: Retained = { oldest: point, points, settledMs: pass.settledMs };
     await this.#deleteMetadata(retained, deleter);

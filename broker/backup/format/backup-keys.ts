@@ -5,7 +5,7 @@ import type { BackupId } from "#contract/backup.ts";
 /*
  * CLUSTER-ID/backup/GENERATION/bundles/WRITER/SEQUENCE
  * CLUSTER-ID/backup/GENERATION/metadata/POINT-ID
- * CLUSTER-ID/backup/GENERATION/pins/NAME/POINT-ID
+ * CLUSTER-ID/backup/GENERATION/pins/NAME/POINT-ID[.copy-N | .unpinned-N]
  * CLUSTER-ID/backup/GENERATION/points/INVERTED-TIME-WRITER[-partial]
  *
  * A list only ascends. With inverted times, one request finds the last restore point at or before any time.
@@ -14,6 +14,7 @@ import type { BackupId } from "#contract/backup.ts";
 const TIME_MAX_MS = 9_999_999_999_999;
 const POINT_ID = /^(\d{13})-([0-9a-f]+)(-partial)?$/;
 const BUNDLE_NAME = /^([0-9a-f]+)\/(\d{10})$/;
+const PIN_OBJECT = /^([^/]+)\/([^/.]+)(?:\.(copy|unpinned)-(\d{1,9}))?$/;
 const PIN_NAME = /^[A-Za-z0-9][\w.-]{0,62}$/;
 
 export interface PointName {
@@ -26,6 +27,15 @@ export interface PointName {
 export interface BundleName {
   readonly writer: string;
   readonly sequence: number;
+}
+
+/** A copy of a pin, or the marker of its removal (docs/adr/0087). Versions up to 0.6.0 see only copy 0. */
+export interface PinObjectName {
+  readonly name: string;
+  readonly pointId: string;
+  /** A marker has the number of the highest copy that was removed. */
+  readonly copy: number;
+  readonly isMarker: boolean;
 }
 
 export function pointIdOf({ timeMs, writer, isPartial }: PointName): string {
@@ -72,8 +82,12 @@ export class BackupKeys {
     return this.metadataPrefix + name;
   }
 
-  pin(name: string, pointId: string): string {
-    return `${this.pinsPrefix}${name}/${pointId}`;
+  pin(name: string, pointId: string, copy = 0): string {
+    return `${this.pinsPrefix}${name}/${pointId}${copy === 0 ? "" : `.copy-${copy}`}`;
+  }
+
+  pinMarker(name: string, pointId: string, copy: number): string {
+    return `${this.pin(name, pointId)}.unpinned-${copy}`;
   }
 
   point(id: string): string {
@@ -90,9 +104,10 @@ export class BackupKeys {
     return writer === undefined ? null : { writer, sequence: Number(sequence) };
   }
 
-  parsePin(key: string): { readonly name: string; readonly pointId: string } | null {
-    const [name = "", pointId = "", ...rest] = key.slice(this.pinsPrefix.length).split("/");
-    return rest.length === 0 && isPinName(name) && POINT_ID.test(pointId) ? { name, pointId } : null;
+  parsePin(key: string): PinObjectName | null {
+    const [, name = "", pointId = "", kind, copy = 0] = PIN_OBJECT.exec(key.slice(this.pinsPrefix.length)) ?? [];
+    if (!key.startsWith(this.pinsPrefix) || !isPinName(name) || !POINT_ID.test(pointId)) return null;
+    return { name, pointId, copy: Number(copy), isMarker: kind === "unpinned" };
   }
 
   /** The restore point's id. */

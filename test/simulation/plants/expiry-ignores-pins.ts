@@ -6,7 +6,7 @@ export * from "../../../broker/backup/expiry/expiry.ts";
 export class Expiry extends Original {
   constructor(context: ExpiryContext) {
     const backup = new StoredBackup(context.backup.store, context.backup.id);
-    backup.pins = () => Promise.resolve([]);
+    backup.pinObjects = () => Promise.resolve([]);
     super({ ...context, backup });
   }
 }
