@@ -4,6 +4,7 @@ import { nodeClock } from "#adapters/node-clock.ts";
 import { nodeHttp } from "#adapters/node-http.ts";
 import { within } from "#base/clock.ts";
 import { type ApiAnswer, type ApiRequest, answerOf, noAnswer, type Requester } from "./api-request.ts";
+import { limitConnect } from "./connect-timeout.ts";
 
 const nodeHttps: typeof import("node:https") = process.getBuiltinModule("node:https");
 
@@ -69,7 +70,8 @@ export class ConnectionPool implements Requester {
     // The path is passed apart from the URL, whose parser would resolve an object name such as "..".
     const url = new URL(server);
     const target = server.slice(url.origin.length) + path;
-    return http.request(url, { agent: this.#agent, ...options, method, path: target, headers }).end(text);
+    const call = http.request(url, { agent: this.#agent, ...options, method, path: target, headers });
+    return call.once("socket", (socket) => limitConnect(nodeClock, socket, url.hostname)).end(text);
   }
 }
 
