@@ -39,7 +39,7 @@ import {
 } from "./machine/state.ts";
 import type { Step } from "./machine/step.ts";
 import { Announcer } from "./sessions/announcer.ts";
-import { LOSS_REASONS, type LostBroker } from "./sessions/failure-detector.ts";
+import { LOSS_REASONS, type LostBroker, type SilentAddress } from "./sessions/failure-detector.ts";
 import { MetadataFeed } from "./sessions/metadata-feed.ts";
 import { parseAdminRequest } from "./sessions/parse-messages.ts";
 import { type Runtime, statusOf } from "./status.ts";
@@ -265,6 +265,11 @@ export class Controller {
   /** An external source reports that this broker's process has exited. */
   suspect(broker: BrokerId): void {
     void this.#active?.detector.suspect(broker);
+  }
+
+  /** The host reports the addresses that were already silent before this controller took over. */
+  noteSilence(silent: readonly SilentAddress[]): void {
+    this.#active?.detector.backdate(silent);
   }
 
   /** Whether the processes of the cluster may connect to each other without TLS. */

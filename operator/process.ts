@@ -19,6 +19,7 @@ import { ClusterCredentials } from "./cluster-credentials.ts";
 import { protectionStates } from "./reconcilers/cluster/security/protection-states.ts";
 import { BugFence } from "./hosting/bug-fence.ts";
 import { clusterInPath, type ControllerHost } from "./hosting/controller-host.ts";
+import { SilentBrokers } from "./hosting/silent-brokers.ts";
 import { startHosting } from "./hosting/start-hosting.ts";
 import { LEASE_NAME, OperatorMetrics } from "./metrics.ts";
 import { type OperatorOptions, operatorOptions } from "./options.ts";
@@ -56,6 +57,7 @@ async function serve(
   const credentials: ClusterCredentials = new ClusterCredentials({ clock: nodeClock, logger }, (secret) =>
     reconciling.caches.get("Secret", secret),
   );
+  const silentBrokers = new SilentBrokers({ clock: nodeClock, isListening });
   const election = electionOf(options, {
     logger,
     config,
@@ -63,11 +65,12 @@ async function serve(
       host.activate();
       reconciling.start();
     },
+    onHolderSilent: () => silentBrokers.probe(reconciling.brokerAddresses()),
     onLost() {
       Promise.all([reconciling.stop(), host.deactivate()]).catch((error: unknown) => die(EXIT.failed, reasonOf(error)));
     },
   });
-  const { host, memory } = startHosting(options, { logger, config, credentials, election });
+  const { host, memory } = startHosting(options, { logger, config, credentials, election, silentBrokers });
   const metrics: OperatorMetrics = new OperatorMetrics(
     {
       isLeader: () => election.isCertain,

@@ -7,11 +7,13 @@ import type { ApiClient } from "./adapters/kubernetes/api-client.ts";
 import { KubernetesObjects } from "./adapters/kubernetes/objects.ts";
 import { clusterDomain } from "#adapters/cluster-domain.ts";
 import type { ClusterControls } from "./ports/cluster-control.ts";
-import type { Kubernetes } from "./ports/kubernetes.ts";
+import { type Kubernetes, objectNameOf } from "./ports/kubernetes.ts";
 import { Caches } from "./reconcilers/caches.ts";
 import { blockEvictions } from "./reconcilers/cluster/block-evictions.ts";
+import { brokerPodOf } from "./reconcilers/cluster/observation/pods.ts";
 import type { ReconcileMeter } from "./reconcilers/ports.ts";
 import type { SecurityLevel } from "./resources/cluster-security.ts";
+import { BROKER_HTTP_PORT } from "./resources/listeners.ts";
 import { type Reconcilers, startReconcilers as start } from "./reconcilers/start.ts";
 
 export { CONTROLLERS, type Reconcilers } from "./reconcilers/start.ts";
@@ -54,6 +56,13 @@ export class ReconcilerHost {
 
   queueDepths(): Iterable<readonly [controller: string, depth: number]> {
     return this.#running?.queueDepths() ?? [];
+  }
+
+  /** `host:port` of every broker's HTTP port, from the caches. */
+  brokerAddresses(): string[] {
+    const pods = this.caches.clusters.list().flatMap((cluster) => this.caches.of("Pod", objectNameOf(cluster)));
+    const hosts = pods.map((pod) => brokerPodOf(pod)?.podIp ?? "");
+    return hosts.filter((host) => host !== "").map((host) => `${host}:${BROKER_HTTP_PORT}`);
   }
 
   /** Keeps Kubernetes as its Clusters and Topics ask for, until stopped. Only for the holder of the Lease. */

@@ -44,6 +44,28 @@ test.each([
 });
 
 test.each([
+  { silentMs: 60_000, process: "silent", fencedAfter: [[], [1], [1]] },
+  { silentMs: 1000, process: "silent", fencedAfter: [[], [], [1]] },
+  { silentMs: 60_000, process: "answers", fencedAfter: [[], [], []] },
+] as const)("$silentMs ms of silence before a takeover count unless the broker responds ($process)", async (given) => {
+  const cluster = new TestCluster();
+  await cluster.start(3);
+  await cluster.controller.stop();
+  cluster.broker(1).process = given.process;
+  cluster.controller = cluster.newController();
+  await cluster.controller.start();
+  const { host, port } = cluster.broker(1).registration.http;
+  cluster.controller.noteSilence([{ address: `${host}:${port}`, silentMs: given.silentMs }]);
+  for (const id of [2, 3]) cluster.broker(id).dial(cluster.controller);
+  const fencedAfter: number[][] = [];
+  for (const stepMs of [400, 600, 2400]) {
+    await cluster.pass(stepMs);
+    fencedAfter.push(fencedIn(cluster));
+  }
+  expect(fencedAfter).toEqual(given.fencedAfter);
+});
+
+test.each([
   { who: "a new broker", id: 4, different: {}, fenced: [1, 4] },
   { who: "a restarted broker", id: 1, different: { incarnation: "1b" as Incarnation }, fenced: [1] },
   { who: "a reconnecting broker", id: 1, different: {}, fenced: [1] },

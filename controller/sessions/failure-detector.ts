@@ -31,6 +31,12 @@ export interface LostBroker {
   readonly incarnation: Incarnation;
 }
 
+/** An address (`host:port`) that has accepted no connection for `silentMs`. */
+export interface SilentAddress {
+  readonly address: string;
+  readonly silentMs: number;
+}
+
 /** For the log. */
 export const LOSS_REASONS: Readonly<Record<LossCause, string>> = {
   "connection-refused": "its address refuses connections",
@@ -47,6 +53,8 @@ const LATE_MS = 50;
 const LONG_PAUSE_MS = 1000;
 /** After a takeover, a broker that responds to probes has this many more session timeouts to register. */
 const EXCUSED_TIMEOUTS = 3;
+/** A broker that was silent before a takeover still has this long to respond to the announcement. */
+const LAST_CHANCE_MS = 500;
 const PROBE_TIMEOUT_MS = 300;
 /** A probe may have to wait for the TLS handshakes of the other probes in flight. */
 const HANDSHAKE_MS = 10;
@@ -101,6 +109,17 @@ export class FailureDetector {
     const entry = this.#watch(process, nowMs);
     entry.brokenAtMs = nowMs;
     entry.excusedUntilMs = nowMs + EXCUSED_TIMEOUTS * this.#sessionTimeoutMs;
+  }
+
+  /** After `presume`: counts a silence from before the takeover towards the session timeout. */
+  backdate(silent: readonly SilentAddress[]): void {
+    const silentMsAt = new Map(silent.map(({ address, silentMs }) => [address, silentMs]));
+    for (const entry of this.#entries.values()) {
+      const silentMs = silentMsAt.get(`${entry.http.host}:${entry.http.port}`);
+      if (silentMs === undefined || entry.brokenAtMs === null || entry.hasAnswered) continue;
+      const countedMs = Math.min(silentMs, this.#sessionTimeoutMs - LAST_CHANCE_MS);
+      entry.heardAtMs = Math.min(entry.heardAtMs, this.#clock.monotonic() - countedMs);
+    }
   }
 
   /** After `presume`: reports brokers as lost without a probe, because their addresses belong to another cluster. */

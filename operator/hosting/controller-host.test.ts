@@ -4,6 +4,7 @@ import { controllerEpoch } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { Network } from "#ports/network.ts";
+import type { SilentAddress } from "../../controller/sessions/failure-detector.ts";
 import type { MetadataStore } from "../../controller/store/metadata-store.ts";
 import { FakeBroker } from "../../controller/testing/cluster.ts";
 import { MemoryMetadata, MemoryStore } from "../../controller/testing/memory-store.ts";
@@ -26,6 +27,7 @@ class Fixture {
   /** What the next loads of the store meet. */
   loadError: TidemarkError | null = null;
   mustExist = false;
+  silentBrokers: SilentAddress[] = [];
   #ids = 0;
 
   readonly metadata: MemoryMetadata;
@@ -38,6 +40,7 @@ class Fixture {
         clock: this.clock,
         random: { next: () => 0, id: () => (++this.#ids).toString(16).padStart(32, "0") },
         logger: silent,
+        silentBrokers: () => this.silentBrokers,
         networkOf: (_, { tokens }) => this.#network(() => tokens.current),
         storesFor: () => ({
           ...storesWith((options) => this.#store(options)),
@@ -265,4 +268,24 @@ test("the owner of a paused Cluster's metadata is unchanged until the Cluster is
   fixture.host.ensure(shop, { ...OPTIONS, metadataOwner: owner });
   await fixture.clock.advance(10_000);
   expect(new Set(fixture.owners)).toEqual(new Set(["u1"]));
+});
+
+test("a broker that the standby found silent is fenced without another session timeout", async () => {
+  const first = new Fixture();
+  first.host.activate();
+  first.host.ensure(shop, OPTIONS);
+  await first.clock.advance(100);
+  const broker = new FakeBroker(1);
+  first.join(broker);
+  await first.clock.advance(100);
+  await first.host.deactivate();
+  const second = new Fixture(first.metadata, first.clock);
+  const { host, port } = broker.registration.http;
+  second.silentBrokers = [{ address: `${host}:${port}`, silentMs: 10_000 }];
+  const isFenced = (): unknown => [...first.metadata.state.brokers.values()][0]?.isFenced;
+  expect(isFenced()).toBe(false);
+  second.host.activate();
+  second.host.ensure(shop, OPTIONS);
+  await second.clock.advance(1000);
+  expect(isFenced()).toBe(true);
 });

@@ -3,6 +3,7 @@ import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
+import type { SilentAddress } from "../../controller/sessions/failure-detector.ts";
 import type { Breakdown, ClusterControlOptions, ClusterName, RecoverOutcome } from "../ports/cluster-control.ts";
 import type { ClusterUpdate, ClusterOverview, ClusterQuestions } from "../ports/cluster-overview.ts";
 
@@ -19,6 +20,8 @@ export interface ControllerCalls {
   /** See `Controller.retire`. */
   retire(): Promise<void>;
   suspect(broker: BrokerId): void;
+  /** See `Controller.noteSilence`. */
+  noteSilence(silent: readonly SilentAddress[]): void;
   recover(epoch: ControllerEpoch): Promise<RecoverOutcome>;
   /** The next piece of the whole status for this reader, as JSON; null after the last. */
   readStatus(reader: number): string | null;

@@ -15,6 +15,7 @@ import type { MetadataRows } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import { Controller, type ControllerEnd, type ControllerOptions } from "../../controller/controller.ts";
 import { MetadataReports } from "../../controller/recovery/metadata-reports.ts";
+import type { SilentAddress } from "../../controller/sessions/failure-detector.ts";
 import type { MetadataStore } from "../../controller/store/metadata-store.ts";
 import { PendingUpdate } from "../inspection/pending-update.ts";
 import { Inspector } from "../inspection/inspector.ts";
@@ -165,6 +166,10 @@ export class HostedController implements ControllerCalls {
 
   suspect(broker: BrokerId): void {
     this.#controller.suspect(broker);
+  }
+
+  noteSilence(silent: readonly SilentAddress[]): void {
+    this.#controller.noteSilence(silent);
   }
 
   async recover(epoch: ControllerEpoch): Promise<RecoverOutcome> {

@@ -16,6 +16,7 @@ import { ControllerHost, type HostPorts } from "./controller-host.ts";
 import type { Heap } from "./controller-run.ts";
 import { MemoryWatch } from "./memory-watch.ts";
 import { MainThreadController } from "./main-thread-controller.ts";
+import type { SilentBrokers } from "./silent-brokers.ts";
 import { storePorts } from "./store-ports.ts";
 import { THREAD_PROGRAM, ThreadRun } from "./thread-run.ts";
 
@@ -29,12 +30,13 @@ interface Parts {
   readonly config: KubeConfig;
   readonly credentials: ClusterCredentials;
   readonly election: Election;
+  readonly silentBrokers: SilentBrokers;
 }
 
 /** Puts together what hosts controllers in a real process. */
 export function startHosting(
   { podIp, httpPort, podName, podNamespace, memoryLimitBytes }: OperatorOptions,
-  { logger, config, credentials, election }: Parts,
+  { logger, config, credentials, election, silentBrokers }: Parts,
 ): { host: ControllerHost; memory: MemoryWatch } {
   const pod = { podName, podNamespace };
   // Each store bounds its own requests. Under one limit for all, writes that hang would hold up other clusters.
@@ -53,6 +55,7 @@ export function startHosting(
     clock,
     random,
     logger,
+    silentBrokers: () => silentBrokers.list(),
     networkOf: (cluster, { tokens, allowsPlaintext }) =>
       httpNetwork(tokens, { tls: { certificates: credentials.of(cluster), allowsPlaintext } }),
     runIn(thread, own, setup) {

@@ -6,6 +6,7 @@ import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
+import type { SilentAddress } from "../../controller/sessions/failure-detector.ts";
 import { blankOverview } from "../inspection/inspector.ts";
 import type {
   Breakdown,
@@ -40,6 +41,8 @@ export interface SupervisorPorts {
   readonly logger: Logger;
   /** The network between this cluster's processes. */
   networkOf(cluster: ClusterName, options: { tokens: Tokens; allowsPlaintext: () => boolean }): Network;
+  /** The brokers of all clusters that were silent just before this process took over. */
+  silentBrokers?(): readonly SilentAddress[];
   runIn(thread: "shared" | "own", ports: { logger: Logger; network: Network }, setup: RunSetup): ControllerRun;
 }
 
@@ -257,6 +260,8 @@ export class SupervisedController implements ClusterControl {
   }
 
   #onVitals(vitals: Vitals): void {
+    const silent = vitals.isOpen && !this.#vitals.isOpen ? (this.#ports.silentBrokers?.() ?? []) : [];
+    if (silent.length > 0) void this.#run?.call("noteSilence", silent);
     this.#vitals = vitals.isOpen ? vitals : { ...vitals, allowsPlaintext: this.allowsPlaintext };
     if (vitals.isOpen) this.#opened.resolve();
     if (vitals.isSettled) this.#settled.resolve();

@@ -19,4 +19,6 @@ export interface ElectionHandlers {
    * take over either, and a controller's decisions are fenced by its store.
    */
   onLost(): void;
+  /** Called on a standby in each retry period while the holder neither renews nor accepts connections. */
+  onHolderSilent?(): void;
 }

@@ -49,13 +49,14 @@ export class ApiLease implements LeaseObject {
   }
 
   /** The field selector is what the right to this one Lease asks for. */
-  watch(): LeaseWatch {
+  watch(onRecord: (record: LeaseRecord) => void): LeaseWatch {
     const { promise: isFree, resolve } = Promise.withResolvers<boolean>();
     const stream = this.#client.watch({
       path: this.#path,
       query: { fieldSelector: `metadata.name=${this.#name}` },
       silenceMsMax: 10 * this.#retryMs,
       onEvent: (type, object) => {
+        if (type === "ADDED" || type === "MODIFIED") onRecord(leaseOf(object as LeaseBody).record);
         if (!isReleased(type, object as LeaseBody | undefined)) return;
         resolve(true);
         stream.close();

@@ -20,6 +20,7 @@ class FakeLease {
   readonly listening = new Set<string>();
   /** Told when nobody holds it any more. */
   readonly waiting = new Set<(isFree: boolean) => void>();
+  readonly watchers = new Set<(record: LeaseRecord) => void>();
 
   access(): FakeAccess {
     return new FakeAccess(this);
@@ -30,6 +31,7 @@ class FakeAccess implements LeaseObject {
   isReachable = true;
   /** The next write lands, its answer is lost. */
   losesAnswer = false;
+  reads = 0;
   readonly #lease: FakeLease;
 
   constructor(lease: FakeLease) {
@@ -37,12 +39,14 @@ class FakeAccess implements LeaseObject {
   }
 
   async read(): Promise<LeaseRead> {
+    this.reads++;
     if (!this.isReachable) return { kind: "unreachable", reason: "refused" };
     const { record, version } = this.#lease;
     return { kind: "read", lease: record === null ? null : { record, token: version } };
   }
 
-  watch(): LeaseWatch {
+  watch(onRecord: (record: LeaseRecord) => void): LeaseWatch {
+    this.#lease.watchers.add((record) => this.isReachable && onRecord(record));
     const { promise: isFree, resolve } = Promise.withResolvers<boolean>();
     this.#lease.waiting.add(resolve);
     return { isFree, close: () => resolve(false) };
@@ -54,6 +58,7 @@ class FakeAccess implements LeaseObject {
     if (!isCurrent) return { kind: "lost" };
     this.#lease.record = record;
     this.#lease.version++;
+    for (const onRecord of this.#lease.watchers) onRecord(record);
     if (record.holder === "") for (const tell of this.#lease.waiting) tell(true);
     if (!this.losesAnswer) return { kind: "written" };
     this.losesAnswer = false;
@@ -64,17 +69,22 @@ class FakeAccess implements LeaseObject {
 function processOn(lease: FakeLease, clock: FakeClock, identity: string, timing = DEFAULT_LEASE_TIMING) {
   const access = lease.access();
   const told: string[] = [];
+  const alarms = { count: 0 };
   const election = new LeaseElection(
     { clock, logger: silent, lease: access, isListening: async (address) => lease.listening.has(address) },
     {
       identity,
       timing,
       address: `10.0.0.${identity.length}:8080`,
-      handlers: { onElected: () => told.push("elected"), onLost: () => told.push("lost") },
+      handlers: {
+        onElected: () => told.push("elected"),
+        onLost: () => told.push("lost"),
+        onHolderSilent: () => alarms.count++,
+      },
     },
   );
   election.start();
-  return { election, access, told };
+  return { election, access, told, alarms };
 }
 
 test("one of two gets it and keeps it; the other knows its address", async () => {
@@ -200,6 +210,97 @@ test("an API server that was away for all elects nobody else when it comes back"
   await clock.advance(4000);
   expect([a.told, b.told]).toEqual([["elected"], []]);
   expect(a.election.isCertain).toBe(true);
+});
+
+const HOLDER_ADDRESS = "10.0.0.1:8080";
+
+/** A holder and a standby that both have just lost the API server. The holder renewed after the standby's last read. */
+async function outage({ isProbeBlocked = false } = {}) {
+  const [lease, clock] = [new FakeLease(), new FakeClock()];
+  if (!isProbeBlocked) lease.listening.add(HOLDER_ADDRESS);
+  const holder = processOn(lease, clock, "a");
+  await clock.advance(500);
+  const standby = processOn(lease, clock, "bb");
+  await clock.advance(9600);
+  for (const { access } of [holder, standby]) access.isReachable = false;
+  return { lease, clock, holder, standby };
+}
+
+test("a holder that was lost during an outage of the API server is replaced at the first read afterwards", async () => {
+  const { lease, clock, standby } = await outage();
+  lease.listening.clear();
+  await clock.advance(10_000);
+  expect(standby.alarms.count).toBeGreaterThan(0);
+  standby.access.isReachable = true;
+  await clock.advance(1000);
+  expect(standby.told).toEqual(["elected"]);
+});
+
+test("a short outage does not shorten the failover time", async () => {
+  const { lease, clock, standby } = await outage();
+  lease.listening.clear();
+  await clock.advance(1000);
+  standby.access.isReachable = true;
+  await clock.advance(3800);
+  expect(standby.told).toEqual([]);
+  await clock.advance(1000);
+  expect(standby.told).toEqual(["elected"]);
+});
+
+test("a holder that renewed unseen during the outage gets the whole failover time", async () => {
+  const { lease, clock, holder, standby } = await outage();
+  holder.access.isReachable = true;
+  lease.listening.clear();
+  await clock.advance(10_000);
+  [holder.access.isReachable, standby.access.isReachable] = [false, true];
+  await clock.advance(5000);
+  expect([holder.election.isCertain, standby.told]).toEqual([false, []]);
+  await clock.advance(1000);
+  expect(standby.told).toEqual(["elected"]);
+});
+
+test.each([
+  { port: "accepts connections", isProbeBlocked: false, lateMs: 14_000 },
+  { port: "is blocked by a NetworkPolicy", isProbeBlocked: true, lateMs: 4000 },
+])("after an outage, a holder whose port $port has time to renew", async ({ isProbeBlocked, lateMs }) => {
+  const { clock, holder, standby } = await outage({ isProbeBlocked });
+  await clock.advance(30_000);
+  standby.access.isReachable = true;
+  await clock.advance(lateMs);
+  holder.access.isReachable = true;
+  await clock.advance(30_000);
+  expect([holder.told, standby.told]).toEqual([["elected"], []]);
+});
+
+test("a holder keeps the Lease after an outage of the whole network", async () => {
+  const { lease, clock, holder, standby } = await outage();
+  lease.listening.clear();
+  await clock.advance(10_000);
+  // The standby's last probe fails, and its next read succeeds.
+  const read = standby.access.read.bind(standby.access);
+  standby.access.read = async () => {
+    await sleep(clock, 100);
+    lease.listening.add(HOLDER_ADDRESS);
+    standby.access.isReachable = true;
+    return read();
+  };
+  await clock.advance(10_000);
+  holder.access.isReachable = true;
+  await clock.advance(30_000);
+  expect([holder.told, standby.told]).toEqual([["elected"], []]);
+});
+
+test("after a failure, reads that hang neither delay nor multiply the next ones", async () => {
+  const { clock, holder } = await outage();
+  await clock.advance(1000);
+  const read = holder.access.read.bind(holder.access);
+  holder.access.read = () => read().then((result) => (result.kind === "read" ? result : new Promise(() => {})));
+  const readsBefore = holder.access.reads;
+  await clock.advance(10_000);
+  expect(holder.access.reads - readsBefore).toBe(10);
+  holder.access.isReachable = true;
+  await clock.advance(1000);
+  expect(holder.election.isCertain).toBe(true);
 });
 
 test("who wakes up and finds another's name there has lost it", async () => {

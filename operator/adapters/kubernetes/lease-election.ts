@@ -1,10 +1,12 @@
-import { type Clock, sleep } from "#base/clock.ts";
+import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Election, ElectionHandlers } from "../../ports/election.ts";
 import {
   firstView,
   isCertain,
   isHeld,
+  isHolderLost,
+  isSilentSinceRenewal,
   type LeaseRecord,
   type LeaseTiming,
   type LeaseView,
@@ -15,6 +17,7 @@ import {
   retryMsOf,
   seen,
 } from "./lease-state.ts";
+import { PortMonitor, type ProbePorts } from "./port-monitor.ts";
 
 /** A Lease as read: `token` goes back with the write that replaces it. */
 export interface ReadLease {
@@ -39,7 +42,8 @@ export interface LeaseWatch {
 /** One Lease object, by compare-and-swap. Never rejects. */
 export interface LeaseObject {
   read(): Promise<LeaseRead>;
-  watch(): LeaseWatch;
+  /** @param onRecord  called with every version of the Lease. */
+  watch(onRecord: (record: LeaseRecord) => void): LeaseWatch;
   write(record: LeaseRecord, before: ReadLease | null): Promise<LeaseWrite>;
 }
 
@@ -51,16 +55,15 @@ export interface LeaseElectionOptions {
   readonly timing: LeaseTiming;
 }
 
-interface LeaseElectionPorts {
-  readonly clock: Clock;
+interface LeaseElectionPorts extends ProbePorts {
   readonly logger: Logger;
   readonly lease: LeaseObject;
-  /** Whether the port at `host:port` accepts a connection in time. Never rejects. */
-  readonly isListening: (address: string, timeoutMs: number) => Promise<boolean>;
 }
 
 /** A watch that ended (or may not be opened at all: the right is missing) is opened again after this. */
 const WATCH_AGAIN_MS = 5000;
+/** A holder that renews is probed this often, to learn before an outage whether a NetworkPolicy blocks the probes. */
+const ROUTINE_PROBE_MS = 60_000;
 
 /** Holds a Lease, or waits for it: a Lease that is given up is taken at once, one that runs out at the next look. */
 export class LeaseElection implements Election {
@@ -79,6 +82,8 @@ export class LeaseElection implements Election {
   #yieldUntilMs = Number.NEGATIVE_INFINITY;
   #round: Promise<void> = Promise.resolve();
   #watch: LeaseWatch | null = null;
+  #holderPort: PortMonitor | null = null;
+  #probing: Timer | null = null;
   /** It was told to be free since the last attempt began. */
   #isFree = false;
   /** Ends the wait before the next attempt. */
@@ -107,6 +112,7 @@ export class LeaseElection implements Election {
   start(): void {
     void this.#run();
     void this.#await();
+    this.#probing = every(this.#clock, this.#retryMs, () => this.#probeHolder());
   }
 
   yieldLease(): void {
@@ -116,6 +122,7 @@ export class LeaseElection implements Election {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#probing?.cancel();
     this.#watch?.close();
     this.#wake();
     await this.#round;
@@ -151,7 +158,9 @@ export class LeaseElection implements Election {
   async #await(): Promise<void> {
     while (!this.#isStopped) {
       if (!this.#isElected) {
-        this.#watch = this.#lease.watch();
+        this.#watch = this.#lease.watch((record) => {
+          this.#view = { ...this.#view, watched: { record, atMs: this.#clock.monotonic() } };
+        });
         this.#isFree = await this.#watch.isFree;
         if (this.#isFree) this.#wake();
       }
@@ -159,8 +168,35 @@ export class LeaseElection implements Election {
     }
   }
 
+  /**
+   * After a failure, a read that hangs does not delay the next one: its timeout has grown, and it may have gone to an
+   * API server that is lost. The first result is used. The rate stays at one read per retry period.
+   */
+  #read(): Promise<LeaseRead> {
+    if (this.#view.isConnected) return this.#lease.read();
+    const { promise: first, resolve } = Promise.withResolvers<LeaseRead>();
+    const send = (): void => void this.#lease.read().then(resolve);
+    send();
+    const repeating = every(this.#clock, this.#retryMs, send);
+    return first.finally(() => repeating.cancel());
+  }
+
+  /** While the API server is unreachable, only the holder's port tells whether the holder is alive. */
+  #probeHolder(): void {
+    const address = this.#view.record?.holder === this.#options.identity ? null : this.holder;
+    if (address !== this.#holderPort?.address) {
+      const ports = { clock: this.#clock, isListening: this.#isListening };
+      this.#holderPort = address === null ? null : new PortMonitor(ports, address);
+    }
+    const port = this.#holderPort;
+    if (port === null) return;
+    const isSuspect = isSilentSinceRenewal(this.#view, port.silence);
+    if (isSuspect || !this.#view.isConnected || port.ageMs >= ROUTINE_PROBE_MS) void port.probe(this.#retryMs);
+    if (isSuspect) this.#handlers.onHolderSilent?.();
+  }
+
   async #attempt(): Promise<void> {
-    const read = await this.#lease.read();
+    const read = await this.#read();
     if (this.#isStopped) return;
     if (read.kind === "unreachable") {
       this.#view = disconnected(this.#view);
@@ -179,6 +215,12 @@ export class LeaseElection implements Election {
     const { record } = this.#view;
     // This process has bound the holder's address, so the holder was this container before its restart.
     if (record?.address === address && record.holder !== identity) return true;
+    const port = this.#holderPort;
+    if (port !== null && port.address === record?.address && isHolderLost(this.#view, port.silence, nowMs)) {
+      // The outage may have been in this process's own network, which works again now.
+      const isListening = await this.#isListening(port.address, this.#retryMs / 4);
+      return !isListening && !this.#isStopped;
+    }
     const holder = overdueHolder(this.#view, nowMs);
     if (holder === null) return false;
     const isHolderGone = !(await this.#isListening(holder, this.#retryMs));

@@ -1,3 +1,5 @@
+import type { Silence } from "./port-monitor.ts";
+
 /** What stands in the Lease. */
 export interface LeaseRecord {
   /** "" = nobody: it was given up. */
@@ -18,6 +20,10 @@ export interface LeaseView {
   readonly record: LeaseRecord | null;
   /** When the record was last seen to change. What happens while nothing can be read says nothing of the holder. */
   readonly changedAtMs: number;
+  /** When the record was first seen, even if that was before an outage. The holder sent no successful renewal later. */
+  readonly firstSeenAtMs: number;
+  /** The watch's newest record. It dates a renewal that came between the last read and an outage. */
+  readonly watched: { readonly record: LeaseRecord; readonly atMs: number } | null;
   /** The last attempt reached the API server. */
   readonly isConnected: boolean;
   /** When the newest renewal that is known to count was sent; null when we do not hold it. */
@@ -43,6 +49,8 @@ export const firstView = (me: string): LeaseView => ({
   me,
   record: null,
   changedAtMs: 0,
+  firstSeenAtMs: 0,
+  watched: null,
   isConnected: false,
   renewedAtMs: null,
 });
@@ -55,7 +63,13 @@ export function seen(view: LeaseView, record: LeaseRecord | null, nowMs: number)
   const isUnchanged = view.isConnected && isSameRecord(view.record, record);
   const changedAtMs = isUnchanged ? view.changedAtMs : nowMs;
   const renewedAtMs = record?.holder === view.me ? view.renewedAtMs : null;
-  return { ...view, record, changedAtMs, isConnected: true, renewedAtMs };
+  const firstSeenAtMs = firstSeenOf(view, record) ?? nowMs;
+  return { ...view, record, changedAtMs, firstSeenAtMs, isConnected: true, renewedAtMs };
+}
+
+function firstSeenOf({ record: known, firstSeenAtMs, watched }: LeaseView, record: LeaseRecord | null): number | null {
+  if (isSameRecord(known, record)) return firstSeenAtMs;
+  return watched !== null && isSameRecord(watched.record, record) ? watched.atMs : null;
 }
 
 /** It could not be read, or a write's outcome is not known. */
@@ -66,6 +80,7 @@ export const renewed = (view: LeaseView, record: LeaseRecord, sentAtMs: number):
   ...view,
   record,
   changedAtMs: sentAtMs,
+  firstSeenAtMs: sentAtMs,
   isConnected: true,
   renewedAtMs: sentAtMs,
 });
@@ -82,6 +97,23 @@ export function mayTake(view: LeaseView, nowMs: number, { isHolderGone = false }
 export function overdueHolder({ me, record, changedAtMs }: LeaseView, nowMs: number): string | null {
   if (record === null || record.holder === me) return null;
   return nowMs - changedAtMs >= renewDeadlineMsOf(record) ? record.address : null;
+}
+
+/**
+ * Whether the holder's port fell silent after its last known renewal. If the holder renews although its port is silent,
+ * something blocks the probes, and they prove nothing.
+ */
+export const isSilentSinceRenewal = (view: LeaseView, silence: Silence | null): silence is Silence =>
+  silence !== null && silence.fromMs >= view.firstSeenAtMs;
+
+/**
+ * Whether the holder has neither renewed nor accepted a connection for so long that an outage of the API server does
+ * not excuse it. The holder is past its renew deadline by then.
+ */
+export function isHolderLost(view: LeaseView, silence: Silence | null, nowMs: number): boolean {
+  const { record, firstSeenAtMs } = view;
+  if (record === null || !isSilentSinceRenewal(view, silence)) return false;
+  return nowMs - firstSeenAtMs >= record.failoverMs && silence.untilMs - silence.fromMs >= renewDeadlineMsOf(record);
 }
 
 export const isHeld = (view: LeaseView): boolean => view.record?.holder === view.me && view.renewedAtMs !== null;
