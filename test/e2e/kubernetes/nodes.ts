@@ -106,11 +106,18 @@ export class Nodes {
     await this.#kube.kubectl(["delete", "node", node, "--ignore-not-found"]);
   }
 
+  /** Drops the packets of other machines to the API server, so requests hang. @returns a function that ends this. */
+  silenceApiServer(): Promise<() => Promise<void>> {
+    return dropPackets(CONTROL_PLANE, ["PREROUTING --in-interface eth0 --protocol tcp --destination-port 6443"]);
+  }
+
   /** Kills the API server, and keeps the kubelet from restarting it. */
   async stopApiServer(): Promise<void> {
     const [pod] = await this.#kube.pods("kube-system", "component=kube-apiserver");
     const id = pod?.status?.containerStatuses?.[0]?.containerID?.replace("containerd://", "") ?? "";
-    const script = 'mv "$1" "$2" && ctr --namespace=k8s.io tasks kill --signal=SIGKILL "$3"';
+    // The kill comes first. On the kubelet's SIGTERM, the API server would remove itself from the Service `kubernetes`,
+    // and pods could not reach its successor until kube-proxy's backoff has ended.
+    const script = 'ctr --namespace=k8s.io tasks kill --signal=SIGKILL "$3" && mv "$1" "$2"';
     await inNode(CONTROL_PLANE, ["sh", "-c", script, "sh", API_SERVER_MANIFEST, DISABLED_MANIFEST, id]);
   }
 
