@@ -41,6 +41,8 @@ export class FakeKubernetes implements Kubernetes {
   /** The fields of the second field manager, by uid. */
   readonly #retained = new Map<string | undefined, KubernetesObject>();
   readonly #watchers: Watcher[] = [];
+  /** For each kind whose watches are paused: the objects that its caches show, and the undelivered changes. */
+  readonly #paused = new Map<string, { objects: Map<string, KubernetesObject>; changes: KubernetesObject[] }>();
   #version = 0;
   #uid = 0;
 
@@ -64,6 +66,17 @@ export class FakeKubernetes implements Kubernetes {
 
   all(kind: Kind): KubernetesObject[] {
     return [...this.#objects.values()].filter((object) => object.kind === kind);
+  }
+
+  /** The caches of this kind keep their present contents until `resumeWatches`. */
+  pauseWatches(kind: Kind): void {
+    if (!this.#paused.has(kind)) this.#paused.set(kind, { objects: new Map(this.#objects), changes: [] });
+  }
+
+  resumeWatches(kind: Kind): void {
+    const changes = this.#paused.get(kind)?.changes ?? [];
+    this.#paused.delete(kind);
+    for (const object of changes) this.#tell(object);
   }
 
   get(reference: ObjectReference): Promise<Outcome<KubernetesObject>> {
@@ -133,11 +146,17 @@ export class FakeKubernetes implements Kubernetes {
     return this.#write("patch", old, () => this.#store(patched));
   }
 
-  delete(reference: ObjectReference & { uid: string }, options?: { propagation?: "orphan" }): Promise<Outcome<null>> {
+  delete(
+    reference: ObjectReference & { uid: string; resourceVersion?: string },
+    options?: { propagation?: "orphan" },
+  ): Promise<Outcome<null>> {
     const old = this.#objects.get(keyOf(reference));
     if (old === undefined || old.metadata.uid !== reference.uid) return Promise.resolve(missing(reference.name));
     const failed = this.#failure("delete", reference);
     if (failed !== null) return Promise.resolve(failed);
+    if (![undefined, old.metadata.resourceVersion].includes(reference.resourceVersion)) {
+      return Promise.resolve({ kind: "conflict", status: 409, message: "the object has been modified" });
+    }
     this.writes.push(
       `delete ${reference.kind} ${reference.name}${options === undefined ? "" : " leaving what it owns"}`,
     );
@@ -154,8 +173,11 @@ export class FakeKubernetes implements Kubernetes {
     this.#watchers.push({ ...options, isOn: () => isOn });
     const { kind, labels, groupLabel = "" } = options;
     const isSeen = (object: KubernetesObject): boolean => hasLabels(object.metadata.labels, labels);
+    const cached = (): Map<string, KubernetesObject> => this.#paused.get(kind)?.objects ?? this.#objects;
     const list = (): KubernetesObject[] =>
-      this.all(kind).filter((one) => isSeen(one) && this.#unreadable(kind, one.metadata.namespace ?? "") === null);
+      [...cached().values()].filter(
+        (one) => one.kind === kind && isSeen(one) && this.#unreadable(kind, one.metadata.namespace ?? "") === null,
+      );
     return {
       kind,
       isSyncedIn: (namespace) => this.#unreadable(kind, namespace) === null,
@@ -167,8 +189,8 @@ export class FakeKubernetes implements Kubernetes {
       refresh: () => {},
       stalenessMs: () => 0,
       get: ({ namespace, name }: ObjectName) => {
-        const object = this.#unreadable(kind, namespace) === null ? this.see(kind, name, namespace) : null;
-        return object === null || !isSeen(object) ? null : object;
+        const object = cached().get(keyOf({ kind, namespace, name }));
+        return object !== undefined && isSeen(object) && this.#unreadable(kind, namespace) === null ? object : null;
       },
       get size() {
         return list().length;
@@ -261,6 +283,11 @@ export class FakeKubernetes implements Kubernetes {
   }
 
   #tell(object: KubernetesObject): void {
+    const paused = this.#paused.get(object.kind);
+    if (paused !== undefined) {
+      paused.changes.push(object);
+      return;
+    }
     for (const watcher of this.#watchers) {
       if (!watcher.isOn() || watcher.kind !== object.kind || !hasLabels(object.metadata.labels, watcher.labels))
         continue;

@@ -5,12 +5,15 @@ import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import type { LoadReport } from "#contract/load.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import type { WaitReport } from "#contract/wait-report.ts";
 import { FakeBroker, TestCluster } from "../../../../../controller/testing/cluster.ts";
 import { Inspector } from "../../../../inspection/inspector.ts";
 import { PendingUpdate } from "../../../../inspection/pending-update.ts";
 import type { ClusterControl, ClusterControlOptions, ClusterControls } from "../../../../ports/cluster-control.ts";
 import type { ClusterUpdate } from "../../../../ports/cluster-overview.ts";
 import type { RunningPod } from "./simulated-nodes.ts";
+
+const NO_WAITS: WaitReport = { peers: [], diskWaitMs: 0, pausedMs: 0, cpuMs: 0, trafficBytes: 0 };
 
 /** A real controller, and a simulated broker in each running pod. */
 export class SimulatedBrokers implements ClusterControls {
@@ -20,15 +23,19 @@ export class SimulatedBrokers implements ClusterControls {
   partitionBytes = 2 ** 20;
   /** Whether followers catch up. */
   isCopying = true;
+  /** How long each broker's writes take. While this is empty, brokers report no waits. */
+  readonly diskWaitsMs = new Map<number, number>();
+  /** The disk usage in each broker's last report. */
+  readonly reportedBytes = new Map<number, number>();
   onCommit: () => void = () => {};
   #options: Partial<ClusterControlOptions> = {};
   readonly #control: ClusterControl;
   readonly #running = new Map<number, FakeBroker>();
   readonly #listeners = new Set<(update: ClusterUpdate) => void>();
 
-  constructor(healsAfterMs: number) {
+  constructor(healsAfterMs: number, config: Readonly<Record<string, string>> = {}) {
     const cluster: TestCluster = new TestCluster({
-      config: { [REASSIGN_AFTER_KEY]: String(healsAfterMs) },
+      config: { [REASSIGN_AFTER_KEY]: String(healsAfterMs), ...config },
       onChange: (rows) => {
         inspector.onChange(rows);
         this.onCommit();
@@ -76,6 +83,15 @@ export class SimulatedBrokers implements ClusterControls {
     return [...this.cluster.metadata.state.partitions.values()].flat();
   }
 
+  /** A broker that is down cannot confirm the deletion of a copy that its partition has released. */
+  hasNeededData(broker: number): boolean {
+    const isFenced = this.inspector.overview().brokers.some(({ id, isFenced }) => id === broker && isFenced);
+    return this.rows.some(({ replicas, removed, awaitsSync, lossyEpoch }) => {
+      const isReleased = isFenced && awaitsSync === undefined && lossyEpoch === undefined;
+      return [...replicas, ...(isReleased ? [] : removed)].some((id) => id === broker);
+    });
+  }
+
   /** @param meanwhile  runs before the next controller is active. */
   async failOver(meanwhile: () => Promise<void>): Promise<void> {
     const { cluster } = this;
@@ -96,6 +112,7 @@ export class SimulatedBrokers implements ClusterControls {
     for (const pod of pods) {
       const broker = this.#running.get(pod.broker) ?? this.#start(pod);
       broker.load = () => this.#loadOf(pod);
+      if (this.diskWaitsMs.size > 0) broker.waits = { ...NO_WAITS, diskWaitMs: this.diskWaitsMs.get(pod.broker) ?? 0 };
       if (broker.isConnected) broker.heartbeat();
       else broker.dial(this.cluster.controller);
     }
@@ -142,6 +159,7 @@ export class SimulatedBrokers implements ClusterControls {
       .filter(({ leader }) => leader === id)
       .map(({ topicId, partition }) => ({ topicId, partitions: [[partition, size, size, 0, 0] as const] }));
     const sizeBytes = held.length * size;
+    this.reportedBytes.set(id, sizeBytes);
     const disk = { totalBytes: capacityBytes, usedBytes: sizeBytes };
     const broker = { sizeBytes, disk, bytesIn: 0, bytesOut: 0, busyMs: 0 };
     return { type: "loadReport", periodMs: 1000, topics, broker };

@@ -2,6 +2,7 @@ import type { V1Pod } from "@kubernetes/client-node";
 import { fieldsOf, type KubernetesObject } from "../../../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../../../resources/cluster.ts";
 import { timestamp } from "../../../../resources/timestamp.ts";
+import { canonical } from "../../../../specs/hash.ts";
 import { CLUSTER_LABEL, ordinalOf } from "../../../../specs/naming.ts";
 import type { FakeKubernetes } from "../../../testing/fake-kubernetes.ts";
 import type { FakePlatform } from "../../../testing/fake-platform.ts";
@@ -11,6 +12,9 @@ import { amount, type Claim, claimOf } from "../../plans/storage-plan.ts";
 export const ZONE_KEY = "topology.kubernetes.io/zone";
 const NODE_KEY = "kubernetes.io/hostname";
 const PVC = "PersistentVolumeClaim";
+
+const INFEASIBLE_ERROR = "rpc error: code = OutOfRange desc = the size exceeds the maximum";
+const RATE_LIMIT_ERROR = "rpc error: code = Internal desc = too many modifications of the volume";
 
 export interface RunningPod {
   readonly broker: number;
@@ -32,8 +36,16 @@ export class SimulatedNodes {
   /** Whether a deleted PVC disappears once no scheduled pod uses it. */
   releasesClaims = true;
   expands = true;
+  /** The provider postpones every expansion. `silent`: the CSI resizer sets no condition on the PVC. */
+  rateLimit: "reported" | "silent" | null = null;
+  /** How long a deleted StatefulSet, or a deleted pod with a node, remains. Its broker runs for half of that time. */
+  terminationMs = 0;
+  /** The volumes on which a broker crashes. */
+  readonly failedVolumes = new Set<string | undefined>();
   /** The provisioner neither creates a larger volume, nor expands one beyond this size. */
   volumeBytesMax = Number.POSITIVE_INFINITY;
+  /** Whether the CSI resizer marks an expansion beyond `volumeBytesMax` as infeasible. */
+  reportsInfeasibleSizes = false;
   /** The pods that the last run could have scheduled with one more node. */
   podsWithoutRoom: KubernetesObject[] = [];
   #addedNodes = 0;
@@ -43,17 +55,28 @@ export class SimulatedNodes {
   readonly #remove: FakeKubernetes["remove"];
   readonly #schedulable = new Set<string>();
   readonly #nodeOfVolume = new Map<string | undefined, string>();
+  /** When each terminating pod or StatefulSet was deleted, by uid. */
+  readonly #deletedAtMs = new Map<string | undefined, number>();
 
   constructor(platform: FakePlatform) {
     const { kubernetes, clock } = platform;
     [this.#platform, this.#kubernetes] = [platform, kubernetes];
     Object.assign(platform, { nodeOf: () => "", podFate: () => "Unschedulable", hasVolumes: false });
-    kubernetes.admit = (object) => (object.kind === PVC ? { status: { phase: "Pending" }, ...object } : object);
+    kubernetes.admit = (object) => {
+      if (object.kind === PVC) return { status: { phase: "Pending" }, ...object };
+      // An update does not cancel a deletion.
+      const old = object.kind === "StatefulSet" ? kubernetes.see("StatefulSet", object.metadata.name) : null;
+      const deletionTimestamp = old?.metadata.deletionTimestamp;
+      return deletionTimestamp ? { ...object, metadata: { ...object.metadata, deletionTimestamp } } : object;
+    };
     const remove = kubernetes.remove.bind(kubernetes);
     kubernetes.remove = (reference) => {
-      const claim = reference.kind === PVC ? kubernetes.see(PVC, reference.name) : null;
-      if (claim === null) remove(reference);
-      else kubernetes.put({ ...claim, metadata: { deletionTimestamp: timestamp(clock.now()), ...claim.metadata } });
+      const object = kubernetes.see(reference.kind, reference.name, reference.namespace);
+      if (object === null || !this.#remainsAfterDeletion(object)) return remove(reference);
+      const { metadata } = object;
+      if (metadata.deletionTimestamp !== undefined) return;
+      if (object.kind !== PVC) this.#deletedAtMs.set(metadata.uid, clock.now());
+      kubernetes.put({ ...object, metadata: { ...metadata, deletionTimestamp: timestamp(clock.now()) } });
     };
     this.#remove = remove;
   }
@@ -133,6 +156,7 @@ export class SimulatedNodes {
   }
 
   run(): RunningPod[] {
+    if (this.#deletedAtMs.size > 0) this.#terminate();
     const { pods } = this;
     for (const { name, isTerminating, isPending } of this.claims) {
       const isUsed = pods.some((pod) => name === `data-${pod.name}` && pod.node !== "");
@@ -152,10 +176,41 @@ export class SimulatedNodes {
       });
   }
 
+  #remainsAfterDeletion(object: KubernetesObject): boolean {
+    const isGraceful = object.kind === "StatefulSet" || (object.kind === "Pod" && nodeNameOf(object) !== "");
+    return object.kind === PVC || (isGraceful && this.terminationMs > 0);
+  }
+
+  #terminate(): void {
+    const nowMs = this.#platform.clock.now();
+    for (const kind of ["Pod", "StatefulSet"] as const) {
+      for (const object of this.#kubernetes.all(kind)) {
+        const { uid, name } = object.metadata;
+        const elapsedMs = nowMs - (this.#deletedAtMs.get(uid) ?? Number.POSITIVE_INFINITY);
+        if (elapsedMs >= this.terminationMs) {
+          this.#deletedAtMs.delete(uid);
+          this.#remove({ kind, namespace: "apps", name });
+        } else if (kind === "Pod" && 2 * elapsedMs >= this.terminationMs && brokerPodOf(object)?.isReady === true) {
+          this.#platform.setPod(name, "starting");
+        }
+      }
+    }
+  }
+
   #expand(claim: KubernetesObject): void {
     const { isPending, requested, capacity } = claimOf(claim);
-    if (isPending || requested === capacity || amount(requested) > this.volumeBytesMax) return;
-    this.#kubernetes.put({ ...claim, status: { phase: "Bound", capacity: { storage: requested } } });
+    const isInfeasible = amount(requested) > this.volumeBytesMax;
+    if (isPending || requested === capacity || (isInfeasible && !this.reportsInfeasibleSizes)) return;
+    const message = isInfeasible ? INFEASIBLE_ERROR : RATE_LIMIT_ERROR;
+    const hasError = isInfeasible || this.rateLimit === "reported";
+    const unfinished = {
+      capacity: { storage: capacity },
+      allocatedResourceStatuses: { storage: `ControllerResize${isInfeasible ? "Infeasible" : "InProgress"}` },
+      conditions: hasError ? [{ type: "ControllerResizeError", status: "True", message }] : [],
+    };
+    const isDone = !isInfeasible && this.rateLimit === null;
+    const status = { phase: "Bound", ...(isDone ? { capacity: { storage: requested } } : unfinished) };
+    if (canonical(status) !== canonical(claim["status"])) this.#kubernetes.put({ ...claim, status });
   }
 
   /** Pods that share no node with a broker. */
@@ -181,7 +236,8 @@ export class SimulatedNodes {
     if (nodeName === undefined) return;
     if (claim.isPending) this.#provision(claim, nodeName);
     this.#kubernetes.put(withSpec(pod, { nodeName }));
-    this.#platform.setPod(name, image?.endsWith(":typo") === true ? "ImagePullBackOff" : "ready");
+    const fate = this.failedVolumes.has(claim.volume) ? "CrashLoopBackOff" : "ready";
+    this.#platform.setPod(name, image?.endsWith(":typo") === true ? "ImagePullBackOff" : fate);
   }
 
   /** Follows the constraints of specs/scheduling.ts. */

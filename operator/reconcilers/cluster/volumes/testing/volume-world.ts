@@ -48,13 +48,15 @@ export class VolumeWorld extends World {
     this.nodes.onVolumeLost = (broker) => {
       this.deleted.push(broker);
       const held = brokers.rows.flatMap(({ replicas, removed }): number[] => [...replicas, ...removed]);
-      if (!this.destroyed.delete(broker) && held.includes(broker)) this.onViolation(`broker ${broker} lost data`);
+      const { replicas } = this.kubernetes.see("Cluster", "shop")!["spec"] as ClusterSpec;
+      const hasData = broker < replicas ? held.includes(broker) : brokers.hasNeededData(broker);
+      if (!this.destroyed.delete(broker) && hasData) this.onViolation(`broker ${broker} lost data`);
     };
   }
 
-  /** Without nodes and without a Cluster. */
-  static empty(healsAfterMs = 1000): VolumeWorld {
-    return new VolumeWorld(new SimulatedBrokers(healsAfterMs));
+  /** Without nodes and without a Cluster. `config` is the controller's. */
+  static empty(healsAfterMs = 1000, config: Readonly<Record<string, string>> = {}): VolumeWorld {
+    return new VolumeWorld(new SimulatedBrokers(healsAfterMs, config));
   }
 
   static async started(setup: Setup = {}): Promise<VolumeWorld> {
