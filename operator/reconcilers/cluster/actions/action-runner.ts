@@ -1,6 +1,7 @@
 import type { ClusterControl } from "../../../ports/cluster-control.ts";
 import { type KubernetesObject, objectKey, objectNameOf } from "../../../ports/kubernetes.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import { CLUSTER_LABEL } from "../../../specs/naming.ts";
 import type { Caches, OwnedKind } from "../../caches.ts";
 import type { ReconcilerPorts } from "../../ports.ts";
 import { type Action, outlastsPlan } from "./actions.ts";
@@ -10,6 +11,8 @@ import { type Done, execute } from "./execute.ts";
 
 /** Brokers cannot start on a new template while an object of these kinds is missing. */
 const NEEDED: ReadonlySet<string> = new Set(["ServiceAccount", "ConfigMap", "StatefulSet"]);
+
+const yieldsQuota = (action: Action): boolean => "yieldsQuota" in action && action.yieldsQuota === true;
 
 /** Executes the planned actions of one Cluster, and reports them in Events and in the log. */
 export class ActionRunner {
@@ -43,7 +46,11 @@ export class ActionRunner {
   /** @returns whether an action failed. */
   async run(
     actions: readonly Action[],
-    { cluster, others }: Pick<ClusterObserved, "cluster" | "others">,
+    {
+      cluster,
+      claims = [],
+      others,
+    }: Pick<ClusterObserved, "cluster" | "others"> & Partial<Pick<ClusterObserved, "claims">>,
     control: ClusterControl,
   ): Promise<boolean> {
     const { kubernetes } = this.#ports;
@@ -57,7 +64,10 @@ export class ActionRunner {
     let hasFailed = false;
     let remaining: number | null = null;
     let isStale = false;
+    const mustYield =
+      claims.length > 0 && actions.some(yieldsQuota) && (await this.#isAnyClaimGone({ cluster, claims }));
     for (const action of actions) {
+      if (mustYield && yieldsQuota(action)) continue;
       if (isStale && action.kind === "delete" && action.object.kind === "Pod") continue;
       const done = await execute(action, { kubernetes, control, applied: this.#applied, observed });
       if (done.kind === "kept") {
@@ -88,6 +98,20 @@ export class ActionRunner {
     }
     this.#rebalanceLeft = remaining;
     return hasFailed;
+  }
+
+  /**
+   * The deletion of a PVC frees quota before the watch reports it, and its broker needs that quota for a new
+   * volume. The watch then triggers the next reconcile.
+   */
+  async #isAnyClaimGone({ cluster, claims }: Pick<ClusterObserved, "cluster" | "claims">): Promise<boolean> {
+    const { namespace, name } = objectNameOf(cluster);
+    const options = { namespace, labels: { [CLUSTER_LABEL]: name }, isMetadataOnly: true };
+    const listed = await this.#ports.kubernetes.list("PersistentVolumeClaim", options);
+    // A full disk must grow even if the PVCs cannot be listed.
+    if (listed.kind !== "done") return false;
+    const uids = new Set(listed.value.map(({ metadata }) => metadata.uid));
+    return claims.some(({ uid }) => !uids.has(uid));
   }
 
   /** A rejected action that is no longer planned has no later success that would clear its error. */

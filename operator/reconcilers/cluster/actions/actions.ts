@@ -27,6 +27,8 @@ export type Action =
       readonly isRequired?: boolean;
       /** If the PVC is rejected, a smaller one is created, down to this size. */
       readonly sizeMin?: string;
+      /** The action uses storage quota, so it waits if a PVC that the plan has seen is gone. */
+      readonly yieldsQuota?: boolean;
     }
   | {
       readonly kind: "delete";
@@ -36,6 +38,8 @@ export type Action =
       readonly isOrphaning?: boolean;
       /** The object is deleted only if a dry run admits its successor. */
       readonly successor?: Successor;
+      /** Only the successor is checked, so that its rejection stays reported until the deletion is due. */
+      readonly isPostponed?: boolean;
       /** Message of the Event about it; null for none. */
       readonly says: string | null;
     }
@@ -44,6 +48,8 @@ export type Action =
       readonly key: string;
       readonly object: ObjectIdentity;
       readonly patch: object;
+      /** As for `create`. */
+      readonly yieldsQuota?: boolean;
       /** Message of the Event about the automatic expansion that this patch belongs to. */
       readonly says?: string | undefined;
     }

@@ -32,7 +32,7 @@ import { sourceRangeActions } from "../listeners/source-ranges.ts";
 import type { ReplacePlan } from "../plans/replace-plan.ts";
 import type { RollPlan } from "../plans/roll-plan.ts";
 import type { ScalePlan } from "../plans/scale-plan.ts";
-import type { StoragePlan } from "../plans/storage-plan.ts";
+import { amount, type StoragePlan } from "../plans/storage-plan.ts";
 import { claimOfBroker } from "../volumes/outdated-volumes.ts";
 
 /* The actions that follow from each part of a Cluster's plan. */
@@ -151,6 +151,7 @@ export function resizeActions(cluster: ClusterResource, storage: StoragePlan): A
       key: resizeKey(claim, size),
       object: claimIdentity(cluster, claim),
       patch: { spec: { resources: { requests: { storage: size } } } },
+      yieldsQuota: amount(size) > amount(claim.requested),
       says: storage.growth?.message,
     }),
   );

@@ -66,7 +66,7 @@ export async function execute(action: Action, executor: Executor): Promise<Done>
 }
 
 async function deleteObject(
-  { object, isOrphaning, successor, says }: Extract<Action, { kind: "delete" }>,
+  { object, isOrphaning, successor, isPostponed, says }: Extract<Action, { kind: "delete" }>,
   kubernetes: Kubernetes,
 ): Promise<Done> {
   const objection = successor === undefined ? null : await objectionTo(successor, kubernetes);
@@ -75,6 +75,7 @@ async function deleteObject(
     return { kind: "kept", message };
   }
   if (objection !== null) return failed(objection);
+  if (isPostponed === true) return { kind: "nothing" };
   const outcome = await kubernetes.delete(object, isOrphaning === true ? { propagation: "orphan" } : undefined);
   // The object is already gone, or its name belongs to another object.
   if (outcome.kind === "notFound" || outcome.kind === "conflict") return { kind: "nothing" };

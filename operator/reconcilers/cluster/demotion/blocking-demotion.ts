@@ -1,5 +1,10 @@
 import { type Demotion, evidenceText, isAutomatic } from "#contract/demotion.ts";
-import { type ClusterOverview, type DemotedBroker, demotedBrokers } from "../../../ports/cluster-overview.ts";
+import {
+  type ClusterOverview,
+  type DemotedBroker,
+  demotedBrokers,
+  demotedReplicaHosts,
+} from "../../../ports/cluster-overview.ts";
 import { isManaged } from "../../../specs/demotion-requests.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 
@@ -14,6 +19,12 @@ export const isRunningDemoted = (pod: BrokerPod, status: ClusterOverview | null)
     ({ id, sessionAgeMs, isFenced, isShuttingDown }) =>
       id === pod.broker && sessionAgeMs !== null && !isFenced && !isShuttingDown,
   );
+
+/** The demoted broker to name to an administrator. A requested demotion comes first, because it does not end itself. */
+export function blockingBrokerOf(status: ClusterOverview): DemotedBroker | undefined {
+  const hosts = demotedReplicaHosts(status);
+  return hosts.find(({ demotion }) => !isAutomatic(demotion)) ?? hosts[0];
+}
 
 function endingText(id: number, demotion: Demotion): string {
   const reinstate = `run \`tidemark brokers reinstate ${id}\``;

@@ -68,7 +68,12 @@ import { isTemplateOld, planStorage, type StoragePlan } from "./storage-plan.ts"
 import { areServedListenersWeaker, canRevertRoll } from "../security/weaker-template.ts";
 import { storageConditionOf } from "../status/storage-condition.ts";
 import { type DeletedClaims, deletedClaimsOf } from "../volumes/deleted-claims.ts";
-import { brokersAwaitingVolumes, retirementHolds, unusedClaims } from "../volumes/outdated-volumes.ts";
+import {
+  brokersAwaitingNodes,
+  brokersAwaitingVolumes,
+  retirementHolds,
+  unusedClaims,
+} from "../volumes/outdated-volumes.ts";
 import { placeholderActions } from "../volumes/placeholder-plan.ts";
 import { planReplacement, type ReplacementPlan } from "../volumes/replacement-plan.ts";
 import { spreadDuring } from "../volumes/replacement-status.ts";
@@ -352,6 +357,7 @@ function rollOf(observed: ClusterObserved, advertised: Advertised, deletedClaims
     holds: new Map([...retirementHolds(observed), ...deletedClaims.holds]),
     mayBlameTemplate: ({ broker, waitsFor }) =>
       waitsFor !== "Unschedulable" || (changesScheduling(statefulSet) && !brokersAwaitingVolumes(observed).has(broker)),
+    awaitingNodes: brokersAwaitingNodes(observed),
     restartsNodes: observed.cluster.spec.brokersPerNode !== undefined,
     wasRolling: wasRolling(observed.cluster),
     nowMs: observed.nowMs,

@@ -68,9 +68,14 @@ export function withGrowth(observed: ClusterObserved, plan: StoragePlan): Storag
   return proven === undefined ? reporting(plan, mismatchOf(first)) : withStep(observed, plan, proven);
 }
 
-/** Any other finding about the volumes takes precedence. */
-const reporting = (plan: StoragePlan, conditionState: ConditionState | null): StoragePlan =>
-  conditionState !== null && plan.conditionState.reason === "AsWished" ? { ...plan, conditionState } : plan;
+/** Any other finding about the volumes takes precedence. A lasting one must not hide an obstacle, so it is extended. */
+function reporting(plan: StoragePlan, conditionState: ConditionState | null): StoragePlan {
+  const { reason, message } = plan.conditionState;
+  if (conditionState === null) return plan;
+  if (reason === "AsWished") return { ...plan, conditionState };
+  if (reason !== "DiffersFromSpec" || conditionState.reason === "MaxSizeReached") return plan;
+  return { ...plan, conditionState: { ...plan.conditionState, message: `${message} ${conditionState.message}` } };
+}
 
 /** What will prevent the next step, before any disk is full. */
 function obstacleOf(observed: ClusterObserved): ConditionState | null {
@@ -90,7 +95,9 @@ function withUnfinishedStep(observed: ClusterObserved, plan: StoragePlan): Stora
   const [refusal] = plan.resize.flatMap((claim) => observed.memory.refusals.get(resizeKey(claim, plan.size)) ?? []);
   if (refusal === undefined || plan.conditionState.reason === "ResizeRefused") return plan;
   const isFull = disksAbove(observed, FULL_SHARE).length > 0;
-  return isFull ? { ...plan, conditionState: refusedGrowth(plan.size, refusal) } : plan;
+  return isFull
+    ? { ...plan, conditionState: refusedGrowth(plan.size, refusal) }
+    : reporting(plan, obstacleOf(observed));
 }
 
 const isLargerThanClaim = ({ totalBytes, claim }: Disk): boolean => totalBytes > amount(claim.capacity);

@@ -39,7 +39,13 @@ export function planMissingClaims(observed: ClusterObserved, replicas: number): 
   const creation = (broker: number): Action => {
     const sizeMin = smallestSizeFor(observed, broker);
     const object = claimFor(cluster, broker, { size: mustShare ? sizeMin : currentSizeOf(observed) });
-    return { kind: "create", key: claimKey(object.metadata.name), object, sizeMin };
+    return {
+      kind: "create",
+      key: claimKey(object.metadata.name),
+      object,
+      sizeMin,
+      yieldsQuota: !lost.includes(broker),
+    };
   };
   return {
     recoveries: lost.map(creation),

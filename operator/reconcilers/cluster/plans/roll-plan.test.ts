@@ -90,6 +90,7 @@ const roll = ({
     astray: new Set(),
     holds: new Map(),
     newAddresses: [],
+    awaitingNodes: new Set(),
     restartsNodes: false,
     mayBlameTemplate: () => true,
     wasRolling: false,

@@ -3,14 +3,13 @@ import {
   type BrokerOverview,
   type ClusterOverview,
   demotedBrokers,
-  demotedReplicaHosts,
   NO_TALLY,
   listNames,
   type Tally,
   usedStoreOf,
   vacatedBrokers,
 } from "../../../ports/cluster-overview.ts";
-import { blockingDemotionText, isRunningDemoted } from "../demotion/blocking-demotion.ts";
+import { blockingBrokerOf, blockingDemotionText, isRunningDemoted } from "../demotion/blocking-demotion.ts";
 import { type BrokerPod, isPermanentlyStuck, sidecarProblemOf } from "../observation/pods.ts";
 
 export interface RollInput {
@@ -36,6 +35,8 @@ export interface RollInput {
   readonly holds: ReadonlyMap<number, RestartHold>;
   /** Whether the new pod template can be why this pod does not start. Otherwise the roll only waits for the pod. */
   readonly mayBlameTemplate: (pod: BrokerPod) => boolean;
+  /** Brokers whose pods wait for room on a node, and would take the node of a broker that restarts. */
+  readonly awaitingNodes: ReadonlySet<number>;
   /** The brokers of a node may restart together. */
   readonly restartsNodes: boolean;
   /** It was rolling when it was last looked at, and is until everybody is back. */
@@ -77,10 +78,10 @@ const wait = (reason: WaitReason, message: string): RollPlan => ({
 /**
  * A vacated broker does not block a roll, and gets the new pod template last. If it has that template earlier, the
  * template may be why it is down, so the roll waits: otherwise healing would let the template stop one broker after
- * another.
+ * another. The roll also waits for a vacated broker that needs a node.
  */
 export function planRoll(input: RollInput): RollPlan {
-  const vacated = new Set(vacatedBrokers(input.status));
+  const vacated = new Set(vacatedBrokers(input.status).filter((broker) => !input.awaitingNodes.has(broker)));
   const old = input.pods.filter((pod) => pod.revision !== input.updateRevision);
   const areOthersDone = old.every((pod) => vacated.has(pod.broker));
   const isSkipped = (broker: number): boolean =>
@@ -220,9 +221,7 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   const storeless = waitsForStore(status, { renewed, outdated });
   if (storeless !== null) return storeless;
   const demoted = eligible.filter((pod) => demotedBrokers(status).some(({ id }) => id === pod.broker));
-  const hosts = demotedReplicaHosts(status);
-  const requested = hosts.find(({ demotion }) => !isAutomatic(demotion));
-  const unavailable = requested ?? hosts[0];
+  const unavailable = blockingBrokerOf(status);
   if (demoted.length === 0 && unavailable !== undefined) {
     const message = blockingDemotionText("The rolling restart", unavailable);
     return {
@@ -230,7 +229,7 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
       reason: "WaitingForBroker",
       message,
       awaitsDemotion: true,
-      ...(requested && { needsAdministrator: true }),
+      ...(!isAutomatic(unavailable.demotion) && { needsAdministrator: true }),
     };
   }
   return planRestart(input, status, { candidates: demoted.length > 0 ? demoted : eligible, renewed });

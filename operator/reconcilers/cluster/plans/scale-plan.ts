@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { isAutomatic } from "#contract/demotion.ts";
 import { stallText } from "#contract/stalled-moves.ts";
 import { isSameReplacement, type ReplacementDrain } from "#contract/drain.ts";
 import {
@@ -10,7 +11,7 @@ import {
 import { hashOf } from "../../../specs/hash.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import { heldBy, type MoveRequest } from "../../reassignment-requests.ts";
-import { degradedDrainNote } from "../demotion/blocking-demotion.ts";
+import { blockingBrokerOf, blockingDemotionText, degradedDrainNote } from "../demotion/blocking-demotion.ts";
 import { setAsideWarning } from "../status/set-aside-warning.ts";
 
 export interface ScaleInput {
@@ -214,6 +215,13 @@ function planLevelling(
   const { stalls } = status.partitions;
   if (stalls.length > 0) {
     return { ...base, isLevelling, layout, conditionState: condition("False", "ScaleUpBlocked", stallText(stalls)) };
+  }
+  const demoted =
+    status.partitions.reassigning === 0 && (rebalanceLeft ?? 0) > 0 ? blockingBrokerOf(status) : undefined;
+  if (demoted !== undefined) {
+    const waiting = condition("True", "ScalingUp", blockingDemotionText("The scale-up", demoted));
+    const conditionState = { ...waiting, needsAdministrator: !isAutomatic(demoted.demotion) };
+    return { ...base, isLevelling, layout, conditionState };
   }
   const left = rebalanceLeft === null ? "" : `; ${rebalanceLeft} partitions remain`;
   const message = `Moving partitions to the new brokers${left}${copyNote(status)}.`;

@@ -169,14 +169,14 @@ export function continueBatch(situation: Situation, members: readonly Member[]):
       actions: old.flatMap((one) => podDeletion(situation, one)),
     });
   }
-  // An autoscaler may have removed the free node since the Nodes were read.
-  const due = situation.nodes.isCached === true ? [] : intact;
   return (
     awaitBrokers(situation, batch.brokers) ??
     awaitFit(situation, batch.brokers) ??
     awaitPreconditions(situation) ??
     awaitCapacity(situation, batch) ??
-    working(`Deleting the volume of ${listed(intact)}.`, { actions: due.map((one) => claimDeletion(situation, one)) })
+    working(`Deleting the volume of ${listed(intact)}.`, {
+      actions: intact.map((one) => claimDeletion(situation, one)),
+    })
   );
 }
 
@@ -217,7 +217,9 @@ function claimDeletion(situation: Situation, member: Member): Action {
   const object = claimFor(situation.cluster, member.id, { size: currentSizeOf(situation) });
   // The PVC of a temporary broker is the precedent.
   const successor = { object, freedQuota: quotaOf(claim), hasPrecedent: true };
-  return { ...deleteClaim(situation.cluster, claim, says), successor };
+  // An autoscaler may have removed the free node since the Nodes were read.
+  const isPostponed = situation.nodes.isCached === true;
+  return { ...deleteClaim(situation.cluster, claim, says), successor, isPostponed };
 }
 
 /** What a PVC counts towards ResourceQuotas. */

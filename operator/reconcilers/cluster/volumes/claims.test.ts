@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
-import { forbidden, OLD_STORAGE, VolumeWorld } from "./testing/volume-world.ts";
+import { LOCAL_STORAGE, forbidden, OLD_STORAGE, VolumeWorld } from "./testing/volume-world.ts";
 
 const PVC = "PersistentVolumeClaim";
 
@@ -115,4 +115,30 @@ describe("the PVCs follow the spec", () => {
     await world.finish();
     expect([world.volumes, world.deleted]).toEqual([["old 3Gi"], []]);
   });
+});
+
+test("a roll waits while a healed broker without a volume would take the node of a restarting broker", async () => {
+  const world = await VolumeWorld.started({
+    spec: { storage: LOCAL_STORAGE, brokersPerNode: 1 },
+    assignments: [
+      [0, 1],
+      [2, 0],
+    ],
+  });
+  world.loseNodeOf(2);
+  world.nodes.deleteClaim(2);
+  await world.until(() => world.assignments.flat().every((broker) => broker !== 2));
+  world.edit({ image: "tidemark:2" });
+  await world.pass(10_000);
+  expect(world.nodes.pods.map(({ node, image }) => `${node} ${image}`)).toEqual([
+    "a1 tidemark:1",
+    "b1 tidemark:1",
+    " tidemark:2",
+  ]);
+  for (const broker of [0, 1]) world.stopped.add(broker);
+  world.nodes.add(["c2"]);
+  await world.until(
+    () => world.nodes.pods.filter(({ isReady, image }) => isReady && image === "tidemark:2").length === 3,
+  );
+  expect(world.placement).toBe("a1 b1 c2");
 });

@@ -1,6 +1,7 @@
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { hashOf } from "../../../specs/hash.ts";
 import { namesOf, ordinalOf, RETIRE_ANNOTATION } from "../../../specs/naming.ts";
+import { limitPerNode } from "../../../specs/scheduling.ts";
 import { maxSizeOf, minSizeOf } from "../../../specs/stateful-set.ts";
 import { resizeKey } from "../actions/actions.ts";
 import { lacksExpansion } from "../actions/refusals.ts";
@@ -97,6 +98,19 @@ export function retirementHolds(observed: ClusterObserved): Map<number, RestartH
     holds.set(broker, { reason: "ReplacingVolumes", message });
   }
   return holds;
+}
+
+/** Where a node has a limit of brokers: the unscheduled brokers that have no volume yet, or whose last node is full. */
+export function brokersAwaitingNodes(observed: ClusterObserved): Set<number> {
+  const { cluster, pods, status } = observed;
+  const limit = limitPerNode(cluster);
+  if (limit === null) return new Set();
+  const needsRoom = (broker: number): boolean => {
+    const lastNode = status?.brokers.find(({ id }) => id === broker)?.node;
+    const isNodeFull = pods.filter(({ node }) => node === lastNode).length >= limit;
+    return isNodeFull || claimOfBroker(observed, broker)?.isPending === true;
+  };
+  return new Set(pods.flatMap(({ broker, node }) => (node === "" && needsRoom(broker) ? broker : [])));
 }
 
 /** The brokers whose pods are not scheduled, and whose volumes do not exist yet or are on a retired node. */
