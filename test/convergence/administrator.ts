@@ -1,7 +1,7 @@
 import { amount } from "../../operator/reconcilers/cluster/plans/storage-plan.ts";
 import type { VolumeWorld } from "../../operator/reconcilers/cluster/volumes/testing/volume-world.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
-import { RETIRE_ANNOTATION } from "../../operator/specs/naming.ts";
+import { REPLACE_ANNOTATION, RETIRE_ANNOTATION } from "../../operator/specs/naming.ts";
 import { MISTYPED, type Storage } from "./scenario.ts";
 
 /** The parts of the Cluster that a scenario edits. */
@@ -10,6 +10,7 @@ export interface Manifest {
   readonly replicas: number;
   readonly storage: Storage;
   readonly retired: readonly string[];
+  readonly demotedBrokers: number[];
 }
 
 export const sizeOf = ({ size }: Storage): number => amount(String(size));
@@ -19,10 +20,11 @@ export class Administrator {
   readonly #world: VolumeWorld;
   readonly #earlier: Manifest[] = [];
   #manifest: Manifest;
+  #lost: { readonly broker: number; readonly volume: string | undefined } | null = null;
 
   constructor(world: VolumeWorld, { image = "", replicas, storage = {} }: ClusterSpec) {
     this.#world = world;
-    this.#manifest = { image, replicas, storage, retired: [] };
+    this.#manifest = { image, replicas, storage, retired: [], demotedBrokers: [] };
   }
 
   get manifest(): Manifest {
@@ -30,9 +32,24 @@ export class Administrator {
   }
 
   edit(changes: Partial<Manifest>): void {
-    const before = this.#manifest;
-    const storage = { ...before.storage, ...changes.storage };
-    if (this.#apply({ ...before, ...changes, storage })) this.#earlier.push(before);
+    this.#commit({ ...this.#manifest, ...changes, storage: { ...this.#manifest.storage, ...changes.storage } });
+  }
+
+  removeMaxSize(): void {
+    const { maxSize: _, ...storage } = this.#manifest.storage;
+    this.#commit({ ...this.#manifest, storage });
+  }
+
+  replaceVolume(broker: number): void {
+    this.#lost = { broker, volume: this.#world.nodes.claim(broker)!.volume };
+    this.#write();
+  }
+
+  /** Removes the annotation of a replacement once the volume is gone. */
+  tidy(): void {
+    if (this.#lost === null || this.#world.nodes.claim(this.#lost.broker)?.volume === this.#lost.volume) return;
+    this.#lost = null;
+    this.#write();
   }
 
   revert(): void {
@@ -40,7 +57,7 @@ export class Administrator {
     if (previous !== undefined && this.#apply(previous)) this.#earlier.pop();
   }
 
-  /** Corrects only the mistyped values, because any other edit could hide a stall. */
+  /** Corrects only the mistyped values and ends the demotions, because any other edit could hide a stall. */
   correct(): void {
     const { image, storage, retired } = this.#manifest;
     const isSizeMistyped = storage.size === MISTYPED.tinySize || storage.size === MISTYPED.hugeSize;
@@ -51,20 +68,34 @@ export class Administrator {
         ...(isSizeMistyped && { size: "4Gi" }),
       },
       retired: retired.filter((node) => node !== MISTYPED.node),
+      demotedBrokers: [],
     });
+  }
+
+  #commit(manifest: Manifest): void {
+    const before = this.#manifest;
+    if (this.#apply(manifest)) this.#earlier.push(before);
   }
 
   #apply(manifest: Manifest): boolean {
     if (!this.#isAdmitted(manifest.storage)) return false;
     const { nodes } = this.#world;
-    const { retired: listed, ...spec } = manifest;
+    const listed = manifest.retired;
     // An administrator does not list a node again that the autoscaler has removed.
     const retired = listed.filter((node) => [MISTYPED.node, ...nodes.names, ...this.#manifest.retired].includes(node));
     nodes.add(nodes.names.filter((node) => this.#manifest.retired.includes(node)));
     nodes.cordon(nodes.names.filter((node) => retired.includes(node)));
-    this.#world.edit(spec, retired.length === 0 ? {} : { [RETIRE_ANNOTATION]: retired.join() });
     this.#manifest = { ...manifest, retired };
+    this.#write();
     return true;
+  }
+
+  #write(): void {
+    const { retired, ...spec } = this.#manifest;
+    this.#world.edit(spec, {
+      ...(retired.length > 0 && { [RETIRE_ANNOTATION]: retired.join() }),
+      ...(this.#lost && { [REPLACE_ANNOTATION]: `${this.#lost.broker}@${this.#lost.volume}` }),
+    });
   }
 
   /** The CRD's validation rules, which the simulated API server does not evaluate. */

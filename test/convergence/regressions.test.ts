@@ -12,13 +12,19 @@ const mistypeImage: Event = { kind: "image", image: "tidemark:typo" };
 const retire: Event = { kind: "retire", brokers: [0, 1] };
 const scaleUp: Event = { kind: "scale", extraNodes: 1 };
 const mistypeClass = replace({ storageClass: "missing" });
+const fill: Event = { kind: "fill" };
+const revert: Event = { kind: "revert" };
+const loseDisk = (broker: number, remedy: "delete" | "annotate" = "delete"): Event => ({
+  kind: "loseDisk",
+  broker,
+  remedy,
+});
+const limitStorage = (spare: number): Event => ({ kind: "quota", resource: "requests.storage", spare });
+const retireNodeOf = (broker: number): Event => ({ kind: "retire", brokers: [broker] });
+const growing = { storageClass: "old", grows: true } as const;
 
 test.each<[string, Partial<Setup>, Event[]]>([
-  [
-    "a shrink that is cancelled halfway",
-    { hasSpareNodes: true },
-    [replace({ size: "1Gi" }), wait(8), { kind: "revert" }],
-  ],
+  ["a shrink that is cancelled halfway", { hasSpareNodes: true }, [replace({ size: "1Gi" }), wait(8), revert]],
   ["an upgrade with a mistyped class", {}, [upgrade, mistypeClass]],
   ["an upgrade and a scale-up with a mistyped class", {}, [scaleUp, mistypeClass, wait(3), upgrade]],
   ["an upgrade while no node is schedulable", { storageClass: "old" }, [retire, upgrade]],
@@ -31,15 +37,70 @@ test.each<[string, Partial<Setup>, Event[]]>([
   [
     "a scale-down while deletions fail",
     {},
-    [scaleUp, wait(5), { kind: "revert" }, { kind: "outage", calls: ["delete"], seconds: 5 }],
+    [scaleUp, wait(5), revert, { kind: "outage", calls: ["delete"], seconds: 5 }],
   ],
   [
     "an expansion during a scale-down",
     { storageClass: "old", hasSpareNodes: true },
-    [scaleUp, wait(5), { kind: "revert" }, replace({ size: "3Gi" })],
+    [scaleUp, wait(5), revert, replace({ size: "3Gi" })],
   ],
   ["a retirement with an autoscaler", { hasAutoscaler: true, hasRacks: true, brokersPerNode: 1 }, [retire]],
   ["a retirement with an autoscaler and shared nodes", { hasAutoscaler: true }, [retire]],
+  ["a shrink below the size of restarting brokers", {}, [scaleUp, wait(24), replace({ size: "1Mi" }), upgrade]],
+  [
+    "a retirement whose free node the autoscaler removes",
+    { brokersPerNode: 1, hasSpareNodes: true, hasAutoscaler: true },
+    [
+      retireNodeOf(0),
+      replace({ size: "2Pi" }),
+      wait(3.5),
+      revert,
+      wait(1),
+      { kind: "outage", calls: ["delete PersistentVolumeClaim"], seconds: 5 },
+    ],
+  ],
+  [
+    "an upgrade with a mistyped class while no node is schedulable",
+    { storageClass: "old" },
+    [mistypeClass, upgrade, retire],
+  ],
+  [
+    "growth under a policy that rejects new StatefulSets",
+    growing,
+    [{ kind: "restrict", restriction: "labelPolicy" }, fill, wait(35)],
+  ],
+  ["a lost disk after rejected growth", growing, [limitStorage(0), fill, wait(35), loseDisk(0), wait(60)]],
+  [
+    "a lost disk that the cache does not show yet",
+    { ...growing, hasSlowWatches: true },
+    [limitStorage(0), fill, wait(5), loseDisk(0)],
+  ],
+  [
+    "a lost disk during a rejected scale-up",
+    { ...growing, nodes: 3, hasSlowWatches: true },
+    [limitStorage(1), scaleUp, loseDisk(1, "annotate")],
+  ],
+  [
+    "a maxSize for volumes of two classes",
+    { hasSpareNodes: true, isRestored: true },
+    [
+      { kind: "maxSize", isSet: true },
+      replace({ size: "3Gi" }),
+      wait(10.5),
+      { kind: "storage", storage: { size: "1Gi", replaceOutdatedVolumes: false } },
+    ],
+  ],
+  ["a scale-up behind a requested demotion", { hasSpareNodes: true }, [{ kind: "demote", brokers: [0] }, scaleUp]],
+  [
+    "a retirement whose new PVC exceeds the quota",
+    { hasAutoscaler: true },
+    [retireNodeOf(1), wait(2.5), limitStorage(1), replace({ size: "3Gi" })],
+  ],
+  [
+    "a maxSize for different volumes that cannot expand",
+    { hasSpareNodes: true },
+    [{ kind: "storage", storage: { size: "3Gi" } }, { kind: "maxSize", isSet: true }, retireNodeOf(1)],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

@@ -1,25 +1,28 @@
 import type { V1PodDisruptionBudget, V1StatefulSet } from "@kubernetes/client-node";
 import { type Failed, fieldsOf } from "../../operator/ports/kubernetes.ts";
-import { amount, claimOf } from "../../operator/reconcilers/cluster/plans/storage-plan.ts";
+import type { OwnedKind } from "../../operator/reconcilers/caches.ts";
+import { amount } from "../../operator/reconcilers/cluster/plans/storage-plan.ts";
+import { SimulatedAdmission } from "../../operator/reconcilers/cluster/volumes/testing/simulated-admission.ts";
 import { SimulatedAutoscaler } from "../../operator/reconcilers/cluster/volumes/testing/simulated-autoscaler.ts";
 import { ZONE_KEY } from "../../operator/reconcilers/cluster/volumes/testing/simulated-nodes.ts";
-import { forbidden, VolumeWorld } from "../../operator/reconcilers/cluster/volumes/testing/volume-world.ts";
+import { VolumeWorld } from "../../operator/reconcilers/cluster/volumes/testing/volume-world.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
 import { ordinalOf } from "../../operator/specs/naming.ts";
 import { Administrator } from "./administrator.ts";
+import { differencesOf, type State, unusedClaimsOf, type Violation } from "./properties.ts";
+import { type Event, LAGGING_KINDS, MAX_SIZE, MISTYPED, type Scenario, type Setup, ZONES } from "./scenario.ts";
 import {
-  checkDeletion,
-  checkReplicas,
+  checkAdvice,
   checkStall,
-  differencesOf,
+  checkWarnings,
+  displacedBrokersOf,
   fullZonesOf,
-  type State,
+  hasOutgrownSpec,
+  isExpanding,
   shutOutNodesOf,
   statusOf,
-  unusedClaimsOf,
-  type Violation,
-} from "./properties.ts";
-import { type Event, MISTYPED, type Scenario, type Setup, ZONES } from "./scenario.ts";
+} from "./status-checks.ts";
+import { checkWrites } from "./write-checks.ts";
 
 const PVC = "PersistentVolumeClaim";
 const UNREACHABLE: Failed = { kind: "unreachable", status: 0, message: "connection refused" };
@@ -29,12 +32,16 @@ const QUIET_SECONDS = 35;
 const SETTLE_SECONDS_MAX = 900;
 /** A Cluster must stay at its spec for this long. */
 const STABLE_SECONDS = 5;
+/** The operator may take this long to report an expansion that makes no progress. */
+const RESIZE_REPORT_SECONDS = 630;
+const SHORT_PROBATION = { "broker.demotion.probation.ms": "10000" };
+const SLOW_DISK_MS = 2000;
 
 function specOf({ storageClass, nodes, brokersPerNode, hasRacks, grows }: Setup): ClusterSpec {
   return {
     image: "tidemark:1",
     replicas: nodes * (brokersPerNode ?? 1),
-    storage: { storageClass, size: "2Gi", ...(grows && { maxSize: "200Gi" }) },
+    storage: { storageClass, size: "2Gi", ...(grows && { maxSize: MAX_SIZE }) },
     ...(brokersPerNode && { brokersPerNode }),
     ...(hasRacks && { rack: { topologyKey: ZONE_KEY } }),
   };
@@ -46,22 +53,32 @@ export class Run {
   readonly trace: string[] = [];
   readonly #scenario: Scenario;
   readonly #world: VolumeWorld;
+  readonly #admission: SimulatedAdmission;
   readonly #administrator: Administrator;
   readonly #autoscaler: SimulatedAutoscaler | null;
   #violation: Violation | null = null;
   #seconds = 0;
   #outageEndSeconds = 0;
+  #slowDiskEndSeconds = 0;
+  readonly #lagEndSeconds = new Map<OwnedKind, number>();
   #lastChange = { seconds: 0, summary: "" };
 
   constructor(scenario: Scenario) {
     this.#scenario = scenario;
-    this.#world = VolumeWorld.empty(scenario.setup.healsLate ? 600_000 : 5000);
+    this.#world = VolumeWorld.empty(scenario.setup.healsLate ? 600_000 : 5000, SHORT_PROBATION);
     this.#administrator = new Administrator(this.#world, specOf(scenario.setup));
+    checkWrites(
+      this.#world,
+      () => this.#state,
+      (violation) => (this.#violation ??= violation),
+    );
+    this.#admission = new SimulatedAdmission(this.#world.kubernetes);
     this.#autoscaler = scenario.setup.hasAutoscaler ? new SimulatedAutoscaler(this.#world) : null;
   }
 
   get #state(): State {
-    return { world: this.#world, setup: this.#scenario.setup, manifest: this.#administrator.manifest };
+    const { manifest } = this.#administrator;
+    return { world: this.#world, admission: this.#admission, setup: this.#scenario.setup, manifest };
   }
 
   async execute(): Promise<Violation | null> {
@@ -70,13 +87,24 @@ export class Run {
       if (this.#violation !== null) return this.#violation;
       this.#log(JSON.stringify(event));
       await this.#play(event);
+      // No operator can foresee an event between its last read and its next write.
+      await this.#world.clock.advance(0);
     }
-    if (!(await this.#settle())) this.#violation ??= checkStall(this.#state);
+    const violation = (await this.#settle()) ? checkWarnings(this.#state) : await this.#checkStall();
+    this.#violation ??= violation ?? checkAdvice(this.#state);
     if (this.#violation !== null) return this.#violation;
-    this.#log("the administrator corrects the spec, and provides nodes");
+    this.#log("the administrator corrects the spec, lifts the restrictions, and provides nodes");
     this.#administrator.correct();
+    this.#lift();
     if (await this.#settle(() => this.#assist())) return this.#violation;
     return this.#violation ?? { property: "converges", text: differencesOf(this.#state).join("; ") };
+  }
+
+  async #checkStall(): Promise<Violation | null> {
+    const violation = checkStall(this.#state);
+    if (violation === null || this.#violation !== null || !isExpanding(this.#world)) return violation;
+    await this.#pass(RESIZE_REPORT_SECONDS);
+    return checkStall(this.#state);
   }
 
   async #start(): Promise<void> {
@@ -86,7 +114,8 @@ export class Run {
     for (let broker = 0; broker < 100; broker++) world.stopped.add(broker);
     world.nodes.volumeBytesMax = amount(MISTYPED.hugeSize) / 2;
     world.onViolation = (text) => (this.#violation ??= { property: "kept", text });
-    this.#interceptWrites();
+    world.nodes.reportsInfeasibleSizes = true;
+    world.nodes.terminationMs = 1000 * (setup.terminationSeconds ?? 0);
     if (setup.isRestored) for (let broker = 0; broker < spec.replicas; broker++) this.#restoreClaim(broker);
     const zones = ZONES.slice(0, setup.nodes);
     const perNode = setup.brokersPerNode ?? 1;
@@ -112,29 +141,6 @@ export class Run {
     });
   }
 
-  /** Checks each deletion of a PVC and each write of the StatefulSet, and rejects the expansion of local volumes. */
-  #interceptWrites(): void {
-    const { kubernetes } = this.#world;
-    const [remove, patch] = [kubernetes.remove.bind(kubernetes), kubernetes.patch.bind(kubernetes)];
-    const { admit } = kubernetes;
-    kubernetes.admit = (object) => {
-      const replicas =
-        object.metadata.name === "shop-broker" ? fieldsOf<V1StatefulSet>(object).spec?.replicas : undefined;
-      if (replicas !== undefined) this.#violation ??= checkReplicas(this.#state, replicas);
-      return admit(object);
-    };
-    kubernetes.remove = (reference) => {
-      const claim = reference.kind === PVC ? kubernetes.see(PVC, reference.name) : null;
-      if (claim !== null) this.#violation ??= checkDeletion(this.#state, claimOf(claim));
-      remove(reference);
-    };
-    kubernetes.patch = async (reference, change, options) => {
-      const claim = reference.kind === PVC && "spec" in change ? kubernetes.see(PVC, reference.name) : null;
-      if (claim === null || claimOf(claim).storageClass !== "local") return patch(reference, change, options);
-      return forbidden("the storageclass that provisions the pvc must support resize");
-    };
-  }
-
   async #play(event: Event): Promise<void> {
     const { world, setup } = this.#state;
     switch (event.kind) {
@@ -149,13 +155,38 @@ export class Run {
         const retired = [...new Set(pods.map(({ node }) => node)), ...(event.isMistyped ? [MISTYPED.node] : [])];
         return this.#administrator.edit({ retired });
       }
+      case "maxSize":
+        if (!event.isSet) return this.#administrator.removeMaxSize();
+        return this.#administrator.edit({ storage: { maxSize: MAX_SIZE } });
+      case "demote":
+        return this.#administrator.edit({ demotedBrokers: [...event.brokers] });
       case "revert":
         return this.#administrator.revert();
-      case "fill": {
-        const smallest = Math.min(...world.nodes.claims.flatMap(({ capacity }) => amount(capacity) || []));
-        world.brokers.partitionBytes = Math.floor((0.8 * smallest) / world.brokers.rows.length);
+      case "fill":
+        return this.#fill();
+      case "loseDisk":
+        return this.#loseDisk(event);
+      case "slowDisk":
+        world.brokers.diskWaitsMs.set(event.broker, SLOW_DISK_MS);
+        this.#slowDiskEndSeconds = this.#seconds + event.seconds;
+        return;
+      case "quota": {
+        const spare = event.resource === "requests.storage" ? event.spare * amount("1Gi") : event.spare;
+        this.#admission.quota.set(event.resource, Math.max(0, this.#admission.usage(event.resource) + spare));
         return;
       }
+      case "restrict":
+        this.#admission.restrictions.add(event.restriction);
+        return;
+      case "rateLimit":
+        world.nodes.rateLimit = event.mode;
+        return;
+      case "lift":
+        return this.#lift();
+      case "lag":
+        for (const kind of event.kinds) this.#lagEndSeconds.set(kind, this.#seconds + event.seconds);
+        for (const kind of event.kinds) world.kubernetes.pauseWatches(kind);
+        return;
       case "evict":
         return this.#evict(event.broker);
       case "restartOperator":
@@ -169,6 +200,43 @@ export class Run {
       case "wait":
         return this.#pass(event.seconds);
     }
+  }
+
+  #fill(): void {
+    const { brokers, nodes } = this.#world;
+    const capacities = nodes.claims.flatMap(({ capacity }) => amount(capacity) || []);
+    if (capacities.length === 0) return;
+    const partitionBytes = Math.floor((0.8 * Math.min(...capacities)) / brokers.rows.length);
+    brokers.partitionBytes = Math.max(brokers.partitionBytes, partitionBytes);
+  }
+
+  #loseDisk({ broker, remedy }: Extract<Event, { kind: "loseDisk" }>): void {
+    const { brokers, nodes } = this.#world;
+    const isRegistered = brokers.inspector.overview().brokers.some(({ id, isFenced }) => id === broker && !isFenced);
+    if (!this.#isRunning(broker) || !isRegistered || !this.#abandonVolume(broker)) return;
+    this.#world.setPod(`shop-broker-${broker}`, "CrashLoopBackOff");
+    if (remedy === "annotate") return this.#administrator.replaceVolume(broker);
+    nodes.deleteClaim(broker);
+    nodes.deletePod(broker);
+  }
+
+  #isRunning(broker: number): boolean {
+    return this.#world.nodes.pods.some((pod) => pod.broker === broker && pod.isReady && !pod.isTerminating);
+  }
+
+  /** @returns false if the volume may have an only copy, or another volume is still being replaced. */
+  #abandonVolume(broker: number): boolean {
+    const { brokers, nodes, destroyed } = this.#world;
+    const hasOtherCopies = brokers.rows.every(({ isr }) => isr.some((id) => id !== broker && this.#isRunning(id)));
+    if (!hasOtherCopies || destroyed.size > 0) return false;
+    destroyed.add(broker);
+    nodes.failedVolumes.add(nodes.claim(broker)!.volume);
+    return true;
+  }
+
+  #lift(): void {
+    this.#admission.liftAll();
+    this.#world.nodes.rateLimit = null;
   }
 
   /** The Eviction API rejects an eviction unless every PodDisruptionBudget that selects the pod allows it. */
@@ -185,15 +253,23 @@ export class Run {
       const unavailable = replicas - selected.filter(({ isReady }) => isReady).length;
       return unavailable < Number(maxUnavailable) || !selected.some((pod) => pod.broker === broker);
     });
-    if (isAllowed) nodes.deletePod(broker);
+    if (isAllowed) kubernetes.remove({ kind: "Pod", namespace: "apps", name: `shop-broker-${broker}` });
   }
 
-  /** Keeps a node free in each zone, and follows the advice to uncordon a node or to delete an unused PVC. */
+  /** Keeps a node free in each zone, and follows the advice about nodes, volumes and their size. */
   #assist(): void {
     const { world, manifest } = this.#state;
     if (this.#autoscaler === null) for (const zone of fullZonesOf(world)) world.nodes.addIn(zone);
     world.nodes.cordon(world.nodes.schedulable.filter((node) => manifest.retired.includes(node)));
     if (statusOf(world).includes("uncordon")) world.nodes.add(shutOutNodesOf(world));
+    if (statusOf(world).includes("spec.storage.size") && hasOutgrownSpec(this.#state)) {
+      const dataBytes = world.brokers.rows.length * world.brokers.partitionBytes;
+      this.#administrator.edit({ storage: { size: `${Math.ceil(dataBytes / 0.75 / amount("1Gi"))}Gi` } });
+    }
+    for (const broker of displacedBrokersOf(this.#state)) {
+      const isAdvised = world.state("Degraded").includes(`replace-broker="${broker}@`);
+      if (isAdvised && this.#abandonVolume(broker)) this.#administrator.replaceVolume(broker);
+    }
     for (const { name } of unusedClaimsOf(this.#state)) {
       if (statusOf(world).includes(`${name} belongs to no broker`)) world.nodes.deleteClaim(ordinalOf(name)!);
     }
@@ -205,7 +281,8 @@ export class Run {
     while (this.#violation === null && this.#seconds - startSeconds < SETTLE_SECONDS_MAX) {
       everySecond?.();
       await this.#pass(1);
-      const quietSeconds = this.#seconds - Math.max(startSeconds, this.#lastChange.seconds, this.#outageEndSeconds);
+      const faultEnds = [this.#outageEndSeconds, this.#slowDiskEndSeconds, ...this.#lagEndSeconds.values()];
+      const quietSeconds = this.#seconds - Math.max(startSeconds, this.#lastChange.seconds, ...faultEnds);
       const isCheckDue = quietSeconds >= STABLE_SECONDS && quietSeconds % STABLE_SECONDS < 1;
       if (isCheckDue && differencesOf(this.#state).length === 0) return true;
       if (Math.floor(quietSeconds) === QUIET_SECONDS) this.#world.nodes.ageWaitingPods();
@@ -218,13 +295,30 @@ export class Run {
   async #pass(seconds: number): Promise<void> {
     const world = this.#world;
     for (const end = this.#seconds + seconds; this.#seconds < end; this.#seconds += 0.5) {
-      if (this.#seconds >= this.#outageEndSeconds) world.kubernetes.failures.clear();
+      this.#endFaults();
+      this.#administrator.tidy();
       this.#autoscaler?.run();
       await world.pass(500);
       const pods = world.nodes.pods.map(({ broker, node, image }) => `${broker}@${node}${image?.replace(/^\w+/, "")}`);
-      const summary = `${pods.join(" ")}; ${world.volumes}; ${world.assignments.join(" ")}`;
+      const demoted = [...world.brokers.cluster.metadata.state.brokers].flatMap(([id, { demotion }]) =>
+        demotion === undefined ? [] : `; ${id} is demoted`,
+      );
+      const summary = `${pods.join(" ")}; ${world.volumes}; ${world.assignments.join(" ")}${demoted.join("")}`;
       if (summary !== this.#lastChange.summary) this.#lastChange = { seconds: this.#seconds, summary };
       this.#log(`${summary}; ${world.state()}`);
+    }
+  }
+
+  #endFaults(): void {
+    const { kubernetes, brokers } = this.#world;
+    if (this.#seconds >= this.#outageEndSeconds) kubernetes.failures.clear();
+    if (this.#seconds >= this.#slowDiskEndSeconds) {
+      for (const broker of brokers.diskWaitsMs.keys()) brokers.diskWaitsMs.set(broker, 0);
+    }
+    for (const kind of LAGGING_KINDS) {
+      if (this.#seconds < (this.#lagEndSeconds.get(kind) ?? 0)) continue;
+      kubernetes.resumeWatches(kind);
+      if (this.#scenario.setup.hasSlowWatches) kubernetes.pauseWatches(kind);
     }
   }
 

@@ -1,3 +1,8 @@
+import type { OwnedKind } from "../../operator/reconcilers/caches.ts";
+import type {
+  QuotaResource,
+  Restriction,
+} from "../../operator/reconcilers/cluster/volumes/testing/simulated-admission.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
 import { SeededRandom } from "../simulation/world/random.ts";
 
@@ -9,6 +14,8 @@ export const MISTYPED = {
   hugeSize: "2Pi",
   node: "z9",
 } as const;
+
+export const MAX_SIZE = "200Gi";
 
 export const ZONES = ["a", "b", "c"] as const;
 
@@ -27,6 +34,10 @@ export interface Setup {
   readonly healsLate?: true;
   /** The Cluster starts on PVCs that refer to snapshots, and that differ from its spec. */
   readonly isRestored?: true;
+  /** The operator's caches are always up to half a second old. */
+  readonly hasSlowWatches?: true;
+  /** How long deleted pods and StatefulSets remain. */
+  readonly terminationSeconds?: number;
 }
 
 export type Storage = NonNullable<ClusterSpec["storage"]>;
@@ -37,11 +48,27 @@ export type Event =
   | { readonly kind: "scale"; readonly extraNodes: number }
   /** Cordons and retires the nodes on which these brokers run. */
   | { readonly kind: "retire"; readonly brokers: readonly number[]; readonly isMistyped?: true }
+  /** Adds or removes `storage.maxSize`. */
+  | { readonly kind: "maxSize"; readonly isSet: boolean }
+  /** Sets `spec.demotedBrokers`. */
+  | { readonly kind: "demote"; readonly brokers: readonly number[] }
   /** Undoes the last edit. */
   | { readonly kind: "revert" }
   /** Producers write until all partitions together fill 80 % of the smallest volume. */
   | { readonly kind: "fill" }
   | { readonly kind: "evict"; readonly broker: number }
+  /** The volume fails, unless it has an only copy. The administrator deletes its PVC, or annotates the Cluster. */
+  | { readonly kind: "loseDisk"; readonly broker: number; readonly remedy: "delete" | "annotate" }
+  /** Causes an automatic demotion. */
+  | { readonly kind: "slowDisk"; readonly broker: number; readonly seconds: number }
+  /** Limits a resource to its present usage plus `spare`, which for storage is in GiB. */
+  | { readonly kind: "quota"; readonly resource: QuotaResource; readonly spare: number }
+  | { readonly kind: "restrict"; readonly restriction: Restriction }
+  | { readonly kind: "rateLimit"; readonly mode: "reported" | "silent" }
+  /** Ends all quotas, restrictions and rate limits. */
+  | { readonly kind: "lift" }
+  /** The operator's caches of these kinds receive no changes. */
+  | { readonly kind: "lag"; readonly kinds: readonly OwnedKind[]; readonly seconds: number }
   | { readonly kind: "restartOperator" }
   /** `calls` are keys of `FakeKubernetes.failures`. */
   | { readonly kind: "outage"; readonly calls: readonly string[]; readonly seconds: number }
@@ -57,12 +84,13 @@ export interface Scenario {
 const ALL_CALLS = ["get", "apply", "status", "create", "patch", "delete", "list Node"];
 /** A single failing call ends a reconcile halfway, as a crash of the operator does. */
 const SINGLE_CALLS = [...ALL_CALLS, "apply StatefulSet", "delete Pod", "delete PersistentVolumeClaim"];
+export const LAGGING_KINDS: readonly OwnedKind[] = ["StatefulSet", "Pod", "PersistentVolumeClaim"];
 
 function setupOf(random: SeededRandom): Setup {
-  const storageClass = random.pick(["local", "local", "old"] as const);
+  const storageClass = random.pick(["local", "old"] as const);
   return {
     storageClass,
-    ...(storageClass === "old" && random.chance(0.6) && { grows: true }),
+    ...(storageClass === "old" && random.chance(0.7) && { grows: true }),
     nodes: random.pick([2, 2, 3]),
     ...(random.chance(0.6) && { brokersPerNode: random.pick([1, 1, 1, 2]) }),
     ...(random.chance(0.4) && { hasRacks: true }),
@@ -70,6 +98,8 @@ function setupOf(random: SeededRandom): Setup {
     ...(random.chance(0.3) && { hasAutoscaler: true }),
     ...(random.chance(0.3) && { healsLate: true }),
     ...(random.chance(0.1) && { isRestored: true }),
+    ...(random.chance(0.3) && { hasSlowWatches: true }),
+    ...(random.chance(0.4) && { terminationSeconds: random.pick([1, 2, 5]) }),
   };
 }
 
@@ -84,15 +114,45 @@ function editOf(random: SeededRandom, { grows }: Setup): Event {
     { kind: "scale", extraNodes: random.pick([0, 1, 1, 2]) },
     { kind: "retire", brokers, ...(random.chance(0.15) && { isMistyped: true }) },
     { kind: "revert" },
+    random.pick<Event>([
+      { kind: "demote", brokers: random.pick([[0], [1], []]) },
+      { kind: "maxSize", isSet: grows === undefined },
+    ]),
   ]);
 }
 
 function disruptionOf(random: SeededRandom): Event {
   const calls = random.chance(0.5) ? ALL_CALLS : [random.pick(SINGLE_CALLS)];
+  const kinds = random.chance(0.3) ? LAGGING_KINDS : [random.pick(LAGGING_KINDS)];
   return random.pick<Event>([
     { kind: "evict", broker: random.below(4) },
     { kind: "restartOperator" },
     { kind: "outage", calls, seconds: random.between(1, 20) },
+    { kind: "loseDisk", broker: random.below(3), remedy: random.pick(["delete", "annotate"] as const) },
+    { kind: "loseDisk", broker: 0, remedy: random.pick(["delete", "annotate"] as const) },
+    { kind: "slowDisk", broker: random.below(2), seconds: random.between(8, 20) },
+    { kind: "lag", kinds, seconds: random.between(1, 10) },
+  ]);
+}
+
+function obstacleOf(random: SeededRandom): Event {
+  return random.pick<Event>([
+    { kind: "quota", resource: "requests.storage", spare: random.pick([0, 1, 1, 2]) },
+    { kind: "quota", resource: "requests.storage", spare: random.between(-1, 5) },
+    { kind: "quota", resource: "persistentvolumeclaims", spare: random.between(-1, 1) },
+    { kind: "quota", resource: "count/statefulsets.apps", spare: random.between(-1, 0) },
+    { kind: "restrict", restriction: "labelPolicy" },
+    { kind: "restrict", restriction: random.pick(["dryRunWebhook", "defaultRbac"] as const) },
+    { kind: "rateLimit", mode: random.pick(["reported", "silent"] as const) },
+  ]);
+}
+
+/** Full and lost disks meet scarce capacity too rarely among all other events. */
+function storageEventOf(random: SeededRandom, setup: Setup): Event {
+  return random.pick<Event>([
+    { kind: "fill" },
+    { kind: "loseDisk", broker: random.pick([0, 0, 1]), remedy: random.pick(["delete", "annotate"] as const) },
+    random.pick([obstacleOf(random), disruptionOf(random), editOf(random, setup)]),
   ]);
 }
 
@@ -107,17 +167,35 @@ function waitOf(random: SeededRandom): Event[] {
 export function scenarioOf(seed: number): Scenario {
   const random = new SeededRandom(seed, "convergence");
   const setup = setupOf(random);
+  const count = random.between(3, 9);
+  if (setup.grows && random.chance(0.4)) {
+    const quota: Event = { kind: "quota", resource: "requests.storage", spare: random.between(0, 5) };
+    const events = Array.from({ length: count }, () => [storageEventOf(random, setup), ...waitOf(random)]).flat();
+    return { setup, events: [random.chance(0.7) ? quota : obstacleOf(random), ...events] };
+  }
+  const obstacleChance = random.pick([0, 0.2, 0.4]);
+  const editChance = random.pick([0.4, 0.7, 0.7]);
   const next = (): Event[] => [
+    ...(random.chance(obstacleChance) ? [random.chance(0.9) ? obstacleOf(random) : ({ kind: "lift" } as const)] : []),
     ...(setup.grows && random.chance(0.3) ? [{ kind: "fill" } as const] : []),
-    random.chance(0.7) ? editOf(random, setup) : disruptionOf(random),
+    random.chance(editChance) ? editOf(random, setup) : disruptionOf(random),
     ...waitOf(random),
   ];
-  return { setup, events: Array.from({ length: random.between(3, 9) }, next).flat() };
+  return { setup, events: Array.from({ length: count }, next).flat() };
 }
 
 /** The scenarios that lack one event, or one optional part of the setup. */
 export function simplificationsOf({ setup, events }: Scenario): Scenario[] {
-  const optional = ["isRestored", "healsLate", "hasAutoscaler", "hasRacks", "hasSpareNodes", "brokersPerNode"] as const;
+  const optional = [
+    "hasSlowWatches",
+    "terminationSeconds",
+    "isRestored",
+    "healsLate",
+    "hasAutoscaler",
+    "hasRacks",
+    "hasSpareNodes",
+    "brokersPerNode",
+  ] as const;
   const setups = optional
     .filter((key) => key in setup)
     .map((key): Setup => {
