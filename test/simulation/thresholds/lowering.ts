@@ -24,7 +24,7 @@ export const describeThresholds = (reached: ThresholdCounts): string =>
     .map((name) => `${name} ${reached[name] ?? 0}`)
     .join(", ")}`;
 
-function lowered(source: string, name: string): string {
+export function lowered(source: string, name: string): string {
   const { file, constants, condition, isReached = "result" } = THRESHOLDS[name]!;
   const edits: [original: string | RegExp, replacement: string][] = [
     [condition, `countThreshold("${name}", ${condition}, (result) => ${isReached})`],
