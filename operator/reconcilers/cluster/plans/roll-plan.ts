@@ -93,7 +93,10 @@ export function planRoll(input: RollInput): RollPlan {
       .map((pod) => ignoringDemotion(ignoringOldSidecar(pod, input), input)),
     brokers: input.brokers.filter((broker) => !isSkipped(broker)),
   });
-  return plan.kind === "upToDate" ? (replaceDown(input, old) ?? plan) : plan;
+  // A volume replacement holds the other brokers, and may itself wait for the vacated broker to run.
+  const areOthersHeld = !areOthersDone && old.every(({ broker }) => vacated.has(broker) || input.holds.has(broker));
+  const isLast = plan.kind === "upToDate" || (plan.kind === "wait" && areOthersHeld);
+  return isLast ? (replaceDown(input, old) ?? plan) : plan;
 }
 
 /**
