@@ -90,6 +90,11 @@ test.each<[string, Partial<Setup>, Event[]]>([
       { kind: "storage", storage: { size: "1Gi", replaceOutdatedVolumes: false } },
     ],
   ],
+  [
+    "a retirement of a healed broker whose image is mistyped",
+    { nodes: 3, brokersPerNode: 1, hasSpareNodes: true },
+    [mistypeImage, wait(2), { kind: "retire", brokers: [0, 1, 2] }, scaleUp, wait(5), upgrade],
+  ],
   ["a scale-up behind a requested demotion", { hasSpareNodes: true }, [{ kind: "demote", brokers: [0] }, scaleUp]],
   [
     "a retirement whose new PVC exceeds the quota",

@@ -7,21 +7,12 @@ import { SimulatedAutoscaler } from "../../operator/reconcilers/cluster/volumes/
 import { ZONE_KEY } from "../../operator/reconcilers/cluster/volumes/testing/simulated-nodes.ts";
 import { VolumeWorld } from "../../operator/reconcilers/cluster/volumes/testing/volume-world.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
-import { ordinalOf } from "../../operator/specs/naming.ts";
 import { Administrator } from "./administrator.ts";
-import { differencesOf, type State, unusedClaimsOf, type Violation } from "./properties.ts";
+import { followAdvice } from "./advice.ts";
+import { deleteClaimAndPod, failDisk } from "./lost-disks.ts";
+import { differencesOf, type State, type Violation } from "./properties.ts";
 import { type Event, LAGGING_KINDS, MAX_SIZE, MISTYPED, type Scenario, type Setup, ZONES } from "./scenario.ts";
-import {
-  checkAdvice,
-  checkStall,
-  checkWarnings,
-  displacedBrokersOf,
-  fullZonesOf,
-  hasOutgrownSpec,
-  isExpanding,
-  shutOutNodesOf,
-  statusOf,
-} from "./status-checks.ts";
+import { checkAdvice, checkStall, checkWarnings, isExpanding } from "./status-checks.ts";
 import { checkWrites } from "./write-checks.ts";
 
 const PVC = "PersistentVolumeClaim";
@@ -96,7 +87,7 @@ export class Run {
     this.#log("the administrator corrects the spec, lifts the restrictions, and provides nodes");
     this.#administrator.correct();
     this.#lift();
-    if (await this.#settle(() => this.#assist())) return this.#violation;
+    if (await this.#settle(() => followAdvice(this.#state, this.#administrator))) return this.#violation;
     return this.#violation ?? { property: "converges", text: differencesOf(this.#state).join("; ") };
   }
 
@@ -165,7 +156,9 @@ export class Run {
       case "fill":
         return this.#fill();
       case "loseDisk":
-        return this.#loseDisk(event);
+        if (!failDisk(world, event.broker)) return;
+        if (event.remedy === "annotate") return this.#administrator.replaceVolume(event.broker);
+        return deleteClaimAndPod(world, event.broker);
       case "slowDisk":
         world.brokers.diskWaitsMs.set(event.broker, SLOW_DISK_MS);
         this.#slowDiskEndSeconds = this.#seconds + event.seconds;
@@ -210,30 +203,6 @@ export class Run {
     brokers.partitionBytes = Math.max(brokers.partitionBytes, partitionBytes);
   }
 
-  #loseDisk({ broker, remedy }: Extract<Event, { kind: "loseDisk" }>): void {
-    const { brokers, nodes } = this.#world;
-    const isRegistered = brokers.inspector.overview().brokers.some(({ id, isFenced }) => id === broker && !isFenced);
-    if (!this.#isRunning(broker) || !isRegistered || !this.#abandonVolume(broker)) return;
-    this.#world.setPod(`shop-broker-${broker}`, "CrashLoopBackOff");
-    if (remedy === "annotate") return this.#administrator.replaceVolume(broker);
-    nodes.deleteClaim(broker);
-    nodes.deletePod(broker);
-  }
-
-  #isRunning(broker: number): boolean {
-    return this.#world.nodes.pods.some((pod) => pod.broker === broker && pod.isReady && !pod.isTerminating);
-  }
-
-  /** @returns false if the volume may have an only copy, or another volume is still being replaced. */
-  #abandonVolume(broker: number): boolean {
-    const { brokers, nodes, destroyed } = this.#world;
-    const hasOtherCopies = brokers.rows.every(({ isr }) => isr.some((id) => id !== broker && this.#isRunning(id)));
-    if (!hasOtherCopies || destroyed.size > 0) return false;
-    destroyed.add(broker);
-    nodes.failedVolumes.add(nodes.claim(broker)!.volume);
-    return true;
-  }
-
   #lift(): void {
     this.#admission.liftAll();
     this.#world.nodes.rateLimit = null;
@@ -254,25 +223,6 @@ export class Run {
       return unavailable < Number(maxUnavailable) || !selected.some((pod) => pod.broker === broker);
     });
     if (isAllowed) kubernetes.remove({ kind: "Pod", namespace: "apps", name: `shop-broker-${broker}` });
-  }
-
-  /** Keeps a node free in each zone, and follows the advice about nodes, volumes and their size. */
-  #assist(): void {
-    const { world, manifest } = this.#state;
-    if (this.#autoscaler === null) for (const zone of fullZonesOf(world)) world.nodes.addIn(zone);
-    world.nodes.cordon(world.nodes.schedulable.filter((node) => manifest.retired.includes(node)));
-    if (statusOf(world).includes("uncordon")) world.nodes.add(shutOutNodesOf(world));
-    if (statusOf(world).includes("spec.storage.size") && hasOutgrownSpec(this.#state)) {
-      const dataBytes = world.brokers.rows.length * world.brokers.partitionBytes;
-      this.#administrator.edit({ storage: { size: `${Math.ceil(dataBytes / 0.75 / amount("1Gi"))}Gi` } });
-    }
-    for (const broker of displacedBrokersOf(this.#state)) {
-      const isAdvised = world.state("Degraded").includes(`replace-broker="${broker}@`);
-      if (isAdvised && this.#abandonVolume(broker)) this.#administrator.replaceVolume(broker);
-    }
-    for (const { name } of unusedClaimsOf(this.#state)) {
-      if (statusOf(world).includes(`${name} belongs to no broker`)) world.nodes.deleteClaim(ordinalOf(name)!);
-    }
   }
 
   /** @returns whether the Cluster has reached its spec. Otherwise it has stalled. */

@@ -39,6 +39,10 @@ export function displacedBrokersOf({ world: { nodes }, setup }: State): number[]
   });
 }
 
+/** The scheduler places a broker that has lost its volume, and may leave partly filled nodes in several racks. */
+export const isSpreadDisturbed = ({ world, setup }: State): boolean =>
+  setup.hasRacks === true && world.nodes.failedVolumes.size > 0;
+
 export const isExpanding = ({ nodes }: VolumeWorld): boolean =>
   nodes.claims.some(({ isPending, requested, capacity }) => !isPending && amount(requested) > amount(capacity));
 
@@ -61,6 +65,7 @@ function obstaclesOf(state: State): RegExp[] {
     [unusedClaimsOf(state).length > 0, /belongs to no broker/],
     [shutOutNodesOf(world).length > 0, /uncordon/],
     [displacedBrokersOf(state).length > 0, /Unschedulable/],
+    [isSpreadDisturbed(state), /lowers the spread/],
     [manifest.demotedBrokers.length > 0, /spec\.demotedBrokers|is demoted/],
     [admission.effective.has("requests.storage"), /exceeded quota.*requests\.storage/],
     [admission.effective.has("persistentvolumeclaims"), /exceeded quota.*persistentvolumeclaims=/],
